@@ -4,7 +4,8 @@ Secrets are never read, ConfigMaps, ServiceAccounts and Namespaces often not. Ea
 with the name, and the keys, that pods and templates mention, so that new pods can start; and what
 every namespace has is there in every one. Where Leases were not read, nodes that were heard of
 have theirs, and ControllerRevisions, by which DaemonSets and StatefulSets know their pods, are made
-from the hashes that pods bear.
+from the hashes that pods bear. So are PriorityClasses and RuntimeClasses, where none was read, from
+what admission has written into pods.
 
 In Kubernetes: nothing like it.
 """
@@ -45,6 +46,7 @@ def missing(objects: Objects, alive: Sequence[str], now: int) -> Iterator[tuple[
     """The placeholders with their keys; `alive` are the nodes that were heard of."""
     wanted: dict[tuple[str, str, str], dict[str, Any]] = {}
     spaces, templates = dict.fromkeys(SYSTEM), dict[str, None]()
+    read = {obj["kind"] for _, obj in objects.values()}
     for _, obj in list(objects.values()):
         space = name_of(obj) if obj["kind"] == "Namespace" else namespace_of(obj)
         if space:
@@ -58,6 +60,8 @@ def missing(objects: Objects, alive: Sequence[str], now: int) -> Iterator[tuple[
         spec = obj.get("spec") if obj["kind"] == "Pod" else get(obj, "spec", "template", "spec")
         if isinstance(spec, Obj) and spec.get("containers"):
             _mentioned(spec, space, wanted)
+            if obj["kind"] == "Pod":
+                wanted.update(_classes(spec, read))
     authority = root_ca(objects)
     for space in spaces:
         wanted["v1/Namespace", "", space] = {
@@ -124,6 +128,17 @@ def _mentioned(spec: Obj, space: str, wanted: dict[tuple[str, str, str], dict[st
                 held = source.get(field) or EMPTY
                 keys = [item.get("key") for item in held.get("items") or NOTHING]
                 note(f"v1/{kind}", held.get("name") or held.get("secretName"), *keys)
+
+
+def _classes(spec: Obj, read: set[str]) -> Iterator[tuple[tuple[str, str, str], dict[str, Any]]]:
+    """The classes with which a pod was admitted, of kinds that were not read."""
+    if "PriorityClass" not in read and (name := spec.get("priorityClassName")):
+        policy = spec.get("preemptionPolicy", "PreemptLowerPriority")
+        body = {"value": spec.get("priority", 0), "preemptionPolicy": policy}
+        yield ("scheduling.k8s.io/v1/PriorityClass", "", name), body
+    if "RuntimeClass" not in read and (name := spec.get("runtimeClassName")):
+        overhead = {"overhead": {"podFixed": spec["overhead"]}} if spec.get("overhead") else {}
+        yield ("node.k8s.io/v1/RuntimeClass", "", name), {"handler": "unread", **overhead}
 
 
 def _revisions(objects: Objects) -> Iterator[tuple[tuple[str, str, str], dict[str, Any]]]:

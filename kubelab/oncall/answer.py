@@ -40,7 +40,8 @@ class Answer(NamedTuple):
         if self.remedies:
             several = len(self.remedies) > 1
             lines.append("Any one of these would help:" if several else "This would help:")
-            width = min(max(len(one.words) for one in self.remedies), 60)
+            beside = [len(one.words) for one in self.remedies if _takers(one)]
+            width = min(max(beside, default=0), 60)
             lines += [f"  {one.words:<{width}}  {_takers(one)}".rstrip() for one in self.remedies]
         lines += self.advice
         for part in self.parts:

@@ -6,10 +6,12 @@ In Kubernetes: nothing like it.
 from __future__ import annotations
 
 from collections.abc import Callable, Sequence
+from pathlib import Path
 from typing import Any, NamedTuple
 
-from kubelab.api.objects import name_of, namespace_of
-from kubelab.oncall import scenarios, thought
+from kubelab.api import manifests
+from kubelab.api.objects import Obj, name_of, namespace_of, with_
+from kubelab.oncall import capacity, scenarios, thought
 from kubelab.oncall.answer import Answer
 from kubelab.oncall.diagnosis import diagnose, find
 from kubelab.oncall.outcome import Outcome
@@ -17,6 +19,8 @@ from kubelab.oncall.owners import KINDS
 
 # How long the copy runs at least after a change.
 MOVED_SECONDS, ROLLED_SECONDS = 60, 300
+# What kubectl reads in a folder.
+MANIFESTS = (".json", ".yaml", ".yml")
 
 
 class Applied(NamedTuple):
@@ -28,8 +32,8 @@ class Applied(NamedTuple):
     def text(self) -> str:
         """The answer for a terminal."""
         known = [one.text() for one in self.workloads]
-        # Of pods that wait the workloads have told.
-        rest = self.outcome._replace(waiting=())
+        # Of their own pods the workloads have told.
+        rest = self.outcome.without({one.about.partition("/")[2] for one in self.workloads})
         return "\n\n".join([*known, *([rest.text()] if rest.is_something or not known else [])])
 
     def __repr__(self) -> str:
@@ -53,10 +57,10 @@ def ask(
         count = number(given[0], given[0])
         return cluster.what_if(lambda f: f.add_nodes(count, like=like), MOVED_SECONDS)
     if change == "apply":
-        return _apply(cluster, given)
+        return _apply(cluster, given, namespace)
     if change == "fit":
         kind, obj = find(cluster, given[0], namespace)
-        return thought.fit(cluster.fork(), kind.kind, obj)
+        return capacity.fit(cluster.fork(), kind.kind, obj)
     pairs = _pairs(given)
     if change == "scale":
         counts = {what: number(text, f"{what}={text}") for what, text in pairs.items()}
@@ -70,21 +74,34 @@ def ask(
     return thought.weights(cluster.fork(), given_weights)
 
 
-def _apply(cluster: Any, files: Sequence[str]) -> Applied:
-    """Applies files on a copy; a refusal of the server is that of `kubectl apply`."""
+def _apply(cluster: Any, files: Sequence[str], namespace: str) -> Applied:
+    """Applies files on a copy; a refusal of the server is that of `kubectl apply`.
+
+    What names no namespace goes into the one that is given.
+    """
+    objects = [
+        with_(obj, ("metadata", "namespace"), namespace_of(obj) or namespace or "default")
+        for file in files for obj in _read(Path(file))
+    ]  # fmt: skip
     found: list[Any] = []
-
-    def change(twin: Any) -> None:
-        for file in files:
-            found.extend(obj for obj in twin.apply(_read(file)) if obj["kind"] in KINDS)
-
-    outcome = cluster.what_if(change, ROLLED_SECONDS)
-    return _with_workloads(outcome, found)
+    outcome = cluster.what_if(lambda twin: found.extend(twin.apply(objects)), ROLLED_SECONDS)
+    return _with_workloads(outcome, [obj for obj in found if obj["kind"] in (*KINDS, "Pod")])
 
 
-def _read(file: str) -> str:
-    with open(file, "rb") as opened:
-        return opened.read().decode("utf-8-sig")
+def _read(path: Path) -> list[Obj]:
+    """The objects of a file, or of the manifests in a folder. Raises OSError, ValueError."""
+    files = [path]
+    if path.is_dir():
+        files = sorted(one for one in path.iterdir() if one.suffix in MANIFESTS)
+    objects: list[Obj] = []
+    for file in files:
+        try:
+            objects += manifests.load(manifests.text_of(file))
+        except manifests.ManifestError as error:
+            raise ValueError(f"{file}: {error}") from None
+    if not objects:
+        raise ValueError(f"{path}: no objects passed to apply")
+    return objects
 
 
 def _rolled(cluster: Any, found: list[Any], change: Callable[[Any], object]) -> Applied:

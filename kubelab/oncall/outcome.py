@@ -7,24 +7,27 @@ In Kubernetes: nothing like it; one would try it out and look.
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterable
+from collections import Counter
+from collections.abc import Callable, Collection, Iterable, Sequence
 from typing import Any, NamedTuple
 
 from kubelab.api import selectors
 from kubelab.api.objects import Obj, get, key_of, labels_of, name_of, namespace_of, uid_of
 from kubelab.api.podstatus import is_true
 from kubelab.kubectl.errors import KubectlError
+from kubelab.oncall import unknowns
 from kubelab.oncall.answer import counted, named, spoken
-from kubelab.oncall.templates import owner_of
+from kubelab.oncall.replacements import Replacements, Unreplaced, is_leaving
 from kubelab.oncall.waiting import reasons_of
 from kubelab.scheduler.whatif import is_running, preview
 from kubelab.sim import lapse
 from kubelab.sim.collecting import uncollected
-from kubelab.sim.kernel import SECOND, parse_timestamp
+from kubelab.sim.kernel import SECOND
 
 # What the API server says to an eviction that no budget allows.
 WOULD_VIOLATE = "would violate the pod's disruption budget"
-OVER = ("Succeeded", "Failed")
+# Of so many owners the reasons are told in a terminal.
+MOST_TOLD = 10
 
 
 class Waiting(NamedTuple):
@@ -54,56 +57,42 @@ class Outcome(NamedTuple):
     started: tuple[str, ...]
     waiting: tuple[Waiting, ...]
     blocked: tuple[Blocked, ...]
+    unreplaced: tuple[Unreplaced, ...]
+    # Pods that were evicted with what they held in emptyDir volumes.
+    emptied: tuple[str, ...]
     # Pods without an owner: nobody makes them anew.
     lost: tuple[str, ...]
     # Services that had an endpoint and have none.
     unserved: tuple[str, ...]
     # What cannot be said, and why.
     unsure: tuple[str, ...]
-    # When the last new pod was made.
+    # When the last replacement was made.
     last_seconds: float
     cluster: Any
 
     @property
     def is_something(self) -> bool:
         """Whether anything comes of the change."""
-        return any((self.moved, self.started, self.waiting, self.blocked, self.lost, self.unserved))
+        found = self.moved, self.started, self.waiting, self.blocked, self.unreplaced
+        return any((*found, self.lost, self.unserved, self.unsure))
+
+    def without(self, owners: Collection[str]) -> Outcome:
+        """The same, but for why pods of some owners wait or are not replaced."""
+        return self._replace(
+            waiting=tuple([one for one in self.waiting if one.owner not in owners]),
+            unreplaced=tuple([one for one in self.unreplaced if one.owner not in owners]),
+        )
 
     def text(self) -> str:
         """The outcome for a terminal."""
-        lines = []
-        if self.blocked:
-            pods = dict.fromkeys(pod for one in self.blocked for pod in one.pods)
-            verb = "is" if len(pods) == 1 else "are"
-            lines.append(
-                f"Not to the end: {counted(len(pods), 'pod')} {verb} held back by budgets."
-            )
-            lines += [
-                f"  {len(one.pods)} by {one.budget}: needs {one.needs} healthy pods, has {one.has}"
-                for one in self.blocked
-            ]
-        if self.moved:
-            count = sum(self.moved.values())
-            late = f", the last after {spoken(round(self.last_seconds * SECOND))}"
-            one = count == 1
-            lines.append(
-                f"{counted(count, 'pod')} {'moves and finds' if one else 'move and find'} a place"
-                f"{late if self.last_seconds >= 60 else ''}."
-            )
-        if self.started:
-            verb = "starts" if len(self.started) == 1 else "start"
-            lines.append(f"{counted(len(self.started), 'pod')} that waited {verb}.")
-        if self.waiting:
-            count = sum(len(one.pods) for one in self.waiting)
-            lines.append(f"{counted(count, 'pod')} {'finds' if count == 1 else 'find'} no place:")
-            for row in self.waiting:
-                lines.append(f"  {len(row.pods)} of {row.owner}")
-                lines += [f"    {reason}" for reason in row.reasons[:3]]
+        lines = [*self._held(), *self._placed(), *self._unplaced()]
         if self.lost:
             lines.append(f"No owner makes these anew: {named(self.lost)}.")
+        if self.emptied:
+            lines.append(f"Data in emptyDir volumes is lost: {named(self.emptied)}.")
         if self.unserved:
             lines.append(f"Services without any endpoint: {named(self.unserved, 10)}.")
-        if not lines:
+        if not lines and not self.unsure:
             lines.append("Nothing moves, and nothing new waits.")
         said = ["Certain is what budgets allow"] if self.blocked else []
         said += ["likely is how many find a place"] if self.moved or self.waiting else []
@@ -112,6 +101,40 @@ class Outcome(NamedTuple):
             lines.append(f"{text[0].upper()}{text[1:]}.")
         lines += [f"We cannot say: {one}." for one in self.unsure]
         return "\n".join(lines)
+
+    def _held(self) -> Iterable[str]:
+        """The lines on pods that budgets hold back."""
+        pods = [pod for one in self.blocked for pod in one.pods]
+        if not pods:
+            return
+        count = len(set(pods))
+        verb = "is" if count == 1 else "are"
+        yield f"Not to the end: {counted(count, 'pod')} {verb} held back by budgets."
+        for one in self.blocked:
+            numbers = f"needs {one.needs} healthy pods, has {one.has}"
+            yield f"  {len(one.pods)} by {one.budget}: {numbers}"
+        twice = [pod for pod, times in Counter(pods).items() if times > 1]
+        if twice:
+            yield f"  A pod with more than one budget is never evicted: {named(twice)}."
+
+    def _placed(self) -> Iterable[str]:
+        """The lines on pods that find a place."""
+        if self.moved:
+            count = sum(self.moved.values())
+            verb = "moves and finds" if count == 1 else "move and find"
+            last = spoken(round(self.last_seconds * SECOND))
+            late = f", the last after {last}" if self.last_seconds >= 60 else ""
+            yield f"{counted(count, 'pod')} {verb} a place{late}."
+        if self.started:
+            verb = "starts" if len(self.started) == 1 else "start"
+            yield f"{counted(len(self.started), 'pod')} that waited {verb}: {named(self.started)}."
+
+    def _unplaced(self) -> Iterable[str]:
+        """The lines on pods that find no place, or are not replaced."""
+        waiting = [(one.owner, len(one.pods), one.reasons[:3]) for one in self.waiting]
+        yield from _by_owner(waiting, "finds no place", "find no place")
+        rows = [(one.owner, len(one.pods), (one.reason,)) for one in self.unreplaced]
+        yield from _by_owner(rows, "is not replaced elsewhere", "are not replaced elsewhere")
 
     def __repr__(self) -> str:
         return self.text()
@@ -122,9 +145,22 @@ class Outcome(NamedTuple):
             "seconds": self.seconds, "moved": self.moved, "started": list(self.started),
             "waiting": [one._asdict() for one in self.waiting],
             "blocked": [one._asdict() for one in self.blocked],
-            "lost": list(self.lost), "unserved": list(self.unserved), "unsure": list(self.unsure),
-            "lastSeconds": self.last_seconds,
+            "unreplaced": [one._asdict() for one in self.unreplaced],
+            "emptied": list(self.emptied), "lost": list(self.lost), "unserved": list(self.unserved),
+            "unsure": list(self.unsure), "lastSeconds": self.last_seconds,
         }  # fmt: skip
+
+
+def _by_owner(rows: Sequence[tuple[str, int, Sequence[str]]], one: str, many: str) -> Iterable[str]:
+    """How many pods there are in all, then for each owner its number and reasons."""
+    total = sum(count for _, count, _ in rows)
+    if total:
+        yield f"{counted(total, 'pod')} {one if total == 1 else many}:"
+    for owner, count, reasons in rows[:MOST_TOLD]:
+        yield f"  {count} of {owner}"
+        yield from (f"    {reason}" for reason in reasons)
+    if rest := rows[MOST_TOLD:]:
+        yield f"  {sum(count for _, count, _ in rest)} of {named([row[0] for row in rest])}"
 
 
 def what_if(cluster: Any, change: Callable[[Any], object], seconds: float) -> Outcome:
@@ -144,104 +180,76 @@ def what_if(cluster: Any, change: Callable[[Any], object], seconds: float) -> Ou
 
 def compared(cluster: Any, twin: Any, begun: int, first: int) -> Outcome:
     """What is different in a copy that began at some time, with its `first` call from outside."""
-    before, after = _pods(cluster), _pods(twin)
-    moment, now = twin.moment(), twin.world.now
-    owners = _Owners(cluster.moment(), moment)
-    gone: dict[str, list[Obj]] = {}
-    for uid, pod in before.items():
-        if get(pod, "spec", "nodeName") and (uid not in after or _is_leaving(after[uid])):
-            gone.setdefault(owners.of(pod), []).append(pod)
-    moved: dict[str, int] = {}
-    waiting: dict[str, list[Obj]] = {}
-    started, last = [], begun
-    for uid, pod in after.items():
-        placed = bool(get(pod, "spec", "nodeName"))
-        if uid not in before:
-            owner = owners.of(pod)
-            last = max(last, parse_timestamp(pod["metadata"]["creationTimestamp"]))
-            if not placed:
-                waiting.setdefault(owner, []).append(pod)
-            elif moved.get(owner, 0) < len(gone.get(owner, ())):
-                moved[owner] = moved.get(owner, 0) + 1
-        elif placed and not get(before[uid], "spec", "nodeName"):
-            started.append(key_of(pod))
-    lost = [key_of(pod) for rows in gone.values() for pod in rows if owners.is_alone(pod)]
+    calls = twin.history.inputs[first:]
+    silent = _silent(cluster.moment(), twin.moment(), calls)
+    found = Replacements(cluster, twin, silent)
+    evicted = _evicted(found.before.values(), calls)
+    after = [found.after.get(uid_of(pod)) for pod in evicted]
+    held = [pod for pod in after if pod is not None and not is_leaving(pod)]
+    stay = {uid_of(pod) for pod in held}
+    emptied = [key_of(pod) for pod in evicted if uid_of(pod) not in stay and _has_empty_dir(pod)]
+    waiting, undecided = _waiting(twin, found.waiting)
+    change = unknowns.Change(bool(found.moved), bool(waiting), bool(evicted), silent)
+    unsure = (*found.unsure, *undecided, *unknowns.of_change(cluster, twin, change))
     return Outcome(
-        (now - begun) / SECOND, moved, tuple(started), tuple(_waiting(twin, waiting)),
-        tuple(_blocked(twin, first, before, after)), tuple(lost),
-        tuple(_unserved(cluster.moment(), moment)),
-        tuple(_unsure(cluster, bool(moved), bool(waiting))),
-        (last - begun) / SECOND, twin,
+        (twin.world.now - begun) / SECOND, found.moved, tuple(found.started), tuple(waiting),
+        tuple(_blocked(twin, held)), tuple(found.unreplaced), tuple(emptied), tuple(found.lost),
+        tuple(_unserved(cluster.moment(), twin.moment())), unsure,
+        max(found.last_ns - begun, 0) / SECOND, twin,
     )  # fmt: skip
 
 
-def _pods(cluster: Any) -> dict[str, Obj]:
-    """The pods that have not ended, by UID."""
-    return {
-        uid_of(pod): pod for pod in cluster.moment().list("Pod")
-        if get(pod, "status", "phase") not in OVER
-    }  # fmt: skip
+def _silent(before: Any, after: Any, calls: list[Any]) -> frozenset[str]:
+    """The nodes that the change has made unreachable, or has switched off when they were so."""
+    ready = {name_of(node) for node in before.list("Node") if is_true(node.get("status"), "Ready")}
+    halted = {call.args[-1] for call in calls if (call.target, call.verb) == ("faults", "halt")}
+    return frozenset(
+        name_of(node) for node in after.list("Node")
+        if not is_true(node.get("status"), "Ready") and name_of(node) in ready | halted
+    )  # fmt: skip
 
 
-def _is_leaving(pod: Obj) -> bool:
-    return bool(pod["metadata"].get("deletionTimestamp"))
+def _evicted(pods: Iterable[Obj], calls: list[Any]) -> list[Obj]:
+    """The pods whose eviction was asked for."""
+    paths = (call.args[1].path.partition("?")[0] for call in calls if call.verb == "ask")
+    asked = {"/".join(path.split("/")[-4:-1:2]) for path in paths if path.endswith("/eviction")}
+    return [pod for pod in pods if key_of(pod) in asked]
 
 
-class _Owners:
-    """The names of pods' owners, each looked up once."""
-
-    def __init__(self, *moments: Any) -> None:
-        self.moments = moments
-        self.known: dict[tuple[str, str], Obj | None] = {}
-
-    def _find(self, pod: Obj) -> Obj | None:
-        refs = [ref["uid"] for ref in get(pod, "metadata", "ownerReferences", default=())]
-        if not refs:
-            return None
-        key = (namespace_of(pod), refs[0])
-        if key not in self.known:
-            found = (owner_of(moment, pod) for moment in self.moments)
-            self.known[key] = next((owner for owner in found if owner is not None), None)
-        return self.known[key]
-
-    def of(self, pod: Obj) -> str:
-        """`shop/web`, or the pod's own name."""
-        owner = self._find(pod)
-        return key_of(owner) if owner is not None else key_of(pod)
-
-    def is_alone(self, pod: Obj) -> bool:
-        """Whether nobody makes the pod anew."""
-        return not get(pod, "metadata", "ownerReferences", default=())
+def _has_empty_dir(pod: Obj) -> bool:
+    running = get(pod, "status", "phase") == "Running"
+    return running and any("emptyDir" in one for one in get(pod, "spec", "volumes", default=()))
 
 
-def _waiting(twin: Any, groups: dict[str, list[Obj]]) -> Iterable[Waiting]:
-    scheduler = twin.scheduler.component()
+def _waiting(twin: Any, groups: dict[str, list[Obj]]) -> tuple[list[Waiting], list[str]]:
+    """Why each owner's new pods wait; and of those of other schedulers, what cannot be said."""
+    scheduler, found, undecided = twin.scheduler.component(), [], []
     for owner, pods in sorted(groups.items(), key=lambda row: -len(row[1])):
         reasons: tuple[str, ...] = ()
-        if is_running(scheduler):
-            try:
-                decision = preview(scheduler, key_of(pods[0]))
-                reasons = ("a place has just become free",)
-                if decision.node is None:
-                    reasons = reasons_of(scheduler, decision)
-            except LookupError:
-                reasons = ("no scheduler of ours decides on it",)
-        yield Waiting(owner, tuple(map(key_of, pods)), reasons)
+        by = get(pods[0], "spec", "schedulerName", default="default-scheduler")
+        if is_running(scheduler) and by not in scheduler.profiles:
+            undecided.append(f"whether the scheduler {by} places {len(pods)} of {owner}")
+            continue
+        if get(pods[0], "spec", "schedulingGates"):
+            reasons = ("it has a scheduling gate",)
+        elif is_running(scheduler):
+            reasons = _why(scheduler, pods[0])
+        found.append(Waiting(owner, tuple(map(key_of, pods)), reasons))
+    return found, undecided
 
 
-def _blocked(
-    twin: Any, first: int, before: dict[str, Obj], after: dict[str, Obj]
-) -> Iterable[Blocked]:
+def _why(scheduler: Any, pod: Obj) -> tuple[str, ...]:
+    try:
+        decision = preview(scheduler, key_of(pod))
+    except LookupError:
+        return ("the scheduler has not looked at it yet",)
+    if decision.node is not None:
+        return ("a place has just become free",)
+    return reasons_of(scheduler, decision)
+
+
+def _blocked(twin: Any, held: list[Obj]) -> Iterable[Blocked]:
     """The pods whose eviction was asked for in vain, by the budget that forbids it."""
-    sent = [entry.args[1] for entry in twin.history.inputs[first:] if entry.verb == "ask"]
-    asked = {
-        tuple(request.path.split("/")[-4:-1:2])
-        for request in sent if request.path.endswith("/eviction")
-    }  # fmt: skip
-    held = [
-        pod for uid, pod in after.items()
-        if uid in before and (namespace_of(pod), name_of(pod)) in asked and not _is_leaving(pod)
-    ]  # fmt: skip
     for budget in twin.moment().list("PodDisruptionBudget") if held else ():
         chosen = selectors.compile_selector(get(budget, "spec", "selector"))
         pods = [
@@ -264,7 +272,7 @@ def _served(moment: Any) -> dict[str, bool]:
     """Whether each Service with a selector has a ready pod that is not on a silent node."""
     ready: dict[str, list[Obj]] = {}
     for pod in moment.list("Pod"):
-        if is_true(pod.get("status"), "Ready") and not _is_leaving(pod):
+        if is_true(pod.get("status"), "Ready") and not is_leaving(pod):
             ready.setdefault(namespace_of(pod), []).append(labels_of(pod))
     out = {}
     for service in moment.list("Service"):
@@ -275,14 +283,3 @@ def _served(moment: Any) -> dict[str, bool]:
                 for labels in ready.get(namespace_of(service), ())
             )
     return out
-
-
-def _unsure(cluster: Any, moved: bool, waiting: bool) -> Iterable[str]:
-    """What else may happen in the real cluster, of which this one is a copy."""
-    report = getattr(cluster, "imported", None)
-    if report is None:
-        return
-    if waiting and report.facts.autoscaler:
-        yield f"whether {report.facts.autoscaler} adds a node (ask kubelab what-if add)"
-    if (moved or waiting) and report.facts.read.get("MutatingWebhookConfiguration"):
-        yield "what webhooks change in new pods; here they get the sidecars of their siblings"

@@ -15,11 +15,11 @@ from functools import partial
 from typing import Any, NamedTuple
 
 from kubelab.api import quantity
-from kubelab.api.objects import Obj, freeze, get, name_of, namespace_of, thaw
+from kubelab.api.objects import Obj, freeze, name_of, namespace_of
 from kubelab.api.rest import kind_of, url
 from kubelab.oncall.remedies import Remedy, difference, target_of
 from kubelab.oncall.steps import DRY, Create, Patch, Step
-from kubelab.oncall.templates import wanted
+from kubelab.oncall.templates import next_pod, wanted
 from kubelab.scheduler.amounts import Amount, amounts
 from kubelab.scheduler.trial import Spec
 
@@ -52,8 +52,16 @@ def refusal(cluster: Any, owner: Obj, missing: int) -> Refusal | None:
         target, patch = target_of(steps[0])
         command = " && ".join(step.command for step in steps)
         found.append(Remedy(words, target, patch, command, (), cost, tuple(steps)))
-    said = message.partition("is forbidden: ")[2] or message
-    return Refusal(said, tuple(sorted(found, key=lambda one: one.cost)[:3]))
+    return Refusal(_reason(message), tuple(sorted(found, key=lambda one: one.cost)[:3]))
+
+
+def refused_with(cluster: Any, owner: Obj) -> str:
+    """Why the owner's next pod is refused; empty if it is not. `cluster` is a copy."""
+    return _reason(_ask(cluster, owner, ()))
+
+
+def _reason(message: str) -> str:
+    return message.partition("is forbidden: ")[2] or message
 
 
 def _works(cluster: Any, owner: Obj, steps: list[Step]) -> bool:
@@ -85,11 +93,9 @@ def _all_made(cluster: Any, owner: Obj) -> bool:
 
 def _ask(cluster: Any, owner: Obj, edits: tuple[Callable[[Spec], object], ...]) -> str:
     """What the API server says to a pod from the template with some edits; empty if it takes it."""
-    template = thaw(get(owner, "spec", "template", default={}))
+    pod = next_pod(owner)
     for edit in edits:
-        edit(template["spec"])
-    metadata = {**(template.get("metadata") or {}), "name": "kubelab-dry-run"}
-    pod = {"apiVersion": "v1", "kind": "Pod", "metadata": metadata, "spec": template["spec"]}
+        edit(pod["spec"])
     answer = cluster.request("POST", url(kind_of("Pod"), namespace_of(owner)) + DRY, pod)
     return "" if answer.status < 400 else str(answer.message)
 

@@ -10,6 +10,7 @@ In Kubernetes: nothing like it.
 
 from __future__ import annotations
 
+from collections.abc import Iterator
 from functools import partial
 from itertools import islice
 from typing import Any, NamedTuple
@@ -29,8 +30,8 @@ from kubelab.oncall.steps import (
     bare,
 )
 from kubelab.oncall.templates import owner_of
-from kubelab.scheduler.changes import recovered, uncordoned
-from kubelab.scheduler.least import Solution, rounds
+from kubelab.scheduler.changes import TWIN, recovered, uncordoned
+from kubelab.scheduler.least import Solution, contested, rounds
 from kubelab.scheduler.trial import Change, Trial
 
 MOST = 3
@@ -92,7 +93,7 @@ def remedies(cluster: Any, scheduler: Any, pod: Obj, most: int = MOST) -> list[R
 
 def remedy_of(cluster: Any, trial: Trial, pod: Obj, solution: Solution) -> Remedy | None:
     """The steps of a solution; None if the pod's owner has nothing to change."""
-    changes, node = solution.changes, solution.nodes[0]
+    changes = solution.changes
     steps: list[Step] = [Create(obj) for change in changes for obj in change.objects]
     edits = [change.written if change.objects else change.pod for change in changes]
     wanted = [edit for edit in edits if edit is not None]
@@ -102,10 +103,10 @@ def remedy_of(cluster: Any, trial: Trial, pod: Obj, solution: Solution) -> Remed
     steps += own
     for change in changes:
         if change.on:
-            steps.append(_of_node(trial, change, node))
+            steps += [_of_node(trial, change, name) for name in solution.nodes[: solution.together]]
         if change.new:
-            steps.append(Join(node.removesuffix("-twin")))
-    words = " and ".join(_words(change, solution) for change in changes)
+            steps.append(Join(solution.nodes[0].removesuffix(TWIN), solution.together))
+    words = words_of(solution)
     if solution.victims:
         first = solution.victims[0].partition("/")[2]
         more = f" and {len(solution.victims) - 1} more" if solution.victims[1:] else ""
@@ -117,15 +118,32 @@ def remedy_of(cluster: Any, trial: Trial, pod: Obj, solution: Solution) -> Remed
     return Remedy(words, target, patch, command, nodes, solution.cost, tuple(steps))
 
 
+def words_of(solution: Solution) -> str:
+    """What is to be done, in words."""
+    words = " and ".join(_words(change, solution) for change in solution.changes)
+    return words if solution.together == 1 else f"{words}, as other pods wait too"
+
+
 def _words(change: Change, solution: Solution) -> str:
+    names, count = solution.nodes, solution.together
     if change.new:
-        return change.words.format(" or ".join(n.removesuffix("-twin") for n in solution.nodes[:1]))
+        words = change.words.format(names[0].removesuffix(TWIN))
+        return words if count == 1 else words.replace("a node", f"{count} nodes", 1)
     if not change.on:
         return change.words
-    names = solution.nodes
+    if count > MOST:
+        return change.words.format(f"{count} nodes, such as {names[0]},").rstrip(",")
+    if count > 1:
+        return change.words.format(f"{', '.join(names[:-1])} and {names[-1]}")
     if len(names) > 2:
         return change.words.format(f"any of {len(names)} nodes, such as {names[0]},").rstrip(",")
     return change.words.format(" or ".join(names))
+
+
+def doubtful(scheduler: Any, pod: Obj) -> Iterator[str]:
+    """What helps only if the pod comes before others that wait, and so is no remedy."""
+    for solution in contested(Trial(scheduler, pod)):
+        yield f"It may help to {words_of(solution)}, but other pods wait too and may come first."
 
 
 def target_of(step: Step) -> tuple[str, Obj]:

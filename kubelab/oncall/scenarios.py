@@ -11,10 +11,11 @@ from collections.abc import Mapping, Sequence
 from typing import Any
 
 from kubelab.api.errors import ApiError
-from kubelab.api.objects import Obj, annotations_of, controller_of, get, name_of, namespace_of
+from kubelab.api.objects import Obj, get, name_of, namespace_of, uid_of
 from kubelab.api.rest import MERGE_PATCH, kind_of, url
 from kubelab.oncall.diagnosis import find
 from kubelab.oncall.steps import Patch
+from kubelab.oncall.templates import belongs_to_node
 from kubelab.sim.kernel import SECOND
 
 # An eviction that was refused is tried again after so long, and given up when for a minute none was
@@ -47,13 +48,15 @@ def chosen(cluster: Any, words: Sequence[str]) -> list[str]:
 
 
 def drain(cluster: Any, names: Sequence[str]) -> None:
-    """Cordons nodes and evicts their pods, as often as budgets demand."""
+    """Cordons nodes and evicts the pods that are there now, as often as budgets demand."""
     for name in names:
         Patch("Node", "", name, Obj(spec=Obj(unschedulable=True))).carry_out(cluster)
     start = granted = cluster.world.now
-    while (left := _to_evict(cluster, names)) and cluster.world.now - start < (
-        LONGEST_SECONDS * SECOND
-    ):
+    found = {uid_of(pod) for pod in _to_evict(cluster, names)}
+    while cluster.world.now - start < LONGEST_SECONDS * SECOND:
+        left = [pod for pod in _to_evict(cluster, names) if uid_of(pod) in found]
+        if not left:
+            return
         for pod in left:
             space, name = namespace_of(pod), name_of(pod)
             body = {
@@ -70,12 +73,11 @@ def drain(cluster: Any, names: Sequence[str]) -> None:
 
 def _to_evict(cluster: Any, names: Sequence[str]) -> list[Obj]:
     """The pods that a drain evicts: not those of DaemonSets, nor a node's own."""
+    nodes = set(names)
     return [
         pod for pod in cluster.moment().list("Pod")
-        if get(pod, "spec", "nodeName") in names
-        and not get(pod, "metadata", "deletionTimestamp")
-        and get(controller_of(pod), "kind") != "DaemonSet"
-        and "kubernetes.io/config.mirror" not in annotations_of(pod)
+        if get(pod, "spec", "nodeName") in nodes
+        and not get(pod, "metadata", "deletionTimestamp") and not belongs_to_node(pod)
     ]  # fmt: skip
 
 

@@ -119,14 +119,15 @@ class Repair(NamedTuple):
 
 
 class Join(NamedTuple):
-    """A further machine like one that is there."""
+    """Further machines like one that is there."""
 
     like: str
+    machines: int = 1
     command: str = ""
 
     def carry_out(self, cluster: Any, query: str = "") -> Any:
-        """Adds it."""
-        return None if query else cluster.add_nodes(1, like=self.like)
+        """Adds them."""
+        return None if query else cluster.add_nodes(self.machines, like=self.like)
 
 
 Step = Patch | Recreate | Create | Delete | Repair | Join

@@ -8,7 +8,17 @@ from __future__ import annotations
 from typing import Any
 
 from kubelab.api.errors import ApiError
-from kubelab.api.objects import Obj, controller_of, get, namespace_of, uid_of
+from kubelab.api.objects import (
+    Obj,
+    annotations_of,
+    controller_of,
+    get,
+    name_of,
+    namespace_of,
+    thaw,
+    uid_of,
+)
+from kubelab.kubelet.staticpods import MIRROR
 
 
 def owner_of(moment: Any, pod: Obj) -> Obj | None:
@@ -39,6 +49,28 @@ def pods_of(moment: Any, owner: Obj) -> list[Obj]:
 def owner_uid(obj: Obj) -> str:
     """The UID of an object's controller, if it has one."""
     return str(get(controller_of(obj), "uid", default=""))
+
+
+def next_pod(owner: Obj) -> dict[str, Any]:
+    """A pod from an owner's template, to be changed and sent as a dry run."""
+    template = thaw(get(get(owner, "spec", "jobTemplate", default=owner), "spec", "template"))
+    spec, own = template["spec"], own_claims(owner)
+    if own:
+        shared = [one for one in spec.get("volumes") or () if one["name"] not in own]
+        claims = [{"name": name, "persistentVolumeClaim": {"claimName": name}} for name in own]
+        spec["volumes"] = [*claims, *shared]
+    metadata = {**(template.get("metadata") or {}), "name": "kubelab-dry-run"}
+    return {"apiVersion": "v1", "kind": "Pod", "metadata": metadata, "spec": spec}
+
+
+def own_claims(owner: Obj) -> list[str]:
+    """The volumes for which each pod of a StatefulSet has a claim of its own."""
+    return [name_of(one) for one in get(owner, "spec", "volumeClaimTemplates", default=())]
+
+
+def belongs_to_node(pod: Obj) -> bool:
+    """Whether a pod has no place but its node: it is a DaemonSet's, or a static pod."""
+    return get(controller_of(pod), "kind") == "DaemonSet" or MIRROR in annotations_of(pod)
 
 
 def wanted(owner: Obj) -> int:

@@ -1,10 +1,10 @@
 """Questions that the scheduler answers in thought, without a pod being made or moved.
 
-How many more of a pod fit, which waiting pods would start if requests were others, how many pods
-new weights would put elsewhere: cycles on the scheduler of a copy, whose picture of the nodes is
+Which waiting pods would start if requests were others, how many pods new weights would put
+elsewhere, how a pod's node ranks: cycles on the scheduler of a copy, whose picture of the nodes is
 changed.
 
-In Kubernetes: sigs.k8s.io/cluster-capacity answers the first.
+In Kubernetes: nothing like it.
 """
 
 from __future__ import annotations
@@ -12,22 +12,17 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import Any, NamedTuple
 
-from kubelab.api.errors import ApiError
-from kubelab.api.objects import Obj, get, key_of, name_of, namespace_of
-from kubelab.api.rest import kind_of, url
+from kubelab.api.objects import Obj, get, key_of
 from kubelab.oncall.answer import counted, named
-from kubelab.oncall.steps import DRY, bare
-from kubelab.oncall.templates import pods_of
-from kubelab.oncall.waiting import reasons_of
 from kubelab.scheduler.cycle import choose, decision_of, evaluate
 from kubelab.scheduler.framework import Cycle
-from kubelab.scheduler.podinfo import PodInfo, parse_pod
+from kubelab.scheduler.podinfo import PodInfo
 from kubelab.scheduler.resources import Resources
 from kubelab.scheduler.scheduler import Scheduler
 from kubelab.scheduler.whatif import reconfigure
 
-# So many pods are placed at most, and looked at where weights are compared.
-MOST_PLACED, MOST_COMPARED = 20_000, 200
+# So many pods are looked at where weights are compared.
+MOST_COMPARED = 200
 ALL = 100
 
 
@@ -49,7 +44,7 @@ class Thought(NamedTuple):
         return {**self.numbers, "says": list(self.lines)}
 
 
-def _place(scheduler: Scheduler, pod: PodInfo) -> tuple[str, Any]:
+def place(scheduler: Scheduler, pod: PodInfo) -> tuple[str, Any]:
     """The node that takes a pod, and it counts there from now on; or none, and the decision."""
     profile = scheduler.profiles[pod.scheduler_name]
     cycle = Cycle(pod, profile, scheduler.handle, scheduler.now, scheduler.chance.below)
@@ -62,47 +57,6 @@ def _place(scheduler: Scheduler, pod: PodInfo) -> tuple[str, Any]:
     node = outcome.feasible[choose(outcome, scheduler.chance.choice)].name
     scheduler.cache.assume(pod._replace(node=node))
     return node, None
-
-
-def fit(cluster: Any, kind: str, obj: Obj) -> Thought:
-    """How many more of a pod fit, of a workload's or of one by itself; `cluster` is a copy."""
-    scheduler = cluster.scheduler.component()
-    info = parse_pod(_model(cluster, kind, obj))._replace(node="", gates=())
-    count, nodes, why = 0, dict[str, int](), None
-    while count < MOST_PLACED:
-        name = f"fit-{count}"
-        one = info._replace(key=f"{info.namespace}/{name}", uid=name, name=name)
-        node, why = _place(scheduler, one)
-        if not node:
-            break
-        count, nodes[node] = count + 1, nodes.get(node, 0) + 1
-    about = key_of(obj)
-    lines = [f"No more of {about} fits."]
-    if count:
-        verb = "fits" if count == 1 else "fit"
-        lines = [f"{count:,} more of {about} {verb}, on {counted(len(nodes), 'node')}."]
-    reasons = reasons_of(scheduler, why) if why is not None else ()
-    if reasons:
-        lines += ["Then:" if count else "For:", *(f"  {reason}" for reason in reasons)]
-    lines.append("Certain. Nothing was created.")
-    numbers = {"fit": count, "nodes": nodes, "then": list(reasons)}
-    return Thought(tuple(lines), numbers)
-
-
-def _model(cluster: Any, kind: str, obj: Obj) -> Obj:
-    """The pod of which more are wanted: one that is there, or as the API server would make it."""
-    if kind == "Pod":
-        return obj
-    pods = pods_of(cluster.moment(), obj)
-    if pods:
-        return pods[-1]
-    template = get(obj, "spec", "template", default={})
-    metadata = {**(template.get("metadata") or {}), "name": f"{name_of(obj)}-0"}
-    pod = {"apiVersion": "v1", "kind": "Pod", "metadata": metadata, "spec": template.get("spec")}
-    answer = cluster.request("POST", url(kind_of("Pod"), namespace_of(obj)) + DRY, pod)
-    if answer.status >= 400:
-        raise ApiError(answer.body)
-    return bare(answer.body)
 
 
 def requests(cluster: Any, factors: Mapping[str, float]) -> Thought:
@@ -121,9 +75,9 @@ def requests(cluster: Any, factors: Mapping[str, float]) -> Thought:
         if any(amount > node.allocatable.amount(name) for name, amount in node.requested.items())
     ]  # fmt: skip
     waiting.sort(key=lambda pod: -pod.priority)
-    started = [pod.key for pod in waiting if _place(scheduler, _scaled(pod, factors))[0]]
-    lines = [f"{len(started)} of {counted(len(waiting), 'waiting pod')} would start"
-             f"{': ' + named(started) if started else ''}."]  # fmt: skip
+    started = [pod.key for pod in waiting if place(scheduler, _scaled(pod, factors))[0]]
+    share = f"{len(started)} of {counted(len(waiting), 'waiting pod')} would start"
+    lines = [f"{share}{': ' + named(started) if started else ''}." if waiting else "No pod waits."]
     if over:
         lines.append(f"{counted(len(over), 'node')} would hold more than fits: {named(over)}.")
     lines.append("Certain. We cannot say whether programs would be slow, or run out of memory.")

@@ -16,7 +16,7 @@ from kubelab.api.objects import Obj, get, name_of, namespace_of
 from kubelab.api.podresources import pod_requests, rounded
 from kubelab.imported.agreement import Verdicts
 from kubelab.oncall.answer import CERTAIN, UNKNOWN, Answer, counted, named, since
-from kubelab.oncall.remedies import remedies
+from kubelab.oncall.remedies import doubtful, remedies
 from kubelab.oncall.running import newest
 from kubelab.scheduler.framework import Status
 from kubelab.scheduler.miss import amount
@@ -60,8 +60,8 @@ def answer(cluster: Any, scheduler: Any, pod: Obj, most: int = 3) -> Answer:
         more = counted(len(decision.victims), "pod")
         advice = (f"{more} of lower priority will be evicted for it.",)
         return Answer(about, "Preempting", says, reasons, advice=advice, notes=notes)
-    found = remedies(cluster, scheduler, pod, most)
-    return Answer(about, "Unschedulable", says, reasons, tuple(found), sure=CERTAIN, notes=notes)
+    found, maybe = remedies(cluster, scheduler, pod, most), tuple(doubtful(scheduler, pod))
+    return Answer(about, "Unschedulable", says, reasons, tuple(found), maybe, notes=notes)
 
 
 def _without_claim(scheduler: Any, pod: Obj) -> str:
@@ -82,7 +82,7 @@ def _asks(pod: Obj) -> str:
     """What the pod asks for."""
     asked = rounded(pod_requests(pod))
     parts = [f"{written(name, number)} {name}" for name, number in asked.items() if number]
-    return f" It asks for {' and '.join(parts)}." if parts else ""
+    return f" It asks for {named(parts, len(parts))}." if parts else ""
 
 
 def written(resource: str, number: int) -> str:

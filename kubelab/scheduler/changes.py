@@ -14,7 +14,7 @@ from functools import partial
 from typing import Any
 
 from kubelab.api.nodeaffinity import PREFERRED, REQUIRED
-from kubelab.api.objects import Obj, controller_of, get, with_
+from kubelab.api.objects import Obj, controller_of, get, labels_of, name_of, with_
 from kubelab.api.tolerations import NO_EXECUTE, NO_SCHEDULE, Taint, untolerated
 from kubelab.scheduler.cache import NodeInfo
 from kubelab.scheduler.claimchanges import of_claims
@@ -32,6 +32,8 @@ GIVEN_LABELS = ("kubernetes.io/", "topology.kubernetes.io/", "node.kubernetes.io
 HOSTNAME = "kubernetes.io/hostname"
 # So many different taints, and kinds of nodes, are tried: the commonest.
 MOST_KINDS = 12
+# How the name of a node that is only thought of ends.
+TWIN = "-twin"
 
 
 def of_pod(trial: Trial, classes: list[Obj]) -> Iterator[Change]:
@@ -242,17 +244,25 @@ def _shapes(nodes: list[NodeInfo]) -> list[NodeInfo]:
 def another(node: NodeInfo, name: str = "") -> NewNode:
     """One more node like another, with the pods that a DaemonSet puts on each."""
     assert node.obj is not None
-    name = name or f"{node.name}-twin"
-    labels = {
-        key: name if value == node.name else value for key, value in node.labels.items()
-    }  # fmt: skip
-    obj = with_(with_(node.obj, ("metadata", "name"), name), ("metadata", "labels"), labels)
-    everywhere = [
+    model = NewNode(node.obj, tuple(filter(is_daemon, node.pods)))
+    return _renamed(model, name or f"{node.name}{TWIN}")
+
+
+def copies(new: NewNode, count: int) -> tuple[NewNode, ...]:
+    """So many new nodes like one."""
+    first = name_of(new.obj)
+    return (new, *(_renamed(new, f"{first}-{number}") for number in range(2, count + 1)))
+
+
+def _renamed(model: NewNode, name: str) -> NewNode:
+    old = name_of(model.obj)
+    labels = {key: name if value == old else value for key, value in labels_of(model.obj).items()}
+    obj = with_(with_(model.obj, ("metadata", "name"), name), ("metadata", "labels"), labels)
+    pods = [
         pod._replace(key=f"{pod.key}-{name}", uid=f"{pod.uid}-{name}", node=name)
-        for pod in node.pods
-        if is_daemon(pod)
+        for pod in model.pods
     ]
-    return NewNode(obj, tuple(everywhere))
+    return NewNode(obj, tuple(pods))
 
 
 def is_daemon(pod: PodInfo) -> bool:

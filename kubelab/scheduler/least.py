@@ -2,22 +2,24 @@
 
 Whoever uses these asks for one round after the other, and stops at the first of which something can
 be done. If no pair helps either, all changes are tried at once, and those that were not needed are
-taken back, the dearest first.
+taken back, the dearest first. Where other pods wait too and would fill a node that is changed or
+added, as many nodes are named as leave room for this pod.
 
 In Kubernetes: nothing like it.
 """
 
 from __future__ import annotations
 
+from bisect import bisect_left
 from collections.abc import Iterator, Sequence
 from heapq import heappop, heappush
 from itertools import combinations
 from typing import NamedTuple
 
-from kubelab.api.objects import Obj, name_of
+from kubelab.api.objects import Obj, controller_of, name_of
 from kubelab.scheduler.amounts import LOWER, Amount, amounts, largest
-from kubelab.scheduler.changes import is_daemon, of_nodes, of_pod
-from kubelab.scheduler.trial import Change, Trial
+from kubelab.scheduler.changes import copies, is_daemon, of_nodes, of_pod, recovered, uncordoned
+from kubelab.scheduler.trial import Change, Trial, priority_of
 
 # What a second change costs beside itself.
 TOGETHER = 1.0
@@ -25,6 +27,8 @@ TOGETHER = 1.0
 VICTIM = 0.2
 # Of the nodes that would do, so many are tried one by one.
 CHECKED = 5
+# So many nodes are changed together at most, and what each further one costs.
+MOST_NODES, FURTHER = 100, 0.1
 
 
 class Solution(NamedTuple):
@@ -34,11 +38,14 @@ class Solution(NamedTuple):
     nodes: tuple[str, ...]
     # Pods that would be evicted.
     victims: tuple[str, ...] = ()
+    # How many nodes have to change; if it is one, any of `nodes` will do.
+    together: int = 1
 
     @property
     def cost(self) -> float:
         """What all of it costs people."""
         total = sum(change.cost for change in self.changes) + VICTIM * len(self.victims)
+        total += FURTHER * (self.together - 1)
         return total + TOGETHER * (len(self.changes) - 1)
 
 
@@ -137,8 +144,10 @@ def _settled(
     if not any(change.on or change.new for change in others):
         changes = (*others, *_exact(trial, sizes, others))
         outcome, victims = trial.run(changes)
-        # A pod that belongs on each node would only come back and wait in its turn.
-        if outcome is None or any(is_daemon(victim) for victim in victims):
+        # A pod that belongs on each node, or has the same owner, would only wait in its turn.
+        own = controller_of(trial.pod)
+        same = own is not None and any(controller_of(victim.obj) == own for victim in victims)
+        if outcome is None or same or any(is_daemon(victim) for victim in victims):
             return None
         names = tuple([node.name for node in outcome.feasible])
         return Solution(changes, names, tuple([victim.key for victim in victims]))
@@ -150,16 +159,48 @@ def _settled(
             good.append(name)
             lowered = _exact(trial, sizes, alone) if lowered is None else lowered
     if lowered is None:
-        return None
+        return None if sizes else _several(trial, others, names)
     return Solution((*others, *lowered), (*good, *(names[CHECKED:] if not sizes else ())))
 
 
-def only(changes: Sequence[Change], name: str) -> tuple[Change, ...]:
-    """The same changes, of the nodes carried out on one alone."""
+def _several(trial: Trial, changes: list[Change], names: tuple[str, ...]) -> Solution | None:
+    """The fewest nodes that leave room for the pod when the others that wait have been placed."""
+    new = any(change.new for change in changes)
+    if new and any(change.on for change in changes):
+        return None
+
+    def changed(count: int) -> tuple[Change, ...]:
+        if not new:
+            return only(changes, *names[:count])
+        return tuple(
+            one._replace(new=copies(one.new[0], count)) if one.new else one
+            for one in only(changes, names[0])
+        )
+
+    most = min(len(trial.rivals(priority_of(trial.pod))) + 1, MOST_NODES)
+    counts = range(2, (most if new else min(most, len(names))) + 1)
+    if not counts or not trial.nodes(changed(counts[-1])):
+        return None
+    count = counts[bisect_left(counts, True, key=lambda one: bool(trial.nodes(changed(one))))]
+    found = changed(count)
+    return Solution(found, next(one.names for one in found if one.names), together=count)
+
+
+def contested(trial: Trial) -> Iterator[Solution]:
+    """Cordoned and lost nodes that would take the pod, but not after the others that wait."""
+    for change in of_nodes(trial):
+        names = trial.nodes([change]) if change.node in (uncordoned, recovered) else ()
+        if names and _settled(trial, [], [change], names) is None:
+            yield Solution((change,), names)
+
+
+def only(changes: Sequence[Change], *names: str) -> tuple[Change, ...]:
+    """The same changes, of the nodes carried out on these alone."""
     return tuple(
         change._replace(
-            on=(name,) if name in change.on else change.on,
-            new=tuple(node for node in change.new if name_of(node.obj) in (name, "")),
+            on=tuple(name for name in names if name in change.on),
+            new=tuple(node for node in change.new if name_of(node.obj) in names),
+            chosen=True,
         )
         for change in changes
     )

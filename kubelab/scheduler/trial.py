@@ -1,8 +1,8 @@
 """Trying a change in thought: which nodes would take a pod, were it or some nodes different?
 
 A change is tried in a real scheduling cycle over all nodes, on the scheduler of a copied world; its
-picture of the nodes is changed for the one cycle and then put back. Nothing is sent. Where a single
-node changes, others that wait may have their turn first: they are placed there before our pod.
+picture of the nodes is changed for the one cycle and then put back. Nothing is sent. Where nodes
+change, others that wait may have their turn first: they are placed there before our pod.
 
 In Kubernetes: nothing like it; the autoscaler simulates the filters on nodes that it may add.
 """
@@ -12,7 +12,7 @@ from __future__ import annotations
 from collections.abc import Callable, Iterable, Sequence
 from typing import Any, NamedTuple
 
-from kubelab.api.objects import EMPTY, Obj, freeze, get, thaw
+from kubelab.api.objects import EMPTY, Obj, freeze, get, key_of, name_of, thaw
 from kubelab.scheduler.cycle import Outcome, run_pre_filter, sift
 from kubelab.scheduler.filtering import Block, check
 from kubelab.scheduler.framework import Cycle, Status, unresolvable
@@ -35,7 +35,7 @@ class NewNode(NamedTuple):
 
 
 class Change(NamedTuple):
-    """One thing that could be different: in the pod, or on any one of some nodes."""
+    """One thing that could be different: in the pod, or on some nodes."""
 
     words: str
     # What it costs people, from 1 (a line in a manifest) on.
@@ -49,6 +49,13 @@ class Change(NamedTuple):
     # Objects that would have to be created; the pod is then changed by `written` alone, if at all.
     objects: tuple[Obj, ...] = ()
     written: Callable[[Spec], object] | None = None
+    # Whether all the nodes that it names are to change; else any one of them is still to be chosen.
+    chosen: bool = False
+
+    @property
+    def names(self) -> tuple[str, ...]:
+        """The nodes that are changed or new."""
+        return (*self.on, *(name_of(node.obj) for node in self.new))
 
 
 class Trial:
@@ -78,8 +85,7 @@ class Trial:
         """The nodes that would take the pod; of changed or new nodes only these, if any are."""
         outcome, _ = self.run(changes)
         found = [node.name for node in outcome.feasible] if outcome is not None else []
-        named = {name for change in changes for name in change.on}
-        named |= {node.obj["metadata"]["name"] for change in changes for node in change.new}
+        named = {name for change in changes for name in change.names}
         return tuple(name for name in found if not named or name in named)
 
     def run(self, changes: Sequence[Change] = ()) -> tuple[Outcome | None, tuple[PodInfo, ...]]:
@@ -88,7 +94,7 @@ class Trial:
         if info.gates or self.profile is None:
             return None, ()
         before = self._alter(changes)
-        first = self._crowd(info, next(iter(before))) if len(before) == 1 else []
+        first = self._crowd(info, list(before)) if any(one.chosen for one in changes) else []
         try:
             handle, now = self.scheduler.handle, self.scheduler.now
             cycle = Cycle(info, self.profile, handle, now)
@@ -132,21 +138,23 @@ class Trial:
                     self.cache.add_pod(pod)
         return before
 
-    def _crowd(self, own: PodInfo, name: str) -> list[str]:
-        """Puts those on a changed node that wait as well and may have their turn before our pod."""
+    def rivals(self, least: int) -> list[PodInfo]:
+        """Those that wait as well, and may have their turn before a pod of this priority."""
+        others = (queued.pod for queued in self.scheduler.queue.pods.values())
+        own = key_of(self.pod)
+        return [pod for pod in others if pod.key != own and pod.priority >= least and not pod.gates]
+
+    def _crowd(self, own: PodInfo, names: list[str]) -> list[str]:
+        """Spreads the rivals over changed nodes, as far as these take them."""
         placed: list[str] = []
-        for queued in self.scheduler.queue.pods.values():
-            other, node = queued.pod, self.cache.get(name)
-            if node is None:
-                break
-            if other.key == own.key or other.priority < own.priority:
-                continue
+        for other in self.rivals(own.priority):
             # Most that wait lack room, which is asked at once.
-            if other.gates or not has_room(self.scheduler, other, name):
-                continue
-            if refusal(self.scheduler, other, name) is None:
+            roomy = (name for name in names if has_room(self.scheduler, other, name))
+            name = next((one for one in roomy if refusal(self.scheduler, other, one) is None), "")
+            if name:
                 self.cache.add_pod(other._replace(node=name))
                 placed.append(other.key)
+                names = [*(one for one in names if one != name), name]
         return placed
 
 

@@ -155,7 +155,15 @@ def crowds(seed: int) -> tuple[list[Any], list[str]]:
                 "metadata": {"name": name},
                 "spec": {**limit, "selector": {"matchLabels": {"app": name}}},
             })  # fmt: skip
-    return found, chance.choice([["a-1"], ["b-1"], ["a-1", "a-2"], ["a-1", "a-2", "gpu-1"]])
+    away = chance.choice([["a-1"], ["b-1"], ["a-1", "a-2"], ["a-1", "a-2", "gpu-1"]])
+    if chance.random() < 0.6:
+        made = {**crowd("set", chance.randint(2, 4), {}), "kind": "StatefulSet"}
+        made["spec"]["podManagementPolicy"] = chance.choice(["OrderedReady", "Parallel"])
+        found.append(made)
+    if chance.random() < 0.4:
+        pinned = {"tolerations": [{"operator": "Exists"}], "nodeSelector": {HOST: away[0]}}
+        found.append(crowd("pinned", 2, pinned))
+    return found, away
 
 
 REASONS = (

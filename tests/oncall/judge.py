@@ -30,6 +30,7 @@ READ = (
 PLACED = "it has a node"
 # The pods of FIRST.
 LOAD = 4
+STEADY_SECONDS = 3
 
 
 class Finding(NamedTuple):
@@ -43,11 +44,12 @@ class Finding(NamedTuple):
 
 
 class Counts(NamedTuple):
-    """Pods that found a place elsewhere, that wait, and that stayed."""
+    """Pods that found a place elsewhere, that wait, that budgets hold, and all others."""
 
     moved: int
     waiting: int
     held: int
+    unreplaced: int
 
 
 class Judge:
@@ -200,26 +202,35 @@ class Judge:
         self.until(lambda: sum(map(settled, self.pods())) == count, 40)
         time.sleep(2)  # The budgets have counted them.
         old = {pod["metadata"]["uid"] for pod in self.pods()}
+        hit = sum(_is_on(pod, away) and "ownerReferences" in pod["metadata"] for pod in self.pods())
         cluster = Cluster.from_dump(self.read())
         found = changes.ask(cluster, change, away)
         waiting = sum(len(one.pods) for one in found.waiting)
         held = sum(len(one.pods) for one in found.blocked)
-        ours = Counts(sum(found.moved.values()), waiting, held)
+        unreplaced = sum(len(one.pods) for one in found.unreplaced)
+        ours = Counts(sum(found.moved.values()), waiting, held, unreplaced)
         if change == "drain":
             options = "--ignore-daemonsets --force --timeout=8s"
             self.plane.kubectl(["drain", *away, *options.split()], ".")
         else:
             for name in away:
                 self.plane.stop_node(name)
-        real, end = Counts(0, 0, 0), time.monotonic() + seconds
-        while time.monotonic() < end and real != ours:
+        real, same, end = Counts(0, 0, 0, 0), 0, time.monotonic() + seconds
+        # What agrees for a moment may be on its way to something else.
+        while time.monotonic() < end and same < STEADY_SECONDS:
             time.sleep(1)
-            new = [pod for pod in self.pods() if pod["metadata"]["uid"] not in old]
-            bound = sum("nodeName" in pod["spec"] for pod in new)
-            here = [pod for pod in self.pods() if pod["spec"].get("nodeName") in away]
-            stay = sum("deletionTimestamp" not in pod["metadata"] for pod in here)
-            real = Counts(bound, len(new) - bound, stay)
+            pods = [pod for pod in self.pods() if "deletionTimestamp" not in pod["metadata"]]
+            new = [pod for pod in pods if pod["metadata"]["uid"] not in old]
+            bound = sum("nodeName" in pod["spec"] and not _is_on(pod, away) for pod in new)
+            waits = sum("nodeName" not in pod["spec"] for pod in new)
+            stay = sum(_is_on(pod, away) for pod in pods if pod not in new) * (change == "drain")
+            real = Counts(bound, waits, stay, hit - bound - waits - stay)
+            same = same + 1 if real == ours else 0
         return ours, real
+
+
+def _is_on(pod: Any, nodes: list[str]) -> bool:
+    return pod["spec"].get("nodeName") in nodes
 
 
 def outcome(before: dict[str, Any], situation: list[Any]) -> str:

@@ -61,10 +61,10 @@ def runs(cluster: Cluster, name: str) -> bool:
 
 
 def more(remedy: Any) -> Any:
-    """The same remedy with one unit more of the amount that it names; None if it names none."""
+    """The same remedy with one unit more of the cpu or the bytes that it names, or None."""
     (step,) = remedy.steps if len(remedy.steps) == 1 else (None,)
     words = remedy.words.split()
-    if words[:2] != ["ask", "for"] or words[2] == "no":
+    if words[:2] != ["ask", "for"] or words[2] == "no" or "/" in words[3]:
         return None
     patch = thaw(step.patch)
     asks = patch["spec"]["containers"][0]["resources"]["requests"]
@@ -101,3 +101,44 @@ def test_each_remedy_makes_the_pod_run(seed: int) -> None:
             twin = cluster.fork()
             beyond(twin)
             assert not runs(twin, "web"), (seed, beyond)
+
+
+@pytest.mark.parametrize(("cordoned", "words"), [
+    (0, "add 3 nodes like node-1, as other pods wait too"),
+    (3, "uncordon node-2, node-3 and node-4, as other pods wait too"),
+])  # fmt: skip
+def test_enough_nodes_are_named_for_all_that_wait(cordoned: int, words: str) -> None:
+    """Two pods fit on a node and five wait: with three more nodes all of them run."""
+    cluster = Cluster(nodes=1 + cordoned, dns=False)
+    cluster.settle()
+    for number in range(cordoned):
+        cluster.kubectl(f"cordon node-{number + 2}")
+    cluster.kubectl("create deployment web --image=nginx --replicas=0")
+    cluster.kubectl("set resources deployment web --requests=cpu=1500m")
+    cluster.kubectl("scale deployment web --replicas=7")
+    cluster.settle()
+
+    def waiting(c: Cluster) -> list[str]:
+        pods = c.list("Pod", "default")
+        return [one["metadata"]["name"] for one in pods if not one["spec"].get("nodeName")]
+
+    found = cluster.scheduler.remedies(waiting(cluster)[0])
+    (remedy,) = [one for one in found if one.words == words]
+    twin = cluster.fork()
+    remedy(twin)
+    twin.run(30)
+    assert (len(waiting(cluster)), waiting(twin)) == (5, [])
+
+
+def test_a_pod_is_not_told_to_evict_its_sibling() -> None:
+    """Then that one would wait."""
+    cluster = Cluster(nodes=1, dns=False)
+    cluster.settle()
+    cluster.kubectl("create priorityclass high --value=10")
+    cluster.kubectl("create deployment web --image=nginx --replicas=0")
+    cluster.kubectl("set resources deployment web --requests=cpu=3")
+    cluster.kubectl("scale deployment web --replicas=2")
+    cluster.settle()
+    said = cluster.diagnose("deploy/web").text()
+    assert "add a node" in said
+    assert "priority" not in said

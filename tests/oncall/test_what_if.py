@@ -132,6 +132,34 @@ def test_requests_and_weights_are_answered_in_thought(cluster: Cluster) -> None:
     assert 0 <= len(found.numbers["elsewhere"]) <= found.numbers["looked"]
 
 
+@pytest.mark.parametrize("encoding", ["utf-8", "utf-8-sig", "utf-16"])
+def test_manifests_are_applied_as_kubectl_would(cluster: Cluster, tmp_path: Path, encoding) -> None:
+    """From a file as any system saves it or from its folder, into the namespace that is meant."""
+    (tmp_path / "large.yaml").write_text(LARGE.format(cpu="9"), encoding, newline="\r\n")
+    (tmp_path / "README.md").write_text("Not a manifest.")
+    for path in (tmp_path, tmp_path / "large.yaml"):
+        found = changes.ask(cluster, "apply", [str(path)], "kube-public")
+        assert found.text().startswith("kube-public/large has waited for a node")
+        assert "finds no place" not in found.text()
+
+
+def test_whom_a_rollout_preempts_is_told(cluster: Cluster, tmp_path: Path) -> None:
+    """A pod of higher priority runs, and what it has evicted finds no place."""
+    urgent = LARGE.format(cpu="3500m").replace("spec: {", "spec: {priorityClassName: high, ")
+    high = "apiVersion: scheduling.k8s.io/v1\nkind: PriorityClass\nmetadata: {name: high}\nvalue: 9"
+    (tmp_path / "urgent.yaml").write_text(f"{high}\n---{urgent}")
+    text = changes.ask(cluster, "apply", [str(tmp_path)]).text()
+    assert "1 pod finds no place:\n  1 of default/db" in text
+
+
+def test_another_schedulers_pods_are_not_counted(cluster: Cluster) -> None:
+    """One sentence says who decides."""
+    twin = cluster.fork()
+    twin.apply(LARGE.format(cpu="1").replace("spec: {", "spec: {schedulerName: volcano, "))
+    with pytest.raises(ValueError, match="the scheduler volcano decides on default/large"):
+        changes.ask(twin, "fit", ["large"])
+
+
 WRONG = [
     ("drain nosuch", 'nodes "nosuch" not found'),
     ("lose zone=x", "no node has topology.kubernetes.io/zone=x"),
@@ -140,6 +168,7 @@ WRONG = [
     ("requests cpu=2", "give a share"),
     ("weights Nosuch=1", "Nosuch"),
     ("apply nosuch.yaml", "No such file"),
+    ("fit svc/solo", "default/solo is a Service: name a pod"),
     ("fit deploy/nosuch", 'deployments.apps "nosuch" not found'),
 ]
 

@@ -1,0 +1,98 @@
+"""How many more of a pod fit: placed in thought, one after the other, until no node takes one.
+
+Quotas may allow fewer; that is reckoned from what they have left.
+
+In Kubernetes: sigs.k8s.io/cluster-capacity.
+"""
+
+from __future__ import annotations
+
+from collections import Counter
+from typing import Any
+
+from kubelab.api import quantity, quotas
+from kubelab.api.errors import ApiError
+from kubelab.api.objects import Obj, get, key_of, name_of, namespace_of, with_
+from kubelab.api.rest import kind_of, url
+from kubelab.oncall.answer import counted
+from kubelab.oncall.owners import KINDS
+from kubelab.oncall.steps import DRY, bare
+from kubelab.oncall.templates import next_pod, own_claims, pods_of
+from kubelab.oncall.thought import Thought, place
+from kubelab.oncall.waiting import reasons_of
+from kubelab.scheduler.podinfo import parse_pod
+
+# So many pods are placed at most.
+MOST_PLACED = 20_000
+# What there can be more of; a DaemonSet has as many pods as there are nodes.
+SCALED = ("Pod", "CronJob", *(kind for kind in KINDS if kind != "DaemonSet"))
+
+
+def fit(cluster: Any, kind: str, obj: Obj) -> Thought:
+    """How many more of a pod fit, of a workload's or of one by itself; `cluster` is a copy.
+
+    Raises ApiError, ValueError.
+    """
+    about = key_of(obj)
+    if kind not in SCALED:
+        raise ValueError(f"{about} is a {kind}: name a pod, or a workload such as deploy/web")
+    scheduler, pod = cluster.scheduler.component(), _model(cluster, kind, obj)
+    claims = own_claims(obj)
+    info = parse_pod(_without_volumes(pod, claims))._replace(node="", gates=())
+    if info.scheduler_name not in scheduler.profiles:
+        raise ValueError(f"the scheduler {info.scheduler_name} decides on {about}; we cannot say")
+    nodes, why = Counter[str](), None
+    for number in range(MOST_PLACED):
+        name = f"fit-{number}"
+        one = info._replace(key=f"{info.namespace}/{name}", uid=name, name=name)
+        node, why = place(scheduler, one)
+        if not node:
+            break
+        nodes[node] += 1
+    count = nodes.total()
+    lines = [f"No more of {about} fits."]
+    if count:
+        many = f"{'At least ' if why is None else ''}{count:,} more of {about}"
+        lines = [f"{many} {'fits' if count == 1 else 'fit'}, on {counted(len(nodes), 'node')}."]
+    reasons = reasons_of(scheduler, why) if why is not None else ()
+    if reasons:
+        lines += ["Then:" if count else "For:", *(f"  {reason}" for reason in reasons)]
+    allowed, quota, resource = min([(count, "", ""), *_allowed(cluster.moment(), pod)])
+    if quota:
+        lines.append(f"But the quota {quota} allows {allowed:,} more: {resource} ends first.")
+    volumes = " We cannot say where their new volumes could be made." if claims else ""
+    lines.append(f"Certain. Nothing was created.{volumes}")
+    numbers = {"fit": count, "allowed": allowed, "nodes": dict(nodes), "then": list(reasons)}
+    return Thought(tuple(lines), numbers)
+
+
+def _model(cluster: Any, kind: str, obj: Obj) -> Obj:
+    """The pod of which more are wanted: the newest, or one as the API server would make it."""
+    if kind == "Pod":
+        return obj
+    if pods := pods_of(cluster.moment(), obj):
+        return max(pods, key=lambda pod: get(pod, "metadata", "creationTimestamp", default=""))
+    answer = cluster.request("POST", url(kind_of("Pod"), namespace_of(obj)) + DRY, next_pod(obj))
+    if answer.status >= 400:
+        raise ApiError(answer.body)
+    return bare(answer.body)
+
+
+def _without_volumes(pod: Obj, names: list[str]) -> Obj:
+    """The pod without volumes that are its own: each further pod gets others."""
+    kept = [one for one in get(pod, "spec", "volumes", default=()) if one["name"] not in names]
+    found: Obj = with_(pod, ("spec", "volumes"), kept) if names else pod
+    return found
+
+
+def _allowed(moment: Any, pod: Obj) -> list[tuple[int, str, str]]:
+    """How many more of a pod each quota allows, with the quota and the resource."""
+    found = []
+    for quota in moment.list("ResourceQuota", namespace_of(pod)):
+        used = get(quota, "status", "used", default={})
+        for resource, hard in get(quota, "spec", "hard", default={}).items():
+            counts = quotas.kind_counted(resource) == "v1/Pod" and quotas.in_scopes(pod, quota)
+            if counts and (each := quotas.pod_use(pod, resource)):
+                left = quantity.parse(hard) - quantity.parse(used.get(resource, "0"))
+                found.append((max(0, left // each), name_of(quota), resource))
+    return found

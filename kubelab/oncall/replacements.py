@@ -1,0 +1,212 @@
+"""What has become of the pods that a change hits: replaced, waiting, or not replaced and why.
+
+A pod is hit if it was deleted or has failed, or if its node has become unreachable. Its owner's new
+pods are its replacements. Every pod that is hit is accounted for, unless its owner wants fewer.
+
+In Kubernetes: nothing like it; one would compare `kubectl get pods` before and after.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Collection
+from typing import Any, NamedTuple
+
+from kubelab.api.objects import Obj, controller_of, get, key_of, name_of, namespace_of, uid_of
+from kubelab.api.podstatus import is_true
+from kubelab.controllers.nodetaints import UNREACHABLE
+from kubelab.controllers.tainteviction import patience_seconds
+from kubelab.oncall.answer import named, spoken
+from kubelab.oncall.owners import KINDS, OVER
+from kubelab.oncall.refused import refused_with
+from kubelab.oncall.templates import belongs_to_node, owner_of, owner_uid, wanted
+from kubelab.sim.kernel import SECOND, parse_timestamp
+
+SILENT = Obj(key=UNREACHABLE, effect="NoExecute")
+
+
+class Unreplaced(NamedTuple):
+    """Pods of one owner that no pod on another node replaces, and why."""
+
+    owner: str
+    pods: tuple[str, ...]
+    reason: str
+
+
+class Workload:
+    """The pods of one owner after a change; a pod without an owner is a workload by itself."""
+
+    def __init__(self, owner: Obj | None, pod: Obj) -> None:
+        self.owner = owner
+        # A CronJob is named for its Jobs, and an operator's resource for its pods.
+        ref = controller_of(owner if owner is not None else pod)
+        self.name = key_of(owner if owner is not None else pod)
+        if ref is not None and (owner is None or ref["kind"] == "CronJob"):
+            self.name = f"{namespace_of(pod)}/{ref['name']}"
+        # Old pods that are deleted or have failed, and those that stay on an unreachable node.
+        self.gone: list[Obj] = []
+        self.stranded: list[Obj] = []
+        # New pods with a node, and without one.
+        self.placed: list[Obj] = []
+        self.waiting: list[Obj] = []
+        # How many of its pods, old and new, count as replicas.
+        self.current = 0
+
+
+class Replacements:
+    """The pods of a cluster beside those of its copy, in which the `silent` nodes are lost."""
+
+    def __init__(self, cluster: Any, twin: Any, silent: Collection[str]) -> None:
+        self._twin, self._silent = twin, silent
+        self._now, self._then = twin.moment(), cluster.moment()
+        self.before = {uid_of(pod): pod for pod in self._then.list("Pod")}
+        self.after = {uid_of(pod): pod for pod in self._now.list("Pod")}
+        # By the UID of the owner with the template, and of the pod's own controller.
+        self._workloads: dict[str, Workload] = {}
+        self._controlled: dict[str, Workload] = {}
+        # By the owner's name: how many have moved, and who waits.
+        self.moved: dict[str, int] = {}
+        self.waiting: dict[str, list[Obj]] = {}
+        self.unreplaced: list[Unreplaced] = []
+        # Pods that waited before and have a node now; pods without an owner that were hit.
+        self.started: list[str] = []
+        self.lost: list[str] = []
+        # What cannot be said.
+        self.unsure: list[str] = []
+        # When the last replacement was made.
+        self.last_ns = 0
+        self._sort_old()
+        self._sort_new()
+        for workload in self._workloads.values():
+            self._account_for(workload)
+        self.unreplaced.sort(key=lambda one: -len(one.pods))
+
+    def _of(self, pod: Obj) -> Workload:
+        key = owner_uid(pod) or uid_of(pod)
+        if key not in self._controlled:
+            owner = owner_of(self._now, pod) or owner_of(self._then, pod)
+            whole = key if owner is None else uid_of(owner)
+            self._controlled[key] = self._workloads.setdefault(whole, Workload(owner, pod))
+        return self._controlled[key]
+
+    def _sort_old(self) -> None:
+        for uid, pod in self.before.items():
+            node, now = _node_of(pod), self.after.get(uid)
+            if not node or _is_over(pod) or belongs_to_node(pod):
+                continue
+            if is_leaving(pod) and node not in self._silent:
+                continue
+            if now is None or is_leaving(now) or get(now, "status", "phase") == "Failed":
+                self._of(pod).gone.append(pod)
+            elif node in self._silent and not _is_over(now):
+                self._of(pod).stranded.append(pod)
+
+    def _sort_new(self) -> None:
+        for uid, pod in self.after.items():
+            if is_leaving(pod) or get(pod, "status", "phase") == "Failed":
+                continue
+            workload, old = self._of(pod), self.before.get(uid)
+            workload.current += not _is_over(pod)
+            if old is not None:
+                if _node_of(pod) and not _node_of(old):
+                    self.started.append(key_of(pod))
+            elif not _node_of(pod):
+                workload.waiting.append(pod)
+            else:
+                workload.placed.append(pod)
+
+    def _account_for(self, workload: Workload) -> None:
+        name, gone = workload.name, workload.gone
+        if workload.waiting:
+            self.waiting.setdefault(name, []).extend(workload.waiting)
+        if not gone and not workload.stranded:
+            return
+        if workload.owner is None and controller_of([*gone, *workload.stranded][0]) is None:
+            self.lost += map(key_of, [*gone, *workload.stranded])
+            return
+        if workload.stranded:
+            self._add(workload, workload.stranded, self._why_stranded(workload.stranded[0]))
+        nodes = {_node_of(pod) for pod in gone}
+        back = [pod for pod in workload.placed if _node_of(pod) in nodes and self._is_cordoned(pod)]
+        if back:
+            self._add(workload, back, "it tolerates the cordon, and comes back to its node")
+        moved = [pod for pod in workload.placed if pod not in back][: len(gone)]
+        if moved:
+            self.moved[name] = self.moved.get(name, 0) + len(moved)
+            times = (parse_timestamp(pod["metadata"]["creationTimestamp"]) for pod in moved)
+            self.last_ns = max(self.last_ns, *times)
+        left = len(gone) - len(moved) - len(back) - len(workload.waiting)
+        if left > 0:
+            self._never_made(workload, left)
+
+    def _add(self, workload: Workload, pods: list[Obj], reason: str) -> None:
+        self.unreplaced.append(Unreplaced(workload.name, tuple(map(key_of, pods)), reason))
+
+    def _is_cordoned(self, pod: Obj) -> bool:
+        return bool(get(self._node(pod), "spec", "unschedulable"))
+
+    def _node(self, pod: Obj) -> Obj | None:
+        found: Obj | None = self._now.find(self._now.row_of("Node"), _node_of(pod), "")
+        return found
+
+    def _why_stranded(self, pod: Obj) -> str:
+        """Why a pod is still on an unreachable node."""
+        patience = patience_seconds([SILENT], pod)
+        if patience is None:
+            return "it tolerates an unreachable node for ever, and is not evicted"
+        taints = get(self._node(pod), "spec", "taints", default=())
+        if any(taint["effect"] == SILENT["effect"] for taint in taints):
+            long = spoken(round(patience * SECOND))
+            return f"it is not evicted yet: it tolerates an unreachable node for {long}"
+        return "it is not evicted: evictions slow down or stop while many nodes are unreachable"
+
+    def _never_made(self, workload: Workload, left: int) -> None:
+        """Tells why so many pods that are gone have no replacement, if their owner misses them."""
+        known, first = workload.owner, workload.gone[0]
+        if known is None or known["kind"] not in KINDS:
+            kind = get(controller_of(first), "kind") if known is None else known["kind"]
+            pods = named([key_of(pod) for pod in workload.gone])
+            self.unsure.append(f"whether the controller of {kind} {workload.name} replaces {pods}")
+            return
+        row = self._now.row_of(known["kind"])
+        owner = self._now.find(row, name_of(known), namespace_of(known))
+        if owner is None or get(owner, "spec", "suspend") or _is_complete(owner):
+            return
+        missing = min(left, wanted(owner) - workload.current)
+        if missing > 0:
+            # Those that are still there hold up their replacements.
+            ordered = sorted(workload.gone, key=lambda pod: uid_of(pod) not in self.after)
+            self._add(workload, ordered[:missing], self._why_missing(owner, ordered[0]))
+
+    def _why_missing(self, owner: Obj, old: Obj) -> str:
+        """Why an owner makes no pod in the place of an old one."""
+        kind = owner["kind"]
+        for row in get(owner, "status", "conditions", default=()):
+            if row["type"] in ("Failed", "FailureTarget") and row["status"] == "True":
+                return f"its {kind} has failed: {row.get('message') or row['reason']}"
+        if refusal := refused_with(self._twin.fork(), owner):
+            return f"a new pod is refused: {refusal}"
+        if uid_of(old) in self.after:
+            waits = f"its {kind} waits until the old pod is gone"
+            if _node_of(old) in self._silent:
+                return f"{waits}: until the node is back, deleted or tainted out-of-service"
+            return waits
+        if kind == "StatefulSet":
+            return "its StatefulSet waits until the pods before it are ready"
+        return f"its {kind} has not created one yet"
+
+
+def is_leaving(pod: Obj) -> bool:
+    """Whether a pod is being deleted."""
+    return bool(pod["metadata"].get("deletionTimestamp"))
+
+
+def _is_complete(owner: Obj) -> bool:
+    return is_true(owner.get("status"), "Complete")
+
+
+def _is_over(pod: Obj) -> bool:
+    return get(pod, "status", "phase") in OVER
+
+
+def _node_of(pod: Obj) -> str:
+    return str(get(pod, "spec", "nodeName", default=""))

@@ -1,0 +1,77 @@
+"""What a copy of a real cluster cannot know about a change: only that which matters to this one.
+
+In Kubernetes: nothing like it.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Iterator
+from typing import Any, NamedTuple
+
+from kubelab.api.errors import ApiError
+from kubelab.api.objects import get, key_of, labels_of, name_of, namespace_of
+from kubelab.imported import wanted
+from kubelab.oncall.answer import counted
+from kubelab.scheduler.changes import CONTROL_PLANE
+
+# Kinds without which it is unsure what becomes of a new pod.
+FOR_NEW_PODS = (
+    "deployments", "replicasets", "statefulsets", "persistentvolumes", "persistentvolumeclaims",
+    "resourcequotas", "limitranges", "priorityclasses",
+)  # fmt: skip
+
+
+class Change(NamedTuple):
+    """What a change has led to: whether pods moved, wait or were evicted, and the nodes lost."""
+
+    moved: bool
+    waiting: bool
+    evicted: bool
+    silent: Collection[str]
+
+
+def of_change(cluster: Any, twin: Any, change: Change) -> Iterator[str]:
+    """What else may happen in the real cluster; nothing for a cluster that is no copy of one."""
+    report = getattr(cluster, "imported", None)
+    if report is None:
+        return
+    facts, new = report.facts, change.moved or change.waiting
+    if change.waiting and facts.autoscaler:
+        yield f"whether {facts.autoscaler} adds a node (ask kubelab what-if add)"
+    if new and facts.read.get("MutatingWebhookConfiguration"):
+        yield "what webhooks change in new pods; here they get the sidecars of their siblings"
+    matter = [*FOR_NEW_PODS * new, *["poddisruptionbudgets"] * change.evicted]
+    for refusal in facts.refused:
+        if (plural := refusal.resource.partition(".")[0]) in matter:
+            yield f"no {plural} were read, so {wanted.price(refusal.resource)}"
+    yield from _control_plane(cluster.moment(), change.silent)
+    yield from _autoscalers(cluster.moment(), twin.moment())
+
+
+def _control_plane(moment: Any, silent: Collection[str]) -> Iterator[str]:
+    """In a copy the control plane runs on no node, so it outlives them all."""
+    nodes = [name_of(node) for node in moment.list("Node") if CONTROL_PLANE in labels_of(node)]
+    if lost := sum(name in silent for name in nodes):
+        loses = f"it loses {lost} of {counted(len(nodes), 'node')}"
+        yield f"whether the control plane goes on, as it does here: {loses}"
+
+
+def _autoscalers(before: Any, after: Any) -> Iterator[str]:
+    """No HorizontalPodAutoscaler acts in a copy; a real one undoes what is scaled by hand."""
+    for scaler in after.list("HorizontalPodAutoscaler"):
+        spec = scaler["spec"]
+        ref, space = spec["scaleTargetRef"], namespace_of(scaler)
+        try:
+            then, now = (
+                get(moment.get(ref["kind"], ref["name"], space), "spec", "replicas")
+                for moment in (before, after)
+            )
+        except ApiError:
+            continue
+        # At zero replicas an autoscaler does nothing.
+        if now and now != then:
+            bounds = f"between {spec.get('minReplicas', 1)} and {spec['maxReplicas']}"
+            yield (
+                f"how long {space}/{ref['name']} has {counted(now, 'replica')}: "
+                f"the HorizontalPodAutoscaler {key_of(scaler)} sets them {bounds}"
+            )

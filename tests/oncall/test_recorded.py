@@ -1,0 +1,116 @@
+"""The questions of a person on call, asked of the dump of a real cluster of 200 nodes.
+
+What the real cluster did is in `tests/data/README.md`; where nothing was recorded, the answer is
+reckoned a second time, from the objects alone.
+"""
+
+from __future__ import annotations
+
+from collections import Counter
+
+import pytest
+
+from kubelab import Cluster
+from kubelab.api import quantity
+from kubelab.oncall import changes
+from tests.imported.test_report import DATA
+from tests.oncall.test_remedies import more
+
+pytestmark = pytest.mark.slow
+
+
+@pytest.fixture(scope="module")
+def real() -> Cluster:
+    """The cluster, once each waiting pod has its verdict."""
+    cluster = Cluster.from_dump(DATA)
+    cluster.settle()
+    return cluster
+
+
+def pods_of(cluster: Cluster) -> dict:
+    """All pods by namespace and name."""
+    found = cluster.moment().list("Pod")
+    return {f"{pod['metadata']['namespace']}/{pod['metadata']['name']}": pod for pod in found}
+
+
+def test_controllers_find_nothing_to_do(real: Cluster) -> None:
+    """After a minute each pod is as it was read."""
+    later = real.fork()
+    later.run(60)
+    assert pods_of(later) == pods_of(Cluster.from_dump(DATA))
+
+
+def test_a_drain_of_twelve_nodes(real: Cluster) -> None:
+    """The same pods are held back, and the same are left without a place, as in the real one."""
+    found = changes.ask(real, "drain", [f"highmem-{number}" for number in range(151, 163)])
+    held = {one.budget.partition("/")[2]: len(one.pods) for one in found.blocked}
+    assert (sum(held.values()), sorted(held)) == (27, ["app-0", "app-14", "app-28", "app-42"])
+    assert [(one.owner, len(one.pods)) for one in found.waiting] == [("team-5/app-10", 2)]
+    assert sum(found.moved.values()) == 257
+    assert not found.unreplaced
+
+
+def test_a_node_falls_silent(real: Cluster) -> None:
+    """Of 16 pods all but the DaemonSet's are replaced after 50 + 300 s, and show Terminating."""
+    counts = Counter(pod["spec"].get("nodeName") for pod in pods_of(real).values())
+    node = min(name for name, count in counts.items() if name and count == 16)
+    found = changes.ask(real, "lose", [node])
+    assert sum(found.moved.values()) == 15
+    assert 300 < found.last_seconds <= 360
+    there = [pod for pod in pods_of(found.cluster).values() if pod["spec"].get("nodeName") == node]
+    assert sum("deletionTimestamp" in pod["metadata"] for pod in there) == 15
+
+
+def test_how_many_more_fit(real: Cluster) -> None:
+    """As many as the free cpu and memory of each open node hold."""
+
+    def asks(pod, resource):
+        (container,) = pod["spec"]["containers"]
+        return quantity.parse(container["resources"]["requests"].get(resource, 0))
+
+    pods = list(pods_of(real).values())
+    model = real.list("Pod", "team-4", "app=app-3")[0]
+    room = 0
+    for node in real.list("Node"):
+        has = node["status"]["allocatable"]
+        here = [pod for pod in pods if pod["spec"].get("nodeName") == node["metadata"]["name"]]
+        fit = [
+            (quantity.parse(has[name]) - sum(asks(pod, name) for pod in here)) // asks(model, name)
+            for name in ("cpu", "memory")
+        ]
+        room += 0 if node["spec"].get("taints") else min(*fit, int(has["pods"]) - len(here))
+    assert changes.ask(real, "fit", ["deploy/app-3"], "team-4").numbers["fit"] == room > 1000
+
+
+def test_half_the_cpu_lets_four_pods_start(real: Cluster) -> None:
+    """Those that were short of cpu alone."""
+    assert len(changes.ask(real, "requests", ["cpu=50%"]).numbers["started"]) == 4
+
+
+def test_the_cheapest_remedy_of_each_pod_works(real: Cluster) -> None:
+    """The pod gets a node, and with one unit more of an amount it does not."""
+
+    def is_placed(remedy, key: str) -> bool:
+        twin, (space, name) = real.fork(), key.split("/")
+        remedy(twin)
+        return twin.run_until(lambda c: c.get("Pod", name, space)["spec"].get("nodeName"), 20)
+
+    waiting = [
+        key for key, pod in pods_of(real).items()
+        if key.startswith("stuck/") and not pod["spec"].get("nodeName")
+    ]  # fmt: skip
+    found = {key: rows[0] for key in waiting if (rows := real.scheduler.remedies(key))}
+    assert set(waiting) - set(found) == {"stuck/24-other-scheduler"}
+    assert [key for key, remedy in found.items() if not is_placed(remedy, key)] == []
+    beyond = {key: larger for key, remedy in found.items() if (larger := more(remedy))}
+    assert len(beyond) >= 5
+    assert [key for key, remedy in beyond.items() if is_placed(remedy, key)] == []
+
+
+def test_cordoned_nodes_are_named_though_others_wait_for_them(real: Cluster) -> None:
+    """Another pod may fill one of the two, so both are opened; one dead node is a doubtful help."""
+    assert [one.words for one in real.scheduler.remedies("stuck/30-almost")][:2] == [
+        "ask for 1700m cpu instead of 3900m",
+        "uncordon general-146 and general-147, as other pods wait too",
+    ]
+    assert "It may help to make general-144 Ready again" in real.diagnose("stuck/12-dead").text()

@@ -1,0 +1,251 @@
+"""Each pod that a drain or a lost node hits is accounted for: above all those that stay away."""
+
+from __future__ import annotations
+
+import json
+from typing import Any
+
+import pytest
+
+from kubelab import Cluster
+from kubelab.imported.dump import Refusal
+from kubelab.oncall import changes
+from kubelab.oncall.unknowns import Change, of_change
+
+# As people write it: no classes of priorities, no accounts.
+KINDS = "nodes,pods,ns,deploy,rs,sts,jobs,cronjobs,svc,pvc,pv,sc,pdb,quota,hpa"
+EVERYWHERE = {"tolerations": [{"operator": "Exists"}]}
+
+
+def workload(name: str, kind: str = "Deployment", spec: Any = None, **more: Any) -> dict[str, Any]:
+    """A workload with one pod on each of three nodes."""
+    labels = {"matchLabels": {"app": name}}
+    spread = {
+        "maxSkew": 1, "topologyKey": "kubernetes.io/hostname", "labelSelector": labels,
+        "whenUnsatisfiable": "ScheduleAnyway",
+    }  # fmt: skip
+    container = {"name": "a", "image": f"corp/{name}", "resources": {"requests": {"cpu": "100m"}}}
+    pod = {"containers": [container], "topologySpreadConstraints": [spread], **(spec or {})}
+    template = {"metadata": {"labels": {"app": name}}, "spec": pod}
+    return {
+        "apiVersion": "apps/v1", "kind": kind, "metadata": {"name": name},
+        "spec": {"replicas": 3, "selector": labels, "template": template, **more},
+    }  # fmt: skip
+
+
+def database() -> dict[str, Any]:
+    """A StatefulSet whose pods have a volume each."""
+    claim = {"accessModes": ["ReadWriteOnce"], "resources": {"requests": {"storage": "1Gi"}}}
+    made = workload(
+        "db", "StatefulSet", volumeClaimTemplates=[{"metadata": {"name": "data"}, "spec": claim}]
+    )
+    mounts = [{"name": "data", "mountPath": "/data"}]
+    made["spec"]["template"]["spec"]["containers"][0]["volumeMounts"] = mounts
+    return made
+
+
+def quota(**hard: str) -> dict[str, Any]:
+    """A quota of the namespace."""
+    return {"apiVersion": "v1", "kind": "ResourceQuota", "metadata": {"name": "q"},
+            "spec": {"hard": hard}}  # fmt: skip
+
+
+def dumped(*objects: Any) -> dict[str, Any]:
+    """What kubectl writes of three nodes on which these objects have come to run."""
+    there = Cluster(nodes=3)
+    there.settle()
+    for obj in objects:
+        there.apply(obj)
+        there.run(20)
+    return json.loads(there.kubectl(f"get {KINDS} -A -o json"))
+
+
+def copy_of(dump: dict[str, Any]) -> Cluster:
+    """The cluster of a dump."""
+    cluster = Cluster.from_dump(dump)
+    cluster.settle()
+    return cluster
+
+
+def item(dump: dict[str, Any], kind: str, name: str) -> dict[str, Any]:
+    """The first object of a kind whose name begins so."""
+    found = (one for one in dump["items"] if one["kind"] == kind)
+    return next(one for one in found if one["metadata"]["name"].startswith(name))
+
+
+def unreplaced(outcome: Any) -> dict[str, tuple[int, str]]:
+    """How many pods of each owner are not replaced, and why."""
+    return {one.owner: (len(one.pods), one.reason) for one in outcome.unreplaced}
+
+
+@pytest.fixture(scope="module")
+def shop() -> Cluster:
+    """A plain workload, a database, and one that tolerates every taint and has a cache."""
+    cache = {**EVERYWHERE, "volumes": [{"name": "cache", "emptyDir": {}}]}
+    return copy_of(dumped(workload("web"), database(), workload("sticky", spec=cache)))
+
+
+def test_a_lost_node_leaves_pods_that_nobody_replaces(shop: Cluster) -> None:
+    """A StatefulSet waits for its old pod, and what tolerates the taint is never evicted."""
+    found = changes.ask(shop, "lose", ["node-1"])
+    assert found.moved["default/web"] == 1
+    told = unreplaced(found)
+    assert sorted(told) == ["default/db", "default/sticky"]
+    assert "StatefulSet waits until the old pod is gone" in told["default/db"][1]
+    assert told["default/sticky"] == (
+        1, "it tolerates an unreachable node for ever, and is not evicted",
+    )  # fmt: skip
+    assert "2 pods are not replaced elsewhere" in found.text()
+    assert len(found.to_dict()["unreplaced"]) == 2
+
+
+def test_what_is_said_to_help_a_statefulset_does(shop: Cluster) -> None:
+    """Once the node is deleted the pod is made anew; its volume was on that node."""
+
+    def change(fork: Cluster) -> None:
+        fork.faults.stop_node("node-1")
+        fork.run(400)
+        fork.delete("Node", "node-1")
+
+    found = shop.what_if(change, seconds=600)
+    assert "default/db" not in unreplaced(found)
+    assert [one.owner for one in found.waiting] == ["default/db"]
+
+
+def test_before_its_time_a_pod_is_not_evicted_yet(shop: Cluster) -> None:
+    """After two minutes nothing has moved, which is not the same as nothing being wrong."""
+    found = shop.what_if(lambda fork: fork.faults.stop_node("node-1"), seconds=120)
+    assert unreplaced(found)["default/web"] == (
+        1, "it is not evicted yet: it tolerates an unreachable node for 5 minutes",
+    )  # fmt: skip
+
+
+def test_with_all_nodes_unreachable_nothing_is_evicted(shop: Cluster) -> None:
+    """The node controller takes it for a fault of its own."""
+    found = changes.ask(shop, "lose", ["node-1", "node-2", "node-3"])
+    count, reason = unreplaced(found)["default/web"]
+    assert (count, found.moved) == (3, {})
+    assert "evictions slow down or stop" in reason
+
+
+def test_a_drain_evicts_each_pod_once(shop: Cluster) -> None:
+    """A pod that tolerates the cordon comes back; it has not moved, and its cache is gone."""
+    found = changes.ask(shop, "drain", ["node-1"])
+    assert found.seconds < 120
+    assert "default/sticky" not in found.moved
+    assert unreplaced(found) == {
+        "default/sticky": (1, "it tolerates the cordon, and comes back to its node")
+    }
+    assert [name.split("-")[0] for name in found.emptied] == ["default/sticky"]
+
+
+def test_a_class_that_was_not_read_is_known_from_pods(shop: Cluster) -> None:
+    """CoreDNS has a PriorityClass, and is replaced though the dump has none."""
+    node = shop.list("Pod", "kube-system")[0]["spec"]["nodeName"]
+    assert changes.ask(shop, "drain", [node]).moved["kube-system/coredns"] >= 1
+    assert "PriorityClass" in str(shop.imported)
+
+
+def test_a_replacement_that_is_refused_is_told() -> None:
+    """The quota came after the pods, and has room for fewer than there are."""
+    cluster = copy_of(dumped(database(), workload("web"), quota(pods="4")))
+    told = unreplaced(changes.ask(cluster, "drain", ["node-1"]))
+    assert sorted(told) == ["default/db", "default/web"]
+    assert all(
+        reason.startswith("a new pod is refused: exceeded quota") for _, reason in told.values()
+    )
+
+
+def test_fewer_replicas_are_no_loss(shop: Cluster) -> None:
+    """Nobody misses the pods that were scaled away."""
+    found = changes.ask(shop, "scale", ["deploy/web=1", "sts/db=1"])
+    assert not found.outcome.is_something
+
+
+def test_jobs_that_come_and_go_are_no_change() -> None:
+    """A CronJob's pods do not move; where they find no place, they are told together."""
+    pod = {"restartPolicy": "Never", "containers": [{"name": "a", "image": "kubelab/job"}]}
+    spec = {"schedule": "* * * * *", "jobTemplate": {"spec": {"template": {"spec": pod}}}}
+    cron = {"apiVersion": "batch/v1", "kind": "CronJob", "metadata": {"name": "c"}, "spec": spec}
+    cluster = Cluster(nodes=2)
+    cluster.apply(cron)
+    assert cluster.run_until(lambda c: c.list("Pod", "default"), timeout=120)
+    cluster.run(3)
+    assert not cluster.what_if(lambda fork: None, seconds=300).is_something
+    found = cluster.what_if(lambda fork: fork.kubectl("cordon node-1 node-2"), seconds=180)
+    assert [(one.owner, len(one.pods)) for one in found.waiting] == [("default/c", 3)]
+
+
+def test_others_decide_on_what_is_theirs() -> None:
+    """Neither an operator nor another scheduler is simulated, nor the control plane's machine."""
+    alone = {"nodeName": "node-1", "containers": [{"name": "a", "image": "corp/kafka"}]}
+    pod = {"apiVersion": "v1", "kind": "Pod", "metadata": {"name": "kafka-0"}, "spec": alone}
+    dump = dumped(workload("batch"), pod)
+    owner = {"apiVersion": "example.com/v1", "kind": "PodSet", "name": "kafka", "uid": "set"}
+    item(dump, "Pod", "kafka")["metadata"]["ownerReferences"] = [{**owner, "controller": True}]
+    item(dump, "Node", "node-1")["metadata"]["labels"]["node-role.kubernetes.io/control-plane"] = ""
+    for kind in ("Deployment", "ReplicaSet"):
+        item(dump, kind, "batch")["spec"]["template"]["spec"]["schedulerName"] = "volcano"
+    found = changes.ask(copy_of(dump), "lose", ["node-1"])
+    assert found.unsure == (
+        "whether the controller of PodSet default/kafka replaces default/kafka-0",
+        "whether the scheduler volcano places 1 of default/batch",
+        "whether the control plane goes on, as it does here: it loses 1 of 1 node",
+    )
+    assert not found.waiting
+
+
+def test_an_autoscaler_undoes_what_is_scaled() -> None:
+    """It does not act in a copy, so the answer says that it will."""
+    target = {"apiVersion": "apps/v1", "kind": "Deployment", "name": "web"}
+    spec = {"minReplicas": 3, "maxReplicas": 4, "scaleTargetRef": target}
+    scaler = {"apiVersion": "autoscaling/v2", "kind": "HorizontalPodAutoscaler",
+              "metadata": {"name": "web"}, "spec": spec}  # fmt: skip
+    cluster = copy_of(dumped(workload("web"), scaler))
+    assert "sets them between 3 and 4" in changes.ask(cluster, "scale", ["deploy/web=9"]).text()
+    assert not changes.ask(cluster, "drain", ["node-1"]).unsure
+
+
+def test_budgets_that_were_not_read_matter_to_evictions() -> None:
+    """And to nothing else."""
+    cluster = copy_of(dumped())
+    refused = (Refusal("poddisruptionbudgets.policy", 403, "forbidden"),)
+    cluster.imported.facts = cluster.imported.facts._replace(refused=refused)
+    assert not list(of_change(cluster, cluster, Change(True, True, False, ())))
+    node = cluster.list("Pod", "kube-system")[0]["spec"]["nodeName"]
+    assert "an eviction may be refused" in changes.ask(cluster, "drain", [node]).text()
+
+
+def test_two_budgets_hold_a_pod_for_ever() -> None:
+    """Though each of them would let it go."""
+    spec = {"maxUnavailable": 3, "selector": {"matchLabels": {"app": "web"}}}
+    budgets = [
+        {"apiVersion": "policy/v1", "kind": "PodDisruptionBudget", "metadata": {"name": name},
+         "spec": spec}
+        for name in ("one", "other")
+    ]  # fmt: skip
+    text = changes.ask(copy_of(dumped(workload("web"), budgets)), "drain", ["node-1"]).text()
+    assert "1 pod is held back" in text
+    assert "more than one budget is never evicted: default/web-" in text
+
+
+def test_no_more_fit_than_a_quota_allows() -> None:
+    """As many as are told are created, and no more."""
+    cluster = copy_of(dumped(workload("web"), quota(cpu="850m", pods="20")))
+    found = changes.ask(cluster, "fit", ["deploy/web"])
+    assert found.numbers["allowed"] == 5 < found.numbers["fit"]
+    assert "the quota q allows 5 more: cpu ends first" in found.text()
+    assert "has 8 of 30 pods ready" in changes.ask(cluster, "scale", ["deploy/web=30"]).text()
+
+
+def test_further_pods_of_a_statefulset_have_volumes_of_their_own(shop: Cluster) -> None:
+    """They are not tied to the node of a sibling's volume."""
+    assert len(changes.ask(shop, "fit", ["sts/db"]).numbers["nodes"]) == 3
+
+
+def test_a_statefulset_is_refused_for_the_true_reason() -> None:
+    """The pod that is tried has the claims that its controller would give it."""
+    cluster = copy_of(dumped(quota(pods="2"), database()))
+    (part,) = cluster.diagnose("sts/db").parts
+    assert part.reasons[0].startswith("exceeded quota: q")
+    assert [one.words for one in part.remedies] == ["raise the quota q to pods=3"]

@@ -13,6 +13,7 @@ from tests.browser.notebook import SETUP, Notebook
 
 pytestmark = [pytest.mark.browser, pytest.mark.slow]
 
+RELOADS = 5
 SMALL = """
 c = Cluster(nodes=2, seed=0, dns=False)
 c.settle()
@@ -127,25 +128,27 @@ def test_a_panel_beside_the_notebook(notebook: Notebook) -> None:
     notebook.python("__import__('kubelab.views.stage.desk', fromlist=['x']).desk_of(c).undock()")
 
 
-def restored(page: Any, views: list[Any]) -> None:
-    """Waits until a page shows the views that its notebook had.
+def restored(page: Any, count: int) -> None:
+    """Waits until a page shows so many views, those that its notebook had.
 
-    JupyterLab asks the kernel for their widgets once. If a busy machine lets it wait too long, the
-    page has none, and whoever reads it loads it again.
+    JupyterLab looks for a widget's model for two seconds. If these end while the page is busy with
+    restoring the models, it says "model not found" of one that is there, and the page is reloaded.
     """
-    from playwright.sync_api import TimeoutError as TooLate
-
-    try:
-        views[0].wait_for()
-    except TooLate:
+    missed = "document.body.textContent.includes('Error displaying widget: model not found')"
+    shown = f"document.querySelectorAll('.kl[data-event]').length === {count}"
+    for _ in range(RELOADS):
+        page.wait_for_function(f"() => {shown} || {missed}", timeout=1000 * START_SECONDS)
+        if page.evaluate(shown):
+            return
         page.reload()
-    for view in views:
-        view.wait_for(timeout=1000 * START_SECONDS)
+    pytest.fail("the widgets of the notebook are not found")
 
 
 def test_two_browsers_see_one_cluster(notebook: Notebook) -> None:
     """A second browser on the same notebook has both views, alive: a step in one browser is seen in
     every view of the other, and the other way round."""
+    # A page restores each widget of its kernel, also those of earlier scenes.
+    notebook.cell("__import__('ipywidgets').Widget.close_all()")
     store = notebook.play(SMALL + "views.etcd(c)")
     whole = notebook.play("views.cluster(c)")
     notebook.page.evaluate("() => jupyterapp.commands.execute('docmanager:save')")
@@ -156,7 +159,7 @@ def test_two_browsers_see_one_cluster(notebook: Notebook) -> None:
         twins = [other.locator(f".kl[data-view={kind}]") for kind in ("etcd", "cluster")]
         other.goto(f"{lab.url}/lab/tree/scenes.ipynb?reset&token={lab.token}")
         other.wait_for_function(READY, timeout=1000 * START_SECONDS)
-        restored(other, twins)
+        restored(other, len(twins))
         notebook.press(whole, "Back", 2)
         event = whole.get_attribute("data-event")
         same = (

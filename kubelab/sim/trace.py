@@ -1,6 +1,6 @@
 """What has happened: the events of a world, in some twenty bytes each.
 
-The newest events stand as they are. Older ones are packed, a chunk at a time: columns as JSON,
+The newest events stand as they are. Older ones are packed, a chunk at a time: columns, pickled and
 compressed, because details repeat each other. Whoever reads one has its chunk unpacked, and the
 last chunks read are kept, because who looks back looks at neighbours. Causes stay numbers, so that
 the way to an event is found without reading all that lies between.
@@ -9,14 +9,16 @@ the way to an event is found without reading all that lies between.
 from __future__ import annotations
 
 import json
+import pickle
 import zlib
 from array import array
 from datetime import datetime
-from typing import NamedTuple
+from io import BytesIO
+from typing import Any, NamedTuple
 
 from kubelab.sim.log import Log
 from kubelab.sim.times import to_datetime
-from kubelab.sim.tree import Obj, freeze
+from kubelab.sim.tree import Arr, Obj
 
 # So many full chunks are not packed yet, and so many are kept of those that were read.
 NEWEST = 16
@@ -24,9 +26,6 @@ READ = 32
 # Of so many events it is remembered where the way to them began: of those that were asked for,
 # and of some on the way to them. Ways can be thousands of events long.
 ASKED, STRIDE = 4096, 16
-# What is frozen holds no cycles, so nobody need look for them.
-ENCODE = json.JSONEncoder(separators=(",", ":"), check_circular=False).encode
-DECODE = json.JSONDecoder(object_hook=freeze).decode
 
 
 class Event(NamedTuple):
@@ -127,18 +126,33 @@ class Trace(Log[Event]):
         return found
 
 
+class Packer(pickle.Pickler):
+    """Writes JSON alone: a text or number of somebody's own class becomes a plain one."""
+
+    def reducer_override(self, value: Any) -> Any:
+        if isinstance(value, dict):
+            return Obj, (dict(value),)
+        if isinstance(value, (list, tuple)):
+            return Arr, (list(value),)
+        if isinstance(value, (str, int, float)):
+            plain = json.loads(json.dumps(value))
+            return type(plain), (plain,)
+        return NotImplemented
+
+
 def pack(events: list[Event]) -> Packed:
     """Events without their ids."""
-    *columns, causes = list(zip(*events, strict=True))[1:]
-    rest = zlib.compress(ENCODE(columns).encode(), 1)
-    return Packed(array("I", [cause or 0 for cause in causes]), rest)
+    _, *columns, details, causes = zip(*events, strict=True)
+    rest = BytesIO()
+    Packer(rest, 5).dump((columns, list(map(dict, details))))
+    return Packed(array("I", [cause or 0 for cause in causes]), zlib.compress(rest.getvalue(), 1))
 
 
 def _unpack(packed: Packed, first: int) -> list[Event]:
     """The events that were packed, of which the first has that id."""
-    columns = DECODE(zlib.decompress(packed.rest).decode())
-    rows = enumerate(zip(*columns, packed.causes, strict=True), first)
+    columns, details = pickle.loads(zlib.decompress(packed.rest))
+    rows = enumerate(zip(*columns, details, packed.causes, strict=True), first)
     return [
-        Event(number, ns, actor, verb, target, detail, cause or None)
+        Event(number, ns, actor, verb, target, Obj(detail), cause or None)
         for number, (ns, actor, verb, target, detail, cause) in rows
     ]

@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from enum import Enum
+
 from hypothesis import given
 from hypothesis import strategies as st
 
@@ -39,6 +41,21 @@ def test_any_detail_comes_back(details: list[object]) -> None:
     assert type(trace.chunks[0]) is Packed
     assert repr(trace[: len(first)]) == repr(first)
     assert type(trace[0].detail) is Obj
+
+
+def test_values_of_somebodys_own_classes_come_back_plain() -> None:
+    """A controller in a notebook may note them; they are packed without their classes."""
+
+    class Colour(str, Enum):
+        RED = "red"
+
+    class Count(int):
+        pass
+
+    trace = Trace()
+    for item in [event(1, {"colour": Colour.RED, "counts": [Count(3)]}), *PLAIN[1:]]:
+        trace.append(item)
+    assert repr(trace[0].detail) == "{'colour': 'red', 'counts': [3]}"
 
 
 def test_reading_anywhere() -> None:

@@ -11,7 +11,7 @@ from __future__ import annotations
 
 from typing import Any
 
-from kubelab.api.objects import EMPTY, NOTHING, Arr, Obj
+from kubelab.api.objects import Arr, Obj
 
 # What tells one row of a list from the others.
 NAMES = ("type", "name", "ip")
@@ -28,14 +28,21 @@ def kept(now: Any, first: Any, stood: Any) -> Any:
         }
         return Obj({name: item for name, item in said.items() if item is not None})
     if isinstance(now, Arr) and isinstance(first, Arr) and isinstance(stood, Arr):
+        if any(isinstance(row, Obj) and not _name(row) for row in now):
+            # Rows without a name, as a node's images are, can only be added.
+            return Arr([*stood, *(row for row in now if row not in first and row not in stood)])
         return Arr([kept(row, _like(row, first), _like(row, stood) or row) for row in now])
     return now
+
+
+def _name(row: Obj) -> str:
+    """The field that tells a row from the others."""
+    return next((field for field in NAMES if field in row), "")
 
 
 def _like(row: Any, rows: Arr) -> Any:
     """The row of the same name."""
     if not isinstance(row, Obj):
         return None
-    name = next((field for field in NAMES if field in row), "")
-    same = (one for one in rows or NOTHING if isinstance(one, Obj) and one.get(name) == row[name])
-    return next(same, EMPTY if not name else None)
+    name = _name(row)
+    return next((one for one in rows if isinstance(one, Obj) and one.get(name) == row[name]), None)

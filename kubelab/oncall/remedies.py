@@ -37,6 +37,8 @@ from kubelab.scheduler.trial import Change, Trial
 MOST = 3
 # Of so many solutions in a round it is seen whether the API server takes them.
 TRIED = 12
+# Of so many nodes that change together all are named; the command has them all in any case.
+SPELLED = 4
 # Owners that make new pods when their template changes, and those whose pods must be deleted.
 ROLLS = ("Deployment", "DaemonSet")
 STAYS = ("StatefulSet", "ReplicaSet", "ReplicationController")
@@ -131,10 +133,9 @@ def _words(change: Change, solution: Solution) -> str:
         return words if count == 1 else words.replace("a node", f"{count} nodes", 1)
     if not change.on:
         return change.words
-    if count > MOST:
-        return change.words.format(f"{count} nodes, such as {names[0]},").rstrip(",")
     if count > 1:
-        return change.words.format(f"{', '.join(names[:-1])} and {names[-1]}")
+        *first, last = names if count <= SPELLED else (*names[:2], f"{count - 2} more")
+        return change.words.format(f"{', '.join(first)} and {last}")
     if len(names) > 2:
         return change.words.format(f"any of {len(names)} nodes, such as {names[0]},").rstrip(",")
     return change.words.format(" or ".join(names))

@@ -56,6 +56,21 @@ def test_a_machine_becomes_whole_when_somebody_looks_inside(before):
         assert held(c) == known
 
 
+def test_a_whole_machine_pulls_a_further_image(before):
+    """The node lists it beside those that it had when it was read."""
+    c = before.fork()
+
+    def images() -> set[str]:
+        return {row["names"][-1] for row in c.get("Node", "node-2")["status"]["images"]}
+
+    had = images()
+    c.make_whole("node-2")
+    c.run(30)
+    c.kubectl(["run", "new", "--image=redis:7", '--overrides={"spec": {"nodeName": "node-2"}}'])
+    c.run(60)
+    assert images() == {*had, "docker.io/library/redis:7"}
+
+
 def test_a_new_pod_becomes_what_its_siblings_are(before):
     """One runs and is ready as soon as they were, one of a Job ends, one that crashes crashes."""
     c = before.fork()

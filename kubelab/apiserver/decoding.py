@@ -25,6 +25,7 @@ from kubelab.api.objects import (
 )
 from kubelab.api.protobuf import wire
 from kubelab.api.rest import Request
+from kubelab.apiserver.defaults.defaults import apply_defaults
 from kubelab.apiserver.pending import Pending
 from kubelab.apiserver.schemas import strict
 from kubelab.sim.tree import once
@@ -254,6 +255,12 @@ def decode(
         raise errors.bad_request(wrong)
     complain(pending, kind, [*told, *unknown])
     return clean
+
+
+def as_stored(kind: Kind, obj: Obj) -> Obj:
+    """An object that another server has stored, with our defaults and only the fields we know."""
+    clean, _, wrong = strict.check(kind, obj)
+    return obj if wrong else apply_defaults(kind, clean)
 
 
 @once_together

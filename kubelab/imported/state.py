@@ -29,7 +29,7 @@ from kubelab.api.objects import (
     owners_of,
     uid_of,
 )
-from kubelab.imported import placeholders
+from kubelab.imported import placeholders, versions
 from kubelab.imported.agreement import message_of
 from kubelab.imported.dump import Dump, Refusal
 from kubelab.imported.files import HOW, DumpError
@@ -67,9 +67,10 @@ def service_cidrs(objects: dict[str, tuple[int, Obj]]) -> tuple[str, ...]:
         return tuple(found[1]["spec"]["cidrs"])
     first = objects.get("/registry/services/specs/default/kubernetes")
     address = get(first[1], "spec", "clusterIP", default="") if first is not None else ""
-    if not address:
-        return CIDRS
-    return (str(ip_network(f"{address}/{20 if '.' in address else 112}", strict=False)),)
+    try:
+        return (str(ip_network(f"{address}/{20 if '.' in address else 112}", strict=False)),)
+    except ValueError:
+        return CIDRS  # It was not read, or somebody has blanked it out.
 
 
 def control_plane(objects: dict[str, tuple[int, Obj]]) -> str:
@@ -104,19 +105,20 @@ class Facts(NamedTuple):
     autoscaler: str
 
 
-def of(dump: Dump, *, complete: bool = True) -> State:
+def of(dump: Dump, decode: versions.Decode | None = None) -> State:
     """The state that a dump describes. Raises DumpError.
 
-    It is `complete` with what was not read and must be there, unless nobody is to act in it.
+    Where somebody is to act in it, `decode` is how its API server takes in an object; then it also
+    has what was not read and must be there.
     """
     try:
-        return _state(dump, complete)
+        return _state(dump, decode)
     except (AttributeError, KeyError, TypeError) as error:
         said = f"this dump holds a field that no API server writes so ({error})"
         raise DumpError(said) from None
 
 
-def _state(dump: Dump, complete: bool) -> State:
+def _state(dump: Dump, decode: versions.Decode | None) -> State:
     rows = {(row.api_version, row.kind): row for row in _custom(dump)}
     objects: dict[str, tuple[int, Obj]] = {}
     read, left_out = Counter[str](), Counter[str]()
@@ -133,6 +135,7 @@ def _state(dump: Dump, complete: bool) -> State:
         written = int(version) if str(version).isdecimal() else 1
         metadata.setdefault("uid", f"unread-{key}")
         obj = Obj(item, metadata=Obj(metadata))
+        obj = versions.decoded(obj, decode) if decode else obj
         read[place[1]] += key not in objects
         if key not in objects or written >= objects[key][0]:
             objects[key] = (written, obj)
@@ -147,7 +150,7 @@ def _state(dump: Dump, complete: bool) -> State:
     silent = tuple(name_of(node) for node in nodes if not _is_heard(node))
     made_up = Counter[str]()
     alive = [name for name in names if name not in silent]
-    for key, obj in placeholders.missing(objects, alive, now) if complete else ():
+    for key, obj in placeholders.missing(objects, alive, now) if decode else ():
         objects[key] = (1, obj)
         made_up[obj["kind"]] += 1
     pods = [obj for _, obj in objects.values() if obj["kind"] == "Pod"]

@@ -38,7 +38,7 @@ class Watches:
 def test_the_oldest_changes_are_let_go(monkeypatch):
     """Enough of them stay, and whoever asks for an older one is told."""
     monkeypatch.setattr(following, "KEPT", 100)
-    read = state.of(files.load(example.dump()), complete=False)
+    read = state.of(files.load(example.dump()))
     world = World(0, read.now)
     rebuild(world, read, None, watched=True)
     watches = Watches(to_datetime(read.now))

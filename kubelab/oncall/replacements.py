@@ -70,8 +70,8 @@ class Replacements:
         # Pods that waited before and have a node now; pods without an owner that were hit.
         self.started: list[str] = []
         self.lost: list[str] = []
-        # What cannot be said.
-        self.unsure: list[str] = []
+        # Pods of owners whose controller is not simulated, by the owner's kind.
+        self._foreign: dict[str, list[str]] = {}
         # When the last replacement was made.
         self.last_ns = 0
         self._sort_old()
@@ -79,6 +79,12 @@ class Replacements:
         for workload in self._workloads.values():
             self._account_for(workload)
         self.unreplaced.sort(key=lambda one: -len(one.pods))
+
+    @property
+    def unsure(self) -> list[str]:
+        """What cannot be said."""
+        rows = self._foreign.items()
+        return [f"whether the controller of {kind} replaces {named(pods)}" for kind, pods in rows]
 
     def _of(self, pod: Obj) -> Workload:
         key = owner_uid(pod) or uid_of(pod)
@@ -164,8 +170,7 @@ class Replacements:
         known, first = workload.owner, workload.gone[0]
         if known is None or known["kind"] not in KINDS:
             kind = get(controller_of(first), "kind") if known is None else known["kind"]
-            pods = named([key_of(pod) for pod in workload.gone])
-            self.unsure.append(f"whether the controller of {kind} {workload.name} replaces {pods}")
+            self._foreign.setdefault(kind, []).extend(map(key_of, workload.gone))
             return
         row = self._now.row_of(known["kind"])
         owner = self._now.find(row, name_of(known), namespace_of(known))

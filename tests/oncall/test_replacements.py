@@ -188,7 +188,7 @@ def test_others_decide_on_what_is_theirs() -> None:
         item(dump, kind, "batch")["spec"]["template"]["spec"]["schedulerName"] = "volcano"
     found = changes.ask(copy_of(dump), "lose", ["node-1"])
     assert found.unsure == (
-        "whether the controller of PodSet default/kafka replaces default/kafka-0",
+        "whether the controller of PodSet replaces default/kafka-0",
         "whether the scheduler volcano places 1 of default/batch",
         "whether the control plane goes on, as it does here: it loses 1 of 1 node",
     )

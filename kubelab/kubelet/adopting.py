@@ -7,6 +7,7 @@ pulled or started by the kubelet, and nobody hears of anything.
 
 On a machine that is taken over while it runs (`fleet.py`) nothing heals by that: a container that
 crashed, or was not ready, was so for a reason that we do not know, and stays as it was read.
+Nor does anything fall ill: the real program has files and settings that ours lacks.
 
 What must hold: the status that follows is the one that stands there (`standing.py`). Left out: what
 the programs had done; each begins as its image does.
@@ -66,6 +67,7 @@ class Adopting:
             for field in ("initContainerStatuses", "containerStatuses")
             for row in get(status, field, default=NOTHING)
         }
+        is_real = worker.kubelet.taken_over and worker.kubelet.since is None
         for item in self._containers():
             row = rows.get(item["name"], EMPTY)
             waiting = get(row, "state", "waiting")
@@ -80,12 +82,15 @@ class Adopting:
                 except ConfigError:
                     self.held[item["name"]] = None
                     continue
-                runtime.adopt_container(sandbox, made, record)
+                well = is_real and bool(row.get("ready")) and record.state == RUNNING
+                runtime.adopt_container(sandbox, made, record, well=well)
         worker.kubelet.note(pod=worker.key, adopts=True)
         if worker.kubelet.taken_over:
             for found in worker.records():
                 if not rows[found.name].get("ready"):
                     worker.kubelet.prober.hold(worker.uid, found)
+                elif is_real:
+                    worker.kubelet.prober.trust(worker.uid, found)
             worker.writer.take_over(generate(worker))
         worker.advance()
 

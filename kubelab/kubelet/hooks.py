@@ -42,7 +42,7 @@ def run(
     elif "httpGet" in hook or "tcpSocket" in hook:
         try:
             target = targets.target(hook, worker.ip, container)
-        except targets.BadPort as error:
+        except (targets.BadPort, targets.NoSuchHost) as error:
             worker.answered(worker.epoch, reply, Answer(False, None, str(error)), *context)
             return
         kubelet.note(hook="httpGet" if target.scheme else "tcpSocket", url=target.url)

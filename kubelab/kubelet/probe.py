@@ -30,11 +30,13 @@ class Probe:
         self.triggered = False
         # Whether the first outcome is something to wait for.
         self.awaited = True
+        # Whether it succeeds in a real cluster, and has not been asked here yet.
+        self.trusted = False
 
     def reset(self, container_id: str, initial: bool | None) -> None:
         """A new container: nothing is known of it, but equal outcomes count on."""
         self.container_id, self.result = container_id, initial
-        self.on_hold = self.asking = self.triggered = self.asked = False
+        self.on_hold = self.asking = self.triggered = self.asked = self.trusted = False
         self.number += 1
 
     def threshold(self, outcome: str) -> int:

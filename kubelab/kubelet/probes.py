@@ -116,6 +116,12 @@ class Prober:
                 self.kubelet.cancel(probe.timer)
                 probe.timer = None
 
+    def trust(self, uid: str, record: ContainerStatus) -> None:
+        """A real container is ready: a probe that fails here from the start is not asked again."""
+        for kind in (LIVENESS, READINESS):
+            if (probe := self._of(uid, record, kind)) is not None:
+                probe.trusted = True
+
     def failing(self, uid: str, record: ContainerStatus) -> str:
         """`liveness` or `startup` if such a probe of a running container has failed."""
         if record.state == RUNNING:
@@ -222,6 +228,9 @@ class Prober:
             target = targets.target(spec, worker.ip, found[0] if found else EMPTY)
         except targets.BadPort as error:
             self._settle(key, probe, Result("unknown", str(error)))
+            return
+        except targets.NoSuchHost as error:
+            self._settle(key, probe, Result("failure", str(error)))
             return
         self.kubelet.note(target=f"{target.where}{target.path}")
         payload: Any = None
@@ -342,6 +351,9 @@ class Prober:
     def _count(self, key: Key, probe: Probe, worker: PodWorker, result: Result) -> None:
         """What one more outcome changes."""
         kubelet, (_, name, kind) = self.kubelet, key
+        trusted, probe.trusted = probe.trusted, False
+        if trusted and result.outcome != "success":
+            probe.on_hold, result = True, Result("success", "")
         kubelet.note(pod=worker.key, container=name, probe=kind, outcome=result.outcome)
         if result.outcome in TEXTS:
             found = actions.find(worker.pod, name)

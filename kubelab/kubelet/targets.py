@@ -8,11 +8,16 @@ from __future__ import annotations
 from typing import Any, NamedTuple
 
 from kubelab.api.objects import EMPTY, Obj, get
+from kubelab.network.addresses import is_address
 from kubelab.network.payloads import Outcome
 
 
 class BadPort(ValueError):
     """Raised for the name of a port that the container does not declare; the text is Go's."""
+
+
+class NoSuchHost(ValueError):
+    """Raised for a host that the node does not know: it does not ask the cluster's DNS."""
 
 
 class Target(NamedTuple):
@@ -22,6 +27,8 @@ class Target(NamedTuple):
     port: int
     scheme: str = ""
     path: str = ""
+    # The host's name, where the manifest has one instead of an address.
+    name: str = ""
 
     @property
     def where(self) -> str:
@@ -31,7 +38,8 @@ class Target(NamedTuple):
     @property
     def url(self) -> str:
         """What is asked by HTTP."""
-        return f"{self.scheme}://{self.where}{self.path}"
+        where = f"{self.name}:{self.port}" if self.name else self.where
+        return f"{self.scheme}://{where}{self.path}"
 
     def problem(self, outcome: Outcome) -> str:
         """Why nobody answered, as Go's libraries say it."""
@@ -46,14 +54,20 @@ class Target(NamedTuple):
 
 
 def target(spec: Obj, ip: str, container: Obj) -> Target:
-    """The target of a probe or hook. Raises BadPort."""
+    """The target of a probe or hook. Raises BadPort, NoSuchHost."""
     action: Obj = spec.get("httpGet") or spec.get("tcpSocket") or spec.get("grpc") or EMPTY
     host, port = action.get("host") or ip, port_of(action.get("port"), container)
-    if "httpGet" not in spec:
-        return Target(host, port)
-    path = action.get("path") or "/"
-    path = path if path.startswith("/") else f"/{path}"
-    return Target(host, port, action.get("scheme", "HTTP").lower(), path)
+    found = Target(host, port)
+    if "httpGet" in spec:
+        path = action.get("path") or "/"
+        path = path if path.startswith("/") else f"/{path}"
+        found = Target(host, port, action.get("scheme", "HTTP").lower(), path)
+    if host == ip or is_address(host):
+        return found
+    if host.lower() == "localhost":
+        return found._replace(host="127.0.0.1", name=host)
+    text = f"dial tcp: lookup {host}: no such host"
+    raise NoSuchHost(f'Get "{found.url}": {text}' if found.scheme else text)
 
 
 def asked_ports(pod: Obj, container: Obj) -> tuple[int, ...]:

@@ -45,9 +45,12 @@ class Adoption(Component):
         return sandbox
 
     def adopt_container(
-        self, sandbox: Sandbox, config: ContainerConfig, known: ContainerStatus
+        self, sandbox: Sandbox, config: ContainerConfig, known: ContainerStatus, *, well: bool
     ) -> None:
-        """A container of which that is known; the program of one that runs begins anew."""
+        """A container of which that is known; the program of one that runs begins anew.
+
+        One that runs `well` in a real cluster does not end here by itself.
+        """
         image = self.images.get(config.image)
         if image is None:
             image = images.described(config.image, known.image, known.image_id)
@@ -59,7 +62,7 @@ class Adoption(Component):
         )  # fmt: skip
         self.containers[container.id] = container
         self.by_pod.setdefault(sandbox.config.uid, []).append(container.id)
-        container.status = status
+        container.status, container.runs_elsewhere = status, well and not config.finite
         if known.state == RUNNING:
             try:
                 self.launch(container)

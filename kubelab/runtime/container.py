@@ -40,6 +40,8 @@ class Container:
         self.waiting: list[tuple[str, int]] = []
         self.kill_timer: int | None = None
         self.kill_ns = 0
+        # Whether it is known to run well in a real cluster, and has had no signal since.
+        self.runs_elsewhere = False
 
     def leave_alone(self) -> None:
         """The daemon is gone, and with it all who waited for something here."""

@@ -170,18 +170,11 @@ class Execution(Answering, Problems, Component):
     def exited(self, process: Process, code: int, reason: str = "") -> None:
         """The first process of a container is over, and with it the container."""
         container = self.containers[process.container_id]
-        process.exited = True
         tail = process.tail()
-        if process.partial:
-            process.write("\n")
-        for timer in process.timers.values():
-            self.cancel(timer)
-        process.timers, process.jobs = {}, {}
-        for protocol, port in process.ports:
-            self.kernel.close(process.ip, protocol, port)
-        process.ports = []
-        if isinstance(container.program, Hosted):
-            self._end_component(container.program)
+        self._release(container, process)
+        if container.runs_elsewhere:
+            self._go_on(container, process)
+            return
         self.cancel(container.kill_timer)
         container.kill_timer = None
         message = process.files.text(container.config.message_path) or ""
@@ -204,6 +197,28 @@ class Execution(Answering, Problems, Component):
         if not self.orphaned:
             self.send(f"kubelet/{self.node}", "changed", container.status.pod_uid)
 
+    def _release(self, container: Container, process: Process) -> None:
+        """Takes away what a process holds: timers, ports, a component."""
+        process.exited = True
+        if process.partial:
+            process.write("\n")
+        for timer in process.timers.values():
+            self.cancel(timer)
+        process.timers, process.jobs = {}, {}
+        for protocol, port in process.ports:
+            self.kernel.close(process.ip, protocol, port)
+        process.ports = []
+        if isinstance(container.program, Hosted):
+            self._end_component(container.program)
+
+    def _go_on(self, container: Container, ended: Process) -> None:
+        """What ends here for lack of its real files and settings runs on as an unknown program."""
+        status, container.runs_elsewhere = container.status, False
+        process = Process(cast(Any, self), container.id, ended.sandbox, ended.config, ended.argv)
+        container.program, container.process = Anything(), process
+        self.launch(container)
+        container.status, process.started_ns = status, ended.started_ns
+
     def processes(self) -> tuple[str, ...]:
         """The components that run in containers of this node (CoreDNS)."""
         programs = [c.program for c in self.containers.values() if c.running]
@@ -220,6 +235,7 @@ class Execution(Answering, Problems, Component):
     def destroy(self, container: Container, reason: str = "") -> None:
         """SIGKILL: no program is asked."""
         if container.process is not None and container.running:
+            container.runs_elsewhere = False
             self.exited(container.process, 137, reason)
 
     def overuse(self, container_id: str) -> None:
@@ -245,6 +261,7 @@ class Execution(Answering, Problems, Component):
         if name == "SIGKILL":
             self.destroy(container)
         else:
+            container.runs_elsewhere = False
             self.guarded(container, "signal", name)
 
     # Timers.

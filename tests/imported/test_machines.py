@@ -56,6 +56,31 @@ def test_a_machine_becomes_whole_when_somebody_looks_inside(before):
         assert held(c) == known
 
 
+@pytest.mark.parametrize("unknown", [
+    {"command": ["sh", "-c", "cat /etc/app/start.sh | sh"]},
+    {"command": ["sh", "-c", "sleep 5; test -n \"$PASSWORD\""]},
+    {"livenessProbe": {"httpGet": {"path": "/healthz", "port": 80}}},
+    {"readinessProbe": {"exec": {"command": ["/health/ping.sh"]}}},
+])  # fmt: skip
+def test_nothing_falls_ill_by_being_looked_at(unknown):
+    """The real container has its scripts, variables and configuration; it can still be deleted."""
+    dump = example.dump()
+    for item in dump["items"]:
+        if item["kind"] == "Pod" and get(item, "metadata", "labels", "app") == "web":
+            item["spec"]["containers"][0].update(unknown)
+    c = Cluster.from_dump(dump)
+    c.settle()
+    known = held(c)
+    pod = next(one for one in pods(c, app="web") if one["spec"]["nodeName"] != "node-4")
+    name = pod["metadata"]["name"]
+    c.kubectl(f"logs -n shop {name}")
+    c.run(120)
+    assert held(c) == known
+    assert c.kubectl(f"exec -n shop {name} -- hostname").strip() == name
+    c.delete("Pod", name, "shop")
+    assert c.run_until(lambda c: name not in [p["metadata"]["name"] for p in pods(c)], 60)
+
+
 def test_a_whole_machine_pulls_a_further_image(before):
     """The node lists it beside those that it had when it was read."""
     c = before.fork()

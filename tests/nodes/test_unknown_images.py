@@ -5,6 +5,8 @@ from __future__ import annotations
 import json
 from pathlib import Path
 
+import pytest
+
 from kubelab import Cluster
 
 POD = """
@@ -110,3 +112,26 @@ def test_programs_in_pods_reach_the_api_server() -> None:
     assert [item["metadata"]["name"] for item in found["items"]] == ["client"]
     assert json.loads(c.kubectl([*asked, f"curl -sk {url}"]))["code"] == 403
     assert "certificate" in c.curl("default/client", url).error
+
+
+@pytest.mark.parametrize(("host", "on_node", "said"), [
+    ("localhost", True, ""),
+    ("localhost", False,
+     'Get "http://localhost:8080/": dial tcp 127.0.0.1:8080: connect: connection refused'),
+    ("web.default", False,
+     'Get "http://web.default:8080/": dial tcp: lookup web.default: no such host'),
+])  # fmt: skip
+def test_a_probes_host_is_looked_up_on_the_node(host: str, on_node: bool, said: str) -> None:
+    """There `localhost` is not the pod, unless it shares the node's network."""
+    probe = {"httpGet": {"host": host, "port": 8080}}
+    container = {"name": "a", "image": "example.com/a:1", "readinessProbe": probe,
+                 "lifecycle": {"preStop": probe}}  # fmt: skip
+    spec = {"hostNetwork": on_node, "containers": [container]}
+    c = Cluster(nodes=1, dns=False)
+    c.apply({"apiVersion": "v1", "kind": "Pod", "metadata": {"name": "p"}, "spec": spec})
+    c.run(30)
+    failures = [one["message"] for one in c.list("Event") if one["reason"] == "Unhealthy"]
+    assert failures == ([f"Readiness probe failed: {said}"] if said else [])
+    assert c.kubectl("get pods --no-headers").split()[1] == ("0/1" if said else "1/1")
+    c.delete("Pod", "p")
+    assert c.run_until(lambda c: not c.list("Pod", "default"), timeout=60)

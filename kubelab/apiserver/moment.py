@@ -16,7 +16,7 @@ from kubelab.api.objects import Obj, labels_of
 from kubelab.api.rest import kind_of
 from kubelab.apiserver import convert, customresources, stored
 from kubelab.etcd.mvcc import Store
-from kubelab.sim.tree import once
+from kubelab.sim.tree import LISTED, once
 
 
 class Moment:
@@ -62,13 +62,13 @@ class Moment:
         """All objects of a kind, or those of a namespace, in key order."""
         row = self.row_of(kind)
         start, end = stored.directory(row.prefix, namespace or "")
-        found = [_read(kv) for kv in self._range(start, end)]
-        chosen = selectors.parse_labels(label_text(selector))
-        return [
-            convert.from_stored(row, obj)
-            for obj in found
-            if obj is not None and chosen.matches(labels_of(obj))
-        ]
+        kvs = self._range(start, end)
+        LISTED.allow(len(kvs))
+        found = [obj for obj in map(_read, kvs) if obj is not None]
+        if text := label_text(selector):
+            chosen = selectors.parse_labels(text)
+            found = [obj for obj in found if chosen.matches(labels_of(obj))]
+        return [convert.from_stored(row, obj) for obj in found]
 
     def keys(self, prefix: str = "/registry/") -> Any:
         """The store's own key-value records under a prefix, in key order."""
@@ -78,7 +78,7 @@ class Moment:
 
 
 # Who looks at one moment after another mostly sees the same objects, of a large cluster many.
-_read = once(stored.decode, 16_384)
+_read = once(stored.decode, LISTED)
 
 
 def words_of(row: Kind) -> tuple[str, ...]:

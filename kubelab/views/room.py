@@ -17,7 +17,7 @@ from kubelab.api import quantity
 from kubelab.api.objects import get
 from kubelab.api.podresources import amounts, pod_requests, rounded
 from kubelab.kubelet import usage
-from kubelab.sim.tree import once
+from kubelab.sim.tree import LISTED, once
 
 # Where a pod says what it uses: the annotation, else a variable of its containers, else so much.
 USAGE = (
@@ -98,11 +98,8 @@ def usage_of(pod: Any) -> dict[str, int]:
     return out
 
 
-# From one picture to the next only a few pods are others. What is remembered outlives its cluster,
-# so there is not room for all pods of the largest ones.
-MOST_PODS = 16_384
-_asks = once(lambda pod: rounded(pod_requests(pod)), MOST_PODS)
-_uses = once(usage_of, MOST_PODS)
+_asks = once(lambda pod: rounded(pod_requests(pod)), LISTED)
+_uses = once(usage_of, LISTED)
 
 
 @lru_cache(maxsize=4096)

@@ -5,6 +5,8 @@ from __future__ import annotations
 import pytest
 
 from kubelab import Cluster, views
+from kubelab.api.podstatus import Tally
+from kubelab.sim.tree import LISTED
 from kubelab.views.cluster.frame import pod_state
 from tests.browser import cast
 from tests.views.stand_in import StandIn, node, pod, story
@@ -120,3 +122,20 @@ def test_a_node_before_the_mosaic_holds_its_pods(width: int) -> None:
     named = [piece for piece in picture.pieces if piece.key.startswith(("po/", "more/node-0"))]
     assert card is not None and len(named) == 6
     assert all(piece.y + piece.h <= card.y + card.h for piece in named)
+
+
+def test_a_picture_of_more_pods_than_are_usually_remembered(monkeypatch) -> None:
+    """The second one works out no pod anew, however many there are."""
+    c = Cluster(nodes=2, dns=False)
+    c.kubectl("create deployment web --image=nginx --replicas=12")
+    c.settle()
+    monkeypatch.setattr(LISTED, "most", 4)
+    view, tallied = views.cluster(c), []
+    view.picture()
+    view.picture()
+    monkeypatch.setitem(
+        pod_state.__globals__, "Tally", lambda pod: tallied.append(pod) or Tally(pod)
+    )
+    view.picture()
+    assert LISTED.most >= 24
+    assert not tallied

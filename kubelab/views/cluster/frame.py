@@ -14,9 +14,9 @@ from typing import Any
 from kubelab.api.objects import get
 from kubelab.api.podstatus import Tally, is_true
 from kubelab.sim.kernel import Event
-from kubelab.sim.tree import once
+from kubelab.sim.tree import LISTED, once
 from kubelab.views.cluster import search, shown, story
-from kubelab.views.room import MOST_PODS, Room, amount_text, rooms, used
+from kubelab.views.room import Room, amount_text, rooms, used
 from kubelab.views.stage.cursor import Cursor, Stops
 from kubelab.views.stage.decisions import deed, is_act, is_decision, is_refusal
 from kubelab.views.stage.desk import desk_of
@@ -188,8 +188,8 @@ def _with_waiting(moment: Any, data: dict[str, Any]) -> dict[str, Any]:
     if data["others"]:
         known |= {name.removeprefix("Pod ") for name in data["others"]["names"]}
     waiting = {row["name"] for row in data["tray"]} - known
-    pods = [("Pod", story.full_name(pod), pod) for pod in moment.list("Pod")]
-    left = [row for row in pods if row[1] in waiting]
+    pods = moment.list("Pod") if waiting else ()
+    left = [("Pod", name, pod) for pod in pods if (name := story.full_name(pod)) in waiting]
     used = len(data["records"])
     if used == story.RECORDS:
         return data
@@ -297,7 +297,7 @@ def _row_of(pod: Any) -> dict[str, Any]:
     }
 
 
-_row = once(_row_of, MOST_PODS)
+_row = once(_row_of, LISTED)
 
 
 def pod_state(pod: Any, tally: Tally | None = None) -> tuple[str, str]:

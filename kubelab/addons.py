@@ -123,8 +123,8 @@ def metrics() -> list[Obj]:
     })]  # fmt: skip
 
 
-def _dns_rights() -> list[dict[str, Any]]:
-    """What CoreDNS may read, and that it is CoreDNS' service account that may."""
+def dns_rights(name: str = "coredns") -> list[dict[str, Any]]:
+    """What CoreDNS may read, and that it is the service account of this name that may."""
     group, named = "rbac.authorization.k8s.io", {"name": "system:coredns"}
     reads = (("", ["endpoints", "services", "pods", "namespaces"]),
              ("discovery.k8s.io", ["endpointslices"]))  # fmt: skip
@@ -132,7 +132,7 @@ def _dns_rights() -> list[dict[str, Any]]:
         {"apiGroups": [group_], "resources": resources, "verbs": ["list", "watch"]}
         for group_, resources in reads
     ]
-    account = {"kind": "ServiceAccount", "name": "coredns", "namespace": "kube-system"}
+    account = {"kind": "ServiceAccount", "name": name, "namespace": "kube-system"}
     return [
         {
             "apiVersion": f"{group}/v1", "kind": "ClusterRole", "metadata": named, "rules": rules,
@@ -149,7 +149,7 @@ def dns(replicas: int = 2) -> list[Obj]:
     """The objects that make the cluster's DNS, in the order in which they are made."""
     named = {"name": "coredns", "namespace": "kube-system"}
     made: list[dict[str, Any]] = [
-        *_dns_rights(),
+        *dns_rights(),
         {"apiVersion": "v1", "kind": "ServiceAccount", "metadata": named},
         {
             "apiVersion": "v1", "kind": "ConfigMap", "metadata": named,

@@ -41,6 +41,7 @@ class Caching(Connection, aggregation.Aggregating):
     caches: dict[str, WatchCache]
     grants: Grants
     relations: Relations
+    restored: bool
 
     def resume(self, token: int) -> None:
         """Goes on with a waiting request; see `APIServer`."""
@@ -100,7 +101,7 @@ class Caching(Connection, aggregation.Aggregating):
         for name, obj in objects.items() if prefix in (DEFINITIONS, SERVICES) else ():
             self.look_at_definition(prefix, name, obj)
         if prefix in RIGHTS:
-            self.grants.fill(prefix, objects)
+            self.grants.fill(prefix, objects, restored=self.restored)
         elif prefix == PODS:
             self.relations.fill(objects)
         self.note(cache=prefix, objects=len(objects), revision=cache.revision)

@@ -5,7 +5,7 @@ with the name, and the keys, that pods and templates mention, so that new pods c
 every namespace has is there in every one. Where Leases were not read, nodes that were heard of
 have theirs, and ControllerRevisions, by which DaemonSets and StatefulSets know their pods, are made
 from the hashes that pods bear. So are PriorityClasses and RuntimeClasses, where none was read, from
-what admission has written into pods.
+what admission has written into pods. Roles are not read: the cluster's DNS gets the one it needs.
 
 In Kubernetes: nothing like it.
 """
@@ -15,6 +15,7 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from typing import Any
 
+from kubelab.addons import dns_rights
 from kubelab.api import kinds
 from kubelab.api.objects import (
     EMPTY,
@@ -62,6 +63,7 @@ def missing(objects: Objects, alive: Sequence[str], now: int) -> Iterator[tuple[
             _mentioned(spec, space, wanted)
             if obj["kind"] == "Pod":
                 wanted.update(_classes(spec, read))
+                wanted.update(_rights(obj, read))
     authority = root_ca(objects)
     for space in spaces:
         wanted["v1/Namespace", "", space] = {
@@ -139,6 +141,14 @@ def _classes(spec: Obj, read: set[str]) -> Iterator[tuple[tuple[str, str, str], 
     if "RuntimeClass" not in read and (name := spec.get("runtimeClassName")):
         overhead = {"overhead": {"podFixed": spec["overhead"]}} if spec.get("overhead") else {}
         yield ("node.k8s.io/v1/RuntimeClass", "", name), {"handler": "unread", **overhead}
+
+
+def _rights(pod: Obj, read: set[str]) -> Iterator[tuple[tuple[str, str, str], dict[str, Any]]]:
+    """What a pod of the cluster's DNS may read, where no bindings were read."""
+    is_dns = labels_of(pod).get("k8s-app") == "kube-dns" and namespace_of(pod) == "kube-system"
+    if is_dns and "ClusterRoleBinding" not in read:
+        for obj in dns_rights(pod["spec"].get("serviceAccountName") or "default"):
+            yield (f"{obj['apiVersion']}/{obj['kind']}", "", name_of(obj)), obj
 
 
 def _revisions(objects: Objects) -> Iterator[tuple[tuple[str, str, str], dict[str, Any]]]:

@@ -20,7 +20,10 @@ def before() -> Cluster:
     return c
 
 
-UNREAD = ("ConfigMap", "ServiceCIDR", "IPAddress", "ServiceAccount")
+UNREAD = (
+    "ConfigMap", "ServiceCIDR", "IPAddress", "ServiceAccount", "ClusterRole", "ClusterRoleBinding",
+    "Role", "RoleBinding",
+)  # fmt: skip
 
 
 def whole(c: Cluster) -> list[str]:
@@ -188,7 +191,7 @@ def test_a_further_node_joins(before):
 
 
 def test_other_networks_and_another_dns():
-    """Of a cluster with other ranges, whose ConfigMaps were not read, names are found as well."""
+    """Of a cluster with other ranges, whose ConfigMaps and roles were not read, names are found."""
     text = (
         json.dumps(example.dump()).replace('"10.96.', '"172.20.').replace("192.168.0.", "10.9.0.")
     )

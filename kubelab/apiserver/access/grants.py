@@ -59,12 +59,15 @@ class Grants:
         for key, obj in _defaults().items():
             self.put(key, obj)
 
-    def fill(self, prefix: str, objects: dict[str, Obj]) -> None:
-        """The contents of one cache; an empty one is about to get the default roles."""
+    def fill(self, prefix: str, objects: dict[str, Obj], *, restored: bool = False) -> None:
+        """The contents of one cache; an empty one is about to get the default roles.
+
+        In a store that was `restored` from another cluster's objects they hold without being there.
+        """
         if not objects:
             return
         for key in [key for key in (*self.places, *self.roles) if key.startswith(prefix)]:
-            if key[len(prefix) :] not in objects:
+            if key[len(prefix) :] not in objects and not (restored and key in _defaults()):
                 self.put(key, None)
         for name, obj in objects.items():
             self.put(prefix + name, obj)

@@ -131,10 +131,15 @@ def test_leader_election_of_the_official_client(server):
             retry_period=1, onstarted_leading=led.set, onstopped_leading=lambda: None,
         )
     )  # fmt: skip
-    threading.Thread(target=election.run, daemon=True).start()
+    thread = threading.Thread(target=election.run, daemon=True)
+    thread.start()
     assert led.wait(30)
     held = eventually(lambda: server.cluster.get("Lease", "crown")["spec"].get("holderIdentity"))
+    # An election ends only when it fails to renew; else it would go on in other tests.
+    election.try_acquire_or_renew = lambda: False
+    thread.join(30)
     assert held == "me"
+    assert not thread.is_alive()
 
 
 def test_kr8s_both_ways(server):

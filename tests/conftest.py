@@ -18,7 +18,7 @@ from zlib import crc32
 import pytest
 from hypothesis import settings
 
-from kubelab.sim import saved
+from kubelab.sim import fingerprints, saved
 from kubelab.sim.collecting import MADE, Made
 
 # What is imported is there to stay: until all is collected nobody looks for cycles in it.
@@ -26,6 +26,9 @@ gc.disable()
 
 # No test finds files in the user's folder, or leaves some there.
 saved.LEAST = sys.maxsize
+# Tests boot what they test. Patches are looked for only where they can be (`no_changed_worlds`).
+saved.BROUGHT = Path(os.devnull)
+PATCHES, fingerprints.patches = fingerprints.patches, dict
 # Many tests begin with the same few clusters: more of them are kept than for a user.
 saved.MOST_RECENT = 32
 # Most worlds are dropped soon; to look for each at once would take a tenth of all time.
@@ -137,7 +140,9 @@ def no_changed_worlds(request: pytest.FixtureRequest) -> Iterator[None]:
         return
     kept = dict(saved.recent)
     saved.recent.clear()
+    fingerprints.patches = PATCHES
     yield
+    fingerprints.patches = dict
     saved.recent.clear()
     saved.recent.update(kept)
 

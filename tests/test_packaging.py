@@ -6,12 +6,16 @@ import os
 import re
 import subprocess
 import sys
+import tempfile
 import zipfile
 from pathlib import Path
 
 import pytest
 
+from tests import brought
+from tests.pyodide import prepare
 from tests.pyodide.prepare import fetch
+from tests.test_trace_hash import interpreter
 from tests.tidy import ROOT
 
 README = (ROOT / "README.md").read_text("utf-8")
@@ -83,6 +87,46 @@ def test_an_installed_copy_works(wheel, tmp_path):
     said = python(code, tmp_path, PYTHONPATH=site)
     for command in re.findall(r"^\| `kubelab (\w+)", README, re.M):
         assert command in said
+
+
+@pytest.fixture(scope="module")
+def booted() -> list[str]:
+    """What becomes of each usual cluster when it boots by itself."""
+    return [f"0 events played, {brought.later(brought.boot(each))}" for each in brought.USUAL]
+
+
+@pytest.mark.slow
+def test_an_installed_copy_brings_the_usual_clusters(wheel, booted, tmp_path):
+    """None of them plays an event to boot, and each goes on as if it had; no file is left."""
+    zipfile.ZipFile(wheel).extractall(tmp_path / "site")
+    path = os.pathsep.join([str(tmp_path / "site"), str(ROOT)])
+    code = "from tests import brought; brought.main()"
+    said = python(code, tmp_path, PYTHONPATH=path, XDG_CACHE_HOME=str(tmp_path / "cache"))
+    assert said.splitlines() == booted
+    assert not (tmp_path / "cache").exists()
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("version", ["3.10", pytest.param("Pyodide", marks=pytest.mark.pyodide)])
+def test_another_python_reads_them(wheel, booted, version, fetched, request):
+    """One wheel is for all: our oldest Python and the newest read what this one has saved."""
+    site = fetched(prepare.site)
+    # Pyodide sees only the checkout.
+    with tempfile.TemporaryDirectory(dir=prepare.SCRATCH) as folder:
+        archive = zipfile.ZipFile(wheel)
+        archive.extractall(folder, [name for name in archive.namelist() if "/worlds/" in name])
+        given = ("tests.brought", Path(folder, "kubelab/worlds").relative_to(ROOT).as_posix())
+        if version == "Pyodide":
+            programs = map(request.getfixturevalue, ("node", "npm"))
+            command = fetched(prepare.command, *programs, *given)
+        else:
+            other = interpreter(version) or pytest.skip(f"no Python {version} on this machine")
+            command = [other, "-m", *given]
+        env = {**os.environ, "PYTHONPATH": str(site)}
+        result = subprocess.run(
+            command, cwd=ROOT, capture_output=True, text=True, check=False, env=env
+        )
+    assert result.stdout.splitlines() == booted[: brought.FEW], result.stderr[-2000:]
 
 
 @pytest.mark.parametrize("text", [ARCHITECTURE, CONTRIBUTING], ids=["architecture", "contributing"])

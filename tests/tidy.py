@@ -52,13 +52,14 @@ TOUCHES_ALL = (
 )
 BY_IDENTITY = (
     "kubelab/sim/fork.py", "kubelab/sim/tree.py", "kubelab/api/apply.py", "kubelab/api/podspecs.py",
+    "kubelab/sim/fingerprints.py",
 )  # fmt: skip
 TOUCHES_SOME = {
     "kubelab/cluster.py": {"threading"},
     "kubelab/imported/server.py": {"time"},
     "kubelab/imported/watching.py": {"time", "random", "socket", "threading"},
     "kubelab/imported/following.py": {"threading", "time"},
-    "kubelab/sim/saved.py": {"time"},
+    "kubelab/sim/fingerprints.py": {"time"},
     # How long a pack's items take.
     "kubelab/practice/trying.py": {"time"},
     # The small programs in the learner's shell are answered by the server's threads.

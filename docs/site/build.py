@@ -78,7 +78,7 @@ def cluster(site: Path, work: Path) -> None:
     memory.interpreter(site)
     libraries = work / "libraries"
     shutil.rmtree(libraries, ignore_errors=True)
-    skip = shutil.ignore_patterns("__pycache__")
+    skip = shutil.ignore_patterns("__pycache__", "worlds")
     shutil.copytree(ROOT / "kubelab", libraries / "kubelab", ignore=skip)
     for name in LIBRARIES:
         source = prepare.site() / name

@@ -59,6 +59,8 @@ ASKED = ["networkx"]
 LOADED = ["micropip", "piplite", "ipykernel", "comm", "pyodide-kernel", "jedi", "ipython"]
 # Of the libraries' files nothing in a browser reads these.
 UNREAD = ["*.data", "tests", "stubs", "django-stubs", "notebooks", "labextension", "nbextension"]
+# Saved clusters take longer to download than to boot.
+UNREAD += ["*.world"]
 THEMES = "@jupyterlab/apputils-extension:themes"
 SETTINGS = "@jupyterlite/pyodide-kernel-extension:kernel"
 

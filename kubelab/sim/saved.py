@@ -3,45 +3,44 @@
 A world is plain data, and until somebody asks it for something all that happens in it follows from
 how it was before its first event. So when a world first settles it is kept under a name made of
 that beginning: the last few small ones in memory, so that a cell that is run again is quick; a
-large one in a file of the user's cache folder, whose name also tells our sources and the Python
-that runs. The next world that begins alike takes it over, with its past, and goes on exactly as the
-first one did.
+large one in a file of the user's cache folder. The package brings such files of the usual ones
+(`generators/worlds.py`). The next world that begins alike takes it over, with its past, and goes on
+exactly as the first one did, on every Python.
 
-What must hold: reading runs whatever code the file names (it is pickled). So a file is read only if
-it and its folder belong to the user and nobody else may write to them. What holds classes of
-another author is not kept: their code may change under the same name. Where no file can be read or
-written, everything goes on as if there were none.
+A file is compressed: a line of JSON with the fingerprints of the code that played the world, then
+the pickled world. With other code it is as none.
+
+What must hold: reading runs whatever code the file names. So one in the cache folder is read only
+if it and its folder belong to the user and nobody else may write to them; the package's own are
+trusted as its sources are. What holds classes of another author is not kept: their code may change
+under the same name. Where no file can be read or written, all goes on as if there were none.
 
 In Kubernetes: nothing like it.
 """
 
 from __future__ import annotations
 
-import hashlib
+import json
 import os
 import pickle
 import sys
 import tempfile
-import time
 import zlib
 from contextlib import suppress
-from functools import cache
-from io import BytesIO
 from pathlib import Path
-from types import FunctionType
 from typing import Any
 
-from kubelab.sim import arguments, lapse
+from kubelab.sim import arguments, fingerprints, lapse
 from kubelab.sim.collecting import uncollected
 from kubelab.sim.history import History
 from kubelab.sim.kernel import SECOND, World
 
-# A world of fewer components, or that stands for fewer, begins nearly as quickly as it is read.
+# A world of fewer components, or that stands for fewer, begins too quickly to be worth a file.
 LEAST = 400
 # So many files are kept, those used last; and so many worlds in memory.
 MOST, MOST_RECENT = 6, 4
-PACKAGE = Path(__file__).resolve().parent.parent
-LOADED = time.time()
+# Where the worlds lie that the package brings.
+BROUGHT = fingerprints.PACKAGE / "worlds"
 
 
 def folder() -> Path:
@@ -56,8 +55,8 @@ def folder() -> Path:
     return (Path(given) if os.path.isabs(given) else home / ".cache") / "kubelab"
 
 
-# Small worlds of this process as they first settled, by the digest of their beginning.
-recent: dict[str, History] = {}
+# Small worlds of this process as they first settled, by their names; each with the patches of then.
+recent: dict[str, tuple[History, dict[str, str]]] = {}
 
 
 class Saved(History):
@@ -66,25 +65,36 @@ class Saved(History):
     def __init__(self, world: World) -> None:
         super().__init__(world)
         self.begun = False
+        # What its file is called, once it has begun; empty if it is not to be kept.
+        self.name = ""
 
     def settle(self, timeout: float) -> bool:
         """As ever; the first time, it may already have happened."""
         arguments.number(timeout, "timeout")
-        name = "" if self.begun else self._name()
-        path = folder() / f"{name}.world" if name and self._is_large() else None
+        if self.begun:
+            return super().settle(timeout)
         self.begun = True
-        deadline = self.world.now + round(timeout * SECOND)
-        if self._read(path, deadline) if path is not None else self._recall(name, deadline):
-            return True
-        settled = super().settle(timeout)
-        if settled and path is not None:
-            with suppress(Exception):
-                write(path, pickle.dumps(self.state(), 5))
-        elif settled and name:
-            recent[name] = self.fork()
-            for old in list(recent)[:-MOST_RECENT]:
-                del recent[old]
-        return settled
+        with uncollected():
+            name = self.name = self._name()
+            if not name:
+                return super().settle(timeout)
+            large, patches = self._is_large(), fingerprints.patches()
+            state = known(name, patches, large=large)
+            deadline = self.world.now + round(timeout * SECOND)
+            there = state is not None and state["world"].now <= deadline
+            if state is not None and there:
+                self.adopt(state)
+            elif not super().settle(timeout):
+                return False
+            if not large:
+                recent.pop(name, None)
+                recent[name] = self.fork(), patches
+                for old in list(recent)[:-MOST_RECENT]:
+                    del recent[old]
+            elif not there:
+                with suppress(Exception):
+                    write(folder() / name, packed(self, level=1))
+        return True
 
     def run_to(self, deadline: int, *, quick: bool = False) -> None:
         """As ever; a world that only begins settles on the way."""
@@ -93,65 +103,46 @@ class Saved(History):
         super().run_to(deadline, quick=quick)
 
     def _is_large(self) -> bool:
-        """Whether a world is quicker read than played."""
+        """Whether a world is worth a file."""
         return sum(part.stands_for for _, part in self.world.components.seen()) >= LEAST
 
     def _name(self) -> str:
         """What tells the beginning of a world that has not begun; empty if it is not to be kept."""
-        if self.world.trace or self.inputs:
-            return ""
-        # Whatever is in the way, a world can do without being kept.
-        with suppress(Exception):
-            made_of = sources() if self._is_large() else b"-"
-            beginning = BytesIO()
-            Own(beginning, 5).dump(self.world)
-            name = hashlib.sha256(made_of + beginning.getvalue()).hexdigest()
-            return name if made_of else ""
+        if not self.world.trace and not self.inputs:
+            # Whatever is in the way, a world can do without being kept.
+            with suppress(Exception):
+                return f"{fingerprints.beginning(self.world)}.world"
         return ""
 
-    def _recall(self, name: str, deadline: int) -> bool:
-        """Takes over a world of this process that began alike, if it had settled by then."""
-        known = recent.get(name)
-        if known is None or known.world.now > deadline:
-            return False
-        recent[name] = recent.pop(name)
-        self.adopt(known.fork().state())
-        return True
 
-    def _read(self, path: Path, deadline: int) -> bool:
-        """Takes over the world of a file, if there is one and it had settled by then."""
-        try:
-            with uncollected():
-                state: Any = pickle.loads(read(path))
-        except Exception:
-            return False  # A damaged file fails in any way; it is written anew.
-        if state["world"].now > deadline:
-            return False
-        self.adopt(state)
-        return True
+def known(name: str, patches: dict[str, str], *, large: bool) -> dict[str, Any] | None:
+    """The state of a world that began so and has settled, from memory or from a file."""
+    if name in recent and not large and fingerprints.agree(recent[name][1], patches):
+        return recent[name][0].fork().state()
+    # A file that is missing, damaged or of other code fails in any way; it is as none.
+    with suppress(Exception):
+        return unpacked((BROUGHT / name).read_bytes(), patches)
+    with suppress(Exception):
+        return unpacked(read(folder() / name), patches) if large else None
+    return None
 
 
-class Own(pickle.Pickler):
-    """Writes what is made of our classes and Python's own, and refuses others."""
-
-    def reducer_override(self, value: Any) -> Any:
-        if isinstance(value, (type, FunctionType)):
-            author = value.__module__.partition(".")[0]
-            if author != "kubelab" and author not in sys.stdlib_module_names:
-                raise pickle.PicklingError(f"{value.__qualname__} is of another author")
-        return NotImplemented
+def packed(history: History, level: int) -> bytes:
+    """A world as its file holds it, compressed so well. Raises ValueError."""
+    if not fingerprints.sources():
+        raise ValueError("a file of kubelab has changed while it ran; start Python again")
+    code = json.dumps([fingerprints.sources(), fingerprints.patches()])
+    return zlib.compress(code.encode() + b"\n" + pickle.dumps(history.state(), 5), level)
 
 
-@cache
-def sources() -> bytes:
-    """A digest of all that we are made of; empty if a file has changed since we were loaded."""
-    digest = hashlib.sha256(str(sys.implementation.cache_tag).encode())
-    for path in sorted(PACKAGE.rglob("*")):
-        if path.is_file() and path.parent.name != "__pycache__":
-            if path.stat().st_mtime >= LOADED:
-                return b""
-            digest.update(str(path.relative_to(PACKAGE)).encode() + b"\0" + path.read_bytes())
-    return digest.digest()
+def unpacked(data: bytes, patches: dict[str, str]) -> dict[str, Any]:
+    """The state of the world of a file. Raises ValueError if other code has played it."""
+    code, _, world = zlib.decompress(data).partition(b"\n")
+    sources, theirs = json.loads(code)
+    if sources != fingerprints.sources() or not fingerprints.agree(theirs, patches):
+        raise ValueError("other code has played this world")
+    state: dict[str, Any] = pickle.loads(world)
+    return state
 
 
 def is_ours(place: Path | int) -> bool:
@@ -163,12 +154,12 @@ def is_ours(place: Path | int) -> bool:
 
 
 def read(path: Path) -> bytes:
-    """What a file of ours holds. Raises OSError, zlib.error."""
+    """What a file of ours holds. Raises OSError."""
     with path.open("rb") as file:
         if not is_ours(path.parent) or not is_ours(file.fileno()):
             raise PermissionError(f"{path} may be written by others")
         os.utime(path)
-        return zlib.decompress(file.read())
+        return file.read()
 
 
 def write(path: Path, data: bytes) -> None:
@@ -178,7 +169,7 @@ def write(path: Path, data: bytes) -> None:
         return
     handle, draft = tempfile.mkstemp(dir=path.parent)
     with os.fdopen(handle, "wb") as file:
-        file.write(zlib.compress(data, 1))
+        file.write(data)
     os.replace(draft, path)
     kept = sorted(path.parent.iterdir(), key=lambda each: each.stat().st_mtime)
     for old in kept[:-MOST]:

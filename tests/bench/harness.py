@@ -10,6 +10,7 @@ from __future__ import annotations
 import gc
 import hashlib
 import importlib
+import os
 import sys
 import time
 from collections.abc import Callable, Iterable, Iterator
@@ -21,6 +22,7 @@ from kubelab.sim import saved
 
 # Measured is how a world comes to be; `bench_load` reads one from a file.
 saved.LEAST = sys.maxsize
+saved.BROUGHT = Path(os.devnull)
 # A run this short is repeated, and the best of three counts.
 SHORT_SECONDS = 2.0
 

@@ -7,12 +7,16 @@ import pickle
 import sys
 import zlib
 from datetime import timedelta
+from functools import wraps
 from pathlib import Path
+from unittest import mock
 
 import pytest
 
 from kubelab import Cluster
-from kubelab.sim import saved
+from kubelab.kubelet import nodestatus
+from kubelab.scheduler.scheduler import Scheduler
+from kubelab.sim import fingerprints, saved
 from kubelab.sim.kernel import Component, World
 from tests.trace_hash import trace_hash
 
@@ -74,6 +78,44 @@ def test_a_small_world_goes_on_from_memory(monkeypatch: pytest.MonkeyPatch) -> N
     assert early.now == Cluster(nodes=2, seed=5).now + timedelta(seconds=1)
 
 
+@pytest.mark.parametrize("least", [0, sys.maxsize], ids=["file", "memory"])
+@pytest.mark.parametrize("patched", ["number", "method", "wrapped", "mock"])
+def test_patched_code_boots_by_itself(monkeypatch: pytest.MonkeyPatch, least, patched) -> None:
+    """Who changes a constant or a method of ours sees it work from the first event on; and the
+    world that came of it is not given to the code as it was."""
+    monkeypatch.setattr(saved, "LEAST", least)
+    steps, step, real = [], World.step, Scheduler.schedule_one
+    monkeypatch.setattr(World, "step", lambda self: steps.append(1) or step(self))
+
+    def boots() -> bool:
+        steps.clear()
+        assert Cluster(nodes=1).settle()
+        return bool(steps)
+
+    patch = {
+        "number": lambda: mock.patch.object(nodestatus, "LEASE_SECONDS", 41),
+        "method": lambda: mock.patch.object(Scheduler, "schedule_one", lambda *a: real(*a)),
+        "wrapped": lambda: mock.patch.object(
+            Scheduler, "schedule_one", wraps(real)(lambda *a: real(*a))
+        ),
+        "mock": lambda: mock.patch.object(nodestatus, "lease", wraps=nodestatus.lease),
+    }[patched]
+    assert boots() and not boots()
+    with patch():
+        assert boots()
+    assert boots() and not boots()
+
+
+def test_other_sources_do_not_read_a_file(monkeypatch: pytest.MonkeyPatch, place: Path) -> None:
+    """Neither of the cache folder nor of the package."""
+    Cluster(nodes=1).settle()
+    (file,) = place.iterdir()
+    monkeypatch.setattr(saved, "BROUGHT", place)
+    assert saved.known(file.name, {}, large=False) and saved.known(file.name, {}, large=True)
+    monkeypatch.setattr(fingerprints, "sources", lambda: "of another release")
+    assert saved.known(file.name, {}, large=True) is None
+
+
 def test_only_a_world_that_begins_alike_is_read(place: Path) -> None:
     """Another seed, another size, and a world that was asked for something begin by themselves."""
     Cluster(nodes=1).settle()
@@ -113,7 +155,8 @@ def test_a_file_that_others_can_write_is_not_read(place: Path, open_to_others: s
     """Its code does not run; of a file that is only ours, it would."""
     Cluster(nodes=1).settle()
     (file,) = place.iterdir()
-    file.write_bytes(zlib.compress(pickle.dumps(Stranger())))
+    code = zlib.decompress(file.read_bytes()).partition(b"\n")[0]
+    file.write_bytes(zlib.compress(code + b"\n" + pickle.dumps(Stranger())))
     with pytest.raises(SystemExit, match="stranger"):
         Cluster(nodes=1).settle()
     os.chmod(file if open_to_others == "file" else place, 0o777)
@@ -149,12 +192,12 @@ def test_few_files_are_kept(place: Path) -> None:
 
 def test_changed_sources_make_another_name(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     """Each file counts; while one is newer than the program that runs, nothing is kept."""
-    monkeypatch.setattr(saved, "PACKAGE", tmp_path)
+    monkeypatch.setattr(fingerprints, "PACKAGE", tmp_path)
     module = tmp_path / "module.py"
     names = []
     for text in ("a = 1", "a = 2"):
         module.write_text(text)
-        assert saved.sources.__wrapped__() == b""
+        assert fingerprints.sources.__wrapped__() == ""
         os.utime(module, (1, 1))
-        names.append(saved.sources.__wrapped__())
-    assert b"" not in names and len(set(names)) == 2
+        names.append(fingerprints.sources.__wrapped__())
+    assert "" not in names and len(set(names)) == 2

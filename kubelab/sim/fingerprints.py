@@ -1,0 +1,129 @@
+"""What decides how a world will go on: how it begins, and the code that runs it.
+
+A saved world may take the place of one that has not begun if all three fingerprints are the same:
+of the beginning, of our files, and of what somebody has changed in them after they were loaded.
+
+What must hold: none of them depends on the Python that runs, on the order of hashes, or on which
+equal values happen to be one object.
+
+In Kubernetes: nothing like it.
+"""
+
+from __future__ import annotations
+
+import hashlib
+import json
+import os
+import sys
+import time
+import zlib
+from collections.abc import Iterator
+from functools import cache
+from pathlib import Path
+from types import FunctionType, ModuleType
+from typing import Any
+
+from kubelab.sim.fork import is_atom
+from kubelab.sim.kernel import World
+from kubelab.sim.tree import Arr, Obj
+
+PACKAGE = Path(__file__).resolve().parent.parent
+# Folders in the package that are made of its sources, or that no world depends on.
+NO_SOURCES = ("__pycache__", "notebooks", "worlds")
+# When this program began to read our files.
+loaded = time.time()
+
+_PLAIN = frozenset((str, bytes, int, float, bool, type(None)))
+_NUMBERS = frozenset((int, float, bool))
+_KNOWN = (sys.stdlib_module_names | {"kubelab", "yaml", "dns"}) - {"unittest"}
+
+
+class Foreign(Exception):
+    """A world holds a class or function of another author, whose code we know nothing of."""
+
+
+def beginning(world: World) -> str:
+    """A digest of all that a world holds. Raises Foreign."""
+    told: list[str] = []
+    _describe(world, told, {})
+    return hashlib.sha256("\n".join(told).encode()).hexdigest()
+
+
+def _describe(value: Any, told: list[str], met: dict[int, tuple[int, Any]]) -> None:
+    """Adds the lines that tell a value; of an object that was `met` before, which one it is."""
+    kind = type(value)
+    if kind in _PLAIN:
+        told.append(ascii(value))
+    elif kind is Obj or kind is Arr:
+        told.append(json.dumps(value))
+    elif kind is dict or kind is list or kind is tuple:
+        told.append(f"{kind.__name__} of {len(value)}")
+        for item in value.items() if kind is dict else value:
+            _describe(item, told, met)
+    elif kind is set or kind is frozenset:
+        _describe(sorted(value), told, met)
+    elif isinstance(value, (type, FunctionType)):
+        if _stranger(value.__module__) or "<" in value.__qualname__:
+            raise Foreign(value.__qualname__)
+        told.append(f"{value.__module__}.{value.__qualname__}")
+    elif id(value) in met:
+        told.append(f"as in line {met[id(value)][0]}")
+    else:
+        if not is_atom(kind):
+            met[id(value)] = len(told), value
+        # As pickle takes it apart; the items of a container come as an iterator.
+        for part in value.__reduce_ex__(4):
+            _describe(list(part) if isinstance(part, Iterator) else part, told, met)
+
+
+def _stranger(module: str) -> str:
+    """The package of a module, unless it is one that we are made of. A mock is a stranger."""
+    top = module.partition(".")[0]
+    return "" if top in _KNOWN else top
+
+
+@cache
+def sources() -> str:
+    """A digest of our files; empty if one of them has changed since we were loaded."""
+    digest = hashlib.sha256()
+    for folder, below, names in os.walk(PACKAGE):
+        below[:] = sorted(set(below).difference(NO_SOURCES))
+        for name in sorted(name for name in names if not name.startswith(".")):
+            with open(os.path.join(folder, name), "rb", buffering=0) as file:
+                if os.fstat(file.fileno()).st_mtime >= loaded:
+                    return ""
+                digest.update(f"{name} {zlib.crc32(file.read())}\n".encode())
+    return digest.hexdigest()
+
+
+def patches() -> dict[str, str]:
+    """For each module of ours that is loaded, what a patch would change in it."""
+    return {
+        name: " ".join(_patchable(module, name))
+        for name, module in list(sys.modules.items())
+        if name.startswith("kubelab.") and isinstance(module, ModuleType)
+    }
+
+
+def agree(one: dict[str, str], other: dict[str, str]) -> bool:
+    """Whether the modules that two programs have both loaded are patched alike."""
+    return all(other.get(module, patched) == patched for module, patched in one.items())
+
+
+def _patchable(owner: Any, module: str) -> Iterator[str]:
+    """The constant numbers of a module or class, and the functions of others in it."""
+    for name, value in list(vars(owner).items()):
+        kind = type(value)
+        if kind in _NUMBERS:
+            if name.isupper():
+                yield f"{name}={value}"
+        elif name.startswith("__") and name != "__init__":
+            continue
+        elif isinstance(value, type) and value.__module__ == module:
+            if value.__qualname__ == name:
+                yield from _patchable(value, module)
+        elif callable(value):
+            # A wrapper takes the name of what it wraps, but not its globals.
+            home = value.__globals__.get("__name__") if kind is FunctionType else kind.__module__
+            if author := _stranger(str(value.__module__ if kind is type else home)):
+                yield f"{name}:{author}"

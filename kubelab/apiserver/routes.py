@@ -9,6 +9,7 @@ In Kubernetes: k8s.io/apiserver/pkg/endpoints/request (RequestInfo).
 from __future__ import annotations
 
 from collections.abc import Mapping
+from functools import lru_cache
 from typing import NamedTuple
 
 from kubelab.api import kinds
@@ -42,7 +43,18 @@ def parse(request: Request, custom: Custom = NO_CUSTOM) -> Route | None:
 
     `custom` holds the rows of custom resources by group, version and plural.
     """
-    parts = [part for part in request.path.split("/") if part]
+    built_in = None if request.query else _plain(request.method, request.path)
+    return built_in or _parse(request, custom)
+
+
+@lru_cache(maxsize=2048)
+def _plain(method: str, path: str) -> Route | None:
+    """The route of a request for a built-in kind that has no query: many come again and again."""
+    return _parse(Request(method, path), NO_CUSTOM)
+
+
+def _parse(request: Request, custom: Custom) -> Route | None:
+    parts = [*filter(None, request.path.split("/"))]
     if len(parts) >= 3 and parts[0] == "api":
         group, version, rest = "", parts[1], parts[2:]
     elif len(parts) >= 4 and parts[0] == "apis":

@@ -46,6 +46,7 @@ from kubelab.apiserver.caching import BOOKMARK_SECONDS, Caching
 from kubelab.apiserver.pending import Pending, Write
 from kubelab.etcd import records
 from kubelab.sim.kernel import Event, to_datetime
+from kubelab.sim.tree import common_array, common_object
 
 PATIENCE_SECONDS = 0.1
 # What clients say before the reason why they do not believe a server.
@@ -333,7 +334,8 @@ class APIServer(Caching, Hooks):
         if not stored.only_lives(pending.route.kind.kind, pending.current, write):
             # A write is work that follows from a periodic timer.
             self.promote()
-        self.note(gates=Arr(pending.gates), compared=Obj(pending.compared), stores=write.key)
+        gates, compared = common_array(*pending.gates), common_object(*pending.compared.items())
+        self.note(gates=gates, compared=compared, stores=write.key)
         self.etcd("txn", stored.transaction(write, lease), "committed", pending.token)
 
     def committed(self, result: Any, token: int) -> None:

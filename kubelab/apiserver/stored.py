@@ -10,12 +10,14 @@ In Kubernetes: k8s.io/apiserver/pkg/storage/etcd3. There values of built-in kind
 from __future__ import annotations
 
 import json
+from functools import lru_cache
 from typing import Any
 
 from kubelab.api.kinds import Kind
 from kubelab.api.objects import Obj, freeze, get, merged, name_of, namespace_of
 from kubelab.apiserver.pending import Write
 from kubelab.etcd import records
+from kubelab.sim.kernel import new_tuple
 from kubelab.sim.tree import once
 
 COMPACT_KEY = b"compact_rev_key"
@@ -130,21 +132,24 @@ def transaction(write: Write, lease: int) -> Any:
     for other, obj, revision in write.beside:
         compares.append(_is_at(other.encode(), revision))
         operations.append(_operation(other.encode(), obj, 0))
-    failure: tuple[Any, ...] = ()
-    if write.expected:
-        failure = (records.RequestOp(request_range=records.RangeRequest(raw)),)
-    return records.TxnRequest(tuple(compares), tuple(operations), failure)
+    failure = _reading(raw) if write.expected else ()
+    return new_tuple(records.TxnRequest, (tuple(compares), tuple(operations), failure))
+
+
+@lru_cache(maxsize=4096)
+def _reading(raw: bytes) -> tuple[Any, ...]:
+    return (records.RequestOp(records.RangeRequest(raw)),)
 
 
 def _is_at(raw: bytes, revision: int) -> Any:
-    return records.Compare(raw, "MOD", "EQUAL", mod_revision=revision)
+    return records.Compare(raw, "MOD", "EQUAL", 0, 0, revision)
 
 
 def _operation(raw: bytes, obj: Obj | None, lease: int) -> Any:
     if obj is None:
         return records.RequestOp(request_delete_range=records.DeleteRangeRequest(key=raw))
     put = records.PutRequest(raw, without_revision(obj), lease)
-    return records.RequestOp(request_put=put)
+    return new_tuple(records.RequestOp, (None, put, None, None))
 
 
 def compaction(version: int, revision: int) -> Any:

@@ -14,7 +14,7 @@ from kubelab.etcd.errors import NO_LEADER
 from kubelab.etcd.maintenance import Maintenance
 from kubelab.etcd.watch import Answer, Watchers
 from kubelab.sim.kernel import SECOND
-from kubelab.sim.tree import Obj
+from kubelab.sim.tree import common_object
 
 CATCH_UP_SECONDS = 0.1
 PROGRESS_SECONDS = 600
@@ -125,7 +125,7 @@ class Watching(Maintenance):
                 woken[client] = woken.get(client, 0) + 1
             self.send(client, "watch_response", call_id, response)
         if woken:
-            self.note(woken=Obj(woken))
+            self.note(woken=common_object(*woken.items()))
 
     def _plan_catch_up(self) -> None:
         if self.watchers.unsynced and self.catch_up_timer is None:

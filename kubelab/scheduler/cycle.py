@@ -75,7 +75,7 @@ def choose(outcome: Outcome, draw: Callable[[Sequence[int]], int]) -> int:
     count = marks.count(best)
     turn = draw(range(count)) if count > 1 else 0
     # That of the best node after which so many other best ones have come.
-    return len(marks) - len(marks.split(best, turn + 1)[-1]) - 1
+    return marks.replace(best, chr(ord(best) ^ 1), turn).index(best)
 
 
 def decision_of(

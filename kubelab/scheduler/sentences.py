@@ -17,7 +17,7 @@ from kubelab.scheduler.miss import closest_miss
 from kubelab.sim.kernel import Event
 from kubelab.sim.telling import Table, choose, listed
 from kubelab.sim.telling import tell as from_table
-from kubelab.sim.tree import Arr, Obj
+from kubelab.sim.tree import Obj, common_array
 
 SHOWN_OF_MANY = 5
 # The words that a sentence on a pod without a node has left for the reasons.
@@ -61,7 +61,7 @@ def detail_of(decision: Decision, brief: Decision) -> dict[str, Any]:
             # Of the best nodes, the one that was chosen comes first: it may not be missing.
             chosen = [row for row in ranking if row[0] == decision.node]
             ranking = [*chosen, *[row for row in ranking if row[0] != decision.node]][:shown]
-        detail["ran"] = Arr(decision.ran)
+        detail["ran"] = common_array(*decision.ran)
         detail["totals"] = Obj(ranking)
         totals, scores = best.by_kind()
         kinds = {
@@ -70,7 +70,9 @@ def detail_of(decision: Decision, brief: Decision) -> dict[str, Any]:
         shown_kinds = dict.fromkeys(kinds.values())
         columns = {}
         for plugin, weight, raw, normalized in scores.held:
-            points = {kind: Arr((raw[kind], normalized[kind], weight)) for kind in shown_kinds}
+            points = {
+                kind: common_array(raw[kind], normalized[kind], weight) for kind in shown_kinds
+            }
             columns[plugin] = Obj({name: points[kind] for name, kind in kinds.items()})
         detail["scores"] = Obj(columns)
     if decision.nominated_node:

@@ -3,7 +3,8 @@
 A world makes much that is there to stay, and hardly ever a cycle. To walk all of it again and again
 would take a tenth of the time. But a whole cluster is a cycle itself: when nobody holds it any
 more, only such a search gives its memory back. So what was made without one is counted, and looked
-at before much more is made.
+at before much more is made. While one world runs on, only the snapshots that it drops can be such
+cycles: then they are counted.
 
 In Kubernetes: nothing like it; this is about Python's `gc`.
 """
@@ -23,6 +24,8 @@ class Made:
 
     def __init__(self) -> None:
         self.unseen, self.seen = 0, 200_000
+        # How many were copied for snapshots since the last search.
+        self.copied = 0
         # Whether it is we who have told Python not to search.
         self.paused = False
         # Whether somebody else has frozen objects. To ask takes as long as to walk them.
@@ -30,12 +33,23 @@ class Made:
 
     def look(self) -> None:
         """Searches if it is time. As Python does it: when a quarter is new, all is looked at."""
-        if not (self.paused or gc.isenabled()):
-            return
-        new = self.unseen + gc.get_count()[0]
-        if new > max(self.LEAST, self.seen // 4):
-            freed = gc.collect()
-            self.seen, self.unseen = max(self.seen + new - freed, 0), 0
+        if self._new() > max(self.LEAST, self.seen // 4):
+            self._search()
+
+    def copy(self, containers: int) -> None:
+        """So many were copied for a snapshot, which will be dropped; searches if it is time."""
+        self.copied += containers
+        # Each copy holds more than itself.
+        if 4 * self.copied > max(self.LEAST, (self.seen + self._new()) // 4):
+            self._search()
+
+    def _new(self) -> int:
+        return self.unseen + gc.get_count()[0]
+
+    def _search(self) -> None:
+        if self.paused or gc.isenabled():
+            held = self.seen + self._new()
+            self.seen, self.unseen, self.copied = max(held - gc.collect(), 0), 0, 0
             self.frozen = gc.get_freeze_count() > 0
 
     def keep(self) -> None:

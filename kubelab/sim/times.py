@@ -38,6 +38,7 @@ def micro_timestamp(ns: int) -> str:
     return f"{timestamp(ns)[:-1]}.{ns % SECOND // 1000:06}Z"
 
 
+@lru_cache(maxsize=4096)
 def parse_timestamp(text: str) -> int:
     """Nanoseconds since 1970 of an RFC 3339 time in UTC or with an offset."""
     moment = datetime.fromisoformat(text.replace("Z", "+00:00"))

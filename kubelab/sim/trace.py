@@ -25,7 +25,7 @@ NEWEST = 16
 READ = 32
 # Of so many events it is remembered where the way to them began: of those that were asked for,
 # and of some on the way to them. Ways can be thousands of events long.
-ASKED, STRIDE = 4096, 16
+ASKED, STRIDE = 4096, 4
 
 
 class Event(NamedTuple):
@@ -114,7 +114,11 @@ class Trace(Log[Event]):
     def first(self, number: int) -> int:
         """The id of the event with which the way to an event began."""
         at, known, marks, passed = number, self.firsts, [number], 0
-        while at not in known and (cause := self.cause(at)):
+        newest, before = self.open, self.size - len(self.open) + 1
+        while at not in known:
+            cause = newest[at - before].cause if at >= before else self.cause(at)
+            if not cause:
+                break
             at, passed = cause, passed + 1
             if not passed % STRIDE:
                 marks.append(at)

@@ -283,7 +283,7 @@ def pod_row(pod: Any) -> dict[str, Any]:
 def _row_of(pod: Any) -> dict[str, Any]:
     metadata = pod["metadata"]
     tally = Tally(pod)
-    state, word = pod_state(pod, tally)
+    state, word = _state_of(pod, tally.word or "Pending")
     owner = next((ref.get("name") for ref in metadata.get("ownerReferences") or ()), "")
     return {
         "name": f"{metadata.get('namespace', '')}/{metadata['name']}",
@@ -300,9 +300,13 @@ def _row_of(pod: Any) -> dict[str, Any]:
 _row = once(_row_of, LISTED)
 
 
-def pod_state(pod: Any, tally: Tally | None = None) -> tuple[str, str]:
+def pod_state(pod: Any) -> tuple[str, str]:
     """A pod's state (a pattern) and the word that `kubectl get pods` prints."""
-    word = (tally or Tally(pod)).word or "Pending"
+    row = _row(pod)
+    return row["state"], row["word"]
+
+
+def _state_of(pod: Any, word: str) -> tuple[str, str]:
     phase = get(pod, "status", "phase", default="Pending")
     if pod["metadata"].get("deletionTimestamp"):
         return ("unknown" if word == "Unknown" else "leaving"), word

@@ -16,6 +16,7 @@ from kubelab.api.objects import get
 from kubelab.api.podstatus import Tally, is_true
 from kubelab.controllers.sentences import ACTORS
 from kubelab.sim.kernel import Event
+from kubelab.sim.tree import LISTED, once
 from kubelab.views.stage.decisions import deed, is_decision, is_refusal
 from kubelab.views.stage.facts import find
 from kubelab.views.stage.palette import actor_of, label_of
@@ -277,13 +278,19 @@ def full_name(obj: Any) -> str:
     return f"{space}/{metadata['name']}" if space else str(metadata["name"])
 
 
+def _status_of(pod: Any) -> str:
+    word = Tally(pod).word or "Pending"
+    return UNREADY if word == "Running" and not is_true(pod.get("status"), "Ready") else word
+
+
+_status = once(_status_of, LISTED)
+
+
 def fields(obj: Any, kind: str) -> list[tuple[str, str]]:
     """The fields that tell a kind's state, as label and value."""
     if kind == "Pod":
-        word = Tally(obj).word or "Pending"
-        if word == "Running" and not is_true(obj.get("status"), "Ready"):
-            word = UNREADY
-        return [("node", str(get(obj, "spec", "nodeName", default="none"))), ("status", word)]
+        node = str(get(obj, "spec", "nodeName", default="none"))
+        return [("node", node), ("status", _status(obj))]
     if kind == "Node":
         ready = next((item.get("status") for item in get(obj, "status", "conditions") or ()
                       if item.get("type") == "Ready"), "Unknown")  # fmt: skip
@@ -365,7 +372,7 @@ def summary(left: list[Any]) -> dict[str, Any] | None:
     noun = kinds[0] if len(kinds) == 1 else "object"
     words: dict[str, int] = {}
     for kind, _, obj in left:
-        word = dict(fields(obj, kind)).get("status", "") if kind == "Pod" else kind
+        word = _status(obj) if kind == "Pod" else kind
         words[word] = words.get(word, 0) + 1
     return {
         "title": f"{len(left)} more {noun}{'s' if len(left) > 1 else ''}",

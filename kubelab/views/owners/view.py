@@ -17,6 +17,7 @@ from typing import Any, NamedTuple
 from kubelab.api.objects import get
 from kubelab.sim.kernel import Event
 from kubelab.sim.telling import subject
+from kubelab.sim.tree import EMPTY, once
 from kubelab.views.cluster import story
 from kubelab.views.cluster.frame import pod_state
 from kubelab.views.owners import tree, trial
@@ -299,8 +300,12 @@ def _node(kind: str, obj: Any, children: Any, step: Step | None) -> dict[str, An
 
 
 def _labels(obj: Any) -> list[str]:
-    return [f"{key}={value}" for key, value in sorted((get(obj, "metadata", "labels")
-                                                       or {}).items())]  # fmt: skip
+    return [*_pairs(obj["metadata"].get("labels") or EMPTY)]
+
+
+@once
+def _pairs(labels: Any) -> list[str]:
+    return [f"{key}={value}" for key, value in sorted(labels.items())]
 
 
 def _state(kind: str, obj: Any) -> tuple[str, str]:

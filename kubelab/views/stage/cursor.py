@@ -12,12 +12,16 @@ from __future__ import annotations
 
 from bisect import bisect_left, bisect_right, insort
 from collections.abc import Callable, Iterator
+from contextlib import nullcontext
 from typing import Any, NamedTuple
 
+from kubelab.sim.collecting import uncollected
 from kubelab.sim.kernel import Event
 
 # So many events the views look back over: to read a longer past would take too long.
 HORIZON = 200_000
+# While more than so many are read, Python does not search for cycles.
+MANY = 10_000
 
 
 class Cursor(NamedTuple):
@@ -66,10 +70,11 @@ class Stops:
         if size - self.seen > HORIZON:
             self.seen = self.begins = size - HORIZON
         matters = self.matters
-        for event in trace.since(self.seen):
-            if matters(event):
-                self.ids.append(event.id)
-                self.actors.append(event.target)
+        with uncollected() if size - self.seen > MANY else nullcontext():
+            for event in trace.since(self.seen):
+                if matters(event):
+                    self.ids.append(event.id)
+                    self.actors.append(event.target)
         self.seen = size
         self.newest = trace[size - 1] if size else None
 

@@ -15,6 +15,8 @@ from tests.bench.harness import Result, sizes, stopwatch, trace_digest
 
 SEED = 1
 HOUR_SECONDS = 3600
+# As many as Kubernetes supports.
+MOST_NODES = 5000
 
 
 def deployment(pods: int) -> dict[str, Any]:
@@ -38,6 +40,11 @@ def booted(nodes: int = 3) -> Cluster:
     cluster = Cluster(nodes=nodes, seed=SEED)
     assert cluster.settle(timeout=HOUR_SECONDS) is not False, "the cluster does not settle"
     return cluster
+
+
+def nodes_for(pods: int) -> int:
+    """Over how many nodes so many pods are spread."""
+    return min(max(3, pods // 5), MOST_NODES)
 
 
 def running(pods: int) -> Cluster:
@@ -74,10 +81,10 @@ def bench_deployment(pods: int) -> Result:
     return Result(count, "events", watch.seconds, trace_digest(cluster.trace))
 
 
-@sizes("pods", small=5, usual=(500,), full=(5000,), marks={5000: 15.0})
+@sizes("pods", small=5, usual=(500,), full=(5000, 50_000), marks={5000: 15.0})
 def bench_spread(pods: int) -> Result:
-    """The same on a node for every five pods: what is spread over many machines."""
-    cluster = booted(max(3, pods // 5))
+    """The same on a node for every five pods, up to the most nodes: what is spread widely."""
+    cluster = booted(nodes_for(pods))
     before = len(cluster.trace)
     with stopwatch() as watch:
         deploy(cluster, pods)

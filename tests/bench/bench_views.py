@@ -17,8 +17,8 @@ from typing import Any, NamedTuple
 
 from kubelab import views
 from kubelab.views.stage.live import Live
-from tests.bench.bench_cluster import booted
-from tests.bench.harness import Result, sizes
+from tests.bench.bench_cluster import booted, deploy, nodes_for
+from tests.bench.harness import Result, sizes, stopwatch
 from tests.browser.cast import client, deployment, service
 
 CLICKS = ("back",) * 10 + ("step",) * 10 + ("now", "step")
@@ -38,6 +38,8 @@ KINDS: dict[str, Callable[[Any, str], Any]] = {
     "owners": lambda c, pod: views.owners(c),
     "dashboard": lambda c, pod: views.dashboard(c),
 }
+# Those that show more the more there is.
+WHOLE = ("cluster", "etcd", "controllers", "kubelets", "timeline", "owners", "dashboard")
 
 
 class Page:
@@ -113,3 +115,21 @@ def bench_click_bytes(nodes: int) -> Result:
     found = clicked(nodes)
     largest = max(found, key=lambda each: each.most)
     return Result(largest.most, f"bytes ({largest.kind})", sum(largest.seconds), digest(found))
+
+
+@sizes("pods", small=5, usual=(500,), full=(5000, 50_000))
+def bench_look(pods: int) -> Result:
+    """Back in the slowest view of a whole cluster, whose pods have just started."""
+    cluster = booted(nodes_for(pods))
+    deploy(cluster, pods)
+    times, page = {}, Page()
+    for kind in WHOLE:
+        view = KINDS[kind](cluster, "")
+        view.live = Live(view, page)
+        with stopwatch() as watch:
+            page.handler(page, {"command": "back"}, [])
+        times[kind] = watch.seconds
+        view.live = None
+        view.desk.leave(view)
+    slowest = max(times, key=times.__getitem__)
+    return Result(1, f"click ({slowest})", times[slowest], page.drawn.hexdigest()[:12])

@@ -16,7 +16,7 @@ from typing import Any
 from zlib import crc32
 
 import pytest
-from hypothesis import settings
+from hypothesis import given, settings, strategies
 
 from kubelab.sim import fingerprints, saved
 from kubelab.sim.collecting import MADE, Made
@@ -93,8 +93,12 @@ def pytest_collection_modifyitems(config: pytest.Config, items: list[pytest.Item
 
 
 def pytest_collection_finish() -> None:
-    """From now on Python looks for cycles as ever."""
+    """From now on Python looks for cycles again."""
+    # Hypothesis walks all objects when it is first used: now they are few.
+    given(strategies.none())(lambda nothing: None)()
     MADE.keep()
+    # The oldest objects are walked by `MADE` alone.
+    gc.set_threshold(20_000, 10, 1_000_000)
     gc.enable()
 
 
@@ -176,7 +180,8 @@ def npm() -> str:
 def chromium() -> str:
     """The path of Chromium; skips where there is none."""
     pytest.importorskip("playwright", reason="no playwright: pip install playwright")
-    for name in ("chromium", "chromium-browser", "google-chrome"):
+    # The first is the same browser without its own windows: it takes a quarter less time.
+    for name in ("chromium-headless-shell", "chromium", "chromium-browser", "google-chrome"):
         if path := shutil.which(name):
             return path
     return program("chromium", "apt-get install chromium fonts-dejavu-core")

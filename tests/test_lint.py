@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import os
 import subprocess
 import sys
 
@@ -32,5 +33,7 @@ def test_the_formatter_would_change_nothing():
 @pytest.mark.slow
 def test_the_types_are_right():
     """mypy finds nothing: strictly in the kernel, the objects and the store, normally elsewhere."""
-    result = run("mypy", "--no-error-summary")
+    # In CI nobody would read a cache.
+    cache = [f"--cache-dir={os.devnull}"] if os.environ.get("CI") else []
+    result = run("mypy", "--no-error-summary", *cache)
     assert result.returncode == 0, result.stdout + result.stderr

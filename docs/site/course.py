@@ -59,8 +59,6 @@ ASKED = ["networkx"]
 LOADED = ["micropip", "piplite", "ipykernel", "comm", "pyodide-kernel", "jedi", "ipython"]
 # Of the libraries' files nothing in a browser reads these.
 UNREAD = ["*.data", "tests", "stubs", "django-stubs", "notebooks", "labextension", "nbextension"]
-# Saved clusters take longer to download than to boot.
-UNREAD += ["*.world"]
 THEMES = "@jupyterlab/apputils-extension:themes"
 SETTINGS = "@jupyterlite/pyodide-kernel-extension:kernel"
 
@@ -103,8 +101,9 @@ def wheels(folder: Path, root: Path) -> None:
     prepare.fetch([*pip, "download", "-q", *only, *place, *wanted], "the kernel's wheels")
     for path in prepare.site().with_name("wheels").glob("[Pp]y[Yy]*.whl"):
         shutil.copy(path, folder)
-    build = [*pip, "wheel", "-q", "--no-deps", "-w", str(folder)]
-    prepare.fetch([*build, str(root)], "what builds a wheel")
+    # Without hooks it brings no saved clusters: they take longer to download than to boot.
+    build = [sys.executable, "-m", "hatchling", "build", "--target", "wheel", "--no-hooks"]
+    subprocess.run([*build, "--directory", str(folder)], cwd=root, check=True, capture_output=True)
 
 
 def kernel(site: Path, here: Path, root: Path) -> None:
@@ -122,7 +121,7 @@ def kernel(site: Path, here: Path, root: Path) -> None:
         shutil.move(path, to)
     bridge = site.glob("course/extensions/@jupyterlite/*/static/pypi/*.whl")
     for path in [*(here / "wheels").glob("*.whl"), *bridge]:
-        zipfile.ZipFile(path).extractall(here / "whole")
+        prepare.unpack(path, here / "whole")
     libraries = here / "libraries"
     shutil.copytree(here / "whole", libraries, ignore=shutil.ignore_patterns(*UNREAD))
     memory.archive(libraries, to / "files.zst")

@@ -31,12 +31,15 @@ def pod(token: str, **fields: Any) -> Obj:
 
 def test_pods_of_a_template_are_alike() -> None:
     """Their nodes and the names of their volumes differ, and nothing else."""
-    c = Cluster(nodes=2)
-    c.kubectl("create deployment web --image=nginx --replicas=4")
-    c.settle()
-    specs = [one["spec"] for one in c.list("pods", namespace="default")]
-    assert len({spec["nodeName"] for spec in specs}) == 2
-    assert len({id(typical(spec)) for spec in specs}) == 1
+    c, sorts = Cluster(nodes=2), []
+    # What is remembered is forgotten when there is too much of it: that can hit one of the two.
+    for name in ("web", "shop"):
+        c.kubectl(f"create deployment {name} --image=nginx --replicas=4")
+        c.settle()
+        specs = [one["spec"] for one in c.list("pods", "default", f"app={name}")]
+        assert len({spec["nodeName"] for spec in specs}) == 2
+        sorts.append(len({id(typical(spec)) for spec in specs}))
+    assert min(sorts) == 1
 
 
 @pytest.mark.parametrize(

@@ -28,10 +28,12 @@ from tests.tidy import ROOT
 
 FLAGS = ["--no-sandbox", "--disable-gpu", "--no-first-run", "--disable-background-networking",
          "--disable-component-update", "--disable-sync"]  # fmt: skip
+# No other host is found. To look at each request instead would switch the browser's cache off.
+FLAGS += ["--no-proxy-server", "--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.0.0.1"]
 START_SECONDS = 120
 # What a healthy JupyterLab says by itself; the last is of an extension that builds the site.
 NOISE = ("terminals plugin", "ResizeObserver", "404", "third-party", "deprecat", "preload", "lsp",
-         "ERR_BLOCKED_BY_CLIENT", "No extensions will be", "Autofocus", "GPU",
+         "ERR_NAME_NOT_RESOLVED", "No extensions will be", "Autofocus", "GPU",
          "module @jupyterlite/")  # fmt: skip
 
 
@@ -152,15 +154,11 @@ class Lab:
         self.context = browser.new_context(
             viewport={"width": 1280, "height": 900}, reduced_motion=motion
         )
-        self.context.route("**/*", self._only_here)
+        self.context.on("request", self._only_here)
 
-    def _only_here(self, route: Any) -> None:
-        address = route.request.url
-        if address.startswith((self.url, "data:", "blob:")):
-            route.continue_()
-        else:
-            self.trouble.append(f"asked another host: {address}")
-            route.abort("blockedbyclient")
+    def _only_here(self, request: Any) -> None:
+        if not request.url.startswith((self.url, "data:", "blob:")):
+            self.trouble.append(f"asked another host: {request.url}")
 
     def open(self, notebook: str, *, run: bool = True) -> Any:
         """The page of a notebook, all of its cells run."""
@@ -170,10 +168,14 @@ class Lab:
         page.goto(f"{self.url}/lab/tree/{notebook}?reset&token={self.token}")
         page.wait_for_function(READY, timeout=1000 * START_SECONDS)
         if run:
-            page.evaluate("() => jupyterapp.commands.execute('notebook:run-all-cells')")
-            self.idle(page)
-            assert not self.failures(page), self.failures(page)
+            self.run_all(page)
         return page
+
+    def run_all(self, page: Any) -> None:
+        """Runs all cells; none may fail."""
+        page.evaluate("() => jupyterapp.commands.execute('notebook:run-all-cells')")
+        self.idle(page)
+        assert not self.failures(page), self.failures(page)
 
     def idle(self, page: Any) -> None:
         """Waits until the kernel has done all it was asked for, each view has its answer, and all

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Iterator
 from typing import Any
 
 import pytest
@@ -26,15 +27,22 @@ c.show()
 
 
 @pytest.fixture(scope="module")
-def lab(lab: Lab) -> Lab:
-    """The JupyterLab, with one notebook."""
+def opened(lab: Lab) -> Any:
+    """The notebook's page, opened once."""
     write(lab.folder / "dashboard.ipynb", SOURCE)
-    return lab
+    return lab.open("dashboard.ipynb", run=False)
 
 
-def test_attention_leads_to_the_reasons_by_one_click(lab: Lab) -> None:
+@pytest.fixture
+def page(lab: Lab, opened: Any) -> Iterator[Any]:
+    """The page with a new cluster and its dashboard; nothing may go wrong on it."""
+    lab.run_all(opened)
+    yield opened
+    assert lab.failures(opened) == []
+
+
+def test_attention_leads_to_the_reasons_by_one_click(lab: Lab, page: Any) -> None:
     """Scene: a pod waits; one click shows what each node lacks."""
-    page = lab.open("dashboard.ipynb")
     view = page.locator(".kl[data-view=dashboard]")
     view.locator(".kl-attention button").first.click()
     lab.idle(page)
@@ -42,8 +50,6 @@ def test_attention_leads_to_the_reasons_by_one_click(lab: Lab) -> None:
     assert "No node fits" in said
     lacks = [words for words in said if words.startswith("only ")]
     assert lacks == ["only 4 cpu free", "only 3.9 cpu free", "only 3.9 cpu free"]
-    assert lab.failures(page) == []
-    page.close()
 
 
 def drawn(view: Any) -> list[str]:
@@ -51,9 +57,8 @@ def drawn(view: Any) -> list[str]:
     return list(view.locator(".kl-drawing text").all_text_contents())
 
 
-def test_a_tab_shows_its_part_of_what_is_selected(lab: Lab) -> None:
+def test_a_tab_shows_its_part_of_what_is_selected(lab: Lab, page: Any) -> None:
     """Scene: a waiting pod is selected; each tab tells of it, and the board comes back."""
-    page = lab.open("dashboard.ipynb")
     view = page.locator(".kl[data-view=dashboard]")
     tabs = view.locator(".kl-tabs button")
     assert tabs.all_text_contents() == ["Cluster", "Request", "Scheduler", "etcd"]
@@ -71,13 +76,10 @@ def test_a_tab_shows_its_part_of_what_is_selected(lab: Lab) -> None:
         assert words in " ".join(drawn(view))
         assert (name == "cluster") == bool(view.locator("g[data-key='no/node-1']").count())
         assert "Pod big" in view.locator(".kl-side h4").first.inner_text()
-    assert lab.failures(page) == []
-    page.close()
 
 
-def test_a_what_if_stands_beside_and_marks_what_differs(lab: Lab) -> None:
+def test_a_what_if_stands_beside_and_marks_what_differs(lab: Lab, page: Any) -> None:
     """Scene: in the past, Fork, stop a node there: two frames, the node marked, nothing moved."""
-    page = lab.open("dashboard.ipynb")
     view = page.locator(".kl[data-view=dashboard]").first
     lab.press(page, view, "Back", 3)
     before = view.get_attribute("data-event")
@@ -96,5 +98,3 @@ def test_a_what_if_stands_beside_and_marks_what_differs(lab: Lab) -> None:
     assert view.get_attribute("data-mode") == "past"
     assert view.get_attribute("data-event") == before
     assert view.get_by_label("Place in the past").get_attribute("max") == stops
-    assert lab.failures(page) == []
-    page.close()

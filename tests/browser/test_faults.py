@@ -8,6 +8,7 @@ messages bring before they have landed, and is soon at rest.
 
 from __future__ import annotations
 
+import json
 from collections.abc import Iterator
 from typing import Any
 
@@ -106,6 +107,11 @@ def page(lab: Lab) -> Iterator[Any]:
     assert trouble == []
 
 
+def asked(page: Any, name: str, *given: Any) -> Any:
+    """What a function of `HARNESS` says. Pictures travel as text: as objects they take long."""
+    return page.evaluate(f"text => kubelab.{name}(...JSON.parse(text))", json.dumps(given))
+
+
 def frames(page: Any, view: Any, window: int) -> list[Any]:
     """The pictures of a view's last stops, before and after each step, for a window's width."""
 
@@ -117,7 +123,7 @@ def frames(page: Any, view: Any, window: int) -> list[Any]:
 
     page.set_viewport_size({"width": window, "height": 1400})
     state = view.state()
-    view.width = page.evaluate("one => kubelab.room(one)", whole(state["picture"], state["head"]))
+    view.width = asked(page, "room", whole(state["picture"], state["head"]))
     return [
         {"start": state["before"] and whole(state["before"], {}),
          "update": whole(state["picture"], state["head"])}
@@ -133,9 +139,9 @@ def test_texts_are_seen_whole(page: Any, cluster: Any, name: str) -> None:
     found = []
     for window, font in WIDTHS.items():
         shown = frames(page, view, window)
-        faults = page.evaluate("([all, font]) => kubelab.faults(all, font)", [shown, font])
+        faults = asked(page, "faults", shown, font)
         found += [f"{window}: {fault}" for fault in faults]
-        highest = page.evaluate("all => kubelab.highest(all)", shown)
+        highest = asked(page, "highest", shown)
         assert window < max(WIDTHS) or highest <= HIGHEST
     assert found == []
 
@@ -144,7 +150,7 @@ def test_texts_are_seen_whole(page: Any, cluster: Any, name: str) -> None:
 def test_a_step_lands_in_its_still(page: Any, cluster: Any, name: str) -> None:
     """While messages travel, all else is as before; in the end all is as if drawn at once."""
     view = VIEWS[name](cluster)
-    played = page.evaluate("all => kubelab.play(all)", frames(page, view, max(WIDTHS)))
+    played = asked(page, "play", frames(page, view, max(WIDTHS)))
     assert played["faults"] == []
     assert played["moved"] >= 1 or name in QUIET
 
@@ -158,7 +164,7 @@ def test_a_label_travels_and_soon_rests(page: Any, cluster: Any, name: str, wind
     step = next((at for at in range(len(shown) - 1, 0, -1) if beats[at]), None)
     # Of the traffic view the reply: its label is wide, and its pod stands at the edge.
     step = step or next(at for at in range(1, len(shown)) if "'200'" in str(shown[at]["update"]))
-    moved = page.evaluate("all => kubelab.rest(all)", shown[step - 1 : step + 1])
+    moved = asked(page, "rest", shown[step - 1 : step + 1])
     assert moved["places"] >= 2
     assert moved["ms"] <= REST_MS
     assert not moved["ahead"], "a line is drawn before its message has gone there"

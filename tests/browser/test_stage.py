@@ -40,15 +40,9 @@ def opened(lab: Lab) -> Any:
 @pytest.fixture
 def page(lab: Lab, opened: Any) -> Iterator[Any]:
     """The page with all cells run anew; nothing may go wrong on it."""
-    run_all(lab, opened)
+    lab.run_all(opened)
     yield opened
     assert lab.failures(opened) == []
-
-
-def run_all(lab: Lab, page: Any) -> None:
-    """Runs all cells."""
-    page.evaluate("() => jupyterapp.commands.execute('notebook:run-all-cells')")
-    lab.idle(page)
 
 
 def test_step_and_back_in_a_page(lab: Lab, page: Any) -> None:
@@ -109,7 +103,7 @@ def test_the_theme_decides_the_ground(lab: Lab, page: Any) -> None:
 def test_a_cell_run_again_closes_its_earlier_view(lab: Lab, page: Any) -> None:
     """Some runs of a cell leave one view behind, not one each."""
     for _ in range(3):
-        run_all(lab, page)
+        lab.run_all(page)
     assert page.locator(".kl[data-view=scheduler]").count() == 1
     count = page.evaluate(COUNT)
     assert int(count) == 2

@@ -21,20 +21,25 @@ def lab(lab: Lab) -> Lab:
 
 
 @pytest.fixture(scope="module")
-def tour(lab: Lab) -> Any:
-    """The tour, opened and run once; the tests below go on in it one after the other."""
-    return lab.open("00-tour.ipynb")
+def page(lab: Lab) -> Any:
+    """The tour, opened once; the tests below go on in it one after the other."""
+    return lab.open("00-tour.ipynb", run=False)
 
 
-def test_stored_outputs_read_without_a_kernel(lab: Lab) -> None:
+@pytest.fixture(scope="module")
+def tour(lab: Lab, page: Any) -> Any:
+    """The same when it has been run."""
+    lab.run_all(page)
+    return page
+
+
+def test_stored_outputs_read_without_a_kernel(page: Any) -> None:
     """A freshly opened copy, not run, shows every picture as an image with alt text."""
-    page = lab.open("00-tour.ipynb", run=False)
     images = page.locator(".jp-OutputArea-output img[alt]")
     images.first.wait_for()
     assert images.count() >= 3
     assert all(image.get_attribute("alt") for image in images.all())
     assert page.locator(".kl").count() == 0
-    page.close()
 
 
 def test_the_first_picture_stands_on_the_first_screen(tour: Any) -> None:

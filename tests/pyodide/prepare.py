@@ -13,6 +13,7 @@ import subprocess
 import sys
 import zipfile
 from collections.abc import Iterator
+from importlib.machinery import EXTENSION_SUFFIXES
 from pathlib import Path
 
 from tests.tidy import ROOT
@@ -81,13 +82,19 @@ def site() -> Path:
         pip = [sys.executable, "-m", "pip"]
         pure = ["--only-binary", ":all:", "--platform", "any", "--python-version", PYTHON]
         fetch([*pip, "download", "-q", "--no-deps", *pure, "-d", str(wheels), *WHEELS], "wheels")
-        # PyYAML is published with a compiled part only; built without it, it is pure.
-        build = ["wheel", "-q", "--no-deps", "--no-binary", "pyyaml", "-w", str(wheels), "pyyaml"]
-        fetch([*pip, *build], "PyYAML", PYYAML_FORCE_LIBYAML="0")
+        # PyYAML is published with a compiled part only; without it, it is pure.
+        fetch([*pip, "download", "-q", "--no-deps", "-d", str(wheels), "pyyaml"], "PyYAML")
         for wheel in sorted(wheels.glob("*.whl")):
-            zipfile.ZipFile(wheel).extractall(folder)
+            unpack(wheel, folder)
         stamp.touch()
     return folder
+
+
+def unpack(wheel: Path, folder: Path) -> None:
+    """Lays the files of a wheel into a folder, but for what is compiled for this machine."""
+    with zipfile.ZipFile(wheel) as archive:
+        native = tuple(EXTENSION_SUFFIXES) if "wasm32" not in wheel.name else ()
+        archive.extractall(folder, [one for one in archive.namelist() if not one.endswith(native)])
 
 
 def command(node: str, npm: str, module: str, *args: str) -> list[str]:

@@ -139,3 +139,18 @@ def test_a_picture_of_more_pods_than_are_usually_remembered(monkeypatch) -> None
     view.picture()
     assert LISTED.most >= 24
     assert not tallied
+
+
+def test_the_pod_of_a_step_is_drawn_on_a_full_node() -> None:
+    """Of more pods than a card has room for, the one that the kubelet works on is not left out."""
+    cluster = Cluster(nodes=1, dns=False)
+    cluster.apply(cast.deployment("app", 8))
+    cluster.settle()
+    cluster.kubectl("run web --image=redis")
+    cluster.settle()
+    view, drawn = views.cluster(cluster), []
+    for _ in range(6):
+        view.back()
+        if "default/web" in view.frame["doing"]:
+            drawn.append(any(one.key == "po/default/web" for one in view.picture().pieces))
+    assert len(drawn) > 1 and all(drawn)

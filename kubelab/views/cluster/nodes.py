@@ -99,8 +99,11 @@ def _pods(
     """The pods by name, each with its state, or with what is being done to it."""
     x, y, w = place
     known = {row["name"]: row for row in was["pods"]}
-    # What has changed is never among the pods that are only counted.
-    rows = sorted(node["pods"], key=lambda row: known.get(row["name"]) == row)
+    # What the step is about, and what has changed, is not among the pods that are only counted.
+    rows = sorted(
+        node["pods"],
+        key=lambda row: (row["name"] not in data["doing"], known.get(row["name"]) == row),
+    )
     shown = rows if len(rows) <= PODS else rows[: PODS - 1]
     shown = [row for row in node["pods"] if row in shown]
     m = 8 if w < 240 else 16

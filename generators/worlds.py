@@ -10,6 +10,7 @@ In Kubernetes: nothing like it.
 
 from __future__ import annotations
 
+import math
 import shutil
 import sys
 from pathlib import Path
@@ -17,7 +18,7 @@ from typing import Any
 from unittest.mock import patch
 
 from kubelab.cluster import Cluster
-from kubelab.sim import saved
+from kubelab.sim import fingerprints, saved
 
 # The default one, those with which most notebooks begin, and the two that boot longest there.
 USUAL: tuple[dict[str, Any], ...] = (
@@ -31,6 +32,8 @@ USUAL: tuple[dict[str, Any], ...] = (
 
 def main(folder: Path) -> None:
     """Writes the files, in the place of older ones."""
+    # Files that were unpacked in another time zone may seem to be of the future.
+    fingerprints.loaded = math.inf
     shutil.rmtree(folder, ignore_errors=True)
     folder.mkdir(parents=True)
     for arguments in USUAL:

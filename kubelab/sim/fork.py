@@ -110,5 +110,9 @@ def _copy_items(twin: dict[Any, Any], memo: dict[int, Any]) -> None:
     """Puts copies in the place of the changeable values of a dict that is a copy itself."""
     if not ATOMS.issuperset(map(type, twin.values())):
         for key, item in twin.items():
-            if type(item) not in ATOMS:
+            kind = type(item)
+            if kind is dict and not item:
+                # Half of all containers are empty tables.
+                twin[key] = memo.setdefault(id(item), {})
+            elif kind not in ATOMS:
                 twin[key] = _copy(item, memo)

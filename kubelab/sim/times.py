@@ -30,7 +30,7 @@ def timestamp(ns: int) -> str:
 @lru_cache(maxsize=1024)
 def _of_second(number: int) -> str:
     """Much happens in one second, and asks for its text."""
-    return to_datetime(number * SECOND).strftime("%Y-%m-%dT%H:%M:%SZ")
+    return f"{to_datetime(number * SECOND).isoformat()[:19]}Z"
 
 
 def micro_timestamp(ns: int) -> str:

@@ -58,6 +58,7 @@ def test_axe_finds_nothing(notebook: Notebook) -> None:
     page.evaluate(axe())
     notebook.cell(SHOP)
     wrong: dict[str, list[str]] = {}
+    themes = ["light", "dark"]
     for kind, source in VIEWS.items():
         view = notebook.play(source)
         notebook.press(view, "Back")
@@ -66,13 +67,17 @@ def test_axe_finds_nothing(notebook: Notebook) -> None:
         notebook.lab.menu(view)
         if kind == "cluster":
             notebook.click(view, kind="Pod")
-        for theme in ("dark", "light"):
-            notebook.theme(theme)
+        for theme in themes:
+            if theme != themes[0]:
+                notebook.theme(theme)
             found = page.evaluate(AXE, RULES)
             assert found["passed"] > 10
             if found["wrong"]:
                 wrong[f"{kind}, {theme}"] = found["wrong"]
         page.evaluate("() => jupyterapp.commands.execute('notebook:clear-all-cell-outputs')")
+        # The next view begins in the theme that this one has ended in.
+        themes.reverse()
+    notebook.theme("light")
     assert wrong == {}
 
 

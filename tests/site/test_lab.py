@@ -82,18 +82,28 @@ class Page:
         return next(each["value"] for each in heard if "answer" in each)
 
 
+# The clusters that pages begin with, by their arguments.
+STORIES: dict[tuple[int, ...], Any] = {}
+
+
 @pytest.fixture
-def lab(monkeypatch: pytest.MonkeyPatch, tmp_path: Any) -> Iterator[Any]:
+def lab(variables: pytest.MonkeyPatch, tmp_path: Any) -> Iterator[Any]:
     """The module of the site, with the views' own widget put back afterwards."""
     from kubelab.kubectl import editing
     from kubelab.views.stage import live
 
-    monkeypatch.setattr(live, "widget_class", live.widget_class)
-    monkeypatch.setattr(editing, "_opened", editing._opened)
-    monkeypatch.syspath_prepend(str(ROOT / "docs/site"))
-    monkeypatch.chdir(tmp_path)
+    variables.setattr(live, "widget_class", live.widget_class)
+    variables.setattr(editing, "_opened", editing._opened)
+    variables.syspath_prepend(str(ROOT / "docs/site"))
+    variables.chdir(tmp_path)
     import lab as module
 
+    def story(nodes: int = 3, seed: int = 0, played: Any = module.story) -> Any:
+        if (nodes, seed) not in STORIES:
+            STORIES[nodes, seed] = played(nodes, seed)
+        return STORIES[nodes, seed].fork()
+
+    module.story = story
     yield module
     for name in ("lab", "places"):
         sys.modules.pop(name, None)

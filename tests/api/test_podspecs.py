@@ -2,15 +2,18 @@
 
 from __future__ import annotations
 
+import sys
 from typing import Any
 
 import pytest
 
 from kubelab import Cluster
+from kubelab.api import objects, podspecs
 from kubelab.api.podspecs import typical
 from kubelab.apiserver.admission.admission import TOKEN_FILES
+from kubelab.apiserver.schemas import strict
 from kubelab.apiserver.validation import pods
-from kubelab.sim.tree import Obj, freeze, merged
+from kubelab.sim.tree import USUAL, Obj, freeze, merged
 
 CONTAINER = freeze({
     "name": "c", "image": "nginx", "imagePullPolicy": "Always", "resources": {},
@@ -29,17 +32,18 @@ def pod(token: str, **fields: Any) -> Obj:
     return made
 
 
-def test_pods_of_a_template_are_alike() -> None:
+def test_pods_of_a_template_are_alike(variables: pytest.MonkeyPatch) -> None:
     """Their nodes and the names of their volumes differ, and nothing else."""
-    c, sorts = Cluster(nodes=2), []
-    # What is remembered is forgotten when there is too much of it: that can hit one of the two.
-    for name in ("web", "shop"):
-        c.kubectl(f"create deployment {name} --image=nginx --replicas=4")
-        c.settle()
-        specs = [one["spec"] for one in c.list("pods", "default", f"app={name}")]
-        assert len({spec["nodeName"] for spec in specs}) == 2
-        sorts.append(len({id(typical(spec)) for spec in specs}))
-    assert min(sorts) == 1
+    # Earlier tests may have filled what is remembered; it is not to be emptied meanwhile.
+    for module in (objects, podspecs, strict):
+        variables.setattr(module, "REMEMBERED", sys.maxsize)
+    variables.setattr(USUAL, "most", sys.maxsize)
+    c = Cluster(nodes=2)
+    c.kubectl("create deployment web --image=nginx --replicas=4")
+    c.settle()
+    specs = [one["spec"] for one in c.list("pods", namespace="default")]
+    assert len({spec["nodeName"] for spec in specs}) == 2
+    assert len({id(typical(spec)) for spec in specs}) == 1
 
 
 @pytest.mark.parametrize(

@@ -6,6 +6,8 @@
 from __future__ import annotations
 
 import sys
+from collections.abc import Iterator
+from contextlib import contextmanager
 from pathlib import Path
 from typing import Any
 
@@ -32,19 +34,31 @@ def later(cluster: Cluster) -> str:
     return trace_hash(cluster)
 
 
-def main(most: int | None = None) -> None:
-    """A line for each."""
-    played = []
+@contextmanager
+def counted() -> Iterator[list[str]]:
+    """A list with an item for each event that is played meanwhile.
+
+    Not by a patch: patched code reads no saved world.
+    """
+    played: list[str] = []
 
     def note(frame: Any, what: str, _: Any) -> None:
         if frame.f_code is World.step.__code__:
             played.append(what)
 
+    before = sys.gettrace()
+    sys.settrace(note)
+    try:
+        yield played
+    finally:
+        sys.settrace(before)
+
+
+def main(most: int | None = None) -> None:
+    """A line for each."""
     for arguments in USUAL[:most]:
-        # Not by a patch: patched code reads no saved world.
-        sys.settrace(note)
-        cluster = boot(arguments)
-        sys.settrace(None)
+        with counted() as played:
+            cluster = boot(arguments)
         print(f"{len(played)} events played, {later(cluster)}")
 
 

@@ -1,7 +1,8 @@
 """What decides how a world will go on: how it begins, and the code that runs it.
 
 A saved world may take the place of one that has not begun if all three fingerprints are the same:
-of the beginning, of our files, and of what somebody has changed in them after they were loaded.
+of the beginning, of our files, and of their constant numbers, which somebody may have patched. Code
+of another author has no fingerprint: what it does can change under the same name.
 
 What must hold: none of them depends on the Python that runs, on the order of hashes, or on which
 equal values happen to be one object.
@@ -36,10 +37,12 @@ loaded = time.time()
 _PLAIN = frozenset((str, bytes, int, float, bool, type(None)))
 _NUMBERS = frozenset((int, float, bool))
 _KNOWN = (sys.stdlib_module_names | {"kubelab", "yaml", "dns"}) - {"unittest"}
+# They keep worlds, and play no part in one.
+_KEEPERS = (__name__, "kubelab.sim.saved")
 
 
 class Foreign(Exception):
-    """A world holds a class or function of another author, whose code we know nothing of."""
+    """A world holds or would run a class or function of another author."""
 
 
 def beginning(world: World) -> str:
@@ -63,7 +66,7 @@ def _describe(value: Any, told: list[str], met: dict[int, tuple[int, Any]]) -> N
     elif kind is set or kind is frozenset:
         _describe(sorted(value), told, met)
     elif isinstance(value, (type, FunctionType)):
-        if _stranger(value.__module__) or "<" in value.__qualname__:
+        if _is_stranger(value.__module__) or "<" in value.__qualname__:
             raise Foreign(value.__qualname__)
         told.append(f"{value.__module__}.{value.__qualname__}")
     elif id(value) in met:
@@ -76,10 +79,9 @@ def _describe(value: Any, told: list[str], met: dict[int, tuple[int, Any]]) -> N
             _describe(list(part) if isinstance(part, Iterator) else part, told, met)
 
 
-def _stranger(module: str) -> str:
-    """The package of a module, unless it is one that we are made of. A mock is a stranger."""
-    top = module.partition(".")[0]
-    return "" if top in _KNOWN else top
+def _is_stranger(module: str) -> bool:
+    """Whether a module is none that we are made of. A mock is a stranger."""
+    return module.partition(".")[0] not in _KNOWN
 
 
 @cache
@@ -97,11 +99,11 @@ def sources() -> str:
 
 
 def patches() -> dict[str, str]:
-    """For each module of ours that is loaded, what a patch would change in it."""
+    """For each module of ours that is loaded, its constant numbers. Raises Foreign."""
     return {
         name: " ".join(_patchable(module, name))
         for name, module in list(sys.modules.items())
-        if name.startswith("kubelab.") and isinstance(module, ModuleType)
+        if name.startswith("kubelab.") and name not in _KEEPERS and isinstance(module, ModuleType)
     }
 
 
@@ -111,7 +113,7 @@ def agree(one: dict[str, str], other: dict[str, str]) -> bool:
 
 
 def _patchable(owner: Any, module: str) -> Iterator[str]:
-    """The constant numbers of a module or class, and the functions of others in it."""
+    """The constant numbers of a module or class. Raises Foreign if a stranger has put code in."""
     for name, value in list(vars(owner).items()):
         kind = type(value)
         if kind in _NUMBERS:
@@ -125,5 +127,5 @@ def _patchable(owner: Any, module: str) -> Iterator[str]:
         elif callable(value):
             # A wrapper takes the name of what it wraps, but not its globals.
             home = value.__globals__.get("__name__") if kind is FunctionType else kind.__module__
-            if author := _stranger(str(value.__module__ if kind is type else home)):
-                yield f"{name}:{author}"
+            if _is_stranger(str(value.__module__ if kind is type else home)):
+                raise Foreign(f"{module}.{name}")

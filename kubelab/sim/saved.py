@@ -12,7 +12,7 @@ the pickled world. With other code it is as none.
 
 What must hold: reading runs whatever code the file names. So one in the cache folder is read only
 if it and its folder belong to the user and nobody else may write to them; the package's own are
-trusted as its sources are. What holds classes of another author is not kept: their code may change
+trusted as its sources are. What holds or runs code of another author is not kept: that may change
 under the same name. Where no file can be read or written, all goes on as if there were none.
 
 In Kubernetes: nothing like it.
@@ -75,10 +75,10 @@ class Saved(History):
             return super().settle(timeout)
         self.begun = True
         with uncollected():
-            name = self.name = self._name()
+            name, patches = self._fingerprints()
             if not name:
                 return super().settle(timeout)
-            large, patches = self._is_large(), fingerprints.patches()
+            self.name, large = name, self._is_large()
             state = known(name, patches, large=large)
             deadline = self.world.now + round(timeout * SECOND)
             there = state is not None and state["world"].now <= deadline
@@ -106,13 +106,13 @@ class Saved(History):
         """Whether a world is worth a file."""
         return sum(part.stands_for for _, part in self.world.components.seen()) >= LEAST
 
-    def _name(self) -> str:
-        """What tells the beginning of a world that has not begun; empty if it is not to be kept."""
+    def _fingerprints(self) -> tuple[str, dict[str, str]]:
+        """The name and patches of a world that has not begun; empty if it is not to be kept."""
         if not self.world.trace and not self.inputs:
             # Whatever is in the way, a world can do without being kept.
             with suppress(Exception):
-                return f"{fingerprints.beginning(self.world)}.world"
-        return ""
+                return f"{fingerprints.beginning(self.world)}.world", fingerprints.patches()
+        return "", {}
 
 
 def known(name: str, patches: dict[str, str], *, large: bool) -> dict[str, Any] | None:

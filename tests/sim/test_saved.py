@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import os
 import pickle
+import subprocess
 import sys
 import zlib
 from datetime import timedelta
@@ -17,7 +18,8 @@ from kubelab import Cluster
 from kubelab.kubelet import nodestatus
 from kubelab.scheduler.scheduler import Scheduler
 from kubelab.sim import fingerprints, saved
-from kubelab.sim.kernel import Component, World
+from kubelab.sim.kernel import Component
+from tests.brought import counted
 from tests.trace_hash import trace_hash
 
 pytestmark = pytest.mark.skipif(sys.platform == "win32", reason="other permissions")
@@ -61,16 +63,14 @@ def test_a_world_from_a_file_goes_on_as_the_others(
 def test_a_small_world_goes_on_from_memory(monkeypatch: pytest.MonkeyPatch) -> None:
     """Played anew, taken over, and taken over again after that one went on: one trace."""
     monkeypatch.setattr(saved, "LEAST", sys.maxsize)
-    steps, step = [], World.step
-    monkeypatch.setattr(World, "step", lambda self: steps.append(1) or step(self))
     found, events = [], []
     for seed in (5, 5, 5, 6):
         cluster = Cluster(nodes=2, seed=seed)
-        cluster.settle()
+        with counted() as steps:
+            cluster.settle()
         events.append(len(steps))
         cluster.run(20)
         found.append(played(cluster))
-        steps.clear()
     assert found[0] == found[1] == found[2] != found[3]
     assert events[1] == events[2] == 0 < events[0]
     early = Cluster(nodes=2, seed=5)
@@ -84,12 +84,11 @@ def test_patched_code_boots_by_itself(monkeypatch: pytest.MonkeyPatch, least, pa
     """Who changes a constant or a method of ours sees it work from the first event on; and the
     world that came of it is not given to the code as it was."""
     monkeypatch.setattr(saved, "LEAST", least)
-    steps, step, real = [], World.step, Scheduler.schedule_one
-    monkeypatch.setattr(World, "step", lambda self: steps.append(1) or step(self))
+    real = Scheduler.schedule_one
 
     def boots() -> bool:
-        steps.clear()
-        assert Cluster(nodes=1).settle()
+        with counted() as steps:
+            assert Cluster(nodes=1).settle()
         return bool(steps)
 
     patch = {
@@ -103,7 +102,23 @@ def test_patched_code_boots_by_itself(monkeypatch: pytest.MonkeyPatch, least, pa
     assert boots() and not boots()
     with patch():
         assert boots()
-    assert boots() and not boots()
+    # The same patch once more: a number does what it did, but a function may do anything.
+    with patch():
+        assert boots() == (patched != "number")
+    assert boots() == (patched == "number")
+    assert not boots()
+
+
+@pytest.mark.native
+def test_no_module_of_ours_looks_patched() -> None:
+    """Else no world would be kept any more once it is imported."""
+    code = (
+        "import importlib, pkgutil, kubelab; from kubelab.sim import fingerprints\n"
+        "for each in pkgutil.walk_packages(kubelab.__path__, 'kubelab.'):\n"
+        "    importlib.import_module(each.name)\n"
+        "fingerprints.patches()"
+    )
+    subprocess.run([sys.executable, "-c", code], check=True)
 
 
 def test_other_sources_do_not_read_a_file(monkeypatch: pytest.MonkeyPatch, place: Path) -> None:

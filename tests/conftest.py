@@ -180,7 +180,7 @@ def npm() -> str:
 def chromium() -> str:
     """The path of Chromium; skips where there is none."""
     pytest.importorskip("playwright", reason="no playwright: pip install playwright")
-    # The first is the same browser without its own windows: it takes a quarter less time.
+    # The first is the same browser without its own windows: it is quicker.
     for name in ("chromium-headless-shell", "chromium", "chromium-browser", "google-chrome"):
         if path := shutil.which(name):
             return path

@@ -72,7 +72,9 @@ def test_a_wheel_is_complete(wheel):
     for path in (ROOT / "notebooks").glob("*"):
         if path.is_file():
             wanted.add(f"kubelab/notebooks/{path.name}")
-    missing = sorted(each for each in wanted - inside if "__pycache__" not in each)
+    # Saved clusters are no sources: a wheel has its own, which a test below tries.
+    made = re.compile("__pycache__|^kubelab/worlds/")
+    missing = sorted(each for each in wanted - inside if not made.search(each))
     assert missing == []
 
 

@@ -101,7 +101,7 @@ def wheels(folder: Path, root: Path) -> None:
     prepare.fetch([*pip, "download", "-q", *only, *place, *wanted], "the kernel's wheels")
     for path in prepare.site().with_name("wheels").glob("[Pp]y[Yy]*.whl"):
         shutil.copy(path, folder)
-    # Without hooks it brings no saved clusters: they take longer to download than to boot.
+    # Without hooks it brings no saved clusters: each visitor would have to download them.
     build = [sys.executable, "-m", "hatchling", "build", "--target", "wheel", "--no-hooks"]
     subprocess.run([*build, "--directory", str(folder)], cwd=root, check=True, capture_output=True)
 

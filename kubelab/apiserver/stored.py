@@ -142,7 +142,7 @@ def _reading(raw: bytes) -> tuple[Any, ...]:
 
 
 def _is_at(raw: bytes, revision: int) -> Any:
-    return records.Compare(raw, "MOD", "EQUAL", 0, 0, revision)
+    return records.Compare(raw, "MOD", "EQUAL", mod_revision=revision)
 
 
 def _operation(raw: bytes, obj: Obj | None, lease: int) -> Any:

@@ -74,7 +74,7 @@ def choose(outcome: Outcome, draw: Callable[[Sequence[int]], int]) -> int:
     marks, best = outcome.totals.alike(max(outcome.totals.held))
     count = marks.count(best)
     turn = draw(range(count)) if count > 1 else 0
-    # That of the best node after which so many other best ones have come.
+    # The first best node, when so many best ones before it have been given another mark.
     return marks.replace(best, chr(ord(best) ^ 1), turn).index(best)
 
 

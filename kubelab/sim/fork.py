@@ -112,7 +112,7 @@ def _copy_items(twin: dict[Any, Any], memo: dict[int, Any]) -> None:
         for key, item in twin.items():
             kind = type(item)
             if kind is dict and not item:
-                # Half of all containers are empty tables.
+                # Many tables are empty.
                 twin[key] = memo.setdefault(id(item), {})
             elif kind not in ATOMS:
                 twin[key] = _copy(item, memo)

@@ -95,7 +95,7 @@ def main(*sizes: int) -> None:
     from tests.browser.lab import Lab
     from tests.browser.notebook import Notebook
 
-    chromium = shutil.which("chromium")
+    chromium = shutil.which("chromium") or shutil.which("chromium-headless-shell")
     if chromium is None:
         sys.exit("no chromium: apt-get install chromium")
     print(f"load {os.getloadavg()[0]:.1f} on {os.cpu_count()} cores")

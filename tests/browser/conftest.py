@@ -37,7 +37,5 @@ def notebook(open_notebook: Notebook) -> Iterator[Notebook]:
     open_notebook.begin()
     yield open_notebook
     wrong = open_notebook.failures()
-    open_notebook.page.evaluate(
-        "() => jupyterapp.commands.execute('notebook:clear-all-cell-outputs')"
-    )
+    open_notebook.clear()
     assert wrong == []

@@ -31,6 +31,8 @@ FLAGS = ["--no-sandbox", "--disable-gpu", "--no-first-run", "--disable-backgroun
 # No other host is found. To look at each request instead would switch the browser's cache off.
 FLAGS += ["--no-proxy-server", "--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.0.0.1"]
 START_SECONDS = 120
+# How often a page is asked; else it would be for each frame, and draw frames only for that.
+POLL_MS = 40
 # What a healthy JupyterLab says by itself; the last is of an extension that builds the site.
 NOISE = ("terminals plugin", "ResizeObserver", "404", "third-party", "deprecat", "preload", "lsp",
          "ERR_NAME_NOT_RESOLVED", "No extensions will be", "Autofocus", "GPU",
@@ -88,6 +90,8 @@ class Lab:
             "apputils-extension/themes": themes,
             "docmanager-extension/plugin": {"autosave": False},
             "notebook-extension/tracker": {"windowingMode": "none"},
+            # A cursor that blinks has the page drawn anew all the time.
+            "codemirror-extension/plugin": {"defaultConfig": {"cursorBlinkRate": 0}},
         }.items():
             path = self.home / "settings" / "@jupyterlab" / f"{name}.jupyterlab-settings"
             path.parent.mkdir(parents=True, exist_ok=True)
@@ -166,7 +170,7 @@ class Lab:
         page.set_default_timeout(1000 * START_SECONDS)
         page.on("console", self._console)
         page.goto(f"{self.url}/lab/tree/{notebook}?reset&token={self.token}")
-        page.wait_for_function(READY, timeout=1000 * START_SECONDS)
+        page.wait_for_function(READY, polling=POLL_MS)
         if run:
             self.run_all(page)
         return page
@@ -180,7 +184,7 @@ class Lab:
     def idle(self, page: Any) -> None:
         """Waits until the kernel has done all it was asked for, each view has its answer, and all
         messages have landed."""
-        page.wait_for_function(IDLE)
+        page.wait_for_function(IDLE, polling=POLL_MS)
 
     def press(self, page: Any, view: Any, button: str, times: int = 1) -> None:
         """Presses a button of a view, on its bar or in its menu."""

@@ -42,6 +42,10 @@ class Notebook:
         """From now on `failures` tells what goes wrong."""
         self.trouble = len(self.lab.failures(self.page))
 
+    def clear(self) -> None:
+        """Deletes all cells but the first: each that stays makes all later scenes slower."""
+        self.page.evaluate(CLEAR)
+
     def theme(self, name: str) -> None:
         """Changes JupyterLab's theme: light or dark."""
         self.lab.change_theme(self.page, name)
@@ -118,6 +122,11 @@ ADD = """async source => {
   const number = notebook.activeCellIndex;
   await jupyterapp.commands.execute('notebook:run-cell');
   return number;
+}"""
+
+CLEAR = """() => {
+  const cells = jupyterapp.shell.currentWidget.content.model.sharedModel;
+  cells.deleteCellRange(1, cells.cells.length);
 }"""
 
 ASK = """async code => {

@@ -74,7 +74,7 @@ def test_axe_finds_nothing(notebook: Notebook) -> None:
             assert found["passed"] > 10
             if found["wrong"]:
                 wrong[f"{kind}, {theme}"] = found["wrong"]
-        page.evaluate("() => jupyterapp.commands.execute('notebook:clear-all-cell-outputs')")
+        notebook.clear()
         # The next view begins in the theme that this one has ended in.
         themes.reverse()
     notebook.theme("light")

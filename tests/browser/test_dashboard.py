@@ -2,43 +2,29 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
 from typing import Any
 
 import pytest
 
 from tests.browser.lab import Lab
-from tests.browser.notebook import write
-from tests.tidy import ROOT
+from tests.browser.notebook import Notebook
 
 pytestmark = [pytest.mark.browser, pytest.mark.slow]
 
-SOURCE = f"""
-import sys
-sys.path.insert(0, {str(ROOT)!r})
-from kubelab import Cluster
-from tests.views.test_dashboard import pod
-from tests.views.test_owners import web
+SOURCE = """
+from tests.views import test_dashboard, test_owners
 c = Cluster(nodes=3, seed=0)
-c.apply([*web(), pod("big", "30")])
+c.apply([*test_owners.web(), test_dashboard.pod("big", "30")])
 c.settle()
 c.show()
 """
 
 
-@pytest.fixture(scope="module")
-def opened(lab: Lab) -> Any:
-    """The notebook's page, opened once."""
-    write(lab.folder / "dashboard.ipynb", SOURCE)
-    return lab.open("dashboard.ipynb", run=False)
-
-
 @pytest.fixture
-def page(lab: Lab, opened: Any) -> Iterator[Any]:
-    """The page with a new cluster and its dashboard; nothing may go wrong on it."""
-    lab.run_all(opened)
-    yield opened
-    assert lab.failures(opened) == []
+def page(notebook: Notebook) -> Any:
+    """The page with a new cluster and its dashboard."""
+    notebook.play(SOURCE)
+    return notebook.page
 
 
 def test_attention_leads_to_the_reasons_by_one_click(lab: Lab, page: Any) -> None:

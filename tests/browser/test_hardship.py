@@ -195,5 +195,5 @@ def test_a_kernel_that_is_gone_is_said(notebook: Notebook) -> None:
     alert.get_by_text("run the cell again").wait_for(timeout=25_000)
     # The kernel has started again by itself; the next scenes need what it knew.
     notebook.page.wait_for_function(IDLE)
-    notebook.page.evaluate("() => jupyterapp.commands.execute('notebook:clear-all-cell-outputs')")
+    notebook.clear()
     notebook.cell(SETUP)

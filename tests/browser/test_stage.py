@@ -2,47 +2,29 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
 from typing import Any
 
 import pytest
 
 from tests.browser.lab import Lab
-from tests.browser.notebook import write
-from tests.tidy import ROOT
+from tests.browser.notebook import Notebook
 
 pytestmark = [pytest.mark.browser, pytest.mark.slow]
 
-SOURCE = f"""
-import sys
-sys.path.insert(0, {str(ROOT)!r})
+SOURCE = """
 from tests.views.stand_in import story
-from kubelab import views
 cluster = story()
 view = views.scheduler(cluster, "web")
 view
 """
 
 
-@pytest.fixture(scope="module")
-def lab(lab: Lab) -> Lab:
-    """The JupyterLab, with one notebook."""
-    write(lab.folder / "stage.ipynb", SOURCE, "views.etcd(cluster)")
-    return lab
-
-
-@pytest.fixture(scope="module")
-def opened(lab: Lab) -> Any:
-    """The notebook's page, opened once."""
-    return lab.open("stage.ipynb", run=False)
-
-
 @pytest.fixture
-def page(lab: Lab, opened: Any) -> Iterator[Any]:
-    """The page with all cells run anew; nothing may go wrong on it."""
-    lab.run_all(opened)
-    yield opened
-    assert lab.failures(opened) == []
+def page(notebook: Notebook) -> Any:
+    """The page with two views of a new cluster."""
+    notebook.play(SOURCE)
+    notebook.play("views.etcd(cluster)")
+    return notebook.page
 
 
 def test_step_and_back_in_a_page(lab: Lab, page: Any) -> None:
@@ -100,22 +82,14 @@ def test_the_theme_decides_the_ground(lab: Lab, page: Any) -> None:
         assert view.evaluate("root => getComputedStyle(root).backgroundColor") == colour
 
 
-def test_a_cell_run_again_closes_its_earlier_view(lab: Lab, page: Any) -> None:
+def test_a_cell_run_again_closes_its_earlier_view(notebook: Notebook, page: Any) -> None:
     """Some runs of a cell leave one view behind, not one each."""
-    for _ in range(3):
-        lab.run_all(page)
+    notebook.python("__import__('ipywidgets').Widget.close_all()")
+    for _ in range(4):
+        notebook.lab.run_all(page)
     assert page.locator(".kl[data-view=scheduler]").count() == 1
-    count = page.evaluate(COUNT)
-    assert int(count) == 2
+    assert notebook.python(COUNT) == "2"
 
 
-COUNT = """async () => {
-  const kernel = jupyterapp.shell.currentWidget.context.sessionContext.session.kernel;
-  const code = "from ipywidgets import Widget; import ipywidgets.widgets.widget as w; "
-    + "print(sum(type(x).__name__ == 'Stage' for x in w._instances.values()))";
-  const future = kernel.requestExecute({code, store_history: false});
-  let text = '';
-  future.onIOPub = m => { if (m.header.msg_type === 'stream') text += m.content.text; };
-  await future.done;
-  return text;
-}"""
+COUNT = """sum(type(x).__name__ == "Stage"
+    for x in __import__("ipywidgets").widgets.widget._instances.values())"""

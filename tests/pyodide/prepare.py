@@ -103,4 +103,4 @@ def command(node: str, npm: str, module: str, *args: str) -> list[str]:
     compiled = SCRATCH / "compiled"
     compiled.mkdir(parents=True, exist_ok=True)
     places = [str(pyodide(npm)), str(site()), str(compiled), str(ROOT)]
-    return [node, "--experimental-wasm-stack-switching", script, *places, module, *args]
+    return [node, script, *places, module, *args]

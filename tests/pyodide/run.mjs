@@ -1,8 +1,7 @@
 // `python -m MODULE ARGUMENTS` in Pyodide:
-//   node --experimental-wasm-stack-switching run.mjs PYODIDE SITE COMPILED PROJECT MODULE [ARGUMENTS]
+//   node run.mjs PYODIDE SITE COMPILED PROJECT MODULE [ARGUMENTS]
 // PYODIDE is the folder of the npm package, SITE a folder of unpacked pure wheels; what is compiled is kept in the
 // folder COMPILED, for the next run. MODULE is run with PROJECT as its working folder. The exit code is the module's.
-// (The flag makes `asyncio.run` work in older nodes.)
 import path from "node:path";
 import { pathToFileURL } from "node:url";
 

@@ -69,14 +69,12 @@ class Filter(NamedTuple):
     values: tuple[Any, ...]
 
 
-class Handler:
+class Handler(NamedTuple):
     """A method of a part of the component, which is told of changes."""
 
-    __slots__ = ("filter", "name", "part")
-
-    def __init__(self, method: Any, only: Filter | None) -> None:
-        # By its name, so that a method that somebody changes meanwhile is the one that is called.
-        self.part, self.name, self.filter = method.__self__, method.__name__, only
+    # By its name, so that a method that somebody changes meanwhile is the one that is called.
+    name: str
+    filter: Filter | None
 
 
 class Informer:
@@ -97,8 +95,10 @@ class Informer:
         self.places: dict[str, tuple[str, ...]] = {}
         # The keys of each namespace, from the first time on at which somebody asks for one.
         self.namespaces: dict[str, dict[str, None]] | None = None
-        self.handlers: list[Handler] = []
-        self.filters: list[Callable[[Obj], Any]] = []
+        # The handlers, and the part that each is a method of.
+        self.handlers: tuple[Handler, ...] = ()
+        self.parts: list[Any] = []
+        self.filters: tuple[Callable[[Obj], Any], ...] = ()
         self.sorts: dict[str, Sort] = {}
         # By the sorts of an object before and after a change: the places of the handlers that are
         # told of it, and whether either passes.
@@ -154,9 +154,10 @@ class Informer:
         """
         method = self.client.method(handler)
         if only is not None and only.function not in self.filters:
-            self.filters.append(only.function)
+            self.filters += (only.function,)
             self.sorts = {key: self._sort(obj) for key, obj in self.store.items()}
-        self.handlers.append(Handler(method, only))
+        self.handlers += (Handler(method.__name__, only),)
+        self.parts.append(method.__self__)
         self.told.clear()
         for obj in list(self.store.values()):
             if only is None or only.function(obj) in only.values:
@@ -333,8 +334,8 @@ class Informer:
                 (place, was, is_) for place, (was, is_) in enumerate(passing) if was or is_
             )
         for place, was, is_ in told:
-            handler = self.handlers[place]
-            getattr(handler.part, handler.name)(old if was else None, new if is_ else None)
+            method = getattr(self.parts[place], self.handlers[place].name)
+            method(old if was else None, new if is_ else None)
 
     def _sort(self, obj: Obj) -> Sort:
         """What the filters' functions give for an object."""

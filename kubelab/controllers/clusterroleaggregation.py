@@ -16,11 +16,17 @@ from kubelab.api.selectors import compile_selector
 from kubelab.client.controller import Controller
 
 KIND = "rbac.authorization.k8s.io/v1/ClusterRole"
+AGGREGATED = "aggregated"
 
 
 def is_aggregated(role: Obj) -> bool:
     """Whether a role's rules come from others."""
     return role.get("aggregationRule") is not None
+
+
+def by_aggregation(role: Obj) -> str:
+    """Index: the aggregated roles."""
+    return AGGREGATED if is_aggregated(role) else ""
 
 
 class ClusterRoleAggregationController(Controller):
@@ -31,14 +37,14 @@ class ClusterRoleAggregationController(Controller):
 
     def begin(self) -> None:
         self.roles = self.watch(KIND, "on_role")
+        self.roles.index(AGGREGATED, by_aggregation)
 
     def on_role(self, old: Obj | None, new: Obj | None) -> None:
         """Any role has changed: every aggregated one may have to."""
         if new is not None and is_aggregated(new):
             self.enqueue(key_of(new))
-        for role in self.roles:
-            if is_aggregated(role):
-                self.enqueue(key_of(role))
+        for role in self.roles.indexed(AGGREGATED, AGGREGATED):
+            self.enqueue(key_of(role))
 
     def sync(self, key: str) -> None:
         """Writes the rules of one role, if they are not those of its sources."""

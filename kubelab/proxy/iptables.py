@@ -311,10 +311,11 @@ def remove(kernel: Kernel, version: int) -> None:
     """Takes out all that this mode has written."""
     tables = _tables(kernel, version)
     ours: dict[str, None] = {CANARY: None, SERVICES: None}
+    chains = base()
     for table in ("nat", "filter"):
         ours.update({
             chain: None for chain in tables.table(table)
-            if chain.startswith(OURS) or chain in base()[table]
+            if chain.startswith(OURS) or chain in chains[table]
         })  # fmt: skip
     tables.unlink({chain: None for chain in ours if chain.startswith("KUBE-")})
 

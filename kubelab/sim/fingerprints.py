@@ -20,6 +20,8 @@ import time
 import zlib
 from collections.abc import Iterator
 from functools import cache
+from itertools import chain
+from operator import is_
 from pathlib import Path
 from types import FunctionType, ModuleType
 from typing import Any
@@ -61,8 +63,11 @@ def _describe(value: Any, told: list[str], met: dict[int, tuple[int, Any]]) -> N
         told.append(json.dumps(value))
     elif kind is dict or kind is list or kind is tuple:
         told.append(f"{kind.__name__} of {len(value)}")
-        for item in value.items() if kind is dict else value:
-            _describe(item, told, met)
+        for item in chain.from_iterable(value.items()) if kind is dict else value:
+            if type(item) in _PLAIN:
+                told.append(ascii(item))
+            else:
+                _describe(item, told, met)
     elif kind is set or kind is frozenset:
         _describe(sorted(value), told, met)
     elif isinstance(value, (type, FunctionType)):
@@ -101,7 +106,7 @@ def sources() -> str:
 def patches() -> dict[str, str]:
     """For each module of ours that is loaded, its constant numbers. Raises Foreign."""
     return {
-        name: " ".join(_patchable(module, name))
+        name: _patched(module, name)
         for name, module in list(sys.modules.items())
         if name.startswith("kubelab.") and name not in _KEEPERS and isinstance(module, ModuleType)
     }
@@ -112,8 +117,30 @@ def agree(one: dict[str, str], other: dict[str, str]) -> bool:
     return all(other.get(module, patched) == patched for module, patched in one.items())
 
 
-def _patchable(owner: Any, module: str) -> Iterator[str]:
+# Of each module when it was last looked through: it and its classes, all they held, its numbers.
+_looked: dict[str, tuple[list[Any], list[Any], str]] = {}
+
+
+def _patched(module: ModuleType, name: str) -> str:
+    """The constant numbers of a module; as before, if it and its classes hold the same things."""
+    if name in _looked:
+        owners, before, numbers = _looked[name]
+        now = _held(owners)
+        if owners[0] is module and len(now) == len(before) and all(map(is_, now, before)):
+            return numbers
+    owners = []
+    numbers = " ".join(_patchable(module, name, owners))
+    _looked[name] = owners, _held(owners), numbers
+    return numbers
+
+
+def _held(owners: list[Any]) -> list[Any]:
+    return list(chain.from_iterable([vars(owner).values() for owner in owners]))
+
+
+def _patchable(owner: Any, module: str, owners: list[Any]) -> Iterator[str]:
     """The constant numbers of a module or class. Raises Foreign if a stranger has put code in."""
+    owners.append(owner)
     for name, value in list(vars(owner).items()):
         kind = type(value)
         if kind in _NUMBERS:
@@ -123,7 +150,7 @@ def _patchable(owner: Any, module: str) -> Iterator[str]:
             continue
         elif isinstance(value, type) and value.__module__ == module:
             if value.__qualname__ == name:
-                yield from _patchable(value, module)
+                yield from _patchable(value, module, owners)
         elif callable(value):
             # A wrapper takes the name of what it wraps, but not its globals.
             home = value.__globals__.get("__name__") if kind is FunctionType else kind.__module__

@@ -9,7 +9,9 @@ shares more than that has a `fork` of its own: a log, a world. No component has.
 from __future__ import annotations
 
 from collections import deque
+from collections.abc import Callable
 from datetime import datetime, timedelta, timezone
+from functools import cache
 from types import BuiltinFunctionType, FunctionType
 from typing import Any
 
@@ -20,6 +22,9 @@ ATOMS: set[type] = {
     Obj, Arr, FunctionType, BuiltinFunctionType, datetime, timedelta, timezone,
 }  # fmt: skip
 
+# The copies made so far, by the ids of their originals.
+Memo = dict[int, Any]
+
 # Where a copy is given this, the original is ours and goes on: its attributes get a dict of their
 # own. Python shares the keys of all objects of a class, and once somebody has looked at them as a
 # dict, it finds each attribute ten times as slowly.
@@ -27,7 +32,6 @@ OWN = 0
 
 # Types that were found to be none of these.
 _CHANGEABLE: set[type] = {dict, list, set, deque}
-_SLOTS: dict[type, tuple[str, ...]] = {}
 
 
 def is_atom(kind: type) -> bool:
@@ -45,74 +49,108 @@ def is_atom(kind: type) -> bool:
     return False
 
 
+@cache
 def slots_of(kind: type) -> tuple[str, ...]:
     """The names of all slots of a class and its bases."""
-    known = _SLOTS.get(kind)
-    if known is None:
-        names: list[str] = []
-        for base in kind.__mro__:
-            own = base.__dict__.get("__slots__", ())
-            names += [own] if isinstance(own, str) else own
-        known = _SLOTS[kind] = tuple(n for n in names if n not in ("__dict__", "__weakref__"))
-    return known
+    names: list[str] = []
+    for base in kind.__mro__:
+        own = base.__dict__.get("__slots__", ())
+        names += [own] if isinstance(own, str) else own
+    return tuple(name for name in names if name not in ("__dict__", "__weakref__"))
 
 
-def copy(value: Any, memo: dict[int, Any] | None = None) -> Any:
+def copy(value: Any, memo: Memo | None = None) -> Any:
     """A copy of `value` that shares nothing changeable with it."""
     return _copy(value, {} if memo is None else memo)
 
 
-def given(*pairs: tuple[Any, Any]) -> dict[int, Any]:
+def given(*pairs: tuple[Any, Any]) -> Memo:
     """What `copy` is to know before it begins: for each first thing the copy is the second."""
     return {id(value): twin for value, twin in pairs}
 
 
-def _copy(value: Any, memo: dict[int, Any]) -> Any:
-    kind = type(value)
-    if kind in ATOMS:
-        return value
-    twin: Any = memo.get(id(value))
-    if twin is not None:
-        return twin
-    if kind is dict:
-        twin = memo[id(value)] = value.copy()
-        if twin:
-            _copy_items(twin, memo)
-    elif kind is list or kind is deque:
-        twin = memo[id(value)] = value.copy()
-        if twin and not ATOMS.issuperset(map(type, value)):
-            items = [_copy(item, memo) for item in value]
-            twin.clear()
-            twin.extend(items)
-    elif kind is set:
-        twin = memo[id(value)] = value.copy()
-    elif is_atom(kind):
-        return value
-    elif hasattr(kind, "fork"):
-        twin = memo[id(value)] = value.fork()
-    elif issubclass(kind, BaseException) or callable(value):
+def _copy(value: Any, memo: Memo) -> Any:
+    twin = memo.get(id(value))
+    return _way(type(value))(value, memo) if twin is None else twin
+
+
+@cache
+def _way(kind: type) -> Callable[[Any, Memo], Any]:
+    """What copies a value of a type, when it is first met."""
+    if kind in _CONTAINERS:
+        return _CONTAINERS[kind]
+    if is_atom(kind):
+        return _share
+    if hasattr(kind, "fork"):
+        return _fork
+    if issubclass(kind, (BaseException, Callable)):  # type: ignore[arg-type]
         raise TypeError(f"a {kind.__name__} cannot be part of a world's state: it cannot be copied")
-    else:
-        twin = memo[id(value)] = object.__new__(kind)
-        if hasattr(value, "__dict__"):
-            held = {**value.__dict__}
-            if OWN in memo:
-                value.__dict__ = held.copy()
-            _copy_items(held, memo)
-            twin.__dict__ = held
-        for name in slots_of(kind):
-            if hasattr(value, name):
-                object.__setattr__(twin, name, _copy(getattr(value, name), memo))
+    return _copy_object if kind.__dictoffset__ and not slots_of(kind) else _copy_slots
+
+
+def _share(value: Any, memo: Memo) -> Any:
+    return value
+
+
+def _fork(value: Any, memo: Memo) -> Any:
+    twin = memo[id(value)] = value.fork()
     return twin
 
 
-def _copy_items(twin: dict[Any, Any], memo: dict[int, Any]) -> None:
+def _copy_set(value: set[Any], memo: Memo) -> Any:
+    twin = memo[id(value)] = value.copy()
+    return twin
+
+
+def _copy_dict(value: dict[Any, Any], memo: Memo) -> Any:
+    twin = memo[id(value)] = value.copy()
+    if twin and not ATOMS.issuperset(map(type, twin.values())):
+        _copy_items(twin, memo)
+    return twin
+
+
+def _copy_list(value: list[Any] | deque[Any], memo: Memo) -> Any:
+    twin = memo[id(value)] = value.copy()
+    if twin and not ATOMS.issuperset(map(type, value)):
+        twin.clear()
+        twin.extend([_copy(item, memo) for item in value])
+    return twin
+
+
+def _copy_object(value: Any, memo: Memo) -> Any:
+    twin = memo[id(value)] = object.__new__(type(value))
+    held = {**value.__dict__}
+    if OWN in memo:
+        value.__dict__ = held.copy()
+    _copy_items(held, memo)
+    twin.__dict__ = held
+    return twin
+
+
+def _copy_slots(value: Any, memo: Memo) -> Any:
+    kind = type(value)
+    if kind.__dictoffset__:
+        twin = _copy_object(value, memo)
+    else:
+        twin = memo[id(value)] = object.__new__(kind)
+    for name in slots_of(kind):
+        if hasattr(value, name):
+            object.__setattr__(twin, name, _copy(getattr(value, name), memo))
+    return twin
+
+
+def _copy_items(twin: dict[Any, Any], memo: Memo) -> None:
     """Puts copies in the place of the changeable values of a dict that is a copy itself."""
-    if not ATOMS.issuperset(map(type, twin.values())):
-        for key, item in twin.items():
-            kind = type(item)
-            if kind is dict and not item:
+    for key, item in twin.items():
+        if type(item) not in ATOMS:
+            if type(item) is dict and not item:
                 # Many tables are empty.
                 twin[key] = memo.setdefault(id(item), {})
-            elif kind not in ATOMS:
-                twin[key] = _copy(item, memo)
+            else:
+                known = memo.get(id(item))
+                twin[key] = _way(type(item))(item, memo) if known is None else known
+
+
+_CONTAINERS: dict[type, Callable[[Any, Memo], Any]] = {
+    dict: _copy_dict, list: _copy_list, deque: _copy_list, set: _copy_set,
+}  # fmt: skip

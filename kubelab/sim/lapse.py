@@ -80,8 +80,8 @@ def horizon(world: World, end: int) -> int:
     until = end
     if world.links.groups or any(part.stopped for _, part in world.components.seen()):
         return world.now
-    if world.work:
-        until = min(until, world.work[0][0])
+    if (work := world.idle_until()) is not None:
+        until = min(until, work)
     if until - world.now < WORTH_NS:
         return until
     stirred = stirs(world)

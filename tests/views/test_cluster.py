@@ -154,3 +154,15 @@ def test_the_pod_of_a_step_is_drawn_on_a_full_node() -> None:
         if "default/web" in view.frame["doing"]:
             drawn.append(any(one.key == "po/default/web" for one in view.picture().pieces))
     assert len(drawn) > 1 and all(drawn)
+
+
+@pytest.mark.parametrize("wrong", ["--image=ngnix:1.99", "--image=busybox -- false"])
+def test_a_failing_pod_is_drawn_on_a_full_node(wrong: str) -> None:
+    """It does not hide among those that are only counted, also when nothing happens to it."""
+    cluster = Cluster(nodes=1, dns=False)
+    cluster.apply(cast.deployment("app", 8))
+    cluster.kubectl(f"run web {wrong}")
+    cluster.run(100)
+    cluster.kubectl("create configmap elsewhere")
+    drawn = [one.key for one in views.cluster(cluster).picture().pieces]
+    assert "more/node-1" in drawn and "po/default/web" in drawn

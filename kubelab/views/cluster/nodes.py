@@ -92,6 +92,13 @@ def _parts(
         at += chip_width(part["label"], size) + 8
 
 
+def _rank(row: dict[str, Any], doing: Any, known: dict[str, Any]) -> tuple[bool, ...]:
+    """Which pods of a full node are drawn, and not only counted: the step's own, those that fail,
+    those that have changed, those that are not ready."""
+    name, state = row["name"], row["state"]
+    return name not in doing, state != "failed", known.get(name) == row, state != "working"
+
+
 def _pods(
     picture: Picture, data: dict[str, Any], node: dict[str, Any],
     place: tuple[float, float, float], across: int, was: dict[str, Any],
@@ -99,11 +106,7 @@ def _pods(
     """The pods by name, each with its state, or with what is being done to it."""
     x, y, w = place
     known = {row["name"]: row for row in was["pods"]}
-    # What the step is about, and what has changed, is not among the pods that are only counted.
-    rows = sorted(
-        node["pods"],
-        key=lambda row: (row["name"] not in data["doing"], known.get(row["name"]) == row),
-    )
+    rows = sorted(node["pods"], key=lambda row: _rank(row, data["doing"], known))
     shown = rows if len(rows) <= PODS else rows[: PODS - 1]
     shown = [row for row in node["pods"] if row in shown]
     m = 8 if w < 240 else 16

@@ -100,17 +100,6 @@ def test_each_notebook_has_its_sheet():
             assert question[:2] == number and f'predict("{question}")' in written(path)
 
 
-@pytest.mark.slow
-def test_the_answer_to_argue_for_is_wrong():
-    """In the brackets behind a vote question stands the letter of a wrong option."""
-    for sheet in sheets().values():
-        for question, letter in ASKED.findall("".join(VOTE.findall(sheet))):
-            moment = catalogue.find(question)
-            letters = [moment.letter(option.key) for option in moment.options]
-            assert letter in letters
-            assert moment.letter(moment.answer(moment.stage(0))) != letter, question
-
-
 # What is bold in a notebook and no term: signposts, buttons, and a word that is stressed.
 SIGNS = re.compile(
     r"To notice|Notice|Predict|Commit$|Step|Run|Back|First|Now|Why|Last change|Send|by message"

@@ -15,12 +15,19 @@ from kubelab.learn.units import crews
 MINE = "operator/crews"
 
 
-@pytest.fixture
-def c() -> Cluster:
-    """A cluster with the kind Crew, and a controller that keeps crews complete."""
+@pytest.fixture(scope="module")
+def defined() -> Cluster:
+    """A cluster with the kind Crew."""
     c = Cluster(2, dns=False)
     c.apply(crews.DEFINITION)
     c.run(1)
+    return c
+
+
+@pytest.fixture
+def c(defined: Cluster) -> Cluster:
+    """A copy of it, with a controller that keeps crews complete."""
+    c = defined.fork()
     c.operator("crews", crews.Crews)
     return c
 

@@ -8,12 +8,15 @@ from kubelab.cluster import Cluster
 from kubelab.learn import catalogue, causes, guide, session
 from kubelab.learn.misconceptions import CLAIMS
 from tests.learn.case import SEEDS
+from tests.test_docs import ASKED, VOTE, sheets
 from tests.tidy import ROOT
 
 MOMENTS = [one for unit in catalogue.everything() for one in (*unit.moments, *unit.former)]
 
 # The letters that the teacher's guide names.
 GUIDED = guide.known((ROOT / "docs/teaching" / guide.PAGE).read_text("utf-8"))
+# What has come true, by question and seed: no story is played twice for that.
+ANSWERS: dict[tuple[str, int], str] = {}
 
 
 @pytest.fixture(autouse=True)
@@ -38,6 +41,7 @@ def test_the_answer_is_read_from_the_trace(moment, untouched):
         c = moment.stage(seed)
         key = moment.answer(c)
         assert key in [option.key for option in moment.options], (seed, key)
+        ANSWERS[moment.id, seed] = key
         if seed in guide.SEEDS and moment.id in GUIDED:
             letters = GUIDED[moment.id].split(", ")
             assert moment.letter(key) == letters[seed % len(letters)], "the teacher's guide is old"
@@ -49,6 +53,17 @@ def test_the_answer_is_read_from_the_trace(moment, untouched):
         shown = [number for number, _ in causes.candidates(moment, c)]
         assert true[0] in shown and 2 <= len(shown) <= 4
         assert not set(true[1:]) & set(shown)
+
+
+@pytest.mark.slow
+def test_the_answer_to_argue_for_is_wrong():
+    """In the brackets behind a teaching sheet's vote question stands a wrong option's letter."""
+    for sheet in sheets().values():
+        for question, letter in ASKED.findall("".join(VOTE.findall(sheet))):
+            moment = catalogue.find(question)
+            assert letter in [moment.letter(option.key) for option in moment.options]
+            key = ANSWERS.get((question, 0)) or moment.answer(moment.stage(0))
+            assert moment.letter(key) != letter, question
 
 
 @pytest.mark.parametrize("moment", MOMENTS, ids=lambda one: one.id)

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from functools import cache
 from typing import Any
 
 import pytest
@@ -23,12 +24,18 @@ def web(replicas: int = 3, selector: str = "web") -> list[dict[str, Any]]:
     ]  # fmt: skip
 
 
-def made(**options: Any) -> Cluster:
+@cache
+def settled(**options: Any) -> Cluster:
     """A settled cluster with them."""
     cluster = Cluster(nodes=2, dns=False)
     cluster.apply(web(**options))
     cluster.settle()
     return cluster
+
+
+def made(**options: Any) -> Cluster:
+    """A copy of it for one test."""
+    return settled(**options).fork()
 
 
 def test_a_deployment_owns_a_replica_set_that_owns_pods() -> None:

@@ -71,14 +71,14 @@ def given(*pairs: tuple[Any, Any]) -> Memo:
 
 def _copy(value: Any, memo: Memo) -> Any:
     twin = memo.get(id(value))
-    return _way(type(value))(value, memo) if twin is None else twin
+    if twin is not None:
+        return twin
+    kind = type(value)
+    return (_WAYS.get(kind) or _WAYS.setdefault(kind, _way(kind)))(value, memo)
 
 
-@cache
 def _way(kind: type) -> Callable[[Any, Memo], Any]:
-    """What copies a value of a type, when it is first met."""
-    if kind in _CONTAINERS:
-        return _CONTAINERS[kind]
+    """What copies the values of a type."""
     if is_atom(kind):
         return _share
     if hasattr(kind, "fork"):
@@ -128,7 +128,7 @@ def _copy_object(value: Any, memo: Memo) -> Any:
 
 
 def _copy_slots(value: Any, memo: Memo) -> Any:
-    kind = type(value)
+    kind: type = type(value)
     if kind.__dictoffset__:
         twin = _copy_object(value, memo)
     else:
@@ -146,11 +146,13 @@ def _copy_items(twin: dict[Any, Any], memo: Memo) -> None:
             if type(item) is dict and not item:
                 # Many tables are empty.
                 twin[key] = memo.setdefault(id(item), {})
+            elif id(item) in memo:
+                twin[key] = memo[id(item)]
             else:
-                known = memo.get(id(item))
-                twin[key] = _way(type(item))(item, memo) if known is None else known
+                twin[key] = _WAYS.get(type(item), _copy)(item, memo)
 
 
-_CONTAINERS: dict[type, Callable[[Any, Memo], Any]] = {
+# By type; others join when they are first met.
+_WAYS: dict[type, Callable[[Any, Memo], Any]] = {
     dict: _copy_dict, list: _copy_list, deque: _copy_list, set: _copy_set,
 }  # fmt: skip

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from itertools import pairwise
 
+from kubelab.sim import lapse
 from kubelab.sim.kernel import SECOND, micro_timestamp, parse_timestamp, timestamp
 from tests.sim.worlds import pair
 
@@ -32,6 +33,20 @@ def test_timers_fire_in_order_and_can_be_cancelled() -> None:
     history.run(5)
     times = [e.ns - history.world.epoch for e in history.world.trace if e.verb == "hit"]
     assert times == [1 * SECOND, 2 * SECOND]
+
+
+def test_a_cancelled_timer_is_not_due() -> None:
+    """Nor does it end a time lapse, whether or not somebody has asked what comes next: in a replay
+    nobody does."""
+    history = pair()
+    history.run(1)
+    a = history.world.components["a"]
+    now, gone = history.world.now, a.after(2, "hit", 0)
+    a.after(5, "hit", 0)
+    a.cancel(gone)
+    assert lapse.horizon(history.world.fork(), now + 60 * SECOND) == now + 5 * SECOND
+    assert not history.world.is_due(now + 4 * SECOND)
+    assert history.world.is_due(now + 5 * SECOND)
 
 
 def test_a_message_to_a_stopped_component_is_refused() -> None:

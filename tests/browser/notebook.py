@@ -14,6 +14,8 @@ from typing import Any
 from tests.browser.lab import Lab
 
 SETUP = "from kubelab import Cluster, views\nfrom tests.browser.cast import *"
+# For this share of their time messages travel in a scene; the tour has them at their own speed.
+TRAVEL = 0.2
 
 
 def write(path: Path, *cells: str) -> None:
@@ -63,7 +65,7 @@ class Notebook:
     def play(self, source: str) -> Any:
         """Adds a cell that ends with a view, runs it, and gives the view."""
         view = self.cell(source).locator(".kl").first
-        view.wait_for()
+        view.evaluate("(root, share) => { root.dataset.slow = share; }", TRAVEL)
         self.lab.idle(self.page)
         return view
 

@@ -47,7 +47,7 @@ class Chaos:
         history, world = self.cluster.history, self.cluster.history.world
         deadline = world.now + round(seconds * 1e9)
         with history.playing():
-            while (due := world.next_time()) is not None and due <= deadline:
+            while world.is_due(deadline):
                 event = world.step()
                 if event is None:
                     continue

@@ -6,6 +6,7 @@ from typing import Any
 
 import pytest
 
+from tests.browser.lab import POLL_MS
 from tests.site.conftest import built
 
 pytestmark = [pytest.mark.browser, pytest.mark.native, pytest.mark.slow]
@@ -35,7 +36,7 @@ def test_a_notebook_runs_and_keeps_what_was_done(visit: Any, site: Any, fetched:
     visitor = visit(reduced_motion="reduce")
     page = visitor.page
     page.goto(visitor.served + "course/lab/index.html?path=00-tour.ipynb", wait_until="commit")
-    page.wait_for_function(READY, arg="00-tour.ipynb")
+    page.wait_for_function(READY, arg="00-tour.ipynb", polling=POLL_MS)
     page.click(".jp-Notebook .jp-CodeCell .cm-content")
     page.keyboard.press("Control+Enter")
     page.wait_for_selector(VIEW)
@@ -47,7 +48,7 @@ def test_a_notebook_runs_and_keeps_what_was_done(visit: Any, site: Any, fetched:
     page.wait_for_function("!jupyterapp.shell.currentWidget.context.model.dirty")
     visitor.context.set_offline(True)
     page.reload(wait_until="commit")
-    page.wait_for_function(READY, arg="00-tour.ipynb")
+    page.wait_for_function(READY, arg="00-tour.ipynb", polling=POLL_MS)
     assert "1 of 2" in page.evaluate(
         ASK, "from kubelab.learn import report; print(report().plain())"
     )

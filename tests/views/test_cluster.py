@@ -166,3 +166,15 @@ def test_a_failing_pod_is_drawn_on_a_full_node(wrong: str) -> None:
     cluster.kubectl("create configmap elsewhere")
     drawn = [one.key for one in views.cluster(cluster).picture().pieces]
     assert "more/node-1" in drawn and "po/default/web" in drawn
+
+
+def test_a_changed_pod_is_drawn_among_failing_ones() -> None:
+    """What a step has changed is seen, also on a node with more failing pods than have room."""
+    cluster = Cluster(nodes=1, dns=False)
+    cluster.kubectl("create deployment app --image=ngnix:1.99 --replicas=8")
+    cluster.run(100)
+    cluster.kubectl("run web --image=redis")
+    cluster.run_until("pod/web condition=Ready")
+    view = views.cluster(cluster)
+    assert "default/web" not in view.frame["doing"]
+    assert "po/default/web" in [one.key for one in view.picture().pieces]

@@ -93,10 +93,10 @@ def _parts(
 
 
 def _rank(row: dict[str, Any], doing: Any, known: dict[str, Any]) -> tuple[bool, ...]:
-    """Which pods of a full node are drawn, and not only counted: the step's own, those that fail,
-    those that have changed, those that are not ready."""
+    """Which pods of a full node are drawn, and not only counted: the step's own, those that have
+    changed, those that fail, those that are not ready."""
     name, state = row["name"], row["state"]
-    return name not in doing, state != "failed", known.get(name) == row, state != "working"
+    return name not in doing, known.get(name) == row, state != "failed", state != "working"
 
 
 def _pods(

@@ -31,7 +31,7 @@ FLAGS = ["--no-sandbox", "--disable-gpu", "--no-first-run", "--disable-backgroun
 # No other host is found. To look at each request instead would switch the browser's cache off.
 FLAGS += ["--no-proxy-server", "--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.0.0.1"]
 START_SECONDS = 120
-# How often a page is asked; else it would be for each frame, and draw frames only for that.
+# How often a page is polled. By default it is at each frame, which makes it draw frames.
 POLL_MS = 40
 # What a healthy JupyterLab says by itself; the last is of an extension that builds the site.
 NOISE = ("terminals plugin", "ResizeObserver", "404", "third-party", "deprecat", "preload", "lsp",

@@ -3,8 +3,8 @@
 A world makes much that is there to stay, and hardly ever a cycle. To walk all of it again and again
 would take a tenth of the time. But a whole cluster is a cycle itself: when nobody holds it any
 more, only such a search gives its memory back. So what was made without one is counted, and looked
-at before much more is made. While one world runs on, only the snapshots that it drops can be such
-cycles: then they are counted.
+at before much more is made. While one world runs on, hardly anything but the snapshots that it
+drops are such cycles: then they are counted.
 
 In Kubernetes: nothing like it; this is about Python's `gc`.
 """
@@ -21,19 +21,27 @@ class Made:
 
     # So many may always be made before the next search: some tens of megabytes.
     LEAST = 400_000
+    # So many times as much may be made by one world in a row.
+    HELD = 8
 
     def __init__(self) -> None:
         self.unseen, self.seen = 0, 200_000
         # How many were copied for snapshots since the last search.
         self.copied = 0
+        # What stands for the world that ran last.
+        self.maker: object = None
         # Whether it is we who have told Python not to search.
         self.paused = False
         # Whether somebody else has frozen objects. To ask takes as long as to walk them.
         self.frozen = gc.get_freeze_count() > 0
 
-    def look(self) -> None:
-        """Searches if it is time. As Python does it: when a quarter is new, all is looked at."""
-        if self._new() > max(self.LEAST, self.seen // 4):
+    def look(self, maker: object) -> None:
+        """Searches if it is time. As Python does it: when a quarter is new, all is looked at.
+
+        A world that runs on still holds nearly all that it has made.
+        """
+        runs_on, self.maker = maker is not None and maker is self.maker, maker
+        if self._new() // (self.HELD if runs_on else 1) > max(self.LEAST, self.seen // 4):
             self._search()
 
     def copy(self, containers: int) -> None:
@@ -65,12 +73,15 @@ MADE = Made()
 
 
 @contextmanager
-def uncollected() -> Iterator[None]:
-    """While a world runs, or much is made that is there to stay: no cycles are looked for."""
+def uncollected(maker: object = None) -> Iterator[None]:
+    """While a world runs, or much is made that is there to stay: no cycles are looked for.
+
+    `maker` stands for the world, and must not hold it.
+    """
     if not gc.isenabled():
         yield
         return
-    MADE.look()
+    MADE.look(maker)
     MADE.paused = True
     gc.disable()
     try:

@@ -75,6 +75,9 @@ class Plan(NamedTuple):
     provisions: tuple[Obj, ...]
 
 
+NOTHING_TO_DO = Plan((), ())
+
+
 class Refused(NamedTuple):
     """Why nothing can be done on a node, and for which claim."""
 
@@ -160,11 +163,14 @@ class VolumeBinding(Plugin):
 
     def plan(self, cycle: Cycle, node: NodeInfo) -> Plan | Refused:
         """What to do for the delayed claims on a node, or the reason why nothing can be done."""
+        delayed = cycle.state[self.name].delayed
+        if not delayed:
+            return NOTHING_TO_DO
         lister = cycle.handle.lister
         volumes = lister.list(PV)
         taken = dict(cycle.handle.assumed_volumes)
         bindings, provisions = [], []
-        for claim in cycle.state[self.name].delayed:
+        for claim in delayed:
             chosen = get(claim, "metadata", "annotations", SELECTED_NODE)
             if chosen:
                 if chosen != node.name:

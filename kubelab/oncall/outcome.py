@@ -94,11 +94,10 @@ class Outcome(NamedTuple):
             lines.append(f"Services without any endpoint: {named(self.unserved, 10)}.")
         if not lines and not self.unsure:
             lines.append("Nothing moves, and nothing new waits.")
-        said = ["Certain is what budgets allow"] if self.blocked else []
-        said += ["likely is how many find a place"] if self.moved or self.waiting else []
-        if said:
-            text = "; ".join(said)
-            lines.append(f"{text[0].upper()}{text[1:]}.")
+        if self.blocked:
+            lines.append("What budgets allow is certain.")
+        if self.moved or self.waiting:
+            lines.append("The number of pods that find a place is likely, not certain.")
         lines += [f"We cannot say: {one}." for one in self.unsure]
         return "\n".join(lines)
 

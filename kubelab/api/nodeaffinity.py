@@ -15,6 +15,7 @@ from typing import Any, NamedTuple
 
 from kubelab.api.objects import EMPTY, get
 from kubelab.api.selectors import Requirement, requirements
+from kubelab.sim.tree import once
 
 REQUIRED = "requiredDuringSchedulingIgnoredDuringExecution"
 PREFERRED = "preferredDuringSchedulingIgnoredDuringExecution"
@@ -34,6 +35,7 @@ def node_term(term: Mapping[str, Any]) -> NodeTerm:
     )
 
 
+@once
 def node_terms(node_selector: Mapping[str, Any] | None) -> tuple[NodeTerm, ...] | None:
     """The parsed terms of a NodeSelector; None where there is none."""
     if node_selector is None:

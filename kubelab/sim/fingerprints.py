@@ -39,8 +39,8 @@ loaded = time.time()
 _PLAIN = frozenset((str, bytes, int, float, bool, type(None)))
 _NUMBERS = frozenset((int, float, bool))
 _KNOWN = (sys.stdlib_module_names | {"kubelab", "yaml", "dns"}) - {"unittest"}
-# They keep worlds, and play no part in one.
-_KEEPERS = (__name__, "kubelab.sim.saved")
+# They keep worlds or make our files, and play no part in a world. The last have former names here.
+_KEEPERS = (__name__, "kubelab.sim.saved", "generators.")
 
 
 class Foreign(Exception):
@@ -108,7 +108,8 @@ def patches() -> dict[str, str]:
     return {
         name: _patched(module, name)
         for name, module in list(sys.modules.items())
-        if name.startswith("kubelab.") and name not in _KEEPERS and isinstance(module, ModuleType)
+        if name.startswith("kubelab.") and isinstance(module, ModuleType)
+        if not module.__name__.startswith(_KEEPERS)
     }
 
 

@@ -111,11 +111,13 @@ def test_patched_code_boots_by_itself(monkeypatch: pytest.MonkeyPatch, least, pa
 
 @pytest.mark.native
 def test_no_module_of_ours_looks_patched() -> None:
-    """Else no world would be kept any more once it is imported."""
+    """Else no world would be kept any more once it is imported, also by a former name."""
     code = (
         "import importlib, pkgutil, kubelab; from kubelab.sim import fingerprints\n"
         "for each in pkgutil.walk_packages(kubelab.__path__, 'kubelab.'):\n"
         "    importlib.import_module(each.name)\n"
+        "for name in kubelab.former.MOVED:\n"
+        "    importlib.import_module(name)\n"
         "fingerprints.patches()"
     )
     subprocess.run([sys.executable, "-c", code], check=True)

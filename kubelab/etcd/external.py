@@ -26,6 +26,7 @@ from kubelab.etcd.gateway import METHODS
 from kubelab.etcd.member import Member
 from kubelab.etcd.mvcc import Store
 from kubelab.etcd.records import Failure
+from kubelab.etcd.versions import Version
 from kubelab.etcd.waiting import Read
 from kubelab.sim.kernel import SECOND
 from kubelab.sim.log import Log
@@ -245,7 +246,7 @@ def mirror(found: Everything) -> Store:
     store, revision = Store(), found.header.revision
     store.commit(found.kvs)
     store.revision = store.compacted = store.log_start = revision
-    store.log = Log([tuple(kv for kv in found.kvs if kv.mod_revision == revision)])
+    store.log = Log([tuple(Version(kv) for kv in found.kvs if kv.mod_revision == revision)])
     store.cluster_id, store.member_id = found.header.cluster_id, found.header.member_id
     return store
 

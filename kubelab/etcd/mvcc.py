@@ -9,7 +9,8 @@ revision 1. A read at revision R sees of each key the last record that is not yo
 A compaction at C gives up what only reads below C could see: of each key all records but the last
 one up to C and those after it. Whoever asks for less than C is told so.
 
-Records are shared by all forks; a fork copies dictionaries of references.
+Records are shared by all forks; a fork copies dictionaries of references. `past` and `log` hold
+each as a `Version`, which is packed some thousand revisions after it was replaced.
 
 In Kubernetes: go.etcd.io/etcd/server/v3/storage/mvcc (`kvstore.go`, `kvstore_txn.go`,
 `key_index.go`). There the records lie in a file keyed by revision, the index holds only revisions.
@@ -43,21 +44,26 @@ from kubelab.etcd.records import (
     TxnRequest,
     TxnResponse,
 )
+from kubelab.etcd.versions import Version, pack
 from kubelab.sim.kernel import new_tuple
 from kubelab.sim.log import Log
 
 # Earlier records of a key: blocks of records, so that one more does not copy all of them.
-Past = tuple[tuple[KeyValue, ...], ...]
+Past = tuple[tuple[Version, ...], ...]
 BLOCK = 64
 NO_PAST: Past = ((),)
+# What the newest revisions have replaced is not packed; the others' is, for so many at a time.
+NEWEST, BATCH = 8192, 512
+# A revision of more changes is not searched for each of them; the log keeps those unpacked.
+SEARCHED = 128
 
 
-def mod_revision(kv: KeyValue) -> int:
+def mod_revision(kv: Version) -> int:
     """The revision that made a record."""
     return kv.mod_revision
 
 
-def push(past: Past, kv: KeyValue) -> Past:
+def push(past: Past, kv: Version) -> Past:
     """Earlier records and one more."""
     block = past[-1]
     if len(block) < BLOCK:
@@ -65,7 +71,7 @@ def push(past: Past, kv: KeyValue) -> Past:
     return (*past, (kv,))
 
 
-def seek(past: Past, revision: int) -> KeyValue | None:
+def seek(past: Past, revision: int) -> Version | None:
     """The last record that is not younger than `revision`."""
     for block in reversed(past):
         if block and block[0].mod_revision <= revision:
@@ -82,7 +88,7 @@ class Store:
         self.keys = SortedKeys()
         self.latest: dict[bytes, KeyValue] = {}
         self.past: dict[bytes, Past] = {}
-        self.log: Log[tuple[KeyValue, ...]] = Log()
+        self.log: Log[tuple[Version, ...]] = Log()
         self.log_start = 2
         # Those of the last revision.
         self.changes: tuple[KeyValue, ...] = ()
@@ -133,9 +139,8 @@ class Store:
         """A key as it was at a revision that is still there; None if it did not exist."""
         kv = self.latest.get(key)
         if kv is None or kv.mod_revision > revision:
-            kv = seek(self.past.get(key, NO_PAST), revision)
-            if kv is None or not kv.version:
-                return None
+            old = seek(self.past.get(key, NO_PAST), revision)
+            return None if old is None or old.deleted else old.record()
         return kv
 
     def range(self, request: RangeRequest) -> RangeResponse:
@@ -178,11 +183,13 @@ class Store:
     def commit(self, changes: Sequence[KeyValue]) -> None:
         """Takes over the changes of the next revision; of a compacted one, what of it is kept."""
         latest, past = self.latest, self.past
-        for kv in changes:
+        versions = tuple(map(Version, changes))
+        self.log.append(versions)
+        for kv, version in zip(changes, versions, strict=True):
             key = kv.key
             old = latest.get(key)
             if old is not None:
-                past[key] = push(past.get(key, NO_PAST), old)
+                past[key] = push(past.get(key, NO_PAST), self._replaced(old))
                 if old.lease:
                     self.lessor.detach(old.lease, key)
             elif key not in past:
@@ -193,10 +200,33 @@ class Store:
                     self.lessor.attach(kv.lease, key)
             else:
                 latest.pop(key, None)
-                past[key] = push(past.get(key, NO_PAST), kv)
+                past[key] = push(past.get(key, NO_PAST), version)
         self.revision += 1
         self.changes = tuple(changes)
-        self.log.append(self.changes)
+        if not self.revision % BATCH:
+            self._pack(self.revision - NEWEST)
+
+    def _versions_at(self, revision: int) -> tuple[Version, ...]:
+        at = revision - self.log_start
+        return self.log[at] if 0 <= at < len(self.log) else ()
+
+    def _replaced(self, kv: KeyValue) -> Version:
+        """The version of a live record, unpacked: a fork may have replaced it long ago."""
+        made = self._versions_at(kv.mod_revision)
+        found = [each for each in made if each.key == kv.key] if len(made) <= SEARCHED else []
+        if len(found) != 1:
+            return Version(kv)
+        found[0].kept = kv
+        return found[0]
+
+    def _pack(self, until: int) -> None:
+        """Packs what a batch of revisions has replaced, unless a compaction has given it up."""
+        replaced = (
+            seek(self.past.get(each.key, NO_PAST), revision - 1)
+            for revision in range(max(until - BATCH, self.compacted) + 1, until + 1)
+            for each in self._versions_at(revision)
+        )
+        pack(filter(None, replaced))
 
     # Compaction.
 
@@ -217,7 +247,7 @@ class Store:
     def _keep_numbers(self, revision: int) -> None:
         """Notes which of its revision's changes a record was, before the log forgets it."""
         for passed in range(max(self.compacted + 1, self.log_start), revision + 1):
-            for number, kv in enumerate(self.changes_at(passed)):
+            for number, kv in enumerate(self._versions_at(passed)):
                 if number:
                     self.numbers[passed, kv.key] = number
         for made, key in list(self.numbers):
@@ -235,7 +265,7 @@ class Store:
         if last < 0:
             return
         # A deletion at the very revision stays: a watch from there on must still tell it.
-        gone = not kept[last].version and kept[last].mod_revision < revision
+        gone = kept[last].deleted and kept[last].mod_revision < revision
         kept = kept[last + gone :]
         if kept:
             self.past[key] = tuple(
@@ -271,8 +301,7 @@ class Store:
 
     def changes_at(self, revision: int) -> tuple[KeyValue, ...]:
         """The changes that a revision made, in the order in which they were made."""
-        at = revision - self.log_start
-        return self.log[at] if 0 <= at < len(self.log) else ()
+        return tuple([each.record() for each in self._versions_at(revision)])
 
     def event(self, kv: KeyValue, prev_kv: bool = False) -> Event:
         """A change as watches tell it, if asked with the pair before it."""

@@ -28,7 +28,7 @@ EMPTY_BYTES = 20480
 def records_of(store: Store) -> list[KeyValue]:
     """All records of a store, deletions too, in the order in which they were made."""
     begin = max(store.compacted, store.log_start)
-    kept = [kv for past in store.past.values() for block in past for kv in block]
+    kept = [old.record() for past in store.past.values() for block in past for old in block]
     older = [kv for kv in (*kept, *store.latest.values()) if kv.mod_revision < begin]
     changes = (store.changes_at(revision) for revision in range(begin, store.revision + 1))
     numbers = store.numbers

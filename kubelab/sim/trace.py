@@ -8,17 +8,14 @@ the way to an event is found without reading all that lies between.
 
 from __future__ import annotations
 
-import json
-import pickle
-import zlib
 from array import array
 from datetime import datetime
-from io import BytesIO
-from typing import Any, NamedTuple
+from typing import NamedTuple
 
 from kubelab.sim.log import Log
+from kubelab.sim.packing import packed, unpacked
 from kubelab.sim.times import to_datetime
-from kubelab.sim.tree import Arr, Obj
+from kubelab.sim.tree import Obj
 
 # So many full chunks are not packed yet, and so many are kept of those that were read.
 NEWEST = 16
@@ -130,32 +127,17 @@ class Trace(Log[Event]):
         return found
 
 
-class Packer(pickle.Pickler):
-    """Writes JSON alone: a text or number of somebody's own class becomes a plain one."""
-
-    def reducer_override(self, value: Any) -> Any:
-        if isinstance(value, dict):
-            return Obj, (dict(value),)
-        if isinstance(value, (list, tuple)):
-            return Arr, (list(value),)
-        if isinstance(value, (str, int, float)):
-            plain = json.loads(json.dumps(value))
-            return type(plain), (plain,)
-        return NotImplemented
-
-
 def pack(events: list[Event]) -> Packed:
     """Events without their ids."""
     _, *columns, details, causes = zip(*events, strict=True)
-    rest = BytesIO()
-    Packer(rest, 5).dump((columns, list(map(dict, details))))
-    return Packed(array("I", [cause or 0 for cause in causes]), zlib.compress(rest.getvalue(), 1))
+    rest = packed((columns, list(map(dict, details))))
+    return Packed(array("I", [cause or 0 for cause in causes]), rest)
 
 
-def _unpack(packed: Packed, first: int) -> list[Event]:
+def _unpack(chunk: Packed, first: int) -> list[Event]:
     """The events that were packed, of which the first has that id."""
-    columns, details = pickle.loads(zlib.decompress(packed.rest))
-    rows = enumerate(zip(*columns, details, packed.causes, strict=True), first)
+    columns, details = unpacked(chunk.rest)
+    rows = enumerate(zip(*columns, details, chunk.causes, strict=True), first)
     return [
         Event(number, ns, actor, verb, target, Obj(detail), cause or None)
         for number, (ns, actor, verb, target, detail, cause) in rows

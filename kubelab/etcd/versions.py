@@ -1,0 +1,64 @@
+"""How the store keeps the versions of a key: as they are, or packed once they are old.
+
+A version that was replaced long ago is seldom read. So its record is pickled and compressed, with
+those that were replaced at about the same time. That happens in place: forks and snapshots share
+the versions, and the record would stay in memory while one of them held it.
+
+In Kubernetes: nothing like it; etcd leaves its records in the database file.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterable
+from contextlib import suppress
+from weakref import WeakKeyDictionary
+
+from kubelab.etcd.records import KeyValue
+from kubelab.sim.packing import packed, unpacked
+
+
+class Batch:
+    """Records that were packed together."""
+
+    def __init__(self, records: list[KeyValue]) -> None:
+        self.data = packed(list(map(tuple, records)))
+
+    def records(self) -> list[KeyValue]:
+        """The records, unpacked once for all who read until the next batch is packed."""
+        found = _READ.get(self)
+        if found is None:
+            found = _READ[self] = list(map(KeyValue._make, unpacked(self.data)))
+        return found
+
+
+# A range at an old revision goes to and fro between batches, so all that were read are kept.
+_READ: WeakKeyDictionary[Batch, list[KeyValue]] = WeakKeyDictionary()
+
+
+class Version:
+    """One record of a key. What it is found by is never packed."""
+
+    __slots__ = ("deleted", "kept", "key", "mod_revision")
+
+    def __init__(self, kv: KeyValue) -> None:
+        self.key, self.mod_revision, self.deleted = kv.key, kv.mod_revision, not kv.version
+        # The record, or its batch and its place there.
+        self.kept: KeyValue | tuple[Batch, int] = kv
+
+    def record(self) -> KeyValue:
+        """The record."""
+        kept = self.kept
+        return kept if isinstance(kept, KeyValue) else kept[0].records()[kept[1]]
+
+
+def pack(versions: Iterable[Version]) -> None:
+    """Packs versions into one batch, but for those that a fork has packed already."""
+    records = {each: each.kept for each in versions if isinstance(each.kept, KeyValue)}
+    if not records:
+        return
+    # A value that is nested too deeply for pickle stays as it is, and its batch with it.
+    with suppress(RecursionError):
+        batch = Batch(list(records.values()))
+        for place, version in enumerate(records):
+            version.kept = (batch, place)
+        _READ.clear()

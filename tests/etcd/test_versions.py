@@ -1,0 +1,141 @@
+"""Old versions are packed: they take less memory, and nobody who reads them can tell."""
+
+from __future__ import annotations
+
+import gc
+import tracemalloc
+
+import pytest
+from hypothesis import given
+from hypothesis import strategies as st
+
+from kubelab import Cluster
+from kubelab.etcd import mvcc, snapshot, versions
+from kubelab.etcd.mvcc import Store
+from kubelab.etcd.records import CompactionRequest, PutRequest
+from kubelab.sim import fork
+from kubelab.sim.tree import Arr, Obj, freeze
+from tests.bench.bench_cluster import deployment
+from tests.etcd.model import apply, both, histories
+
+NEVER = 10**9
+
+
+def packing(patch, newest, batch=2):
+    patch.setattr(mvcc, "NEWEST", newest)
+    patch.setattr(mvcc, "BATCH", batch)
+
+
+def all_of(store):
+    """All that can be read of a store."""
+    revisions = range(max(store.compacted, 1), store.revision + 1)
+    ranges = [store.window(b"\0", b"\0", at) for at in revisions]
+    events = [store.event(kv, True) for at in revisions for kv in store.changes_at(at)]
+    return ranges, events, snapshot.dump(store)
+
+
+def rewrite(store, keys, times):
+    for time in range(times):
+        for key in range(keys):
+            status = {"conditions": [{"type": f"t{n}", "since": f"{time}"} for n in range(5)]}
+            store.put(PutRequest(b"%d" % key, freeze({"name": f"{key}", "status": status})))
+
+
+@pytest.fixture
+def unpacked(monkeypatch):
+    """The batches that are unpacked, in order."""
+    seen, real = [], versions.unpacked
+    monkeypatch.setattr(versions, "unpacked", lambda data: seen.append(data) or real(data))
+    return seen
+
+
+@given(histories, histories, histories, st.integers(0, 3), st.data())
+def test_a_store_and_its_fork_read_as_if_nothing_were_packed(history, ours, theirs, newest, data):
+    """Ranges, events and snapshots are the same, after a compaction and in a fork too."""
+    revision = data.draw(st.integers(1, both(history)[0].revision))
+
+    def played(newest):
+        with pytest.MonkeyPatch.context() as patch:
+            packing(patch, newest)
+            store, _ = both(history)
+            twin = fork.copy(store)
+            store.compact(CompactionRequest(revision))
+            for one, later in ((store, ours), (twin, theirs)):
+                for requests in later:
+                    apply(one, requests)
+            return all_of(store), all_of(twin)
+
+    assert played(newest) == played(NEVER)
+
+
+def test_old_versions_take_a_fraction_though_snapshots_share_them(monkeypatch):
+    """Packing frees the records, also where copies of the store were made before it."""
+    def held(newest):
+        packing(monkeypatch, newest, 64)
+        gc.collect()
+        tracemalloc.start()
+        try:
+            store, shots = Store(), []
+            for _ in range(4):
+                rewrite(store, 10, 40)
+                shots.append(fork.copy(store))
+            return tracemalloc.get_traced_memory()[0]
+        finally:
+            tracemalloc.stop()
+
+    assert held(64) < held(NEVER) / 3
+
+
+def test_a_look_into_the_past_unpacks_each_batch_once(monkeypatch, unpacked):
+    """A range goes to and fro between batches, and gives immutable trees."""
+    packing(monkeypatch, 8, 8)
+    store = Store()
+    rewrite(store, 100, 3)
+    for _ in range(2):
+        found, _ = store.window(b"\0", b"\0", 101)
+    assert len(unpacked) == len(set(unpacked)) > 10
+    assert {type(kv.value["status"]["conditions"]) for kv in found} == {Arr}
+
+
+def test_what_was_just_replaced_is_at_hand_though_a_fork_has_packed_it(monkeypatch, unpacked):
+    """A watch that is told the previous value unpacks nothing."""
+    packing(monkeypatch, 8, 8)
+    store = Store()
+    rewrite(store, 20, 1)
+    rewrite(fork.copy(store), 20, 3)
+    for key, old in list(store.latest.items()):
+        store.put(PutRequest(key, b"new"))
+        assert store.event(store.changes[0], prev_kv=True).prev_kv is old
+    assert not unpacked
+
+
+def test_a_value_too_deep_to_be_packed_stays(monkeypatch):
+    """Pickle's limit is no error of the write that happens to pack."""
+    packing(monkeypatch, 0)
+    store, deep = Store(), Obj()
+    for _ in range(5000):
+        deep = Obj(inner=deep)
+    for value in (deep, b"1", b"2", b"3"):
+        store.put(PutRequest(b"a", value))
+    assert [store.get(b"a", at).value for at in (3, 4, 5)] == [b"1", b"2", b"3"]
+    assert "inner" in store.get(b"a", 2).value
+
+
+def test_a_cluster_has_the_same_trace_and_past_with_packed_versions(monkeypatch, unpacked):
+    """A rollout, a look into the past and a rewind are the same."""
+    def played(newest):
+        packing(monkeypatch, newest, 16)
+        cluster = Cluster(nodes=2, seed=16)
+        cluster.apply(deployment(3))
+        cluster.settle()
+        middle = len(cluster.trace)
+        cluster.kubectl("set image deployment/web web=nginx:1.28")
+        cluster.settle()
+        seen = list(cluster.trace), cluster.at(event=middle).keys()
+        cluster.rewind(middle)
+        cluster.kubectl("delete deployment web")
+        cluster.settle()
+        return seen, list(cluster.trace)
+
+    assert played(16) == played(NEVER)
+    assert unpacked

@@ -70,6 +70,7 @@ def test_a_store_and_its_fork_read_as_if_nothing_were_packed(history, ours, thei
 
 def test_old_versions_take_a_fraction_though_snapshots_share_them(monkeypatch):
     """Packing frees the records, also where copies of the store were made before it."""
+
     def held(newest):
         packing(monkeypatch, newest, 64)
         gc.collect()
@@ -123,6 +124,7 @@ def test_a_value_too_deep_to_be_packed_stays(monkeypatch):
 
 def test_a_cluster_has_the_same_trace_and_past_with_packed_versions(monkeypatch, unpacked):
     """A rollout, a look into the past and a rewind are the same."""
+
     def played(newest):
         packing(monkeypatch, newest, 16)
         cluster = Cluster(nodes=2, seed=16)

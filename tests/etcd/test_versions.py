@@ -10,6 +10,7 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from kubelab import Cluster
+from kubelab.api.bodies import DEEPEST
 from kubelab.etcd import mvcc, snapshot, versions
 from kubelab.etcd.mvcc import Store
 from kubelab.etcd.records import CompactionRequest, PutRequest
@@ -111,10 +112,10 @@ def test_what_was_just_replaced_is_at_hand_though_a_fork_has_packed_it(monkeypat
 
 
 def test_a_value_too_deep_to_be_packed_stays(monkeypatch):
-    """Pickle's limit is no error of the write that happens to pack."""
+    """Pickle's limit, in Python 3.11 near that of the API, is no error of the write that packs."""
     packing(monkeypatch, 0)
     store, deep = Store(), Obj()
-    for _ in range(5000):
+    for _ in range(2 * DEEPEST):
         deep = Obj(inner=deep)
     for value in (deep, b"1", b"2", b"3"):
         store.put(PutRequest(b"a", value))

@@ -140,7 +140,7 @@ class Store:
         kv = self.latest.get(key)
         if kv is None or kv.mod_revision > revision:
             old = seek(self.past.get(key, NO_PAST), revision)
-            return None if old is None or old.deleted else old.record()
+            return None if old is None or not old.version else old.record()
         return kv
 
     def range(self, request: RangeRequest) -> RangeResponse:
@@ -265,7 +265,7 @@ class Store:
         if last < 0:
             return
         # A deletion at the very revision stays: a watch from there on must still tell it.
-        gone = kept[last].deleted and kept[last].mod_revision < revision
+        gone = not kept[last].version and kept[last].mod_revision < revision
         kept = kept[last + gone :]
         if kept:
             self.past[key] = tuple(

@@ -13,7 +13,7 @@ from collections.abc import Iterable
 from contextlib import suppress
 from weakref import WeakKeyDictionary
 
-from kubelab.etcd.records import KeyValue
+from kubelab.etcd.records import KeyValue, Value
 from kubelab.sim.packing import packed, unpacked
 
 
@@ -31,17 +31,17 @@ class Batch:
         return found
 
 
-# A range at an old revision goes to and fro between batches, so all that were read are kept.
+# A range at an old revision reads batches in any order, so all that were read are kept.
 _READ: WeakKeyDictionary[Batch, list[KeyValue]] = WeakKeyDictionary()
 
 
 class Version:
-    """One record of a key. What it is found by is never packed."""
+    """One record of a key, with the same fields. Those by which it is found are never packed."""
 
-    __slots__ = ("deleted", "kept", "key", "mod_revision")
+    __slots__ = ("kept", "key", "mod_revision", "version")
 
     def __init__(self, kv: KeyValue) -> None:
-        self.key, self.mod_revision, self.deleted = kv.key, kv.mod_revision, not kv.version
+        self.key, self.mod_revision, self.version = kv.key, kv.mod_revision, kv.version
         # The record, or its batch and its place there.
         self.kept: KeyValue | tuple[Batch, int] = kv
 
@@ -49,6 +49,21 @@ class Version:
         """The record."""
         kept = self.kept
         return kept if isinstance(kept, KeyValue) else kept[0].records()[kept[1]]
+
+    @property
+    def value(self) -> Value:
+        """The record's value."""
+        return self.record().value
+
+    @property
+    def create_revision(self) -> int:
+        """The revision that created the key."""
+        return self.record().create_revision
+
+    @property
+    def lease(self) -> int:
+        """The record's lease."""
+        return self.record().lease
 
 
 def pack(versions: Iterable[Version]) -> None:

@@ -13,7 +13,7 @@ from kubelab import Cluster
 from kubelab.api.bodies import DEEPEST
 from kubelab.etcd import mvcc, snapshot, versions
 from kubelab.etcd.mvcc import Store
-from kubelab.etcd.records import CompactionRequest, PutRequest
+from kubelab.etcd.records import CompactionRequest, KeyValue, PutRequest
 from kubelab.sim import fork
 from kubelab.sim.tree import Arr, Obj, freeze
 from tests.bench.bench_cluster import deployment
@@ -89,7 +89,7 @@ def test_old_versions_take_a_fraction_though_snapshots_share_them(monkeypatch):
 
 
 def test_a_look_into_the_past_unpacks_each_batch_once(monkeypatch, unpacked):
-    """A range goes to and fro between batches, and gives immutable trees."""
+    """A range reads batches in any order, and gives immutable trees."""
     packing(monkeypatch, 8, 8)
     store = Store()
     rewrite(store, 100, 3)
@@ -109,6 +109,18 @@ def test_what_was_just_replaced_is_at_hand_though_a_fork_has_packed_it(monkeypat
         store.put(PutRequest(key, b"new"))
         assert store.event(store.changes[0], prev_kv=True).prev_kv is old
     assert not unpacked
+
+
+def test_a_version_has_the_fields_of_its_record(monkeypatch, unpacked):
+    """Programs that read `past` and `log` of a store find them there, packed or not."""
+    packing(monkeypatch, 0)
+    store = Store()
+    store.lessor.grant(7, 10, 0)
+    for value in (b"1", b"2", b"3"):
+        store.put(PutRequest(b"a", value, 7))
+    for old in (store.past[b"a"][0][1], store.log[1][0]):
+        assert [getattr(old, name) for name in KeyValue._fields] == [b"a", 2, 3, 2, b"2", 7]
+    assert unpacked
 
 
 def test_a_value_too_deep_to_be_packed_stays(monkeypatch):

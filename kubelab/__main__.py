@@ -34,6 +34,8 @@ def main(argv: list[str] | None = None) -> int:
         # Who reads has seen enough, as `head` has; Python must not write on when it ends.
         os.dup2(os.open(os.devnull, os.O_WRONLY), sys.stdout.fileno())
         return 128 + signal.SIGPIPE
+    except KeyboardInterrupt:
+        return 128 + signal.SIGINT
 
 
 def _run(given: list[str]) -> int:
@@ -206,10 +208,9 @@ def _operator(arguments: argparse.Namespace) -> int:
 
 def _signals() -> list[int]:
     """A list that fills when the process is asked to end."""
-    ends: list[int] = []
-    for number in (signal.SIGINT, signal.SIGTERM):
-        signal.signal(number, lambda which, _: ends.append(which))
-    return ends
+    from kubelab.serve import signals
+
+    return signals.noted(signal.SIGINT, signal.SIGTERM)
 
 
 def _serve(arguments: argparse.Namespace) -> int:

@@ -4,17 +4,17 @@ from __future__ import annotations
 
 import argparse
 import os
-import signal
 import subprocess
 import sys
-from collections.abc import Callable, Sequence
+from collections.abc import Sequence
 
 from kubelab.practice import packs
 from kubelab.practice.book import keep_progress
 from kubelab.practice.drawing import drawn
 from kubelab.practice.sitting import Sitting
 from kubelab.practice.source import Wrong
-from kubelab.practice.stage import Stage, Unfit
+from kubelab.practice.stage import Unfit
+from kubelab.serve import signals
 from kubelab.serve.clock import wall_clock
 
 
@@ -65,7 +65,7 @@ def _practice(arguments: argparse.Namespace) -> int:
     if not arguments.what:
         sys.stdout.write(_listed())
         return 0
-    from kubelab.practice.terminal import PARTING, Terminal
+    from kubelab.practice.terminal import KEYS, PARTING, Terminal
 
     keep_progress()
     places = [packs.place(what) for what in arguments.what]
@@ -79,22 +79,19 @@ def _practice(arguments: argparse.Namespace) -> int:
         chosen += found
     if not chosen:
         raise packs.Unknown("there is no item here: one has `kind: Task`, and a `title`")
-
-    def begin(changed: Callable[[Stage], None]) -> Sitting:
-        return Sitting(
-            chosen, seed, exam=arguments.exam, minutes=arguments.minutes, clock=wall_clock,
-            changed=changed,
-        )  # fmt: skip
-
-    for number in PARTING:
-        # Until the shell is open; what has been written by then is removed.
-        signal.signal(number, lambda *_: sys.exit(1))
-    terminal = Terminal(begin)
+    # Nothing is written while the cluster starts, so a signal may end that at once.
+    sitting = Sitting(
+        chosen, seed, exam=arguments.exam, minutes=arguments.minutes, clock=wall_clock
+    )
+    if arguments.solved:
+        sitting.stage.runner.run(sitting.item.solution, strict=False)
+    came = signals.noted(*KEYS, *PARTING)
+    terminal = Terminal(sitting)
     try:
-        if arguments.solved:
-            terminal.sitting.stage.runner.run(terminal.sitting.item.solution, strict=False)
-        status = terminal.run()
-        said = f"\n{terminal.sitting.finish().plain()}\n"
+        if came:
+            return 128 + came[0]
+        terminal.run(came)
+        said = f"\n{sitting.finish().plain()}\n"
         said += "" if alone else f"The same tasks once more: --seed {seed}\n"
         try:
             sys.stdout.write(said)
@@ -102,7 +99,7 @@ def _practice(arguments: argparse.Namespace) -> int:
         except OSError:
             # The terminal is gone; Python must not write on when it ends.
             os.dup2(os.open(os.devnull, os.O_WRONLY), sys.stdout.fileno())
-        return status
+        return 0
     finally:
         terminal.end()
 

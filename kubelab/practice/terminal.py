@@ -15,7 +15,6 @@ import subprocess
 import sys
 import tempfile
 import threading
-from collections.abc import Callable
 from pathlib import Path
 from typing import Any
 
@@ -29,22 +28,23 @@ PATH = "/kubelab/practice"
 HELP = "check · hint · next · again · solution · score · answer WORD · skip 5m · exit"
 # What a process is sent when its terminal is closed, or when it is to end.
 PARTING = (signal.SIGTERM, signal.SIGHUP) if os.name == "posix" else ()
+# What keys send. In the shell they are meant for what runs there.
+KEYS = (signal.SIGINT, signal.SIGQUIT) if os.name == "posix" else ()
 # How long a shell may take to end when its terminal is gone.
 PARTING_SECONDS = 2
 
 
 class Terminal:
-    """One practice in a terminal; `begin` makes the sitting when it is told of its clusters."""
+    """One sitting in a terminal."""
 
-    def __init__(
-        self, begin: Callable[[Callable[[Stage], None]], Sitting], speed: float = 1.0
-    ) -> None:
-        self.speed = speed
+    def __init__(self, sitting: Sitting, speed: float = 1.0) -> None:
+        self.sitting, self.speed = sitting, speed
+        sitting.changed = self.put
         self.folder = Path(tempfile.mkdtemp(prefix="kubelab-"))
         self.server: Any = None
         self.lock = threading.Lock()
         try:
-            self.sitting = begin(self.put)
+            self.put(sitting.stage)
             self._programs()
         except BaseException:
             self.end()
@@ -146,23 +146,16 @@ class Terminal:
             return 1, f"it takes longer than {limit_seconds:.0f} s"
         return ended.returncode, ended.stdout
 
-    def run(self) -> int:
-        """Opens the shell and waits for its end; returns the exit status."""
+    def run(self, signals: list[int]) -> None:
+        """Opens the shell and waits for its end. `signals` fills with those that come."""
         command, environment = shells.command(self.folder, self.settings)
         sys.stdout.write(f"{self.sitting.task().plain()}\n\n{HELP}\n")
         sys.stdout.flush()
-        parted = threading.Event()
-        # Handlers of ours, as the shell would inherit that a signal is ignored.
-        for number in (signal.SIGINT, signal.SIGQUIT):
-            signal.signal(number, lambda *_: None)
-        for number in PARTING:
-            signal.signal(number, lambda *_: parted.set())
-        _wait(subprocess.Popen(command, env=environment, cwd=self.work), parted)
-        # This process ends with the shell. A closed terminal may tell it so more than once, and
-        # the folder is still to be removed.
-        for number in (signal.SIGINT, *PARTING):
+        _wait(subprocess.Popen(command, env=environment, cwd=self.work), signals)
+        # This process ends with the shell. A closed terminal may tell it so more than once, even
+        # while Python ends and has no handlers any more. Earlier, the shell would inherit this.
+        for number in (*KEYS, *PARTING):
             signal.signal(number, signal.SIG_IGN)
-        return 0
 
     def end(self) -> None:
         """Stops the server and removes all that was written."""
@@ -171,14 +164,14 @@ class Terminal:
         shutil.rmtree(self.folder, ignore_errors=True)
 
 
-def _wait(shell: subprocess.Popen[bytes], parted: threading.Event) -> None:
+def _wait(shell: subprocess.Popen[bytes], signals: list[int]) -> None:
     """Waits for the shell's end; where the terminal is gone, it is asked to end."""
     while True:
         try:
             shell.wait(0.2)
             return
         except subprocess.TimeoutExpired:
-            if parted.is_set():
+            if any(number in PARTING for number in signals):
                 break
     shell.send_signal(signal.SIGHUP)
     try:

@@ -123,7 +123,7 @@ def pasted(pack: Pack, name: str, seed: int = 0) -> Tried:
     from kubelab.practice.terminal import Terminal
 
     found = Tried(f"{pack.name}/{name}")
-    terminal = Terminal(lambda changed: Sitting([(pack, name)], seed, changed=changed), FASTER)
+    terminal = Terminal(Sitting([(pack, name)], seed), FASTER)
     try:
         item = terminal.sitting.item
         status, out = terminal.paste(item.solution.text)

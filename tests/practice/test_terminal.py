@@ -19,6 +19,7 @@ import pytest
 
 from kubelab.practice import packs
 from kubelab.practice.trying import pasted
+from tests.practice import signalled
 
 pytestmark = pytest.mark.native
 FIRST = """\
@@ -52,13 +53,13 @@ BASHRC = "export KUBECONFIG=$HOME/.kube/config PATH=/usr/bin:/bin PS1='ready> '\
 class Learner:
     """Somebody at a terminal."""
 
-    def __init__(self, home: Path, *arguments: str, opened: bool = True) -> None:
+    def __init__(self, home: Path, *arguments: str, opened=True, program=("kubelab",)) -> None:
         self.home = home
         environment = {
             "HOME": str(home), "SHELL": "/bin/bash", "TERM": "dumb", "TMPDIR": str(home / "tmp"),
             "PATH": os.environ["PATH"], "PYTHONPATH": str(Path(__file__).parents[2]),
         }  # fmt: skip
-        command = [sys.executable, "-m", "kubelab", "practice", *arguments]
+        command = [sys.executable, "-m", *program, "practice", *arguments]
         master, slave = pty.openpty()
         self.terminal = master
         self.process = subprocess.Popen(
@@ -151,6 +152,16 @@ def test_a_sitting(home):
     assert (home / ".bash_history").read_text() == "ls\n"
 
 
+def test_an_author_begins_with_the_solution(home):
+    """`--solved` has run it when the shell opens."""
+    me = Learner(home, "week3/one", "--solved")
+    assert me.types("check; echo status $?").endswith("status 0")
+    os.write(me.terminal, b"exit\n")
+    assert "workloads 6 of 6" in me.until("6 of 6")
+    assert me.process.wait(20) == 0
+    os.close(me.terminal)
+
+
 def test_a_solution_is_pasted(home, monkeypatch):
     """`--real` runs it in a shell with the kubectl that is there, against the served cluster."""
     monkeypatch.setenv("KUBELAB_PROGRESS", str(home / "progress.json"))
@@ -180,14 +191,14 @@ def test_a_terminal_that_is_closed(home):
 
 
 @pytest.mark.parametrize("number", [signal.SIGHUP, signal.SIGTERM, signal.SIGINT])
-def test_an_end_before_the_shell(home, number):
-    """Who ends it while the cluster starts finds nothing left either."""
-    me = Learner(home, "week3/two", opened=False)
-    end = time.monotonic() + 60
-    while not list((home / "tmp").iterdir()):
-        assert time.monotonic() < end
-        time.sleep(0.01)
-    me.process.send_signal(number)
-    assert me.process.wait(60) != 0
+@pytest.mark.parametrize("moment", signalled.MOMENTS)
+def test_an_end_before_the_shell(home, number, moment):
+    """Who ends it while it starts, at the worst moment, finds no traceback and nothing left."""
+    program = ("tests.practice.signalled", number.name, moment)
+    me = Learner(home, "week3/two", opened=False, program=program)
+    shown = me.until("ready> ")
     os.close(me.terminal)
+    status = me.process.wait(60)
     assert not list((home / "tmp").iterdir())
+    assert not shown.strip()
+    assert status in (-number, 128 + number)

@@ -22,6 +22,7 @@ LAID_OUT = ("/version", "/version/")
 END = "unexpected end of JSON input"
 # Objects within objects. Go's decoder takes 10,000; a real object has some 40 at most.
 DEEPEST = 200
+TOO_DEEP = "exceeded max depth"
 _ESCAPE = re.compile(
     r"\\(?:u[dD][89abAB][0-9a-fA-F]{2}\\u[dD][c-fC-F][0-9a-fA-F]{2}"
     r"|(u[dD][89a-fA-F][0-9a-fA-F]{2})|.)",
@@ -128,7 +129,7 @@ def prepared(text: str) -> str:
             if found[0][0] != '"':
                 depth += len(found[0]) if found[0][0] in "[{" else -len(found[0])
                 if depth > DEEPEST:
-                    raise BodyError("exceeded max depth")
+                    raise BodyError(TOO_DEEP)
     if "\\ud" not in text and "\\uD" not in text:
         return text
     return _ESCAPE.sub(lambda found: r"\ufffd" if found[1] else found[0], text)
@@ -147,7 +148,7 @@ def check_depth(value: Any) -> None:
         ]
         if not level:
             return
-    raise BodyError("exceeded max depth")
+    raise BodyError(TOO_DEEP)
 
 
 def _duplicates(value: Any, path: str) -> list[str]:

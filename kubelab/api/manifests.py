@@ -200,15 +200,15 @@ def unpack(document: Any) -> list[Obj]:
             raise ManifestError(f"{field} not set in {_short(document)}")
         if not isinstance(value, str):
             raise ManifestError(f"{field} is a text, and this is {value!r}")
-    if str(document["kind"]).endswith("List") and isinstance(document.get("items"), list):
-        return [obj for item in document["items"] for obj in unpack(item)]
     try:
+        if str(document["kind"]).endswith("List") and isinstance(document.get("items"), list):
+            return [obj for item in document["items"] for obj in unpack(item)]
         frozen: Obj = freeze(document)
         bodies.check_depth(frozen)
     except TypeError as error:
         raise ManifestError(f"{YAML}{error}") from None
     except RecursionError:
-        raise ManifestError(f"{YAML}an anchor contains itself") from None
+        raise ManifestError(bodies.TOO_DEEP) from None
     except bodies.BodyError as error:
         raise ManifestError(str(error)) from None
     return [frozen]

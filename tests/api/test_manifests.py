@@ -62,6 +62,15 @@ def test_bad_texts_give_one_clear_sentence(text, message):
     assert "\n" not in str(caught.value)
 
 
+def test_a_dict_without_an_end_is_too_deep():
+    """Python can make what no text can: an object, or a List, that contains itself."""
+    pod, items = {"apiVersion": "v1", "kind": "Pod"}, {"apiVersion": "v1", "kind": "List"}
+    pod["spec"], items["items"] = pod, [items]
+    for document in (pod, items):
+        with pytest.raises(manifests.ManifestError, match=r"^exceeded max depth$"):
+            manifests.unpack(document)
+
+
 def test_a_configuration_is_one_object():
     """A kubeconfig or a scheduler's file: the first document, with the words of Go's reader."""
     assert manifests.configuration("\ufeffkind:\tConfig\nkind: Other\n") == {"kind": "Other"}

@@ -164,6 +164,8 @@ class Sitting:
         share = sum(r.check.points for r in results if r.holds) / sum(
             r.check.points for r in results
         )
+        if share < 1 and not self.stage.achieved(results):
+            share = 0.0
         if self.item.kind == INCIDENT:
             named = bool(self.stage.runner.cause) and self.stage.caused(self.stage.runner.cause)
             share = share * (1 - CAUSE) + CAUSE * named

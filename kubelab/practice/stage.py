@@ -10,6 +10,7 @@ time, so objects have their ages; with `until` the clock is there when the learn
 from __future__ import annotations
 
 from contextlib import suppress
+from dataclasses import replace
 from datetime import datetime, timedelta
 from functools import lru_cache
 from pathlib import Path
@@ -127,6 +128,12 @@ class Stage:
     def judged(self, runner: Runner | None = None) -> list[Result]:
         """What each check finds in the learner's cluster, or in another runner's."""
         return checks.judge(runner or self.runner, self.before)
+
+    def achieved(self, results: list[Result]) -> bool:
+        """Whether a check holds that did not at the start."""
+        held = tuple(result.check for result in results if result.holds)
+        untouched = Runner(self.before.cluster, replace(self.item, checks=held))
+        return bool(held) and not all(result.holds for result in self.judged(untouched))
 
     def caused(self, what: str) -> bool:
         """Whether a thing (`quota/budget`, `kubelet/node-2`) is what an incident began with.

@@ -85,6 +85,19 @@ def test_points_for_a_part(week3):
     assert "workloads 6 of 6" in sitting.finish().plain()
 
 
+def test_doing_nothing_earns_nothing(week3):
+    """What holds from the start earns its points only beside something that was achieved."""
+    kept = "- {that: the nodes are there, kubectl: get nodes, points: 4}\nhints:"
+    (week3 / "more.yaml").write_text(TASK.replace("hints:", kept))
+    sitting = Sitting([packs.place("week3/more")])
+    assert "✓ the nodes are there" in sitting.check().plain()
+    assert sitting.entry.share == 0
+    sitting.answer("node/node-1")
+    assert not sitting.check()
+    assert sitting.entry.share == 5 / 8
+    assert "networking 0 of 6" in Sitting([packs.place("cka/refused")]).finish().plain()
+
+
 def test_naming_the_cause(week3):
     """An incident is repaired for eighty points of a hundred, and explained for the rest."""
     sitting = Sitting([packs.place("week3/gone")])

@@ -105,6 +105,28 @@ def test_a_compaction_has_a_box_of_its_own() -> None:
     assert boxes[-1].ring
 
 
+def test_who_speaks_to_etcd_itself_does_not_pass_the_api_server() -> None:
+    """A compaction is no update, and only what was asked of the API server goes through it."""
+    cluster = Cluster(nodes=1, dns=False)
+    cluster.settle()
+
+    def drawn():
+        """The verb, whether it is sent directly, and whether the API server is shown."""
+        view = views.etcd(cluster, by="decision")
+        view.jump(view.frame["current"]["event"])
+        pieces = view.picture().pieces
+        (sent,) = (p for p in pieces if p.kind == "message" and p.name == "actor/you>key")
+        (you,) = (p for p in pieces if p.key == "actor/you")
+        return sent.label, "directly" in you.body, any(p.key == "api" for p in pieces)
+
+    cluster.apply({"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": "note"}})
+    assert drawn() == ("create", False, True)
+    cluster.etcd.delete_range(b"/registry/configmaps/default/note")
+    assert drawn() == ("delete", True, True)
+    cluster.etcd.compact(cluster.etcd.range(b"/").header.revision)
+    assert drawn() == ("compact", True, False)
+
+
 def test_leases_run_down_and_forgotten_history_cuts_readers_off() -> None:
     """A key with a lease says how long it holds; after a compaction older boxes are dashed, and a
     reader that asks from before it is cut off; a key's panel has its numbers and its value."""

@@ -1,8 +1,8 @@
 """How the etcd view is drawn: revisions in a row, the object written, and who is notified.
 
 The revision of the step stands out; below it the object with the fields that changed, old and new.
-Between it and everybody else stands the API server: all lines go through it. Compared with an
-earlier revision, the keys that differ take the object's place.
+Between it and everybody else stands the API server: all lines go through it, but for a call to etcd
+itself. Compared with an earlier revision, the keys that differ take the object's place.
 
 In Kubernetes: nothing like it.
 """
@@ -43,7 +43,8 @@ def draw(data: dict[str, Any], width: float) -> Picture:
     people = _people(data)
     w = width if narrow else 364.0 if tight else 500.0
     high = _object(picture, data, (0, top, w))
-    alone = not any(row["actor"] == "api" for row in data["readers"]) and data["solo"]
+    passed_by = data["solo"] or data["current"]["direct"]
+    alone = passed_by and not any(row["actor"] == "api" for row in data["readers"])
     if narrow:
         y = top + high + 40
         if not alone:
@@ -231,7 +232,8 @@ def _people(data: dict[str, Any]) -> list[dict[str, Any]]:
     if len(rows) > len(shown):
         shown = [*shown, {"name": "", "label": f"{len(rows) - len(shown)} other watchers",
                           "actor": "", "state": "more", "revision": 0}]  # fmt: skip
-    return [{**row, "writes": row["name"] == who} for row in shown]
+    direct = data["current"]["direct"] and not data["solo"]
+    return [{**row, "writes": row["name"] == who, "direct": direct} for row in shown]
 
 
 # What a watcher's card says.
@@ -262,6 +264,7 @@ def _watchers(
         body += "" if left == 14 else disc(20, h / 2, row["actor"], 6)
         ink = f"on-{row['actor']}" if acts else "ink" if told else "muted"
         said = "writes it" if acts and not told else "writes it, and is notified" if acts else ""
+        said = "asks etcd directly" if acts and row["direct"] else said
         name, said = _two(row["label"], said or STANDS[row["state"]], w - left - 8, told or acts)
         body += text(left, 21, name, size=13, bold=told or acts, fill=ink)
         body += text(left, 38, said, size=12, fill=ink if acts else "muted")
@@ -290,9 +293,11 @@ def beats(data: dict[str, Any], people: list[dict[str, Any]]) -> list[list[Messa
     current = data["current"]
     done = (data.get("value") or {}).get("what", "")
     verb, what = VERBS.get(done, ("update", "changed"))
+    verb = "compact" if current["verb"] == "compact" else verb
+    via = "" if current["direct"] else "api"
     sent = [
         Message(
-            f"actor/{row['name']}", "key", verb, current["actor"], via="api", event=current["event"]
+            f"actor/{row['name']}", "key", verb, current["actor"], via=via, event=current["event"]
         )
         for row in people
         if row["writes"] and data["focus"] == current["event"]

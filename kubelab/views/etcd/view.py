@@ -100,14 +100,17 @@ def is_stop(event: Event, by: str, options: dict[str, Any]) -> bool:
     )
 
 
-def writer_of(trace: Any, event: Event) -> str:
-    """The component whose request led to a write; the API server only carries it out."""
+def writer_of(trace: Any, event: Event) -> tuple[str, bool]:
+    """The component whose request led to a write, and whether it asked etcd itself.
+
+    The API server only carries a request out.
+    """
     at: Event | None = event
     while at is not None and at.cause:
         at = trace[at.cause - 1]
         if at.verb == "request" or (at.target == "you/etcd" and at.verb == "call"):
-            return str(at.actor)
-    return str(event.actor)
+            return str(at.actor), at.verb == "call"
+    return str(event.actor), False
 
 
 def matters(cluster: Any, by: str, options: dict[str, Any]) -> Callable[[Event], bool]:
@@ -225,13 +228,14 @@ def _writes(cluster: Any, event: int, options: dict[str, Any]) -> list[dict[str,
 
 def _write(trace: Any, event: Event) -> dict[str, Any]:
     detail = event.detail
-    who = writer_of(trace, event)
+    who, direct = writer_of(trace, event)
     return {
         "revision": detail["revision"],
         "key": str(detail.get("key", "")),
         "event": event.id,
         "verb": "compact" if compacts(event) else event.verb,
         "who": who,
+        "direct": direct,
         "actor": actor_of(who),
         "compare": str(detail.get("compare", "")),
         "woken": list(detail.get("woken") or ()),

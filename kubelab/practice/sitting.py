@@ -76,11 +76,12 @@ class Sitting:
         exam: bool = False,
         minutes: int = 0,
         clock: Callable[[], datetime] | None = None,
+        changed: Callable[[Stage], None] = lambda _: None,
     ) -> None:
         self.entries = [Entry(pack, name, packs.item(pack, name, seed)) for pack, name in chosen]
         self.seed, self.exam, self.minutes, self.clock = seed, exam, minutes, clock
-        # Is told of each cluster after the first.
-        self.changed: Callable[[Stage], None] = lambda _: None
+        # Is told of each new cluster.
+        self.changed = changed
         self.began = clock() if clock is not None else None
         self.at = 0
         self.over = False

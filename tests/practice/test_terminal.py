@@ -92,8 +92,9 @@ def _own_terminal() -> None:
     import termios
 
     fcntl.ioctl(0, termios.TIOCSCTTY, 0)
-    # Tests that run in the background have it ignored, and would hand that down.
-    signal.signal(signal.SIGINT, signal.SIG_DFL)
+    # Tests that run in the background or under nohup have them ignored, and would hand that down.
+    for number in (signal.SIGINT, signal.SIGHUP, signal.SIGTERM):
+        signal.signal(number, signal.SIG_DFL)
 
 
 @pytest.fixture

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from kubelab import Cluster, views
 from kubelab.etcd import EtcdCluster
+from kubelab.views.etcd.view import writer_of
 from tests.views.stand_in import node, story
 
 
@@ -28,6 +29,7 @@ def test_the_writer_is_who_asked_not_the_api_server() -> None:
     data = views.etcd(cluster, by="decision").frame
     assert data["current"]["who"] == "scheduler"
     assert data["ribbon"][-2]["who"] == "you"
+    assert writer_of(cluster.trace, cluster.trace[data["current"]["event"] - 1]) == "scheduler"
 
 
 def test_a_changed_field_is_shown_old_and_new() -> None:

@@ -100,17 +100,20 @@ def is_stop(event: Event, by: str, options: dict[str, Any]) -> bool:
     )
 
 
-def writer_of(trace: Any, event: Event) -> tuple[str, bool]:
-    """The component whose request led to a write, and whether it asked etcd itself.
+def writer_of(trace: Any, event: Event) -> str:
+    """The component whose request led to a write; the API server only carries it out."""
+    return str(_request_of(trace, event).actor)
 
-    The API server only carries a request out.
-    """
-    at: Event | None = event
-    while at is not None and at.cause:
-        at = trace[at.cause - 1]
+
+def _request_of(trace: Any, event: Event) -> Event:
+    """The request, or the call to etcd itself, that led to a write; else the write."""
+    cause = event.cause
+    while cause:
+        at: Event = trace[cause - 1]
         if at.verb == "request" or (at.target == "you/etcd" and at.verb == "call"):
-            return str(at.actor), at.verb == "call"
-    return str(event.actor), False
+            return at
+        cause = at.cause
+    return event
 
 
 def matters(cluster: Any, by: str, options: dict[str, Any]) -> Callable[[Event], bool]:
@@ -228,14 +231,14 @@ def _writes(cluster: Any, event: int, options: dict[str, Any]) -> list[dict[str,
 
 def _write(trace: Any, event: Event) -> dict[str, Any]:
     detail = event.detail
-    who, direct = writer_of(trace, event)
+    who = writer_of(trace, event)
     return {
         "revision": detail["revision"],
         "key": str(detail.get("key", "")),
         "event": event.id,
         "verb": "compact" if compacts(event) else event.verb,
         "who": who,
-        "direct": direct,
+        "direct": _request_of(trace, event).verb == "call",
         "actor": actor_of(who),
         "compare": str(detail.get("compare", "")),
         "woken": list(detail.get("woken") or ()),

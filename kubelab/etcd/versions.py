@@ -9,8 +9,9 @@ In Kubernetes: nothing like it; etcd leaves its records in the database file.
 
 from __future__ import annotations
 
-from collections.abc import Iterable
+from collections.abc import Iterable, Iterator
 from contextlib import suppress
+from typing import Any
 from weakref import WeakKeyDictionary
 
 from kubelab.etcd.records import KeyValue, Value
@@ -36,7 +37,7 @@ _READ: WeakKeyDictionary[Batch, list[KeyValue]] = WeakKeyDictionary()
 
 
 class Version:
-    """One record of a key, with the same fields. Those by which it is found are never packed."""
+    """One record of a key, which reads as the record does. What it is found by is never packed."""
 
     __slots__ = ("kept", "key", "mod_revision", "version")
 
@@ -49,6 +50,18 @@ class Version:
         """The record."""
         kept = self.kept
         return kept if isinstance(kept, KeyValue) else kept[0].records()[kept[1]]
+
+    def __iter__(self) -> Iterator[Any]:
+        return iter(self.record())
+
+    def __getitem__(self, place: Any) -> Any:
+        return self.record()[place]
+
+    def __eq__(self, other: object) -> bool:
+        return self.record() == (other.record() if isinstance(other, Version) else other)
+
+    def __hash__(self) -> int:
+        return hash(self.record())
 
     @property
     def value(self) -> Value:
@@ -68,12 +81,12 @@ class Version:
 
 def pack(versions: Iterable[Version]) -> None:
     """Packs versions into one batch, but for those that a fork has packed already."""
-    records = {each: each.kept for each in versions if isinstance(each.kept, KeyValue)}
-    if not records:
+    found = [each for each in versions if isinstance(each.kept, KeyValue)]
+    if not found:
         return
     # A value that is nested too deeply for pickle stays as it is, and its batch with it.
     with suppress(RecursionError):
-        batch = Batch(list(records.values()))
-        for place, version in enumerate(records):
+        batch = Batch([each.record() for each in found])
+        for place, version in enumerate(found):
             version.kept = (batch, place)
         _READ.clear()

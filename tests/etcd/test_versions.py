@@ -123,6 +123,19 @@ def test_a_version_has_the_fields_of_its_record(monkeypatch, unpacked):
     assert unpacked
 
 
+def test_a_version_unpacks_and_compares_as_its_record(monkeypatch):
+    """`past` and `log` once held the records, which are tuples."""
+    packing(monkeypatch, 0)
+    store = Store()
+    for value in (b"1", b"2", b"3", b"4"):
+        store.put(PutRequest(b"a", value))
+    old, record = store.past[b"a"][0][0], store.get(b"a", 2)
+    assert not isinstance(old.kept, KeyValue)
+    assert (tuple(old), old[0], old[:2]) == (tuple(record), b"a", record[:2])
+    assert store.log[0] == store.changes_at(2) != store.log[1]
+    assert old in {record}
+
+
 def test_a_value_too_deep_to_be_packed_stays(monkeypatch):
     """Pickle's limit, in Python 3.11 near that of the API, is no error of the write that packs."""
     packing(monkeypatch, 0)

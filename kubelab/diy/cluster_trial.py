@@ -36,6 +36,15 @@ class RecordedMistake(Mistake):
         Exception.__init__(self, message)
 
 
+def has_mistake(event: Event) -> bool:
+    """Check whether the user's code made a mistake in an event.
+
+    CoreDNS and kube-proxy use the same key in their details to report a broken configuration.
+    """
+    is_users_code = "stand_in" in event.detail or event.target.startswith("operator/")
+    return is_users_code and "mistake" in event.detail
+
+
 @cache
 def _boot_cluster(create: Callable[[], Cluster]) -> Cluster:
     cluster = create()
@@ -50,7 +59,7 @@ def warm_up(cluster: Cluster, seconds: float) -> Cluster:
     """
     warm = cluster.fork()
     warm.run(seconds)
-    has_failed = any("mistake" in event.detail for event in warm.trace[len(cluster.trace) :])
+    has_failed = any(map(has_mistake, warm.trace[len(cluster.trace) :]))
     return cluster if has_failed else warm
 
 
@@ -154,7 +163,7 @@ class ClusterTrial(Trial):
         """Check the invariants if an event may have broken one."""
         self._scanned = event.id
         try:
-            if "mistake" in event.detail:
+            if has_mistake(event):
                 raise RecordedMistake(event.detail["mistake"])
             if event.id - self.first_event > MAX_EVENTS:
                 raise Violation(

@@ -9,7 +9,7 @@ from kubelab.api.errors import ApiError
 from kubelab.api.objects import key_of, namespace_of
 from kubelab.client.operator import Operator
 from kubelab.cluster import Cluster
-from kubelab.diy.cluster_trial import ClusterTrial, Lister, draw_steps
+from kubelab.diy.cluster_trial import ClusterTrial, Lister, draw_steps, has_mistake
 from kubelab.diy.guard import ENDLESS_LOOP, call_with_line_limit
 from kubelab.diy.mistakes import Mistake
 from kubelab.diy.result import Result
@@ -74,7 +74,7 @@ def _prepare_cluster(cluster: Cluster, component: str) -> Cluster:
     base.act(component, "set_guard", _guard_call)
     settled = base.fork()
     settled.settle()
-    is_stuck = any("mistake" in event.detail for event in settled.trace[len(base.trace) :])
+    is_stuck = any(map(has_mistake, settled.trace[len(base.trace) :]))
     return base if is_stuck else settled
 
 

@@ -32,7 +32,7 @@ class StageResult(NamedTuple):
 
 
 class Result:
-    """The result of `diy.test` or `diy.search`. It is true if the test passed.
+    """The result of `diy.test` or `diy.test_operator`. It is true if the test passed.
 
     Attributes:
         passed: Whether every stage that was requested passed.

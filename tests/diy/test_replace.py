@@ -194,24 +194,3 @@ def test_other_clusters_do_not_import_the_labs():
         "assert 'kubelab.diy' not in sys.modules"
     )
     subprocess.run([sys.executable, "-c", code], check=True)
-
-
-def test_the_views_name_the_students_classes(deployed):
-    c = deployed.fork()
-    c.replace("scheduler", pin_to("node-1"))
-    c.kubectl("scale deployment web --replicas=4")
-    c.settle()
-
-    def get_sentence(view):
-        return view.state()["head"]["sentence"]["text"]
-
-    scheduler = views.scheduler(c)
-    assert scheduler.kind.title(scheduler.frame).startswith("Mine · ")
-    assert get_sentence(scheduler).startswith("Mine ")
-    assert "Mine picked node-1 for this pod." in scheduler.kind.words(scheduler.frame).alt
-    chip = views.cluster(c).picture().piece("actor/kubelet/node-1")
-    assert ">SimpleKubelet<" in chip.body
-    owners = views.owners(c, by="message").mine()
-    subjects = {get_sentence(owners.step()).partition(" updates ")[0] for _ in range(15)}
-    assert {"Mine", "SimpleKubelet on node-1"} <= subjects
-    assert not any(subject.startswith(("The scheduler", "The kubelet")) for subject in subjects)

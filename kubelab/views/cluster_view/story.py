@@ -184,7 +184,8 @@ def _cite_sender(trace: Any, request: Event) -> Fact:
         if at is None:
             break
         if at.target == request.actor and at.detail.get("controller"):
-            return cite(at, "controller")
+            # A class of the user's runs in a component that is named after it.
+            return cite(request, "actor") if "stand_in" in at.detail else cite(at, "controller")
     return cite(request, "actor")
 
 

@@ -49,9 +49,13 @@ def is_decision(event: Event) -> bool:
     if event.actor == "cluster":
         # For a cluster that runs elsewhere, only the results of its decisions can be observed.
         return not detail.get("report")
-    if "stand_in" in detail:
-        return detail.get("act", IDLE) != IDLE or "mistake" in detail
     role = target.partition("/")[0]
+    if "stand_in" in detail:
+        # An API server acts on every request, even a heartbeat, so only its refusals are decisions.
+        acts = (
+            is_refusal(event) if role.startswith("apiserver-") else detail.get("act", IDLE) != IDLE
+        )
+        return acts or "mistake" in detail
     if role in ("you", "faults"):
         return verb == "act" or (role == "faults" and verb != "start")
     if role == "scheduler":

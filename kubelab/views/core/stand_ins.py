@@ -17,6 +17,12 @@ ROLES = {
 }
 
 
+def get_stand_in_name(cluster: ClusterLike, lab: str, event: int) -> str:
+    """Return the name of the user's class for a lab at an event, or an empty string."""
+    replacement = cluster.world.replacements.get(lab)
+    return replacement.program.__name__ if replacement and replacement.since <= event else ""
+
+
 def get_stand_in_names(cluster: ClusterLike, event: int) -> dict[str, str]:
     """Return the name of the user's class for each role that had been replaced by an event."""
     return {

@@ -14,6 +14,7 @@ from kubelab.views.core.changes import diff_fields, diff_keys
 from kubelab.views.core.cursor import Cursor
 from kubelab.views.core.desk import get_desk
 from kubelab.views.core.evidence import Fact, cite, cite_key, cite_revision, compute, constant
+from kubelab.views.core.stand_ins import get_stand_in_name
 from kubelab.views.etcd_view.journal import (
     NOISE,
     Entry,
@@ -147,6 +148,7 @@ def build_frame(cluster: ClusterLike, cursor: Cursor, options: dict[str, Any]) -
         "expiry": None,
         # Whether the step's messages are still on their way.
         "in_flight": False,
+        "stand_in": get_stand_in_name(cluster, "store", cursor.event),
     }
     data["rows"] = _choose_rows(cluster, cursor.event, data, kvs, options)
     if entry is not None and current is not None:

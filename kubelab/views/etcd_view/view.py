@@ -178,7 +178,7 @@ def describe_frame(data: dict[str, Any]) -> Words:
 
 def get_title(data: dict[str, Any]) -> str:
     """Return the title of the view."""
-    return f"etcd · {data['prefix'] or 'all keys'}"
+    return f"{data['stand_in'] or 'etcd'} · {data['prefix'] or 'all keys'}"
 
 
 def on_pick(view: View, kind: str, name: str) -> bool:

@@ -213,7 +213,7 @@ def _draw_components(picture: Picture, data: dict[str, Any], top: float) -> floa
         )
     y = top + 24 + GAP
     lit = "kubelet" in acts
-    name = f"kubelet on {data['node']}"
+    name = f"{data.get('stand_in', 'kubelet')} on {data['node']}"
     body = diagram.draw_component(width, 24, name, "kubelet", active=lit)
     picture.put(
         "kubelet",

@@ -14,11 +14,13 @@ from kubelab.api.objects import get
 from kubelab.sim.kernel import Event
 from kubelab.views.core.arguments import find_similar_pods, parse_pod_name
 from kubelab.views.core.cursor import Cursor
+from kubelab.views.core.decisions import is_decision
 from kubelab.views.core.desk import index_of
 from kubelab.views.core.evidence import cite, cite_fields
 from kubelab.views.core.facts import find_object
 from kubelab.views.core.fonts import clip_text
 from kubelab.views.core.picture import Picture
+from kubelab.views.core.stand_ins import get_stand_in_name
 from kubelab.views.core.view import Kind, View
 from kubelab.views.core.words import Table, Words, plural
 from kubelab.views.kubelet_view import lives, station, strip
@@ -91,6 +93,8 @@ def is_stop(event: Event, by: str, options: dict[str, Any]) -> bool:
     )
     if echo or is_routine_update or event.verb == "changed" or _is_routine_query(event):
         return False
+    if "stand_in" in detail and event.verb == "wake":
+        return is_decision(event)
     if by == "message":
         return True
     steady = event.verb in ("probe", "answered") and not detail.get("changed")
@@ -151,6 +155,8 @@ def build_frame(cluster: ClusterLike, cursor: Cursor, options: dict[str, Any]) -
         "was": None,
     }
     runtime = cluster.world.components.get(f"runtime/{life['node']}")
+    if name := get_stand_in_name(cluster, "kubelet", cursor.event):
+        data["stand_in"] = name
     data["flavour"] = getattr(runtime, "flavour", "")
     data["chain"] = list(getattr(runtime, "chain", ()))
     if cursor.focus and get_pod(cluster.trace[cursor.focus - 1]) == pod:

@@ -20,6 +20,7 @@ from kubelab.views.core.kind import Side
 from kubelab.views.core.palette import get_actor
 from kubelab.views.core.past import inspect_at
 from kubelab.views.core.picture import Picture
+from kubelab.views.core.stand_ins import get_stand_in_name
 from kubelab.views.core.view import Kind, View
 from kubelab.views.core.words import Table, Words, join_names, plural
 from kubelab.views.raft_view import ring
@@ -127,6 +128,7 @@ def build_frame(cluster: ClusterLike, cursor: Cursor, options: dict[str, Any]) -
         "message": message,
         "new": _find_changed_entries(previous, group),
         "was": previous,
+        "stand_in": get_stand_in_name(cluster, "raft", cursor.event),
     }
 
 
@@ -450,7 +452,7 @@ def describe_frame(data: dict[str, Any]) -> Words:
 
 
 def format_title(data: dict[str, Any]) -> str:
-    return f"raft · {plural(len(data['members']), 'member')}"
+    return f"{data['stand_in'] or 'raft'} · {plural(len(data['members']), 'member')}"
 
 
 def list_inputs(data: dict[str, Any], options: dict[str, Any]) -> list[dict[str, Any]]:

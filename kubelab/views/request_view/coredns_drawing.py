@@ -148,8 +148,11 @@ def _add_plugins(picture: Picture, path: QueryPath, recorded: Recorded, box: Box
         edge = get_deep_shade("dns") if is_used else "rule"
         ink = get_text_color_on("dns") if is_acting else "ink" if is_used else "muted"
         body = draw_rect(0, 0, w, box.h, radius=6, fill=fill, stroke=edge, width=1)
+        # The user's DNS server takes the place of the kubernetes plugin.
+        name = recorded.get("stand_in", plugin) if plugin == "kubernetes" else plugin
+        name = shorten_name(name, w - 6, 12, True) if name != plugin else name
         body += draw_label(
-            w / 2, 16 if state else 23, plugin, w - 6, bold=True, fill=ink, anchor="middle"
+            w / 2, 16 if state else 23, name, w - 6, bold=True, fill=ink, anchor="middle"
         )
         body += draw_label(w / 2, 31, state, w - 4, size=11, fill=ink, anchor="middle")
         if is_last:
@@ -252,6 +255,8 @@ def _explain_source(recorded: Recorded) -> str:
         return "CoreDNS has no record of this name itself, so it asks the upstream server."
     if recorded.get("origin") == "the name itself":
         return "The IP address is read from the name itself."
+    if "stand_in" in recorded:
+        return f"The query goes to {recorded['stand_in']}."
     plugin = recorded.get("plugin")
     return f"The {plugin} plugin answers." if plugin else "No plugin can answer this query."
 
@@ -366,6 +371,9 @@ def _draw_record(recorded: Recorded, record: str, ttl: int, y: float, w: float) 
 
 def _explain_response(recorded: Recorded) -> str:
     answers, source = recorded.get("answers") or (), recorded.get("source") or {}
+    if "stand_in" in recorded:
+        # The explanations below would be false for a wrong response.
+        return f"This response comes from {recorded['stand_in']}."
     if not answers:
         words = {
             "NXDOMAIN": "The name does not exist.",

@@ -70,6 +70,8 @@ class Scene(TypedDict):
     result_facts: list[Fact]
     failed: bool
     rules_written: int
+    # The name of the program that wrote the rules.
+    proxy: str
 
 
 def find_service(moment: Moment, address: str, port: int) -> str:
@@ -194,6 +196,7 @@ def build_scene(
         result_facts=[],
         failed=False,
         rules_written=0,
+        proxy="kube-proxy",
     )
     if first and not first["rule"] and events[0].detail.get("kind") != "request":
         # The request was answered or refused at once, so the first packet is the reply.

@@ -222,6 +222,8 @@ def build_frame(cluster: ClusterLike, cursor: Cursor, options: dict[str, Any]) -
             scene["counts"][row["name"]] = compute("count", *responses[row["name"]])
     scene["rules_written"] = synced = get_last_rule_change(cluster, cursor.event, scene["node"])
     trace = cluster.trace
+    if synced:
+        scene["proxy"] = trace[synced - 1].detail.get("stand_in", scene["proxy"])
     if root is not None:
         event = trace[cursor.focus - 1]
         data["sentence"] = describe_refusal(event)

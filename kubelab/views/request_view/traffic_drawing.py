@@ -137,12 +137,12 @@ def _add_client(picture: Picture, scene: Scene, layout: Layout) -> None:
     picture.put(
         "proxy",
         *box,
-        draw_component(box.w, box.h, "kube-proxy", "proxy", lines=["only writes the rules"]),
+        draw_component(box.w, box.h, scene["proxy"], "proxy", lines=["only writes the rules"]),
         "component",
         kind="component" if node else "",
         name=f"kube-proxy/{node}" if node else "",
         event=scene["rules_written"] or None,
-        label="kube-proxy writes the Service rules. No packet passes through it.",
+        label=f"{scene['proxy']} writes the Service rules. No packet passes through it.",
     )
 
 

@@ -12,15 +12,14 @@ from collections.abc import Callable
 from typing import Any
 
 from kubelab.api.clusterlike import ClusterLike
-from kubelab.api.objects import get
+from kubelab.api.objects import EMPTY, get
 from kubelab.sim.kernel import Event
 from kubelab.sim.templates import format_subject
 from kubelab.views.core.arguments import find_similar_pods
 from kubelab.views.core.cursor import Cursor
-from kubelab.views.core.desk import index_of
 from kubelab.views.core.evidence import Fact, compute
 from kubelab.views.core.facts import find_object
-from kubelab.views.core.stand_ins import get_stand_in_names
+from kubelab.views.core.stand_ins import get_stand_in_name
 from kubelab.views.core.words import get_natural_sort_key
 from kubelab.views.scheduler_view import needs, queue
 from kubelab.views.scheduler_view.nodes import (
@@ -32,7 +31,9 @@ from kubelab.views.scheduler_view.nodes import (
 )
 from kubelab.views.scheduler_view.preemption import describe_preemption, summarize_preemptions
 from kubelab.views.scheduler_view.record import (
+    ATTEMPTS,
     DecisionRecord,
+    find_attempt,
     find_decision,
     find_preemptions,
     get_event_pod,
@@ -70,7 +71,7 @@ def select_stops(cluster: ClusterLike, by: str, options: dict[str, Any]) -> Call
         pod = get_event_pod(event)
         if not pod or pod != (options.get("pod") or pod):
             return False
-        return by == "message" or event.verb == "schedule_one"
+        return by == "message" or event.verb in ATTEMPTS
 
     return is_stop
 
@@ -146,7 +147,7 @@ def build_frame(cluster: ClusterLike, cursor: Cursor, options: dict[str, Any]) -
         "is_confirmation": bool(focus and focus.detail.get("bound") == pod),
     }
     if record is None:
-        data |= _describe_stand_in(cluster, cursor, pod, obj)
+        data |= _describe_stand_in(cluster, cursor, pod)
     if record is None and scene.pod is not None:
         spec = scene.cite(scene.pod, "spec")
         requests = {
@@ -169,24 +170,27 @@ def build_frame(cluster: ClusterLike, cursor: Cursor, options: dict[str, Any]) -
     return data
 
 
-def _describe_stand_in(cluster: ClusterLike, cursor: Cursor, pod: str, obj: Any) -> dict[str, Any]:
-    """Describe the user's own scheduler, if there is one. It records no filters or scores."""
-    name = get_stand_in_names(cluster, cursor.event).get("scheduler")
+def _describe_stand_in(cluster: ClusterLike, cursor: Cursor, pod: str) -> dict[str, Any]:
+    """Describe the user's own scheduler and its choice. It records no filters or scores."""
+    attempt = find_attempt(cluster, pod, cursor.focus or cursor.event) if pod else None
+    choice = attempt.detail if attempt else EMPTY
+    name = choice.get("stand_in") or get_stand_in_name(cluster, "scheduler", cursor.event)
     if not name:
         return {}
-    sentence, subject = "", format_subject("scheduler")
-    if cursor.focus and get_stand_in_names(cluster, cursor.focus).get("scheduler") == name:
-        text = cluster.tell(cluster.trace[cursor.focus - 1])
-        sentence = name + text.removeprefix(subject) if text.startswith(subject) else ""
-    node = get(obj, "spec", "nodeName")
-    choices = index_of(cluster, "stand-in choices", _get_placed_pod).list_until(pod, cursor.event)
-    choice = cluster.trace[choices[-1] - 1].detail if choices else {}
-    placed_by = choice["stand_in"] if node and choice.get("node") == node else ""
-    return {"stand_in": name, "sentence": sentence, "placed_by": placed_by}
-
-
-def _get_placed_pod(event: Event) -> str:
-    return str(event.detail.get("pod") or "") if event.verb == "place_pod" else ""
+    node, sentence = choice.get("node"), ""
+    if cursor.focus:
+        focus, subject = cluster.trace[cursor.focus - 1], format_subject("scheduler")
+        if node and focus.verb == "response" and focus.detail.get("code") == 201:
+            sentence = f"{name} has bound {pod.rpartition('/')[2]} to {node}."
+        elif get_stand_in_name(cluster, "scheduler", focus.id) == name:
+            text = cluster.tell(focus)
+            sentence = name + text.removeprefix(subject) if text.startswith(subject) else ""
+    return {
+        "stand_in": name,
+        "sentence": sentence,
+        "winner": node,
+        "is_attempt": attempt is not None and attempt.id == cursor.focus,
+    }
 
 
 def _summarize_requests(requests: dict[str, Fact]) -> dict[str, Any]:

@@ -12,7 +12,7 @@ from kubelab.scheduler.backend.cache import ZONE_LABELS
 from kubelab.views.core.evidence import Fact, cite_object, compute
 from kubelab.views.core.facts import find_object
 from kubelab.views.core.words import get_natural_sort_key, plural
-from kubelab.views.scheduler_view.record import DecisionRecord, find_decision
+from kubelab.views.scheduler_view.record import DecisionRecord, find_attempt
 from kubelab.views.scheduler_view.requirements import (
     Requirements,
     format_amount,
@@ -40,9 +40,9 @@ class Scene:
             if key_of(other) == pod or get(other, "status", "phase") in ("Succeeded", "Failed"):
                 continue
             node = other["spec"].get("nodeName")
-            if not node and (decision := find_decision(cluster, key_of(other), event)):
-                # The scheduler assumes that a pod is on its node before the binding is stored.
-                node = decision.detail["node"]
+            if not node and (attempt := find_attempt(cluster, key_of(other), event)):
+                # A pod takes up room on its node before the binding is stored.
+                node = attempt.detail.get("node")
             if node:
                 self.pods.setdefault(node, []).append(other)
 

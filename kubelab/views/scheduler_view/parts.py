@@ -31,6 +31,8 @@ def shorten_pod_name(key: str, room: float, *, bold: bool = False) -> str:
 
 def _describe_status(data: dict[str, Any]) -> str:
     if not data["decided"]:
+        if data["winner"] and not data["bound"]:
+            return f"assigned to {data['winner']}"
         return f"bound to {data['bound']}" if data["bound"] else "in the queue"
     if not data["done"]:
         return "filtering"

@@ -38,7 +38,8 @@ def _get_answer(view: View, question: Question) -> str | None:
     data = view.frame
     step, plugin = data["step"]
     if question.key.startswith(("cycle", "end")):
-        return (data["winner"] or NONE) if step in ("end", "preempt") else None
+        is_answered = step in ("end", "preempt") or data.get("is_attempt")
+        return (data["winner"] or NONE) if is_answered else None
     if not question.key.startswith(f"{step}/{plugin}/"):
         return None
     return str(next(gate["lost"] for gate in data["gates"] if gate["plugin"] == plugin))

@@ -87,9 +87,10 @@ def explain_missing_decision(data: dict[str, Any]) -> str:
             f"The scheduler does not try this pod because its resource claim {pod['claim']} is "
             "missing. Create the claim, or the template that the pod names."
         )
-    if name := data.get("placed_by"):
+    if data["winner"]:
         return (
-            f"{name} picked {data['bound']} for this pod. Filters and scores are shown only for "
+            f"{data['stand_in']} picked {data['winner']} for this pod. Filters and scores are "
+            "shown only for "
             "the built-in scheduler."
         )
     if data["bound"]:

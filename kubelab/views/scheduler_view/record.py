@@ -24,6 +24,8 @@ from kubelab.views.core.evidence import Fact, read_field
 if TYPE_CHECKING:
     from kubelab.views.scheduler_view.nodes import Scene
 
+# The events in which a pod is tried, by the built-in scheduler and by a class of the user's.
+ATTEMPTS = ("schedule_one", "place_pod")
 MAX_CACHED_RECORDS = 16
 _RECORDS: weakref.WeakKeyDictionary[Any, dict[tuple[int, str], DecisionRecord]] = (
     weakref.WeakKeyDictionary()
@@ -68,7 +70,7 @@ def get_event_pod(event: Event) -> str:
     detail = event.detail
     if event.target != "scheduler":
         return ""
-    if event.verb == "schedule_one":
+    if event.verb in ATTEMPTS:
         return str(detail.get("pod") or "")
     if event.verb == "watched" and detail.get("kind") == "Pod" and detail.get("type") == "ADDED":
         return f"{detail.get('namespace')}/{detail.get('name')}"
@@ -84,10 +86,16 @@ def is_decision(event: Event) -> bool:
 
 
 def find_decision(cluster: ClusterLike, pod: str, until: int) -> Event | None:
-    """Find the latest decision about a pod, ignoring earlier pods that had the same name."""
+    """Find the latest attempt to place a pod, if the built-in scheduler made it."""
+    event = find_attempt(cluster, pod, until)
+    return event if event and is_decision(event) else None
+
+
+def find_attempt(cluster: ClusterLike, pod: str, until: int) -> Event | None:
+    """Find the latest attempt to place a pod, ignoring earlier pods that had the same name."""
     for event_id in index_of(cluster, "scheduling", get_event_pod).iter_backward(pod, until):
         event: Event = cluster.trace[event_id - 1]
-        if is_decision(event):
+        if is_decision(event) or event.verb == "place_pod":
             return event
         if event.verb == "watched":
             break

@@ -39,6 +39,58 @@ WRONG = {
         "line",
         ('service["spec"].get("clusterIP", "None") != "None"', "True"),
     ),
+    "uses the first slice's ports for all slices": (
+        3,
+        "does not reach",
+        ('endpoint_slice["ports"]', 'slices[0]["ports"]'),
+    ),
+    "matches ports by position": (
+        3,
+        "does not reach",
+        ('port["name"] == port_name', 'port is endpoint_slice["ports"][port_name]'),
+        ('port.get("name", "")', 'service["spec"]["ports"].index(port)'),
+    ),
+    "uses the Service's targetPort": (
+        3,
+        "does not reach",
+        ('"to": backend', """"to": f"{backend.split(':')[0]}:{port['targetPort']}" """),
+    ),
+    "rejects only if there are no endpoints at all": (
+        3,
+        "is not rejected",
+        ("if not backends:", 'if not any(item["endpoints"] for item in slices):'),
+    ),
+    "skips a Service without slices": (
+        3,
+        "is not rejected",
+        ('!= "None":', '!= "None" and slices[key]:'),
+    ),
+    "rejects only TCP": (
+        3,
+        "default/multi",
+        ('"action": "REJECT"', '"action": "REJECT", "protocol": "TCP"'),
+    ),
+    "writes only when the endpoints change": (
+        3,
+        "does not reach",
+        (
+            "iptables.restore(rules)",
+            'targets = [rule.get("to") for rule in rules]\n'
+            '        if targets != vars(self).get("targets"):\n'
+            "            iptables.restore(rules)\n"
+            "        self.targets = targets",
+        ),
+    ),
+    "identifies a Service without its namespace": (
+        3,
+        "/web",
+        ("services.items()", '{k.split("/")[1]: (k, v) for k, v in services.items()}.values()'),
+    ),
+    "identifies a port by its number": (
+        3,
+        "default/dual",
+        ('service["spec"]["ports"]', '{p["port"]: p for p in service["spec"]["ports"]}.values()'),
+    ),
     "flushes and appends": (4, "while your rules are being updated", APPENDS),
 }
 
@@ -83,6 +135,12 @@ def test_wrong_solution_is_caught(name):
 @pytest.mark.parametrize("program", [SOLUTION, define(INCREMENTAL)])
 def test_correct_solution_passes(program):
     assert_passes(program)
+
+
+def test_a_service_without_a_cluster_ip_causes_a_sync():
+    program = mutate("proxy", ('.get("clusterIP", "None")', '["clusterIP"]'))
+    (step,) = diy.test(program, stage=3).story
+    assert "ExternalName" in step
 
 
 @pytest.fixture(scope="module")

@@ -13,6 +13,7 @@ from collections.abc import Iterable
 from ipaddress import IPv4Address
 from typing import Any, NamedTuple
 
+from kubelab.api.objects import Obj, key_of
 from kubelab.diy.embedding import EmbeddingHost
 from kubelab.diy.hosting import Program
 from kubelab.diy.labs.services import group_slices
@@ -47,7 +48,7 @@ class Proxy(Program):
         slices: dict[str, list[dict[str, Any]]],
         iptables: Iptables,
     ) -> None:
-        """Bring the node's rules up to date. This is called at startup and after every change.
+        """Bring the node's rules up to date. This is called at startup and after changes.
 
         Args:
             services: All Services, by `namespace/name`.
@@ -230,6 +231,11 @@ class ProxyHost(EmbeddingHost, KubeProxy):
         self.commands: list[tuple[NatRule, ...]] = []
         self.rule_sets: dict[str, iptables.RuleSet] = {}
         self.is_installed = False
+
+    def on_service(self, old: Obj | None, new: Obj | None) -> None:
+        """Sync even for a Service without a ClusterIP, because the student's class sees it too."""
+        super().on_service(old, new)
+        self._mark_dirty(key_of(new or old or Obj()))
 
     def sync(self) -> None:
         """Call the student's class, or run the next command from its previous call."""

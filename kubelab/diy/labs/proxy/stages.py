@@ -41,6 +41,17 @@ EXTRA_SERVICES: dict[str, tuple[str, dict[str, Any]]] = {
             "ports": [WEB_PORT, {"name": "stats", "port": 8125, "protocol": "UDP"}],
         },
     ),
+    "manual": ("which has no selector and no EndpointSlices", {"ports": [{"port": 80}]}),
+    "dual": (
+        "which has the port 53 for both TCP and UDP",
+        {
+            "selector": {"app": "web"},
+            "ports": [
+                {"name": "dns-tcp", "port": 53},
+                {"name": "dns", "port": 53, "protocol": "UDP"},
+            ],
+        },
+    ),
 }
 # How far an endpoint's share may be from an equal one.
 MAX_SHARE_ERROR = 0.005
@@ -108,6 +119,33 @@ class RoutingTrial(AuditedTrial):
         is_created = self.send("POST", SLICES, body)
         return "Give the Service web a second EndpointSlice." if is_created else None
 
+    def add_slice_with_other_ports(self) -> str | None:
+        body = {
+            "metadata": {"name": "multi-extra", "labels": {"kubernetes.io/service-name": "multi"}},
+            "addressType": "IPv4",
+            "ports": [
+                {"name": "stats", "port": 9125, "protocol": "UDP"},
+                {"name": "http", "port": 8000},
+            ],
+            "endpoints": [{"addresses": ["10.244.9.8"]}],
+        }
+        if not (self._has_object("Service", "multi") and self.send("POST", SLICES, body)):
+            return None
+        return (
+            "Give the Service multi a second EndpointSlice, whose ports have other numbers and "
+            "are in another order."
+        )
+
+    def change_port(self) -> str | None:
+        body = {"spec": {"ports": [{**WEB_PORT, "port": 9090}]}}
+        is_changed = self.send("PATCH", f"{SERVICES}/web", body)
+        return "Change the port of the Service web to 9090." if is_changed else None
+
+    def create_service_in_other_namespace(self) -> str | None:
+        body = {"metadata": {"name": "web"}, "spec": {"ports": [WEB_PORT]}}
+        is_created = self.send("POST", "/api/v1/namespaces/kube-system/services", body)
+        return "Create another Service named web, in kube-system." if is_created else None
+
     def create_service(self, name: str) -> str | None:
         description, spec = EXTRA_SERVICES[name]
         is_created = self.send("POST", SERVICES, {"metadata": {"name": name}, "spec": spec})
@@ -140,9 +178,11 @@ class RoutingTrial(AuditedTrial):
                 )
         for destination, stale in rules.items() if self.needs_cleanup else ():
             believed = describe_shares(host.compute_shares(stale))
+            subject = f"{destination.protocol} packets to {destination}"
             raise Violation(
-                f"The node still has rules for {destination}, which belongs to no Service.",
-                [Belief(f"packets to {destination}", believed, host.UNMATCHED)],
+                f"The node has rules for {subject}, but no Service has that address, protocol "
+                "and port.",
+                [Belief(subject, believed, host.UNMATCHED)],
             )
 
     def _find_problem(
@@ -191,14 +231,15 @@ def scale(replicas: int) -> Step:
     return Step("scale", replicas, pause=3)
 
 
+def create_service(name: str) -> Step:
+    return Step("create_service", name, pause=1)
+
+
 REPLACE = Step("replace_pods", pause=3)
-CREATIONS = [Step("create_service", name, pause=1) for name in EXTRA_SERVICES]
-CHANGES = [
-    *CREATIONS,
-    *map(scale, (0, 2, 3)),
-    Step("add_unready_pod", pause=3),
-    Step("delete_service", "web", pause=1),
-]
+UNREADY = Step("add_unready_pod", pause=3)
+DELETE = Step("delete_service", "web", pause=1)
+CREATIONS = [create_service(name) for name in ("empty", "headless", "alias", "multi")]
+CHANGES = [*CREATIONS, *map(scale, (0, 2, 3)), UNREADY, DELETE]
 
 LAB = Lab(
     name="proxy",
@@ -214,7 +255,8 @@ LAB = Lab(
             runs=1,
             examples=[[REPLACE]],
             hint="A rule matches the Service's ClusterIP and port, and rewrites them to an address "
-            "and the port from an EndpointSlice. The first matching rule wins, so remove old ones.",
+            "and the port from an EndpointSlice. The first matching rule wins, so remove old ones. "
+            "If you use probabilities, the last endpoint must take all the remaining packets.",
         ),
         Stage(
             "Share the traffic equally",
@@ -230,16 +272,29 @@ LAB = Lab(
             CleanupTrial,
             lambda rng: draw_steps(rng, CHANGES, 2, 4),
             runs=3,
-            examples=[[*CREATIONS, Step("add_unready_pod", pause=3)], [CHANGES[-1]], [scale(0)]],
-            hint="Match each Service port to the slice port of the same name, use only ready "
-            "endpoints, and reject traffic when there are none. Some Services have no ClusterIP.",
+            examples=[
+                [*CREATIONS, UNREADY],
+                [DELETE],
+                [scale(0)],
+                [Step("change_port")],
+                [create_service("multi"), Step("add_slice_with_other_ports")],
+                [
+                    *map(create_service, ("manual", "dual")),
+                    Step("create_service_in_other_namespace"),
+                ],
+                [create_service("multi"), scale(0), UNREADY],
+            ],
+            hint="Each Service port needs its own rules, with its own protocol. In each slice, "
+            "find the port of the same name and use only ready endpoints. Reject the traffic if "
+            "there are none. Skip Services without a ClusterIP, and make sure that no rule "
+            "outlives a change to its Service.",
         ),
         Stage(
             "Update the rules atomically",
             AtomicTrial,
             lambda rng: draw_steps(rng, [*CHANGES, Step("crash"), Step("crash")], 2, 4),
             runs=2,
-            examples=[[scale(2)], [Step("stop"), CHANGES[-1], Step("start")]],
+            examples=[[scale(2)], [Step("stop"), DELETE, Step("start")]],
             hint="Packets keep arriving between two commands, and the rules outlive a restart of "
             "the proxy. Compute all the rules first, and install them with one command.",
         ),

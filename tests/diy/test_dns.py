@@ -21,9 +21,36 @@ WRONG = {
     ),
     "is case-sensitive": (2, ("name = name.lower()", "pass")),
     "ignores the type": (2, ('if type != "A":', "if False:")),
+    "treats every type but AAAA as A": (2, ('if type != "A":', 'if type == "AAAA":')),
+    "checks the type before the endpoints": (
+        3,
+        ("if not addresses:", 'if not addresses and type == "A":'),
+    ),
     "lists endpoints that are not ready": (3, ('endpoint["conditions"]["ready"] and ', "")),
     "reads only one slice": (3, ("slices[key]", "slices[key][:1]")),
     "ignores the hostname": (4, (' and hostname in ("", endpoint.get("hostname"))', "")),
+    "checks the type before the hostname": (
+        4,
+        ("if not addresses:", 'if not addresses and (type == "A" or not hostname):'),
+    ),
+    "ignores the type for a hostname": (4, ('if type != "A":', 'if type != "A" and not hostname:')),
+    "looks for a hostname in only one slice": (
+        4,
+        ("slices[key]", "slices[key][: 1 if hostname else None]"),
+    ),
+    "matches part of a hostname": (
+        4,
+        ('hostname in ("", endpoint.get("hostname"))', 'hostname in endpoint.get("hostname", "")'),
+    ),
+    "ignores extra labels": (
+        4,
+        ("len(labels) not in (2, 3)", "len(labels) < 2"),
+        ("labels[0] if len(labels) == 3", "labels[-3] if len(labels) > 2"),
+    ),
+    "leaves the alias out of an AAAA answer": (
+        4,
+        ("[alias])", '[] if type == "AAAA" else [alias])'),
+    ),
     "answers only CNAME queries with an alias": (
         4,
         ("if hostname else (", 'if type != "CNAME" else ('),
@@ -64,6 +91,18 @@ def test_wrong_solution_is_caught(name):
 @pytest.mark.parametrize("program", [SOLUTION, define(ZONE_FILE)])
 def test_correct_solution_passes(program):
     assert_passes(program)
+
+
+def test_an_answer_can_use_lists_or_tuples():
+    program = mutate("dns", ('return "NXDOMAIN", []', 'return ["NXDOMAIN", ()]'))
+    diy.test(program, stage=2).assert_passed()
+
+
+def test_the_report_of_an_exception_names_the_query():
+    program = mutate("dns", ("name = name.lower()", 'name = name.lower(); name.split(".")[4]'))
+    result = diy.test(program, stage=2)
+    assert "IndexError" in result.violation
+    assert "A query for cart.cluster.local. failed" in result.log[-1]
 
 
 @pytest.fixture(scope="module")

@@ -75,8 +75,8 @@ def parse_record(record: Any) -> tuple[str, str]:
 
 
 def parse_answer(answer: Any) -> tuple[str, list[tuple[str, str]]]:
-    is_pair = isinstance(answer, tuple) and len(answer) == 2
-    if not (is_pair and answer[0] in RCODES and isinstance(answer[1], list)):
+    is_pair = isinstance(answer, (tuple, list)) and len(answer) == 2
+    if not (is_pair and answer[0] in RCODES and isinstance(answer[1], (tuple, list))):
         raise TypeError(
             f'must return "NOERROR" or "NXDOMAIN" and a list of records, got {answer!r:.100}'
         )
@@ -104,6 +104,9 @@ class DNSHost(EmbeddingHost, CoreDNS):
         try:
             reply = self._ask_program(options, name, type_, upstream)
         except Mistake:
+            # The search path determines the name, so the student cannot tell it from the story.
+            line = f"The {type_} query for {name} failed, so the client gets SERVFAIL."
+            self.note(log=(*self.world.detail.get("log", ()), line))
             return PluginReply("SERVFAIL")
         believed, actual = describe_reply(reply), describe_reply(expected)
         self.note(act=f"answers the {type_} query for {name}: {believed}")

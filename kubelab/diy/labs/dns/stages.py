@@ -91,17 +91,20 @@ class LookupTrial(AuditedTrial):
         self.send("DELETE", f"{NAMESPACES}/default/pods?labelSelector=app%3Ddb")
         return "Delete all pods of the headless Service db."
 
-    def add_slice(self) -> str | None:
+    def add_slice(self, hostname: str = "") -> str | None:
+        endpoint: dict[str, Any] = {"addresses": ["10.244.9.9"]}
+        sentence = "Give the Service db a second EndpointSlice."
+        if hostname:
+            endpoint["hostname"] = hostname
+            sentence = f"Give the Service db a second EndpointSlice, with the hostname {hostname}."
         body = {
             "metadata": {"name": "db-extra", "labels": {"kubernetes.io/service-name": "db"}},
             "addressType": "IPv4",
             "ports": [{"name": "", "port": 80}],
-            "endpoints": [{"addresses": ["10.244.9.9"]}],
+            "endpoints": [endpoint],
         }
         path = "/apis/discovery.k8s.io/v1/namespaces/default/endpointslices"
-        return (
-            "Give the Service db a second EndpointSlice." if self.send("POST", path, body) else None
-        )
+        return sentence if self.send("POST", path, body) else None
 
 
 def look_up(name: str, type_: str = "A") -> Step:
@@ -137,27 +140,33 @@ LAB = Lab(
             lambda rng: draw_steps(rng, [*EXISTING, RECREATE]),
             runs=3,
             examples=[[*EXISTING, RECREATE, WEB]],
-            hint="The first label is the Service and the second is its namespace. Services change, "
-            "so look them up for every query.",
+            hint="The first label is the Service and the second is its namespace. The answer is "
+            "the ClusterIP, whether or not the Service has pods. Services change, so look them up "
+            "for every query.",
         ),
         Stage(
             "Tell a missing name from a missing record",
             LookupTrial,
             lambda rng: draw_steps(rng, [*EXISTING, *MISSING, Step("delete_service", pause=0.1)]),
             runs=5,
-            examples=[MISSING],
+            examples=[MISSING, [look_up("web", "CNAME")]],
             hint="NXDOMAIN says that a name does not exist at all. A name that exists but has no "
-            "record of the requested type gets NOERROR and an empty list. Names ignore case, and "
-            "the search path produces long names that must not match.",
+            "record of the requested type gets NOERROR and an empty list. Names ignore case. The "
+            "search path also produces names with too many or too few labels, which must not "
+            "match.",
         ),
         Stage(
             "Resolve a headless Service to its pods",
             LookupTrial,
             lambda rng: [*draw_steps(rng, [*HEADLESS, DB], 1, 4), DB],
             runs=3,
-            examples=[[look_up("db", "AAAA"), DB, *HEADLESS[:2], DB], [HEADLESS[2], DB]],
+            examples=[
+                [look_up("db", "AAAA"), DB, *HEADLESS[:2], DB],
+                [HEADLESS[2], DB, look_up("db", "AAAA")],
+            ],
             hint="A headless Service has one A record for each ready endpoint in any of its "
-            "slices. Without a ready endpoint, its name does not exist.",
+            "slices, and no records of other types. Without a ready endpoint, its name does not "
+            "exist for any type.",
         ),
         Stage(
             "Resolve single pods and aliases",
@@ -166,9 +175,17 @@ LAB = Lab(
                 rng, [*HEADLESS, *MEMBERS, *ALIASES, look_up("db-0.db", "AAAA")]
             ),
             runs=4,
-            examples=[[UNREADY, *MEMBERS], ALIASES],
-            hint="An endpoint with a hostname has its own name in front of the Service's name. A "
-            "Service of type ExternalName is a CNAME record, whatever type the client asked for.",
+            examples=[
+                [UNREADY, *MEMBERS],
+                [*ALIASES, look_up("docs", "AAAA")],
+                [look_up(name, "AAAA") for name in ("db-0.db", "db-9.db")],
+                [look_up(name) for name in ("DB-0.db", "db.db", "www.db-0.db")],
+                [Step("add_slice", "db-9", pause=0.1), look_up("db-0.db"), look_up("db-9.db")],
+            ],
+            hint="A name with a label in front of the Service's name exists only if a ready "
+            "endpoint in one of the slices has exactly that hostname, and it has only an A record. "
+            "For a Service of type ExternalName, return only the CNAME record, whatever type the "
+            "client asked for. kubelab follows the alias and adds the addresses of its target.",
         ),
     ),
 )

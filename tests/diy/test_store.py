@@ -22,6 +22,16 @@ WRONG = {
             '"revision": self.records.get(key, {"revision": 0})["revision"] + 1}',
         ),
     ),
+    "takes its revision from the records": (
+        1,
+        ("self.revision = revision", 'self.revision = max(r["revision"] for r in records)'),
+    ),
+    "treats an empty value as a deletion": (1, ("if value is None:", "if not value:")),
+    "spends a revision on each key": (
+        1,
+        ("        self.revision += 1\n", ""),
+        ("            record = {", "            self.revision += 1\n            record = {"),
+    ),
     "ignores expectations": (2, IGNORES_EXPECTED),
     "treats 0 as no expectation": (
         2,
@@ -36,6 +46,11 @@ WRONG = {
         ),
     ),
     "checks only the first key": (2, ("in expected.items():", "in [*expected.items()][:1]:")),
+    "checks only the last key": (2, ("in expected.items():", "in [*expected.items()][-1:]:")),
+    "checks only the keys that it writes": (
+        2,
+        ("if current != revision:", "if key in writes and current != revision:"),
+    ),
     "leaves deletions out of the history": (3, FORGETS_DELETIONS),
     "repeats the last change": (3, ("self.history_after(after)", "self.history_after(after - 1)")),
     "keeps only each key's last change": (
@@ -46,6 +61,27 @@ WRONG = {
         ),
     ),
     "hides a compaction": (4, ("if after < self.compacted:", "if False:")),
+    "claims a history from before load": (
+        4,
+        ("self.compacted = revision\n\n    def get", "self.compacted = 0\n\n    def get"),
+    ),
+    "discards one revision too many": (
+        4,
+        (
+            "self.history = self.history_after(revision)",
+            "self.history = self.history_after(revision + 1)",
+        ),
+    ),
+    "reports a compaction only for the prefixes that lost changes": (
+        4,
+        ("self.history = []", "self.history, self.loaded = [], revision"),
+        ("        self.history = self.history_after(revision)\n", ""),
+        (
+            "if after < self.compacted:",
+            'lost = [c["key"] for c in self.history if after < c["revision"] <= self.compacted]\n'
+            "        if after < self.loaded or any(key.startswith(prefix) for key in lost):",
+        ),
+    ),
     "refuses the compacted revision": (
         4,
         (

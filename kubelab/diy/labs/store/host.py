@@ -67,11 +67,15 @@ class Store(Program):
         raise NotImplementedError
 
     def changes(self, prefix: str, after: int) -> builtins.list[Record] | None:
-        """Return the changes since a revision, oldest first, or None if some were compacted.
+        """Return the changes since a revision, oldest first.
 
         Args:
             prefix: Only keys that start with this prefix are included.
             after: Only changes with a greater revision are included.
+
+        Returns:
+            A record for each change. The result is None, whatever the prefix, if `after` is lower
+            than the revision that was passed to `load` or to the last `compact`.
         """
         raise NotImplementedError
 
@@ -99,7 +103,8 @@ class Store(Program):
         """Discard old changes.
 
         Args:
-            revision: The changes up to and including this revision are discarded.
+            revision: The changes up to and including this revision are discarded. It is
+                greater in each call.
         """
         raise NotImplementedError
 
@@ -362,7 +367,7 @@ class StoreMember(EmbeddingHost, Member):
             self.record_finding(COMPARE_AND_SWAP, text, "conflict", "no", f"yes: {state}")
         if revision != self.store.revision + 1:
             self.record_finding(
-                COMPARE_AND_SWAP if len(writes) > 1 else REVISIONS,
+                REVISIONS,
                 f"{call} did not return the next revision. Each successful commit adds exactly 1.",
                 "new revision",
                 str(revision),
@@ -396,7 +401,10 @@ class StoreMember(EmbeddingHost, Member):
                 self.record_finding(topic, text, call, "some were compacted", history)
             return None
         if after < self.history_start:
-            text = f"{call} must return None, or the watcher would never learn what it missed."
+            text = (
+                f"{call} must return None, because the changes up to and including revision "
+                f"{self.history_start} were compacted or happened before load."
+            )
             self.record_finding(COMPACTION, text, call, describe_records(kvs), history)
         elif after + 1 >= self.store.compacted:
             truth = [

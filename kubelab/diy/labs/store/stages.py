@@ -27,8 +27,10 @@ CATCH_UP_SECONDS = 0.2
 @cache
 def create_snapshot() -> bytes:
     etcd = EtcdCluster()
-    for key in (NODE, WEB, NODE):
+    for key in (NODE, WEB, NODE, API):
         etcd.put(key.encode(), b"v0")
+    # The last write is a deletion, so the store's revision is greater than that of any record.
+    etcd.call("delete_range", key=API.encode())
     return bytes(etcd.snapshot().blob)
 
 
@@ -74,6 +76,17 @@ class RevisionsTrial(EtcdTrial):
         self._send("txn", success=(self._build_put(key),))
         return f"Set {key} to v{self.values}."
 
+    def put_empty(self, key: str) -> str:
+        self._send("put", key=key.encode(), value=b"")
+        return f"Set {key} to the empty value b''."
+
+    def move(self, source: str, target: str) -> str | None:
+        if not self._get_revision(source):
+            return None
+        delete = records.RequestOp(request_delete_range=records.DeleteRangeRequest(source.encode()))
+        self._send("txn", success=(delete, self._build_put(target)))
+        return f"Delete {source} and set {target} to v{self.values}, in one commit."
+
     def delete(self, key: str) -> str | None:
         if not self._get_revision(key):
             return None
@@ -94,9 +107,20 @@ class RevisionsTrial(EtcdTrial):
         ]
         return f"Set {' and '.join(parts)}{', in one commit' if parts[1:] else ''}."
 
+    def put_if_absent(self, key: str, other: str) -> str:
+        """Write one key, with an expectation about another key that is not written."""
+        compare = records.Compare(other.encode(), "MOD", mod_revision=0)
+        self._send("txn", compare=(compare,), success=(self._build_put(key),))
+        return f"Set {key} if {other} does not exist."
+
     def watch(self, prefix: str, back: int) -> str:
         """Open a watch that has seen everything except the last `back` revisions."""
-        after = max(self.archive.revision - back, self.first_revision)
+        return self._open_watch(prefix, max(self.archive.revision - back, self.first_revision))
+
+    def watch_from_before_load(self, prefix: str) -> str:
+        return self._open_watch(prefix, self.first_revision - 1)
+
+    def _open_watch(self, prefix: str, after: int) -> str:
         start = prefix.encode()
         self.cluster.watch(start, records.get_prefix_end(start), start_revision=after + 1)
         self.cluster.run(CATCH_UP_SECONDS)
@@ -156,10 +180,16 @@ LAB = Lab(
             "Give every write a revision",
             RevisionsTrial,
             lambda rng: draw_steps(rng, WRITES),
-            examples=[[*map(put, KEYS)], [put(WEB), Step("delete", WEB), put(WEB)]],
-            hint="The whole store shares one counter. A record keeps the revision of the commit "
-            "that last wrote it, and commit returns that revision. list returns only the records "
-            "under the prefix, sorted by key.",
+            examples=[
+                [*map(put, KEYS)],
+                [put(WEB), Step("delete", WEB), put(WEB)],
+                [Step("move", WEB, API)],
+                [Step("put_empty", WEB)],
+            ],
+            hint="The whole store shares one counter, which starts at the revision that load "
+            "receives. Each commit adds 1 to it, gives the result to every key that it writes, and "
+            "returns it. Only the value None deletes a key. list returns only the records whose "
+            "keys start with the prefix, sorted by key.",
         ),
         Stage(
             "Compare and swap",
@@ -169,9 +199,12 @@ LAB = Lab(
                 SWAPS[:6],
                 *([step] for step in SWAPS[6:]),
                 [Step("delete", WEB), *SWAPS[1:3]],
+                [Step("swap", (WEB, "stale"), (NODE, "current"))],
+                [Step("put_if_absent", API, WEB), Step("put_if_absent", WEB, LOG)],
             ],
             hint="Check all the expectations before you change anything, including the revision. "
-            "A key that does not exist counts as revision 0.",
+            "An expectation can be about a key that the commit does not write. A key that does "
+            "not exist counts as revision 0, even if it existed before.",
         ),
         Stage(
             "Resume a watch",
@@ -182,9 +215,12 @@ LAB = Lab(
                 [Step("watch", "/pods/", 0), put(WEB), put(API), Step("delete", WEB)],
                 [put(API), put(WEB), put(LOG), put(WEB), put(API), Step("watch", "/pods/", 4)],
                 [SWAPS[6], SWAPS[7], put(API), Step("watch", "/", 2)],
+                [Step("move", WEB, API), Step("put_empty", API), Step("watch", "/pods/", 2)],
+                [Step("watch", "/pods/", 0), put(NODE), Step("watch", "/pods/", 1)],
             ],
             hint="A watcher needs every change after its revision, in order, including deletions "
-            "and values that have since been overwritten. The current records are not enough.",
+            "and values that have since been overwritten. The current records are not enough. If "
+            "nothing under the prefix has changed, return an empty list rather than None.",
         ),
         Stage(
             "Compact the history",
@@ -192,11 +228,17 @@ LAB = Lab(
             lambda rng: draw_steps(rng, [*WRITES, *WATCHES, *COMPACTIONS], 5),
             runs=20,
             examples=[
-                [put(WEB), put(API), put(WEB), Step("compact", 1), Step("watch", "/pods/", back)]
-                for back in (1, 2)
+                [put(WEB), put(API), put(WEB), Step("compact", 1), Step("watch", "/pods/", 1)],
+                [put(WEB), put(API), put(WEB), Step("compact", 1), Step("watch", "/pods/", 2)],
+                [put(API), put(WEB), put(WEB), Step("compact", 2), Step("watch", "/pods/", 2)],
+                [put(NODE), put(WEB), Step("compact", 1), Step("watch", "/pods/", 2)],
+                [Step("delete", WEB), put(API), Step("compact", 1)],
+                [Step("watch_from_before_load", "/pods/")],
             ],
-            hint="Remember how far you have compacted. A watcher that is further behind must get "
-            "None, so that it lists again. Compaction never touches the current records.",
+            hint="Remember where your history starts: at the revision of load, and then at that of "
+            "the last compaction. A watcher that is further behind must get None, whatever its "
+            "prefix. Every other watcher must get all of its changes. Compaction never touches the "
+            "current records.",
         ),
     ),
 )

@@ -41,6 +41,24 @@ WRONG = {
         ("min(value, metadata.get(field, value))", "value"),
     ),
     "does not retry a deletion": (3, "must try again", ("if code != 409:", "if True:")),
+    "brings a deleted object back": (
+        2,
+        "brought a deleted object back",
+        (
+            READ_FIRST[0],
+            "        if store.get(key) is None:\n            expected = 0\n" + READ_FIRST[0],
+        ),
+    ),
+    "removes without a condition": (
+        3,
+        "the finalizer",
+        ("store.delete(key, expected=expected)", "store.delete(key)"),
+    ),
+    "treats a grace period of 0 as missing": (
+        3,
+        "only shorten",
+        ("metadata.get(field, value)", "metadata.get(field) or value"),
+    ),
     "hides objects that stop matching": (
         4,
         "got no event",
@@ -117,6 +135,32 @@ def test_wrong_solution_is_caught(name):
 @pytest.mark.parametrize("program", [SOLUTION, define(READS_FIRST)])
 def test_correct_solution_passes(program):
     assert_passes(program)
+
+
+REMOVE, MARK = "revision = store.delete(key, revision)", "store.put(key, obj, revision)"
+RETRY = "return self.delete(store, key, grace_seconds, deadline)"
+
+
+@pytest.mark.parametrize(
+    ("edit", "words"),
+    [
+        ((REMOVE, "revision = store.delete(key)"), "the finalizer"),
+        ((REMOVE, "store.delete(key, revision)"), "must try again"),
+        ((MARK, "store.put(key, obj)"), "overwrote a change"),
+        ((RETRY, "return 409, None"), "must try again"),
+        ((RETRY, "return 404, None"), "must try again"),
+        (
+            (
+                'store.put(key, obj, record["revision"])',
+                'store.put(key, obj, None if metadata.get("deletionGracePeriodSeconds") == 0 '
+                'else record["revision"])',
+            ),
+            "instead of getting 409",
+        ),
+    ],
+)
+def test_a_race_in_a_deletion_is_caught(edit, words):
+    assert_caught(define(READS_FIRST.replace(*edit)), words)
 
 
 NAIVE = """

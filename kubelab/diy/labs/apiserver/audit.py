@@ -89,6 +89,23 @@ def describe_objects(objects: list[Obj]) -> str:
     return ", ".join(names[:4]) + (" and more" if names[4:] else "") or "nothing"
 
 
+def find_difference(believed: object, actual: object, path: str = "") -> tuple[str, str, str]:
+    """Return the path of the first field in which two unequal objects differ, and its values."""
+    if isinstance(believed, dict) and isinstance(actual, dict):
+        for name in {**actual, **believed}:
+            if believed.get(name) != actual.get(name):
+                return find_difference(believed.get(name), actual.get(name), f"{path}.{name}")
+    first, second = ("missing" if item is None else f"{item!r:.60}" for item in (believed, actual))
+    return path.removeprefix(".") or "the object", first, second
+
+
+def compare_objects(key: str, returned: list[Obj], stored: list[Obj]) -> tuple[str, str, str]:
+    """Return a subject on which a response and the store disagree, and what each of them says."""
+    if list(map(name_of, returned)) != list(map(name_of, stored)):
+        return key, describe_objects(returned), describe_objects(stored)
+    return find_difference(*next(p for p in zip(returned, stored, strict=True) if p[0] != p[1]))
+
+
 def is_finished(obj: Obj) -> bool:
     metadata = obj["metadata"]
     waiting = metadata.get("finalizers") or metadata.get("deletionGracePeriodSeconds")
@@ -116,10 +133,13 @@ def check_operation(operation: Operation, code: int, objects: list[Obj]) -> Find
         stored = [
             with_revision(record.value, record.revision) for record in operation.calls[-1].records
         ]
-        if objects == stored and not writes:
+        if writes:
+            text = f"{request} wrote to the store, although it should only read."
+            return Finding(BASICS, text, key, "unchanged", "written")
+        if objects == stored:
             return None
         text = f"{request} did not return exactly what is stored, with its revision as the version."
-        return Finding(BASICS, text, key, describe_objects(objects), describe_objects(stored))
+        return Finding(BASICS, text, *compare_objects(key, objects, stored))
     if not writes:
         return _check_refusal(operation, code, request)
     first, last = writes[0], writes[-1]
@@ -135,7 +155,7 @@ def check_operation(operation: Operation, code: int, objects: list[Obj]) -> Find
         written := with_revision(last.value, last.revision or 0)
     ]:
         text = f"{request} did not return the object that it stored, with its new version."
-        return Finding(BASICS, text, key, describe_objects(objects), describe_objects([written]))
+        return Finding(BASICS, text, *compare_objects(key, objects, [written]))
     return None
 
 
@@ -163,8 +183,9 @@ def _check_refusal(operation: Operation, code: int, request: str) -> Finding | N
     if is_right:
         return None
     text = f"{request} got {code} and changed nothing."
-    if operation.method == "delete" and code == 409:
-        text += " The client named no version, so the server must try again."
+    has_conflict = record is not None and operation.calls[-1].method in ("put", "delete")
+    if operation.method == "delete" and (code == 409 or has_conflict):
+        text += " The client named no version, so the server must try again after a conflict."
     return Finding(topic, text, operation.key, f"the answer is {code}", describe_record(record))
 
 
@@ -182,10 +203,11 @@ def _check_create(
 
 def _check_stored(operation: Operation, after: Obj | None, request: str) -> Finding | None:
     assert operation.model is not None
-    if after == without_revision(operation.model):
+    expected = without_revision(operation.model)
+    if after == expected:
         return None
     text = f"{request} did not store the client's object."
-    return Finding(BASICS, text, operation.key, "stored", "removed" if after is None else "differs")
+    return Finding(BASICS, text, *find_difference(after, expected))
 
 
 def _check_update(
@@ -237,7 +259,9 @@ def _check_delete(
     deadline = min(operation.deadline, metadata.get("deletionTimestamp", operation.deadline))
     for name, expected in zip(MARKS, (deadline, grace), strict=False):
         if after["metadata"].get(name) != expected:
-            text = f"{request} set the wrong {name}. Deleting again can only shorten the wait."
+            text = f"{request} set the wrong {name}."
+            if name in metadata:
+                text += " Deleting again can only shorten the wait."
             return Finding(DELETION, text, name, repr(after["metadata"].get(name)), repr(expected))
     return None
 

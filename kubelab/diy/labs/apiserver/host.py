@@ -86,7 +86,7 @@ class APIServer(Program):
         raise NotImplementedError
 
     def list(self, store: StoreClient, prefix: str) -> tuple[int, builtins.list[Json]]:
-        """Return 200 and the objects whose keys start with a prefix.
+        """Return 200 and the objects whose keys start with a prefix, in the store's order.
 
         Args:
             store: The key-value store.

@@ -49,11 +49,13 @@ class BasicsTrial(AuditedTrial):
     def _find(self, kind: str, name: str) -> Obj | None:
         return next((obj for obj in self.list_objects(kind) if name_of(obj) == name), None)
 
-    def _send_together(self, *calls: Call) -> None:
-        """Send requests at the same moment, and give them time to finish."""
+    def _send_together(self, *calls: Call, interval: float = 0) -> None:
+        """Send requests at once, or `interval` seconds apart, and give them time to finish."""
         for method, path, body in calls:
             request = make_request(method, path, body, MERGE_PATCH if method == "PATCH" else None)
             self.cluster.act("you", "ask", self.cluster.new_token(), request, False)
+            if interval:
+                self.cluster.run(interval)
         self.cluster.run(0.05)
 
     def _build_create(self, name: str) -> Call:
@@ -102,11 +104,34 @@ class BasicsTrial(AuditedTrial):
         self._send_together(self._build_create(name), self._build_create(name))
         return f"Two clients create the ConfigMap {name} at the same moment."
 
-    def update_and_delete(self, name: str) -> str | None:
+    def _race_deletion(self, name: str, call: Call, head_start: float) -> None:
+        """Send a deletion `head_start` seconds before another request, or after it if negative."""
+        calls = [("DELETE", f"{CONFIG_MAPS}/{name}", None), call]
+        self._send_together(*(calls[::-1] if head_start < 0 else calls), interval=abs(head_start))
+
+    def update_and_delete(self, name: str, head_start: float = 0) -> str | None:
         if (obj := self._find("ConfigMap", name)) is None:
             return None
-        self._send_together(("DELETE", f"{CONFIG_MAPS}/{name}", None), self._build_update(obj))
+        self._race_deletion(name, self._build_update(obj), head_start)
         return f"One client deletes the ConfigMap {name} while another updates it."
+
+    def protect_and_delete(self, name: str, head_start: float) -> str | None:
+        if self._find("ConfigMap", name) is None:
+            return None
+        self._race_deletion(name, self._build_patch(name, finalizers=[FINALIZER]), head_start)
+        return f"One client deletes the ConfigMap {name} while another adds a finalizer to it."
+
+    def update_and_release(self, name: str) -> str | None:
+        obj = self._find("ConfigMap", name)
+        if obj is None or not obj["metadata"].get("finalizers"):
+            return None
+        released = thaw(obj)
+        released["metadata"]["finalizers"] = []
+        self._send_together(self._build_update(obj), ("PUT", f"{CONFIG_MAPS}/{name}", released))
+        return (
+            f"Two clients read the ConfigMap {name}. One changes its data while the other removes "
+            "its finalizer."
+        )
 
     def set_finalizer(self, name: str, is_present: bool) -> str | None:
         obj = self._find("ConfigMap", name)
@@ -121,6 +146,10 @@ class BasicsTrial(AuditedTrial):
             return None
         self._send_together(("DELETE", POD, {"gracePeriodSeconds": grace_seconds}))
         return f"Delete the running pod web with a grace period of {grace_seconds} s."
+
+    def protect_pod(self) -> str:
+        self._send_together(("PATCH", POD, {"metadata": {"finalizers": [FINALIZER]}}))
+        return "Add a finalizer to the pod web."
 
     def label_pod(self) -> str | None:
         self.edits += 1
@@ -164,6 +193,9 @@ RACES = [
     Step("create_twice", NEW),
     Step("update_and_delete", OLD),
 ]
+# How many seconds a deletion starts before a competing write. Which of these puts the write between
+# two of the deletion's calls to the store depends on how many calls each method makes.
+HEAD_STARTS = (-0.0005, 0.0005, 0.0025, 0.0045)
 PROTECT, RELEASE = (Step("set_finalizer", OLD, is_present) for is_present in (True, False))
 DELETIONS = [
     PROTECT,
@@ -194,14 +226,15 @@ LAB = Lab(
                 [Step("create", OLD)],
             ],
             hint="The store is the only source of truth. Each object that you return needs its "
-            "record's revision, as a string, in metadata.resourceVersion.",
+            "record's revision, as a string, in metadata.resourceVersion. After a write, that is "
+            "the revision that put returned. Use expected=0 to write only if the key is new.",
         ),
         Stage(
             "Refuse conflicting writes",
             ConcurrencyTrial,
             lambda rng: draw_steps(rng, [*REQUESTS, *RACES, *RACES]),
             runs=5,
-            examples=[RACES],
+            examples=[RACES, *([Step("update_and_delete", OLD, lead)] for lead in HEAD_STARTS)],
             hint="Another request can run between any two of your calls to the store, so a read "
             "followed by a write is not safe. Pass expected=, and let the store compare.",
         ),
@@ -218,10 +251,15 @@ LAB = Lab(
                     *DELETIONS[:4:-1],
                     DELETIONS[4],
                 ],
-                [PROTECT, Step("update_and_delete", OLD)],
+                *([PROTECT, Step("update_and_delete", OLD, lead)] for lead in HEAD_STARTS),
+                *([Step("protect_and_delete", OLD, lead)] for lead in HEAD_STARTS),
+                [PROTECT, Step("delete", OLD), Step("update_and_release", OLD)],
+                [Step("protect_pod"), Step("delete_pod", 0), Step("delete_pod", 30)],
             ],
             hint="An object is removed only when it is marked for deletion, has no finalizers and "
-            "has a grace period of 0. Either a delete or an update can bring it to that state.",
+            "has a grace period of 0. Either a delete or an update can bring it to that state. "
+            "Deleting again keeps the smaller value of each field, even if that is 0. Pass "
+            "expected= to every put and delete, and if one fails in your delete, start over.",
         ),
         Stage(
             "Filter watch events",

@@ -8,6 +8,8 @@ from tests.diy.sweep import assert_caught, assert_passes, define, mutate
 
 SOLUTION = diy.get_lab("raft").solution
 COMMITS_ALONE = ("index = stored[self.majority - 1]", "index = stored[0]")
+SAME_TERM = 'if message["term"] == self.term'
+UP_TO_DATE = '(message["last_term"], message["last_index"]) >= own_log'
 # Each wrong solution has the stage that it must fail, words from the violation, and its edits.
 WRONG = {
     "ignores heartbeats": (
@@ -16,7 +18,7 @@ WRONG = {
         ('"follower", sender\n        self.reset_election_timer()\n', '"follower", sender\n'),
     ),
     "has a fixed timeout": (2, "do not agree", ("1 + self.random()", "1.5")),
-    "votes twice": (2, "two leaders", (" and self.voted_for in (None, sender)", "")),
+    "votes twice": (2, "voted twice", (" and self.voted_for in (None, sender)", "")),
     "never steps down": (
         2,
         "do not agree",
@@ -24,6 +26,47 @@ WRONG = {
             'if message["term"] > self.term:',
             'if message["term"] > self.term and self.role != "leader":',
         ),
+    ),
+    "counts a duplicate vote": (
+        2,
+        "the votes of only",
+        ("self.votes = {self.name}", "self.votes = [self.name]"),
+        ("self.votes.add(", "self.votes.append("),
+    ),
+    "keeps the votes of an earlier term": (
+        2,
+        "the votes of only",
+        ("self.votes = {self.name}", 'self.votes = {self.name, *getattr(self, "votes", ())}'),
+    ),
+    "counts a vote from an earlier term": (
+        2,
+        "the votes of only",
+        (SAME_TERM, SAME_TERM + ' or message["type"] == "vote_result"'),
+    ),
+    "always takes two for a majority": (
+        2,
+        "the votes of only",
+        ("(len(self.peers) + 1) // 2 + 1", "2"),
+    ),
+    "forgets its vote in a restart": (
+        2,
+        "forgot its vote",
+        ("def start(self):\n", "def start(self):\n        self.voted_for = None\n"),
+    ),
+    "forgets its vote after a heartbeat": (
+        2,
+        "forgot its vote",
+        ('"follower", sender\n', '"follower", sender\n        self.voted_for = None\n'),
+    ),
+    "remains a candidate": (
+        2,
+        "do not agree",
+        ('self.role, self.leader = "follower", sender', "self.leader = sender"),
+    ),
+    "follows a stale leader": (
+        2,
+        "as its leader",
+        (SAME_TERM, SAME_TERM + ' or message["type"] == "append_entries"'),
     ),
     "commits without a majority": (3, "before a majority", COMMITS_ALONE),
     "never goes back for a follower": (
@@ -39,6 +82,34 @@ WRONG = {
             '(message["last_term"], message["last_index"]) >= own_log',
             'message["last_index"] >= len(self.log)',
         ),
+    ),
+    "votes for a later term or a longer log": (
+        4,
+        "committed",
+        (UP_TO_DATE, 'message["last_term"] > own_log[0] or message["last_index"] >= own_log[1]'),
+    ),
+    "demands a later term and a longer log": (
+        4,
+        "are a majority",
+        (UP_TO_DATE, 'message["last_term"] >= own_log[0] and message["last_index"] >= own_log[1]'),
+    ),
+    "keeps the entries after a conflict": (
+        4,
+        "after one from term",
+        ("self.log[index - 1 :] =", "self.log[index - 1 : index] ="),
+    ),
+    "keeps the match indexes of an earlier term": (
+        4,
+        "",
+        (
+            "dict.fromkeys(self.peers, 0)",
+            'getattr(self, "match_index", dict.fromkeys(self.peers, 0))',
+        ),
+    ),
+    "counts a reply from an earlier term": (
+        4,
+        "",
+        (SAME_TERM, SAME_TERM + ' or message["type"] == "append_result"'),
     ),
     "skips the consistency check": (4, "", (' or self.term_at(index) != message["prev_term"]', "")),
     "commits an entry from an earlier term": (

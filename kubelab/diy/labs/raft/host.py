@@ -13,6 +13,7 @@ from __future__ import annotations
 
 from collections.abc import Iterable
 from dataclasses import dataclass, field
+from itertools import pairwise
 from typing import Any, NamedTuple
 
 from kubelab.diy.embedding import EmbeddingHost
@@ -29,8 +30,8 @@ from kubelab.etcd.records import Failure
 from kubelab.sim.kernel import SECOND
 from kubelab.sim.tree import Obj, freeze
 
-# The topics of the audit.
-ELECTION, LOG = "election", "log"
+# The topics of the audit, in the order in which the lab teaches them.
+ELECTION, TERMS, LOG, CONFLICTS = "election", "terms", "log", "conflicts"
 MESSAGE_TYPES = (kinds.VOTE, kinds.VOTE_RESULT, kinds.APPEND, kinds.APPEND_RESULT)
 ATTRIBUTES = ("term", "role", "leader", "voted_for", "commit_index", "log")
 MIN_TIMER_SECONDS, MAX_TIMER_SECONDS = 0.01, 3600
@@ -38,6 +39,8 @@ MIN_TIMER_SECONDS, MAX_TIMER_SECONDS = 0.01, 3600
 MAX_MESSAGES_PER_SECOND, MESSAGES_PER_ENTRY = 1000, 40
 # How long a member waits to start again after the guard has discarded its object.
 RETRY_SECONDS = 10
+# How many of the messages that a member has received are kept.
+MAX_RECEIVED = 40
 UNSUPPORTED = Failure(12, "membership changes and leadership transfers need the built-in Raft")
 
 
@@ -85,7 +88,7 @@ class Raft(Program):
     commit_index: int
 
     def start(self) -> None:
-        """Start or restart as a follower."""
+        """Start or restart as a follower. Leave `term`, `voted_for` and `log` as they are."""
         raise NotImplementedError
 
     def on_timeout(self) -> None:
@@ -189,6 +192,8 @@ class RaftAdapter(builtin.Raft):
         self.member, self.guard, self.epoch = member, member.create_guard(program), epoch
         self.entries: list[Obj] = []
         self.unsent: list[tuple[str, Obj]] = []
+        # The latest distinct messages, which a trial can deliver again.
+        self.received: list[Message] = []
         self.proposals = self.commit_index = self.due_ns = 0
         # How many more messages the member may send, and when that allowance is renewed.
         self.budget = self.budget_ends_ns = 0
@@ -245,6 +250,8 @@ class RaftAdapter(builtin.Raft):
             if self.role == LEADER:
                 self._step_leader(message, now)
         elif isinstance(envelope, Envelope) and envelope.epoch == self.epoch:
+            if message not in self.received:
+                self.received = [*self.received, message][-MAX_RECEIVED:]
             fields = dict(envelope.message)
             if "entries" in fields:
                 fields["entries"] = list(fields["entries"])
@@ -253,7 +260,10 @@ class RaftAdapter(builtin.Raft):
             elif message.kind == kinds.VOTE_RESULT and message.term == self.term:
                 self.votes[message.sender] = not message.reject
             is_heartbeat = message.kind == kinds.HEARTBEAT
+            term, leader = self.term, self.leader
             self._call("on_message", message.sender, fields, is_heartbeat=is_heartbeat)
+            if message.term < term and leader != self.leader == message.sender:
+                self.member.report_stale_leader(message, term)
 
     def propose(self, entry: Any) -> bool:
         if self.role != LEADER or not isinstance(entry, Entry):
@@ -306,7 +316,10 @@ class RaftAdapter(builtin.Raft):
             self.votes = {}
         elif (self.role, self.term) != (CANDIDATE, student.term):
             self.votes = {self.name: True}
+        previous_term, previous_vote = self.term, self.vote
         self.term, self.role, self.vote = student.term, student.role, student.voted_for or ""
+        if (self.term, self.vote) != (previous_term, previous_vote):
+            self.member.audit_vote(previous_term, previous_vote)
         other_leader = "" if student.leader == self.name else student.leader or ""
         self.leader = self.name if self.role == LEADER else other_leader
         if student.log != self.entries:
@@ -332,6 +345,7 @@ class RaftAdapter(builtin.Raft):
             self.member.audit_truncation(kept)
         # The student's log shares the read-only entries, so a fork does not have to copy them.
         log[kept:] = self.entries[kept:] = added
+        self.member.audit_order(kept)
         self.budget += MESSAGES_PER_ENTRY * len(added)
         # The member discards the start of its own copy once it has been applied.
         first = max(kept, self.log.start)
@@ -348,8 +362,8 @@ class RaftAdapter(builtin.Raft):
         if outbox and self.budget < 0:
             text = (
                 f"{self.name} sent more than {MAX_MESSAGES_PER_SECOND} messages in one second; "
-                "check "
-                "whether each reply causes another request"
+                f"the last was {outbox[-1][1]['type']}. Check whether each reply causes another "
+                "request, as it does when a rejected request is sent again unchanged"
             )
             self.member.fail_method(self.guard, method, text)
         for peer, message in outbox:
@@ -384,6 +398,8 @@ class RaftMember(EmbeddingHost, Member):
     def use_raft(self, program: type, voters: Iterable[str], epoch: int) -> None:
         """Start again at term 0 with an empty log, keeping the data that is already applied."""
         self.terms_led: dict[int, None] = {}
+        # The first vote that this member has cast in each term.
+        self.votes_cast: dict[int, str] = {}
         # Each entry that this member has called committed, with the member's term at the time.
         self.committed: list[tuple[Obj, int]] = []
         self.raft = RaftAdapter(self, program, voters, epoch)
@@ -414,8 +430,45 @@ class RaftMember(EmbeddingHost, Member):
         members = map(self.world.components.get, self.raft.voters)
         return [member for member in members if isinstance(member, RaftMember)]
 
+    def report_stale_leader(self, message: Message, term: int) -> None:
+        """Record that a message from an earlier term has made its sender this member's leader."""
+        self.record_finding(
+            TERMS,
+            f"{self.name} was in term {term}, but it accepted {message.sender} as its leader "
+            f"because of a message from term {message.term}.",
+            "leader",
+            message.sender,
+            f"term {message.term} is over",
+        )
+
+    def audit_vote(self, previous_term: int, previous_vote: str) -> None:
+        """Check that the term never decreases, and that the member votes only once in it."""
+        term, vote = self.raft.term, self.raft.vote
+        if term < previous_term:
+            text = f"{self.name} went back from term {previous_term} to term {term}."
+            self.record_finding(TERMS, text, "highest term seen", str(term), str(previous_term))
+        if term == previous_term and not vote and previous_vote != self.name:
+            self.record_finding(
+                TERMS,
+                f"{self.name} forgot its vote in term {term}, so it could vote a second time.",
+                f"vote in term {term}",
+                "not cast yet",
+                f"already cast for {previous_vote}",
+            )
+        if not vote or (first := self.votes_cast.setdefault(term, vote)) == vote:
+            return
+        # Switching to the member that has already won cannot affect the election.
+        if not any(m.name == vote and term in m.terms_led for m in self._list_members()):
+            self.record_finding(
+                TERMS,
+                f"{self.name} voted twice in term {term}, first for {first} and then for {vote}.",
+                f"vote in term {term}",
+                "not cast yet",
+                f"already cast for {first}",
+            )
+
     def audit_election(self) -> None:
-        """Check that a term has one leader, and that this leader has every committed entry."""
+        """Check that a term has one leader, with a majority of votes and every committed entry."""
         term, entries = self.raft.term, self.raft.entries
         for other in self._list_members():
             if other is not self and term in other.terms_led:
@@ -437,6 +490,32 @@ class RaftMember(EmbeddingHost, Member):
                     )
                     break
         self.terms_led[term] = None
+        members = self._list_members()
+        voters = [m.name for m in members if m is self or m.votes_cast.get(term) == self.name]
+        if len(voters) < self.raft.quorum:
+            self.record_finding(
+                TERMS,
+                f"{self.name} became the leader of term {term} with the votes of only "
+                f"{len(voters)} of the {len(members)} members.",
+                f"members whose voted_for is {self.name} in term {term}",
+                "a majority",
+                ", ".join(voters),
+            )
+
+    def audit_order(self, kept: int) -> None:
+        """Check that the terms in the log never decrease after its first `kept` entries."""
+        start = max(kept, 1)
+        terms = [entry["term"] for entry in self.raft.entries[start - 1 :]]
+        for index, (earlier, later) in enumerate(pairwise(terms), start):
+            if later < earlier:
+                self.record_finding(
+                    CONFLICTS,
+                    f"The log of {self.name} has an entry from term {later} after one from term "
+                    f"{earlier}.",
+                    f"entry {index + 1}",
+                    "belongs in the log",
+                    f"no leader had it after entry {index}",
+                )
 
     def audit_truncation(self, kept: int) -> None:
         """Check that no committed entry is removed from this member's log."""
@@ -458,7 +537,7 @@ class RaftMember(EmbeddingHost, Member):
         if index > len(entries):
             text = f"{self.name} set its commit index beyond the end of its log."
             self.record_finding(
-                LOG, text, subject, "committed", f"the log has {len(entries)} entries"
+                LOG, text, subject, "committed", f"the log's length is {len(entries)}"
             )
             return
         if index <= len(self.committed):
@@ -480,8 +559,7 @@ class RaftMember(EmbeddingHost, Member):
                 self.record_finding(
                     LOG,
                     f"{self.name} committed entry {index} from term {entries[index - 1]['term']} "
-                    "in "
-                    f"term {self.raft.term}, but another member can still overwrite it.",
+                    f"in term {self.raft.term}, but another member can still overwrite it.",
                     subject,
                     "committed, because a majority has stored it",
                     f"{name} lacks the entry and can win the next election, because its log "

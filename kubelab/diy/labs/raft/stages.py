@@ -14,10 +14,12 @@ from kubelab.diy.cluster_trial import draw_steps
 from kubelab.diy.hosting import Replacement
 from kubelab.diy.lab import Lab
 from kubelab.diy.labs.etcd import EtcdTrial, LabEtcd, RaftInstaller
-from kubelab.diy.labs.raft.host import ELECTION, LOG, Raft
+from kubelab.diy.labs.raft.host import CONFLICTS, ELECTION, LOG, TERMS, Raft, RaftMember
 from kubelab.diy.search import Belief, Stage, Step, Violation
 from kubelab.etcd import EtcdCluster, status
 from kubelab.etcd.member import Member
+from kubelab.etcd.raft import FOLLOWER
+from kubelab.etcd.raftlog import APPEND, APPEND_RESULT, VOTE, VOTE_RESULT, Message
 from kubelab.sim.templates import format_count, join_names
 
 # How long an election may take, and how long its winner must then stay the leader.
@@ -30,7 +32,7 @@ class ElectionTrial(EtcdTrial):
     """Starts three members at the same moment, and expects them to agree on a leader."""
 
     headings = ("What the member believed", "What was true")
-    topics: ClassVar[tuple[str, ...]] = (ELECTION,)
+    topics: ClassVar[tuple[str, ...]] = (ELECTION, TERMS)
     # How long the members run before the story starts.
     warm_up_seconds: ClassVar[float] = 0
 
@@ -43,7 +45,9 @@ class ElectionTrial(EtcdTrial):
     def __init__(self, base: EtcdCluster) -> None:
         super().__init__(base)
         self.members = status.list_members(self.cluster.world)
-        self.isolated = ""
+        self.isolated: tuple[str, ...] = ()
+        # The first leader that was cut off with writes that it could not commit.
+        self.old_leader: Member | None = None
         self.writes = 0
 
     def _find_leader(self) -> Member | None:
@@ -51,7 +55,7 @@ class ElectionTrial(EtcdTrial):
         leaders = [
             member
             for member in self.members
-            if not member.stopped and member.is_leader and member.name != self.isolated
+            if not member.stopped and member.is_leader and member.name not in self.isolated
         ]
         return max(leaders, key=lambda member: member.raft.term, default=None)
 
@@ -64,11 +68,36 @@ class ElectionTrial(EtcdTrial):
         followers = [m for m in self.members if not m.stopped and not m.is_leader]
         return sorted(followers, key=lambda member: member.raft.log.last_index)
 
-    def _isolate(self, name: str) -> str:
-        """Cut one member off, and return a phrase about the member that this reconnects."""
-        previous, self.isolated = self.isolated, name
-        self.cluster.faults.partition([name], [m.name for m in self.members if m.name != name])
-        return f", and reconnect {previous}" if previous not in ("", name) else ""
+    def _list_connected(self) -> list[Member]:
+        return [member for member in self.members if member.name not in self.isolated]
+
+    def _isolate(self, *names: str) -> str:
+        """Cut members off from the rest, and return a phrase about those that this reconnects."""
+        reconnected = [name for name in self.isolated if name not in names]
+        self.isolated = names
+        self.cluster.faults.partition(names, [member.name for member in self._list_connected()])
+        return f", and reconnect {join_names(reconnected)}" if reconnected else ""
+
+    def _restart(self, *names: str) -> None:
+        self.cluster.faults.stop(*names)
+        self.cluster.faults.start(*names)
+
+    def _start_newest_term(self, member: Member) -> None:
+        """Expire a member's timer until it campaigns in a term that no other member has seen."""
+        newest = max(other.raft.term for other in self.members)
+        for _ in range(newest - member.raft.term + 1):
+            self.cluster.faults.time_out(member.name)
+            self.wait(0.01)
+
+    def _list_delivered(self, types: Sequence[str]) -> list[Message]:
+        """Return the recent messages of some types, with each member's newest first."""
+        return [
+            message
+            for member in self.members
+            if isinstance(member, RaftMember)
+            for message in reversed(member.raft.received)
+            if message.context.message["type"] in types
+        ]
 
     def _send_write(self, member: Member) -> None:
         self.writes += 1
@@ -80,7 +109,7 @@ class ElectionTrial(EtcdTrial):
     def resize(self, count: int) -> str:
         self.cluster = LabEtcd(self.cluster.world.replacements["lab"], count)
         self.members = status.list_members(self.cluster.world)
-        self._scanned, self.isolated = 0, ""
+        self._scanned, self.isolated, self.old_leader = 0, (), None
         return f"Use a cluster of {count} instead of 3."
 
     def time_out(self, count: int) -> str | None:
@@ -92,16 +121,13 @@ class ElectionTrial(EtcdTrial):
         return f"Expire the election timer on {join_names(names)}{' at once' if names[1:] else ''}."
 
     def restart_all(self) -> str:
-        names = [member.name for member in self.members]
-        self.cluster.faults.stop(*names)
-        self.cluster.faults.start(*names)
+        self._restart(*(member.name for member in self.members))
         return "Restart all members at the same moment."
 
     def crash_leader(self) -> str | None:
         if (leader := self._await_leader()) is None:
             return None
-        self.cluster.faults.stop(leader.name)
-        self.cluster.faults.start(leader.name)
+        self._restart(leader.name)
         return f"Crash the leader, {leader.name}, and restart it."
 
     def isolate_leader(self) -> str | None:
@@ -114,22 +140,79 @@ class ElectionTrial(EtcdTrial):
             return None
         return f"Cut off the follower {followers[-1].name}{self._isolate(followers[-1].name)}."
 
-    def strand_write(self, count: int) -> str | None:
+    def isolate_pair(self, partner: int) -> str | None:
+        """Leave the first member with one other, which is a minority in a cluster of five."""
+        if len(self.members) < 5:
+            return None
+        names = self.members[0].name, self.members[partner].name
+        return f"Cut {join_names(names)} off from the others{self._isolate(*names)}."
+
+    def strand_write(self, count: int, partner: int | None = None) -> str | None:
+        """Cut the leader off and send it writes. In a cluster of five, it can keep a follower."""
         if (leader := self._await_leader()) is None:
             return None
-        reconnected = self._isolate(leader.name)
+        names, company = [leader.name], ""
+        if partner is not None and len(self.members) >= 5:
+            names.append([member.name for member in self.members if member is not leader][partner])
+            company = f" together with {names[1]}"
+        self.old_leader = self.old_leader or leader
+        self.narrate(
+            f"As soon as {leader.name} leads term {leader.raft.term}, cut it off{company} and send "
+            f"it {format_count(count, 'write')}{self._isolate(*names)}."
+        )
         for _ in range(count):
             self._send_write(leader)
-        return (
-            f"As soon as {leader.name} leads term {leader.raft.term}, cut it off and send it "
-            f"{format_count(count, 'write')}{reconnected}."
-        )
+        return self.current_sentence
+
+    def restart_old_leader(self) -> str | None:
+        """Let the old leader campaign before it has caught up."""
+        if (member := self.old_leader) is None:
+            return None
+        self.narrate(f"Restart {member.name}, and expire its timer until it starts a new term.")
+        self._restart(member.name)
+        self._start_newest_term(member)
+        return self.current_sentence
+
+    def reelect_old_leader(self) -> str | None:
+        """Let the old leader campaign after it has caught up."""
+        if (member := self.old_leader) is None or (healed := self.heal()) is None:
+            return None
+        self.narrate(f"{healed[:-1]}, wait 1 s, and expire the election timer on {member.name}.")
+        self.wait(1)
+        self._start_newest_term(member)
+        return self.current_sentence
+
+    def require_leader(self) -> str | None:
+        """Expect the majority to elect a leader without the help of the isolated members."""
+        if not self.isolated:
+            return None
+        names = join_names([member.name for member in self._list_connected()])
+        self.narrate(f"Wait for {names} to agree on a leader.")
+        # A member that cannot win may start several elections before one that can.
+        seconds = 2 * ELECTION_SECONDS
+        text = f"{names} are a majority, but they do not agree on a leader after {seconds} s."
+        self.require(self._is_agreed, seconds, text)
+        return self.current_sentence
+
+    def duplicate(self, *types: str) -> str | None:
+        """Deliver earlier messages again, as a network that duplicates and delays them can."""
+        messages = self._list_delivered(types)
+        sentence = f"Deliver late duplicates of earlier {join_names(types)} messages"
+        for message in messages:
+            self.narrate(
+                f"{sentence}, ending with the {message.context.message['type']} that "
+                f"{message.sender} sent to {message.target} in term {message.term}."
+            )
+            self.cluster.history.inject(message.target, message.kind, message, actor=message.sender)
+            self.wait(0.003)
+        return f"{sentence}." if messages else None
 
     def write(self) -> str | None:
         if (leader := self._await_leader()) is None:
             return None
+        self.narrate(f"Send a write to the leader, {leader.name}.")
         self._send_write(leader)
-        return f"Send a write to the leader, {leader.name}."
+        return self.current_sentence
 
     def write_burst(self) -> str | None:
         for _ in range(4):
@@ -145,19 +228,24 @@ class ElectionTrial(EtcdTrial):
         if not self.isolated:
             return None
         self.cluster.faults.heal()
-        name, self.isolated = self.isolated, ""
-        return f"Reconnect {name}."
+        names, self.isolated = self.isolated, ()
+        return f"Reconnect {join_names(names)}."
 
     # The end of a story.
 
     def _is_agreed(self) -> bool:
-        first = self.members[0].raft
-        views = {(member.raft.term, member.raft.leader) for member in self.members}
-        return bool(first.leader) and len(views) == 1 and self._find_leader() is not None
+        """Check whether one connected member leads, and all the others follow it."""
+        leader = self._find_leader()
+        return leader is not None and all(
+            (member.raft.role, member.raft.term, member.raft.leader)
+            == (FOLLOWER, leader.raft.term, leader.name)
+            for member in self._list_connected()
+            if member is not leader
+        )
 
     def finish(self) -> None:
         self.cluster.faults.heal()
-        self.isolated = ""
+        self.isolated = ()
         # Delayed messages may still be in flight.
         self.wait(0.2)
         self.require(
@@ -201,6 +289,7 @@ class FirstElectionTrial(ElectionTrial):
     with a split vote, which the first stage does not ask the student to handle.
     """
 
+    topics = (ELECTION,)
     has_head_start = False
 
     def time_out(self, count: int) -> str | None:
@@ -215,7 +304,7 @@ class FirstElectionTrial(ElectionTrial):
 class ReplicationTrial(ElectionTrial):
     """Also audits the logs, and expects every member to apply a final write."""
 
-    topics = (ELECTION, LOG)
+    topics: ClassVar[tuple[str, ...]] = (ELECTION, TERMS, LOG)
     warm_up_seconds = 3
 
     def check_progress(self) -> None:
@@ -231,7 +320,16 @@ class ReplicationTrial(ElectionTrial):
         return all(key in member.store.latest for member in self.members)
 
 
+class ConflictTrial(ReplicationTrial):
+    """Also expects a member to remove the entries that follow a conflicting one."""
+
+    topics = (ELECTION, TERMS, LOG, CONFLICTS)
+
+
 WRITE, STRAND = Step("write", pause=0.3), Step("strand_write", 1)
+TIME_OUT = Step("time_out", 1, pause=0.1)
+DUPLICATE_VOTES = Step("duplicate", VOTE, VOTE_RESULT)
+DUPLICATE_APPENDS = Step("duplicate", APPEND, APPEND_RESULT)
 ELECTION_FAULTS = [
     Step("time_out", 2, pause=0.3),
     Step("restart_all", pause=0.5),
@@ -244,7 +342,7 @@ LOG_FAULTS = [
     *ELECTION_FAULTS,
     *[WRITE, STRAND] * 2,
     Step("isolate_follower", pause=0.3),
-    Step("time_out", 1, pause=0.1),
+    TIME_OUT,
     Step("write_burst"),
     Step("disturb"),
 ]
@@ -273,10 +371,22 @@ LAB = Lab(
             examples=[
                 [Step("time_out", 2, pause=0.3), Step("restart_all")],
                 [Step("isolate_leader", pause=3)],
+                [Step("time_out", 2, pause=0.3), DUPLICATE_VOTES],
+                [Step("isolate_leader", pause=3), Step("isolate_leader", pause=0.3)],
+                # The first member gets one vote in each of two terms, which is never a majority.
+                [
+                    Step("resize", 5),
+                    Step("isolate_pair", 1),
+                    TIME_OUT,
+                    Step("isolate_pair", 2),
+                    TIME_OUT,
+                    DUPLICATE_VOTES,
+                ],
             ],
-            hint="Choose a new random timeout for every election, and vote at most once per term. "
-            "Any message with a higher term makes a member a follower, and a message with a lower "
-            "term must have no effect.",
+            hint="Choose a new random timeout of 1 to 2 s for every election. Record each vote in "
+            "self.voted_for, and clear it only when the term increases, not in start or after a "
+            "heartbeat. Count each voter once, and only in the current term. A higher term or a "
+            "heartbeat makes a candidate a follower, and a lower term must have no effect.",
         ),
         Stage(
             "Replicate the log",
@@ -295,11 +405,11 @@ LAB = Lab(
             hint="An entry is committed once a majority has stored it. A follower accepts entries "
             "only if its log matches the leader's just before them; otherwise the leader must go "
             "back and send earlier ones. Vote only for a candidate whose log is at least as up to "
-            "date as yours.",
+            "date as yours. A single member must commit in propose, and start must keep the log.",
         ),
         Stage(
             "Never lose a committed entry",
-            ReplicationTrial,
+            ConflictTrial,
             lambda rng: draw_steps(rng, LOG_FAULTS, 4, 6),
             runs=10,
             examples=[
@@ -307,10 +417,30 @@ LAB = Lab(
                 [Step("strand_write", 2), WRITE, Step("isolate_leader", pause=5)],
                 [STRAND, Step("strand_write", 1, pause=5)],
                 [Step("disturb"), Step("write_burst"), Step("write_burst", pause=0.5)],
+                [WRITE, WRITE, DUPLICATE_APPENDS],
+                [Step("strand_write", 3), WRITE, Step("heal", pause=0.5)],
+                # The old leader's log is the longer one, but the other ends in a later term.
+                [Step("strand_write", 3), WRITE, Step("isolate_leader"), Step("require_leader")],
+                [
+                    Step("strand_write", 3),
+                    WRITE,
+                    Step("isolate_leader"),
+                    Step("restart_old_leader"),
+                ],
+                # What a follower confirmed in an earlier term says nothing about its log today.
+                [
+                    Step("resize", 5),
+                    Step("strand_write", 8, 0, pause=0.3),
+                    WRITE,
+                    Step("reelect_old_leader"),
+                    Step("strand_write", 8, 1, pause=0.3),
+                    DUPLICATE_APPENDS,
+                ],
             ],
-            hint="When you vote, compare the last terms of the logs before their lengths. Remove "
-            "entries only if they conflict. A leader counts copies only for entries of its own "
-            "term; earlier entries are committed along with them.",
+            hint="When you vote, log lengths matter only if the last terms are equal. "
+            "A follower checks prev_term, removes entries only from the first conflict onward, and "
+            "commits only what the message confirms. A leader counts copies only for entries of "
+            "its own term, and only from replies in that term.",
         ),
     ),
 )

@@ -24,7 +24,14 @@ from functools import lru_cache
 from types import CodeType, FrameType, FunctionType
 from typing import Any
 
-from kubelab.diy.mistakes import Location, Mistake, is_student_file, locate_attribute, locate_error
+from kubelab.diy.mistakes import (
+    Location,
+    Mistake,
+    describe_exception,
+    is_student_file,
+    locate_attribute,
+    locate_error,
+)
 from kubelab.sim.tree import Arr, Obj
 
 # The most lines of the student's code that one call may execute.
@@ -222,7 +229,7 @@ class Guard:
         except _EndlessLoop as error:
             raise self._pause(locate_error(error), now) from None
         except (Exception, SystemExit) as error:
-            problem = f"{type(error).__name__}: {error}".removesuffix(": ")[:MAX_LINE_LENGTH]
+            problem = describe_exception(error, self.instance)[:MAX_LINE_LENGTH]
             location = locate_error(error) or self._locate_method(args[0] if args else "__init__")
             raise Mistake(self.program, problem, location) from None
         finally:

@@ -19,6 +19,7 @@ from kubelab.client.client import Client
 from kubelab.client.leaderelection import Candidate
 from kubelab.diy.guard import Guard, get_host
 from kubelab.diy.mistakes import Mistake
+from kubelab.diy.objects import describe_value
 from kubelab.sim import arguments
 from kubelab.sim.kernel import SECOND, Component, World, parse_timestamp
 
@@ -53,7 +54,8 @@ class Program:
         """
         if not isinstance(timestamp, str):
             raise TypeError(
-                f"expected a timestamp such as '2026-01-01T00:05:00Z', got {timestamp!r}"
+                "expected a timestamp such as '2026-01-01T00:05:00Z', "
+                f"got {describe_value(timestamp)}"
             )
         return float((parse_timestamp(timestamp) - get_host().world.epoch) / SECOND)
 

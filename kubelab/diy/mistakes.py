@@ -2,9 +2,11 @@
 
 from __future__ import annotations
 
+import difflib
 import dis
 import linecache
 import os
+import re
 from collections.abc import Iterator
 from functools import lru_cache
 from types import CodeType, FunctionType
@@ -17,11 +19,17 @@ _STUDENT_FOLDERS = (os.path.join(_DIY, "solutions"), os.path.join(_DIY, "starter
 # A position in the student's code: a function and a line number in its file or cell.
 Location = tuple[CodeType, int]
 
+# A memory address in a default `repr`. It differs from run to run, so messages leave it out.
+_ADDRESS = re.compile(r" at 0x[0-9a-fA-F]+(?=>|$)")
+# Python's messages name kubelab's read-only classes, which students know as dicts and lists.
+_READ_ONLY_CLASSES = {"'Obj'": "'dict'", "'Arr'": "'list'"}
+
 
 class Mistake(Exception):
     """The student's code raised an exception or broke a rule. The message includes the line."""
 
     def __init__(self, program: type, problem: str, location: Location | None = None) -> None:
+        problem = _ADDRESS.sub("", problem)
         if location is None:
             super().__init__(f"{program.__name__}: {problem}")
             return
@@ -50,6 +58,37 @@ def locate_error(error: BaseException) -> Location | None:
             location = code, entry.tb_lineno or code.co_firstlineno
         entry = entry.tb_next
     return location
+
+
+def describe_exception(error: BaseException, instance: object) -> str:
+    """Describe an exception that a method of `instance` raised, in the student's terms."""
+    text = f"{type(error).__name__}: {error}".removesuffix(": ")
+    if isinstance(error, (TypeError, AttributeError)):
+        for name, familiar_name in _READ_ONLY_CLASSES.items():
+            text = text.replace(name, familiar_name)
+    if text.endswith("is not callable"):
+        for name, value in getattr(instance, "__dict__", {}).items():
+            if callable(getattr(type(instance), name, None)) and not callable(value):
+                return f"{text}; the attribute self.{name} hides the method {name}, so rename it"
+    return text
+
+
+def explain_misspelled_method(program: type, base: type) -> str:
+    """Point out a method that nothing calls and whose name resembles a method of `base`."""
+    methods = list_methods(program)
+    names = [method.__name__ for method in methods]
+    used = {name for method in methods for name in _list_used_names(method.__code__)}
+    available = [name for name in dir(base) if not name.startswith("_") and name not in names]
+    for name in names:
+        if name not in used and not hasattr(base, name):
+            for match in difflib.get_close_matches(name, available, n=1, cutoff=0.8):
+                return f"Nothing calls your method {name}. Did you mean {match}?"
+    return ""
+
+
+def _list_used_names(code: CodeType) -> list[str]:
+    nested = (item for item in code.co_consts if isinstance(item, CodeType))
+    return [*code.co_names, *(name for item in nested for name in _list_used_names(item))]
 
 
 def list_methods(program: type) -> list[FunctionType]:

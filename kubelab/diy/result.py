@@ -14,6 +14,9 @@ if TYPE_CHECKING:
 
 # How many of the last log lines a failure displays.
 MAX_LOG_LINES = 12
+REPAIR_NOTE = (
+    "After the last step, the tester restarts whatever is stopped, repairs the network, and waits."
+)
 _MARKS = {"passed": "✓", "failed": "✗", "not run": "·"}
 _CELL = 'style="text-align:left;padding:2px 12px 2px 0;vertical-align:top"'
 
@@ -105,6 +108,8 @@ class Result:
             return "\n".join(lines)
         lines += ["", self.violation, "", self._format_story_heading()]
         lines += [f"  {number}. {step}" for number, step in enumerate(self.story, 1)]
+        if self._failure and self._failure.is_after_repair:
+            lines.append(REPAIR_NOTE)
         if rows := self._list_table_rows():
             first, second = (max(len(row[column]) for row in rows) for column in (0, 1))
             lines += ["", *(f"  {a:{first}}  {b:{second}}  {c}" for a, b, c in rows)]
@@ -127,6 +132,8 @@ class Result:
             parts += [f"<pre>{escape(source)}</pre>"] if source else []
             steps = "".join(f"<li>{escape(step)}</li>" for step in self.story)
             parts.append(f"<p>{self._format_story_heading()}</p><ol>{steps}</ol>")
+        if self._failure and self._failure.is_after_repair:
+            parts.append(f"<p>{REPAIR_NOTE}</p>")
         if rows := self._list_table_rows():
             table = [_format_row(rows[0], "th")]
             table += [_format_row(row, "td", bold=row[1] != row[2]) for row in rows[1:]]

@@ -59,6 +59,8 @@ class Trial:
     headings = ("What your component believed", "What was true")
     # The description of the step in progress, if it has called `narrate`.
     current_sentence = ""
+    # Whether the story has injected a fault.
+    has_faults = False
 
     @classmethod
     def prepare(cls, program: type) -> Any:
@@ -132,18 +134,21 @@ class Failure:
         story: A sentence for each of those steps.
         error: What went wrong.
         trial: The trial, stopped at that moment.
+        is_after_repair: Whether the story had ended, and its faults were being repaired.
     """
 
     steps: tuple[Step, ...]
     story: tuple[str, ...]
     error: Violation | Mistake
     trial: Trial
+    is_after_repair: bool = False
 
 
 def play_story(trial: Trial, steps: Sequence[Step]) -> Failure | None:
     """Play a story to its end, and return the failure if there is one."""
     played: list[Step] = []
     story: list[str] = []
+    is_after_repair = False
     try:
         trial.check()
         for step in steps:
@@ -163,9 +168,10 @@ def play_story(trial: Trial, steps: Sequence[Step]) -> Failure | None:
             trial.wait(step.pause)
             if step.pause >= 1:
                 story[-1] = f"{sentence.removesuffix('.')}, then wait {step.pause:g} s."
+        is_after_repair = trial.has_faults
         trial.finish()
     except (Violation, Mistake) as error:
-        return Failure(tuple(played), tuple(story), error, trial)
+        return Failure(tuple(played), tuple(story), error, trial, is_after_repair)
     return None
 
 

@@ -8,7 +8,7 @@ from typing import cast
 
 from kubelab.diy.catalog import check_program, find_lab
 from kubelab.diy.hosting import reports_mistakes
-from kubelab.diy.mistakes import Mistake
+from kubelab.diy.mistakes import Mistake, explain_misspelled_method
 from kubelab.diy.progress import ProgressLine
 from kubelab.diy.result import Result, StageResult
 from kubelab.diy.search import Failure, Stage, Step, Trial, Violation, play_story, shrink_failure
@@ -57,9 +57,12 @@ def test(
         check_program(lab, program)
         return trial.prepare(program)
 
-    return run_stages(
+    result = run_stages(
         program.__name__, stages, lambda trial: prepare(cast(type, trial)), seed, runs
     )
+    if not result.passed and (spelling := explain_misspelled_method(program, lab.base)):
+        result.hint = f"{spelling} {result.hint}".strip()
+    return result
 
 
 # pytest must not collect this function from a module that imports it.

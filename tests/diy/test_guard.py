@@ -26,6 +26,13 @@ MISTAKES = {
         "endless loop",
     ),
     "generator": ("x = 1\nself.queue = [(n for n in nodes)]", 4, "self.queue holds a generator"),
+    "unhashable list": ('{pod["spec"]["containers"]}', 3, "unhashable type: 'list'"),
+    "hidden method": (
+        "self.list_pods = []\nreturn self.list_pods()",
+        4,
+        "the attribute self.list_pods hides the method",
+    ),
+    "whole object as a time": ("self.parse_time(pod)", 3, "got the Pod"),
     "closure": ("self.f = lambda: self", 3, "function that refers to self"),
 }
 

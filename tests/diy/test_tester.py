@@ -54,6 +54,37 @@ def test_a_race_is_shown_as_belief_next_to_truth():
     assert "BEFORE THE MISTAKE" in view.back().picture().pieces[0].body
 
 
+def test_a_misspelled_optional_method_is_pointed_out():
+    result = diy.test(mutate("scheduler", ("def on_change", "def onchange")))
+    assert result.hint.startswith("Nothing calls your method onchange. Did you mean on_change?")
+    assert "Nothing calls" not in diy.test(diy.get_lab("scheduler").starter).hint
+
+
+def test_a_memory_address_does_not_make_a_mistake_look_unrepeatable():
+    program = define(
+        "kept = []\nclass Mine(diy.DNSServer):\n    def resolve(self, *args):\n"
+        "        kept.append(record for record in ())\n        return 'NOERROR', kept[-1]"
+    )
+    result = diy.test(program)
+    assert "generator" in result.violation and "0x" not in result.violation
+    assert result.hint == ""
+
+
+def test_a_failure_after_the_last_step_mentions_the_repair():
+    class Fragile(Trial):
+        def stop(self):
+            self.has_faults = True
+            return "Stop."
+
+        def finish(self):
+            raise Violation("It did not recover.")
+
+    for steps, is_mentioned in (([Step("stop")], True), ([], False)):
+        result = diy.Result("Mine", 0, [], play_story(Fragile(None), steps))
+        assert ("repairs the network" in str(result)) == is_mentioned
+        assert ("repairs the network" in result._repr_html_()) == is_mentioned
+
+
 def test_global_state_is_pointed_out():
     source = (
         "calls = []\n"

@@ -28,7 +28,10 @@ WRONG = {
             "self.failures.get(key, 0) + (not success)",
         ),
     ),
-    "ignores liveness": ("never stops", ("self.stop_container(container)", 'ready.append("app")')),
+    "ignores liveness": (
+        "has not stopped",
+        ("self.stop_container(container)", 'ready.append("app")'),
+    ),
     "forgets readiness when it restarts": (
         "as not ready",
         ("default = was_reported_ready(pod, container)", "default = False"),
@@ -44,6 +47,63 @@ WRONG = {
     ),
 }
 
+THRESHOLD = 'container["spec"][kind]["failureThreshold"]'
+
+
+def share_backoff(key):
+    """Return the edits that count restarts under a key that several containers share."""
+    exits = f"self.exits.setdefault({key}, set())"
+    return (
+        ("self.results = {}", "self.results, self.exits = {}, {}"),
+        (
+            "get_backoff_seconds(container)\n",
+            f'get_backoff_seconds({{"restartCount": len({exits}) - 1}})\n',
+        ),
+        ("is_due = ", f'{exits}.add(container["id"])\n                is_due = '),
+    )
+
+
+# These are tested only in the stage that must catch them.
+WRONG_IN_STAGE = {
+    "is Running while a container waits": (
+        1,
+        "as Running, not Pending",
+        ('any(container["state"] == "waiting"', 'all(container["state"] == "waiting"'),
+    ),
+    "lists an exited container as ready": (
+        1,
+        "as ready, although it had exited",
+        ('"ready": ready', '"ready": [item["name"] for item in containers if item["id"]]'),
+    ),
+    "counts only exit code 1 as a failure": (
+        2,
+        "as Failed, not Running",
+        ('["exitCode"] != 0', '["exitCode"] == 1'),
+    ),
+    "has a linear backoff": (2, "must wait 40 s", ("2 ** (restarts - 1)", "restarts")),
+    "triples the backoff": (2, "must wait 20 s", ("2 **", "3 **")),
+    "has no limit on the backoff": (2, "must wait 300 s", (", 300)", ", 9999)")),
+    "delays the first restart": (2, "must be immediate", ("restarts else 0", "restarts else 10")),
+    "shares a backoff between pods": (2, "must be immediate", *share_backoff('container["name"]')),
+    "shares a backoff within a pod": (
+        2,
+        "must be immediate",
+        *share_backoff('pod["metadata"]["uid"]'),
+    ),
+    "waits for one failure too many": (3, "failureThreshold is 3", (THRESHOLD, f"{THRESHOLD} + 1")),
+    "hard-codes the threshold": (3, "failureThreshold is 2", (THRESHOLD, "3")),
+    "stops all containers": (
+        3,
+        "it has no liveness probe",
+        ("self.stop_container(container)", "[self.stop_container(item) for item in containers]"),
+    ),
+    "trusts the status by name": (
+        4,
+        "before its readiness probe",
+        ('status["containerID"].endswith(container["id"])', 'status["name"] == container["name"]'),
+    ),
+}
+
 
 class WithHistory(diy.Kubelet):
     """Keeps each container's probe history, and its own backoff timers, which a restart resets."""
@@ -56,7 +116,11 @@ class WithHistory(diy.Kubelet):
         self.history.setdefault(container["id"], {}).setdefault(kind, []).append(success)
 
     def has_failed(self, container, kind):
-        return self.history.get(container["id"], {}).get(kind, [])[-3:] == [False] * 3
+        if kind not in container["spec"]:
+            return False
+        threshold = container["spec"][kind]["failureThreshold"]
+        results = self.history.get(container["id"], {}).get(kind, [])
+        return results[-threshold:] == [False] * threshold
 
     def sync_pod(self, pod, containers):
         policy, ready, codes = pod["spec"]["restartPolicy"], [], []
@@ -92,6 +156,14 @@ class WithHistory(diy.Kubelet):
 def test_a_wrong_solution_is_caught(name):
     words, *edits = WRONG[name]
     assert_caught(mutate("kubelet", *edits), words)
+
+
+@pytest.mark.parametrize("name", WRONG_IN_STAGE)
+def test_a_wrong_solution_is_caught_in_its_stage(name):
+    stage, words, *edits = WRONG_IN_STAGE[name]
+    result = diy.test(mutate("kubelet", *edits), stage=stage)
+    assert not result.passed
+    assert words in result.violation, result
 
 
 @pytest.mark.parametrize("program", [diy.get_lab("kubelet").solution, WithHistory])

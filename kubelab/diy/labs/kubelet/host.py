@@ -52,7 +52,8 @@ class Kubelet(Program):
 
         Returns:
             A dictionary with `phase` (`Pending`, `Running`, `Succeeded` or `Failed`) and `ready`,
-            a list of the names of the ready containers. The last two phases are final.
+            a list of the names of the ready containers. The last two phases are final. A container
+            that has exited is not ready.
         """
         raise NotImplementedError
 
@@ -71,6 +72,9 @@ class Kubelet(Program):
 
         Args:
             container: A container that is not running.
+
+        Raises:
+            RuntimeError: The container is running, or the call did not come from `sync_pod`.
         """
         get_host().queue_request("starts", container)
 
@@ -79,6 +83,9 @@ class Kubelet(Program):
 
         Args:
             container: A container. Nothing happens unless it is running.
+
+        Raises:
+            RuntimeError: The call did not come from `sync_pod`.
         """
         get_host().queue_request("stops", container)
 
@@ -176,13 +183,7 @@ class HostedWorker(PodWorker):
         if verdict is FAILED:
             return
         self.requests = tuple((verb, name) for name, verb in kubelet.requests.items())
-        acts = [f"{verb} container {name}" for verb, name in self.requests]
-        if verdict != self.verdict:
-            acts.append(f"reports {verdict.phase} with {len(verdict.ready)} ready")
-        if acts:
-            stops = [name for verb, name in self.requests if verb == "stops"]
-            act = f"{' and '.join(acts)} for pod {name_of(self.pod)}"
-            kubelet.note(pod=self.key, act=act, stopped_containers=stops, verdict=verdict.phase)
+        self._note_decision(verdict, containers)
         self.verdict = verdict
         for container in self.describe_containers():
             name = container["name"]
@@ -191,6 +192,27 @@ class HostedWorker(PodWorker):
                 message = f"{kubelet.program.__name__} has not restarted container {name} yet"
                 self.waiting[name] = ("CrashLoopBackOff", message)
         self.report_status()
+
+    def _note_decision(self, verdict: Verdict, containers: list[Obj]) -> None:
+        """Record what `sync_pod` decided, for the narration and for the tester."""
+        kubelet, pod = self.kubelet, name_of(self.pod)
+        is_new = verdict != self.verdict
+        if self.requests or is_new:
+            act = _describe_decision(pod, self.requests, verdict if is_new else None)
+            kubelet.note(pod=self.key, act=act, verdict=verdict.phase)
+        exited = [item["name"] for item in containers if item["state"] == EXITED]
+        # The pod's status never shows these as ready, so the tester could not find them there.
+        exited_but_ready = [name for name in exited if name in verdict.ready]
+        if self.requests or is_new or exited_but_ready:
+            decision = {
+                "pod": pod,
+                "phase": verdict.phase,
+                "stopped": [name for verb, name in self.requests if verb == "stops"],
+                "exited_but_ready": exited_but_ready,
+            }
+            # One event can sync several pods, such as the first list after a restart.
+            earlier = kubelet.world.detail.get("pod_decisions", ())
+            kubelet.note(pod_decisions=[*earlier, decision])
 
     def _convert(self, result: object) -> Verdict:
         if not isinstance(result, dict) or not result.keys() <= {"phase", "ready"}:
@@ -255,6 +277,21 @@ class HostedWorker(PodWorker):
         """Check whether the status depends on probes that the built-in code evaluates."""
         keys = self.kubelet.prober.by_pod.get(self.uid, ())
         return any(not _is_delegated(self, key) for key in keys)
+
+
+def _describe_decision(
+    pod: str, requests: tuple[tuple[str, str], ...], verdict: Verdict | None
+) -> str:
+    """Return a phrase such as "reports pod web as Running with 1 ready container"."""
+    clauses = []
+    if requests:
+        actions = " and ".join(f"{verb} container {name}" for verb, name in requests)
+        clauses.append(f"{actions} in pod {pod}")
+    if verdict is not None:
+        subject, count = "the pod" if requests else f"pod {pod}", len(verdict.ready)
+        ready = f"{count or 'no'} ready container{'' if count == 1 else 's'}"
+        clauses.append(f"reports {subject} as {verdict.phase} with {ready}")
+    return " and ".join(clauses)
 
 
 def _is_delegated(worker: PodWorker, key: Key) -> bool:

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Iterator, Mapping
 from typing import Any
 
 from kubelab.api.objects import Obj, get, name_of, uid_of
@@ -19,7 +19,13 @@ from kubelab.runtime.cri.api import EXITED, RUNNING, ContainerStatus
 from kubelab.sim.kernel import SECOND, Event
 
 RUNTIME = "runtime/node-1"
-PROBE_SECONDS, FAILURE_THRESHOLD = 2, 3
+MISSING_IMAGE = "busybox:missing"
+KINDS = ("readiness", "liveness")
+PROBE_SECONDS = 2
+# How late a restart may be. This leaves time for the next call to `sync_pod` and for the runtime.
+RESTART_SLACK_SECONDS = 3
+# How soon a kubelet must act on a probe's result. This leaves time for one more call to `sync_pod`.
+PROBE_SLACK_SECONDS = 1.5
 
 
 def _build_script(script: str, name: str = "app") -> dict[str, Any]:
@@ -36,27 +42,52 @@ PROBED = {
     "readinessProbe": {**_build_probe("readiness"), "initialDelaySeconds": 3},
     "livenessProbe": _build_probe("liveness"),
 }
-SUCCEEDS, FAILS = _build_script("sleep 2"), _build_script("sleep 2; exit 1")
+IMPATIENT = {**SLEEPER, "livenessProbe": {**_build_probe("liveness"), "failureThreshold": 2}}
+HELPER = {**SLEEPER, "name": "helper"}
+SUCCEEDS, FAILS = _build_script("sleep 2"), _build_script("sleep 2; exit 2")
 # The pods that a story can create: their restart policy, containers and description.
 WORKLOADS: dict[str, tuple[str, list[dict[str, Any]], str]] = {
-    "server": ("Always", [SLEEPER, {**SLEEPER, "name": "helper"}], "has two containers"),
+    "server": ("Always", [SLEEPER, HELPER], "has two containers"),
+    "stuck": (
+        "Always",
+        [SLEEPER, {**HELPER, "image": MISSING_IMAGE}],
+        "has two containers, one of them with an image that cannot be pulled",
+    ),
     "task": ("Never", [SUCCEEDS], "exits with code 0"),
-    "broken-task": ("Never", [FAILS], "exits with code 1"),
+    "broken-task": ("Never", [FAILS], "exits with code 2"),
     "pair": (
         "Never",
         [FAILS, _build_script("sleep 6", "helper")],
         "has one container that fails early and one that succeeds later",
     ),
     "job": ("OnFailure", [SUCCEEDS], "exits with code 0"),
-    "broken-job": ("OnFailure", [FAILS], "exits with code 1"),
+    "broken-job": ("OnFailure", [FAILS], "exits with code 2"),
     "quitter": ("Always", [SUCCEEDS], "exits with code 0"),
     "web": ("Always", [PROBED], "has a readiness probe and a liveness probe"),
+    "api": (
+        "Always",
+        [HELPER, IMPATIENT],
+        "has a helper without probes, and an app whose liveness probe has a failureThreshold of 2",
+    ),
 }
 
 
 def compute_backoff(restarts: int) -> int:
     """Return how long a container that has been restarted this often must wait after it exits."""
     return int(min(10 * 2 ** (restarts - 1), 300)) if restarts else 0
+
+
+def describe_backoff(restarts: int) -> str:
+    if not restarts:
+        return "the first restart must be immediate"
+    return f"restart number {restarts + 1} must wait {compute_backoff(restarts)} s"
+
+
+def describe_failures(spec: Obj, kind: str) -> str:
+    """Return a clause that says why a probe does not count as failed."""
+    if threshold := get(spec, f"{kind}Probe", "failureThreshold"):
+        return f"it had not failed {threshold} {kind} probes in a row"
+    return f"it has no {kind} probe"
 
 
 def iterate_containers(cluster: Cluster, pod: Obj) -> Iterator[tuple[Obj, list[ContainerStatus]]]:
@@ -107,7 +138,12 @@ class KubeletTrial(ClusterTrial):
         self.failures: dict[tuple[str, str], int] = {}
         self.passes_readiness: dict[str, bool] = {}
         self.unhealthy: dict[str, None] = {}
+        # When the conclusion of each probe last changed, and what the kubelet has done about it.
+        self.concluded_at: dict[tuple[str, str], float] = {}
         self.reported_ready: dict[str, bool] = {}
+        self.stopped: dict[str, None] = {}
+        # The names of the pods that have been reported as Running.
+        self.running: dict[str, None] = {}
 
     def create_pod(self, name: str) -> str | None:
         if name in self.created:
@@ -119,29 +155,33 @@ class KubeletTrial(ClusterTrial):
         self.send("POST", PODS, build_pod(name, None, "default", containers=containers, **spec))
         return f"Create pod {name} with restartPolicy {policy}, which {words}."
 
-    def _find_running(self, name: str) -> ContainerStatus | None:
-        pod = next((pod for pod in self.list_objects("Pod") if name_of(pod) == name), None)
-        records = next(iterate_containers(self.cluster, pod))[1] if pod else []
-        return records[-1] if records and records[-1].state == RUNNING else None
+    def _find_running(self, pod_name: str, name: str = "app") -> tuple[Obj, ContainerStatus] | None:
+        """Return the spec and the runtime's record of a container, if it is running."""
+        for pod in self.list_objects("Pod"):
+            if name_of(pod) == pod_name:
+                for spec, records in iterate_containers(self.cluster, pod):
+                    if spec["name"] == name and records and records[-1].state == RUNNING:
+                        return spec, records[-1]
+        return None
 
-    def kill_container(self, pod: str) -> str | None:
-        if self._find_running(pod) is None:
+    def kill_container(self, pod: str, name: str = "app") -> str | None:
+        if self._find_running(pod, name) is None:
             return None
-        self.cluster.faults.kill_container(f"pod/{pod}", "app")
-        return f"Kill the container app in pod {pod}."
+        self.cluster.faults.kill_container(f"pod/{pod}", name)
+        return f"Kill the container {name} in pod {pod}."
 
-    def _run_in_web(self, *command: str) -> bool:
-        if self._find_running("web") is None or self._is_stopped("kubelet/node-1"):
+    def _run_in_app(self, pod: str, *command: str) -> bool:
+        if self._find_running(pod) is None or self._is_stopped("kubelet/node-1"):
             return False
-        self.cluster.kubectl(["exec", "web", "--", *command])
+        self.cluster.kubectl(["exec", pod, "-c", "app", "--", *command])
         return True
 
-    def break_probe(self, kind: str) -> str | None:
-        done = self._run_in_web("touch", f"/tmp/fail-{kind}")
-        return f"Make the {kind} probe of pod web fail from now on." if done else None
+    def break_probe(self, kind: str, pod: str = "web") -> str | None:
+        done = self._run_in_app(pod, "touch", f"/tmp/fail-{kind}")
+        return f"Make the {kind} probe of pod {pod} fail from now on." if done else None
 
     def fix_probe(self, kind: str) -> str | None:
-        done = self._run_in_web("rm", "-f", f"/tmp/fail-{kind}")
+        done = self._run_in_app("web", "rm", "-f", f"/tmp/fail-{kind}")
         return f"Let the {kind} probe of pod web succeed again." if done else None
 
     def disturb_probe(self, kind: str) -> str | None:
@@ -154,24 +194,70 @@ class KubeletTrial(ClusterTrial):
 
     def inspect_event(self, event: Event) -> None:
         detail = event.detail
-        if container := detail.get("container_id") if "in_a_row" in detail else None:
-            key, failed = (container, detail["probe"]), detail["outcome"] == "failure"
-            self.failures[key] = self.failures.get(key, 0) + 1 if failed else 0
-            is_conclusive = self.failures[key] >= FAILURE_THRESHOLD
-            if detail["probe"] == "readiness" and (is_conclusive or not failed):
-                self.passes_readiness[container] = not failed
-            elif detail["probe"] == "liveness" and is_conclusive:
-                self.unhealthy[container] = None
-        if detail.get("verdict") in ("Succeeded", "Failed"):
-            self._check_final_phase(detail["pod"].partition("/")[2], detail["verdict"])
-        for name in detail.get("stopped_containers", ()):
-            pod = detail["pod"].partition("/")[2]
-            record = self._find_running(pod)
-            if record is not None and record.id not in self.unhealthy:
-                raise Violation(
-                    f"Your kubelet stopped container {name} in pod {pod}, although it had not "
-                    f"failed {FAILURE_THRESHOLD} liveness probes in a row."
-                )
+        if "in_a_row" in detail and "container_id" in detail:
+            self._record_probe(detail)
+        for decision in detail.get("pod_decisions", ()):
+            self._check_decision(decision)
+
+    def _check_decision(self, decision: Mapping[str, Any]) -> None:
+        """Check the result of one call to `sync_pod`."""
+        pod = decision["pod"]
+        self._check_phase(pod, decision["phase"])
+        if names := decision["exited_but_ready"]:
+            raise Violation(
+                f"Your kubelet listed container {names[0]} in pod {pod} as ready, although it "
+                "had exited."
+            )
+        for name in decision["stopped"]:
+            if running := self._find_running(pod, name):
+                spec, record = running
+                self.stopped[record.id] = None
+                if record.id not in self.unhealthy:
+                    raise Violation(
+                        f"Your kubelet stopped container {name} in pod {pod}, although "
+                        f"{describe_failures(spec, 'liveness')}."
+                    )
+
+    def _record_probe(self, detail: Mapping[str, Any]) -> None:
+        """Update what a probe's results justify, and check that earlier results were acted on."""
+        container, kind = key = detail["container_id"], detail["probe"]
+        has_failed = detail["outcome"] == "failure"
+        self.failures[key] = self.failures.get(key, 0) + 1 if has_failed else 0
+        if has_failed and self.failures[key] < detail["threshold"]:
+            return
+        if kind == "readiness":
+            is_new = self.passes_readiness.get(container) != (not has_failed)
+            self.passes_readiness[container] = not has_failed
+        elif has_failed:
+            is_new = container not in self.unhealthy
+            self.unhealthy[container] = None
+        else:
+            return
+        if is_new:
+            self.concluded_at[key] = self.seconds
+        # A kubelet that has restarted counts from zero again, so it may be later.
+        elif not self.has_faults and self.seconds - self.concluded_at[key] > PROBE_SLACK_SECONDS:
+            self._check_reaction(detail)
+
+    def _check_reaction(self, detail: Mapping[str, Any]) -> None:
+        container, kind = key = detail["container_id"], detail["probe"]
+        what = f"container {detail['container']} in pod {detail['pod'].partition('/')[2]}"
+        failures = (
+            f"it has failed {self.failures[key]} {kind} probes in a row and the failureThreshold "
+            f"is {detail['threshold']}"
+        )
+        if kind == "liveness":
+            if container not in self.stopped:
+                raise Violation(f"Your kubelet has not stopped {what}, although {failures}.")
+            return
+        is_ready, passes = self.reported_ready.get(container), self.passes_readiness[container]
+        if is_ready and not passes:
+            raise Violation(f"Your kubelet still reports {what} as ready, although {failures}.")
+        if passes and not is_ready and container not in self.unhealthy:
+            raise Violation(
+                f"Your kubelet does not report {what} as ready, although its readiness probe "
+                "has succeeded."
+            )
 
     def _should_be_ready(self, spec: Obj, record: ContainerStatus) -> bool:
         passes = self.passes_readiness.get(record.id, "readinessProbe" not in spec)
@@ -185,9 +271,17 @@ class KubeletTrial(ClusterTrial):
                 if records and records[-1].state == RUNNING:
                     self._check_readiness(pod, spec, records[-1])
 
-    def _check_final_phase(self, name: str, phase: str) -> None:
-        pod = self.cluster.moment().get("Pod", name, "default")
-        if phase != (expected := compute_phase(self.cluster, pod)):
+    def _check_phase(self, name: str, phase: str) -> None:
+        expected = compute_phase(self.cluster, self.cluster.moment().get("Pod", name, "default"))
+        # The kubelet learns of a start or an exit a moment after the runtime, so a phase that is
+        # merely out of date is not a mistake.
+        if phase == "Pending":
+            # A crash in the middle of a restart leaves a container that is waiting again.
+            is_out_of_date = name not in self.running or self.has_faults
+        else:
+            is_out_of_date = phase == "Running" and expected != "Pending"
+            self.running[name] = None
+        if phase != expected and not is_out_of_date:
             raise Violation(f"Your kubelet reported pod {name} as {phase}, not {expected}.")
 
     def _check_restart(
@@ -201,11 +295,8 @@ class KubeletTrial(ClusterTrial):
             )
         waited, backoff = (new.started_ns - old.finished_ns) / SECOND, compute_backoff(old.attempt)
         # A kubelet may forget its backoffs when it restarts, as the real one does.
-        if waited < backoff - 1 and not self.has_faults:
-            raise Violation(
-                f"{what} after {waited:.0f} s, but restart number {new.attempt} must wait "
-                f"{backoff} s."
-            )
+        if not self.has_faults and not backoff - 1 <= waited <= backoff + RESTART_SLACK_SECONDS:
+            raise Violation(f"{what} after {waited:.0f} s, but {describe_backoff(old.attempt)}.")
 
     def _check_readiness(self, pod: Obj, spec: Obj, record: ContainerStatus) -> None:
         status = find_status(pod, spec["name"])
@@ -216,21 +307,22 @@ class KubeletTrial(ClusterTrial):
         if is_ready == was_ready or is_ready == self._should_be_ready(spec, record):
             return
         what = f"Your kubelet reported container {spec['name']} in pod {name_of(pod)}"
+        if is_ready and record.id in self.passes_readiness:
+            raise Violation(f"{what} as ready, although its readiness probe was still failing.")
         if is_ready:
             raise Violation(f"{what} as ready before its readiness probe had succeeded.")
         if record.id not in self.unhealthy:
-            raise Violation(
-                f"{what} as not ready, although it had not failed {FAILURE_THRESHOLD} readiness "
-                "probes in a row."
-            )
+            reason = describe_failures(spec, "readiness")
+            raise Violation(f"{what} as not ready, although {reason}.")
 
     def check_goal(self) -> None:
         for pod in self.list_objects("Pod"):
             for spec, records in iterate_containers(self.cluster, pod):
                 what = f"container {spec['name']} in pod {name_of(pod)}"
-                if not records:
+                if records:
+                    self._check_container_goal(pod, spec, records[-1], what)
+                elif spec["image"] != MISSING_IMAGE:
                     raise Violation(f"Your kubelet never starts {what}.")
-                self._check_container_goal(pod, spec, records[-1], what)
             phase, expected = pod["status"]["phase"], compute_phase(self.cluster, pod)
             if phase != expected:
                 raise Violation(f"The phase of pod {name_of(pod)} is {phase}, not {expected}.")
@@ -241,13 +333,14 @@ class KubeletTrial(ClusterTrial):
                 raise Violation(f"Your kubelet never stops {what}, whose liveness probe fails.")
             is_ready = find_status(pod, spec["name"]).get("ready", False)
             if is_ready != self._should_be_ready(spec, last):
-                wrong = "keeps reporting {} as ready" if is_ready else "never reports {} as ready"
+                wrong = "keeps reporting {} as ready" if is_ready else "does not report {} as ready"
                 raise Violation(f"Your kubelet {wrong.format(what)}.")
         elif should_restart(pod, spec, last.exit_code):
             waited = (self.cluster.world.now - last.finished_ns) / SECOND
-            if waited > compute_backoff(last.attempt) + 2:
+            if waited > compute_backoff(last.attempt) + RESTART_SLACK_SECONDS:
                 raise Violation(
-                    f"Your kubelet has not restarted {what}, which exited {waited:.0f} s ago."
+                    f"Your kubelet has not restarted {what}, which exited {waited:.0f} s ago, "
+                    f"although {describe_backoff(last.attempt)}."
                 )
 
     def compare_beliefs(self, event: int) -> list[Belief]:
@@ -265,14 +358,14 @@ class KubeletTrial(ClusterTrial):
                     actual = f"{records[-1].state}, restartCount {records[-1].attempt}"
                 subject = f"Container {name_of(pod)}/{spec['name']}"
                 beliefs.append(Belief(subject, f"{state}, restartCount {restarts}", actual))
-                if records and "readinessProbe" in spec:
-                    beliefs += self._compare_probes(past, status, records[-1], name_of(pod))
+                if records and "livenessProbe" in spec:
+                    beliefs += self._compare_probes(past, spec, status, records[-1], name_of(pod))
         return beliefs
 
     def _compare_probes(
-        self, past: Cluster, status: Obj, record: ContainerStatus, pod: str
+        self, past: Cluster, spec: Obj, status: Obj, record: ContainerStatus, pod: str
     ) -> list[Belief]:
-        results: dict[str, list[str]] = {"readiness": [], "liveness": []}
+        results: dict[str, list[str]] = {kind: [] for kind in KINDS if f"{kind}Probe" in spec}
         for event in past.trace[self.first_event :]:
             if "in_a_row" in event.detail and event.detail.get("container_id") == record.id:
                 outcome = "fail" if event.detail["outcome"] == "failure" else "pass"
@@ -292,8 +385,8 @@ def _create(name: str, pause: float = 4) -> Step:
 ONE_SHOTS = [_create(name) for name in ("task", "broken-task", "pair")]
 SERVER, WEB = _create("server", 2), _create("web", 6)
 KILL = {pod: Step("kill_container", pod, pause=3) for pod in ("server", "web")}
+KILL_HELPER = Step("kill_container", "server", "helper", pause=3)
 RESTARTING = [_create("job"), _create("broken-job", 20), _create("quitter", 20), KILL["server"]]
-KINDS = ("readiness", "liveness")
 BREAK = {kind: Step("break_probe", kind, pause=9) for kind in KINDS}
 DISTURB = {kind: Step("disturb_probe", kind, pause=3) for kind in KINDS}
 FIX = Step("fix_probe", "readiness", pause=3)
@@ -307,8 +400,10 @@ STAGES = (
         KubeletTrial,
         lambda rng: draw_steps(rng, [SERVER, *ONE_SHOTS], 2, 3),
         runs=1,
-        examples=[[SERVER], ONE_SHOTS[:2], [_create("pair", 8)]],
-        hint="A pod is finished only when all of its containers have exited for good.",
+        examples=[[SERVER], ONE_SHOTS[:2], [_create("pair", 8)], [_create("stuck")]],
+        hint="Start every waiting container, and list the running ones as ready. A pod is Pending "
+        "while any container is waiting, and it is finished only when all have exited for good. "
+        "Any exit code other than 0 is a failure.",
     ),
     Stage(
         "Restart containers, with backoff",
@@ -317,11 +412,13 @@ STAGES = (
         runs=2,
         examples=[
             [SERVER, KILL["server"], _create("job")],
-            [_create("quitter", 50)],
-            [RESTARTING[1]],
+            [SERVER, KILL["server"], KILL_HELPER, RESTARTING[1]],
+            # This is long enough for the backoff to reach its limit.
+            [_create("quitter", 640)],
         ],
         hint="Follow the restartPolicy. Restart at once the first time, and then wait 10 s, 20 s, "
-        "40 s and so on after each exit.",
+        "40 s and so on, up to 300 s, after each exit. Each container of each pod has its own "
+        "backoff, and the pod stays Running while it waits.",
     ),
     Stage(
         "Act on probes",
@@ -332,8 +429,11 @@ STAGES = (
             [WEB, BREAK["readiness"], FIX],
             [WEB, BREAK["liveness"]],
             [WEB, *DISTURB.values(), *DISTURB.values()],
+            [_create("api", 3), Step("break_probe", "liveness", "api", pause=8)],
         ],
-        hint="Count the failures in a row for each probe, and start again for each container ID.",
+        hint="In on_probe, count the failures in a row for each container ID and kind of probe, "
+        "and reset the count after a success. Act as soon as the count reaches that probe's "
+        "failureThreshold. Only a failed liveness probe stops a container.",
     ),
     Stage(
         "Survive your own restart",
@@ -348,9 +448,11 @@ STAGES = (
             [WEB, CRASH],
             [WEB, BREAK["readiness"], CRASH],
             [SERVER, FAULTS[2], KILL["server"]],
+            [WEB, Step("delay", 0.5), KILL["web"]],
         ],
         hint="Your memory is empty after a restart. The runtime knows which containers exist, and "
-        "the pod's status says which of them were ready.",
+        "the pod's status says which of them were ready. Trust that status only for the same "
+        "container ID, and only until a probe succeeds or reaches its failureThreshold.",
     ),
 )
 

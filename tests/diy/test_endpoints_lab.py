@@ -8,13 +8,13 @@ from tests.diy.sweep import assert_caught, assert_passes, mutate
 WRONG = {
     "ignores namespaces": ("lists pod staging/", ("same_namespace and ", "")),
     "matches any one label": (
-        "not one of its live pods",
+        "does not match the selector",
         (
             'diy.matches(service["spec"]["selector"], pod)',
             'bool(service["spec"]["selector"].items() & pod["metadata"]["labels"].items())',
         ),
     ),
-    "keeps finished pods": ("not one of its live pods", ('("Succeeded", "Failed")', "()")),
+    "keeps finished pods": ("has the phase Failed", ('("Succeeded", "Failed")', "()")),
     "takes Running for ready": (
         "ready=True",
         ("serving = is_ready(pod)", 'serving = pod["status"]["phase"] == "Running"'),
@@ -22,8 +22,38 @@ WRONG = {
     "drops unready pods": ("is missing", ("and is_reachable(pod):", "and is_ready(pod):")),
     "keeps terminating pods ready": ("ready=True", ("(serving and not terminating)", "serving")),
     "copies ready to serving": ("serving=False", ('"serving": serving', '"serving": ready')),
-    "forgets the old labels": ("not one of its live pods", ("in (old, new)", "in [new or old]")),
+    "forgets the old labels": ("does not match the selector", ("in (old, new)", "in [new or old]")),
     "rebuilds every Service": ("never selected", ("def find_services", "def unused")),
+}
+
+FIND = "        versions = ["
+# Mistakes that a fixed example story catches, with the stage that it belongs to.
+WRONG_IN_STAGE = {
+    "assumes the default namespace": (
+        1,
+        "Service staging/web",
+        ('service["metadata"]["namespace"] ==', '"default" =='),
+    ),
+    "keeps Succeeded pods": (1, "phase Succeeded", ('("Succeeded", "Failed")', '("Failed",)')),
+    "drops Pending pods": (
+        1,
+        "web-init is missing",
+        ('not in ("Succeeded", "Failed")', '== "Running"'),
+    ),
+    "returns nothing": (1, "must return a list", ("return endpoints", "pass")),
+    "takes Unknown for ready": (2, "ready=True", ('== "True"', '!= "False"')),
+    "never publishes terminating pods": (
+        3,
+        "ready=False",
+        ("always_ready or (serving and", "(always_ready or serving) and ("),
+    ),
+    "ignores deletions": (
+        4,
+        "no longer exists",
+        (FIND, f"        if new is None:\n            return []\n{FIND}"),
+    ),
+    "forgets the new labels": (4, "web-3 is missing", ("in (old, new)", "in [old or new]")),
+    "finds only one Service": (4, "ready=True", ("in versions)]", "in versions)][:1]")),
 }
 
 
@@ -69,6 +99,30 @@ class Remembering(diy.EndpointsController):
 def test_a_wrong_solution_is_caught(name):
     words, *edits = WRONG[name]
     assert_caught(mutate("endpoints", *edits), words)
+
+
+@pytest.mark.parametrize("name", WRONG_IN_STAGE)
+def test_an_example_story_catches_a_wrong_solution(name):
+    stage, words, edit = WRONG_IN_STAGE[name]
+    result = diy.test(mutate("endpoints", edit), stage=stage)
+    assert not result.passed
+    assert words in result.violation, result
+
+
+def test_a_wrong_result_from_find_services_fails_only_the_last_stage():
+    result = diy.test(mutate("endpoints", ("in (old, new)", "in ()")))
+    assert "✗ Stage 4" in str(result)
+    assert "find_services" in result.hint
+
+
+def test_a_condition_that_is_none_counts_as_false():
+    program = mutate(
+        "endpoints",
+        ('"publishNotReadyAddresses", False', '"publishNotReadyAddresses"'),
+        ("always_ready or ", ""),
+        ("not terminating)", "not terminating) or always_ready"),
+    )
+    diy.test(program, stage=3).assert_passed()
 
 
 @pytest.mark.parametrize("program", [diy.get_lab("endpoints").solution, Remembering])

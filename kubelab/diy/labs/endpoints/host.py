@@ -36,7 +36,7 @@ class EndpointsController(Program):
         Returns:
             A dictionary for each endpoint. `pod` is the pod, which must have an IP address. The
             conditions `ready` (default True), `serving` (default: the same as `ready`) and
-            `terminating` (default False) are optional.
+            `terminating` (default False) are optional. A condition that is None counts as False.
         """
         raise NotImplementedError
 
@@ -71,11 +71,12 @@ def _convert_endpoints(result: object) -> list[tuple[Obj, dict[str, bool]]]:
         for name, value in item.items():
             if name not in ("pod", *CONDITIONS):
                 raise ValueError(f"returned the key {name!r}; use pod, {', '.join(CONDITIONS)}")
-            if name != "pod" and not isinstance(value, bool):
+            # An expression such as `serving or spec.get(key)` yields None when it means False.
+            if name != "pod" and value is not None and not isinstance(value, bool):
                 raise TypeError(f"must set {name} to True or False, got {describe_value(value)}")
         ready = item.get("ready", True)
         defaults = {"ready": ready, "serving": ready, "terminating": False}
-        endpoints.append((pod, {name: item.get(name, defaults[name]) for name in CONDITIONS}))
+        endpoints.append((pod, {name: bool(item.get(name, defaults[name])) for name in CONDITIONS}))
     return endpoints
 
 
@@ -90,6 +91,10 @@ def _convert_services(result: object) -> list[str]:
 
 class EndpointsLoop(HostedController, EndpointSliceController):
     """Calls the student's class, and publishes its endpoints."""
+
+    # Whether to ignore the result of `find_services`. The method is still called, because it may
+    # maintain state that `build_endpoints` needs.
+    rebuilds_all = False
 
     def follow(self) -> None:
         self.triggers = {}
@@ -108,7 +113,7 @@ class EndpointsLoop(HostedController, EndpointSliceController):
         keys = self.process.call_program(
             "find_services", old, new, list(services), convert=_convert_services
         )
-        if keys is FAILED:
+        if keys is FAILED or self.rebuilds_all:
             keys = list(map(key_of, services))
         self.process.note(changed_pod=key_of(new or old), rebuilds=keys)
         for key in keys:

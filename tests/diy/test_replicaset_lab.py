@@ -32,6 +32,59 @@ WRONG = {
     ),
 }
 
+# Mistakes that one stage must catch by itself: the stage, the expected words, and the edits.
+WRONG_IN_STAGE = {
+    "never scales to 0": (
+        1,
+        "wants 0 pods",
+        ('replicaset["spec"]["replicas"]', '(replicaset["spec"]["replicas"] or 1)'),
+    ),
+    "counts succeeded pods": (2, "still has 1 active", ('("Succeeded", "Failed")', '("Failed",)')),
+    "adopts a pod without counting it": (
+        3,
+        "never wanted more than 2",
+        ("self.adopt_pod(pod)\n                members.append(pod)", "self.adopt_pod(pod)"),
+    ),
+    "counts an orphan without adopting it": (
+        3,
+        "ReplicaSet web needed",
+        ("self.adopt_pod(pod)", "pass"),
+    ),
+    "compares owners by name": (
+        3,
+        "ReplicaSet web needed",
+        ('["uid"]', '["name"]'),
+    ),
+    "ignores owners of other kinds": (
+        3,
+        "belongs to StatefulSet web",
+        ('owner.get("controller")', 'owner["kind"] == "ReplicaSet"'),
+        # Deleting the newest pod first makes web-0 the victim.
+        ('lambda pod: pod["metadata"]["name"]', 'lambda pod: pod["metadata"]["creationTimestamp"]'),
+    ),
+    "matches only one label": (
+        3,
+        "ReplicaSet canary no longer selects",
+        ('replicaset["spec"]["selector"]', '{"matchLabels": {"app": "web"}}'),
+    ),
+    "waits only 10 seconds for a new pod": (
+        4,
+        "never wanted more than 3",
+        ("EXPECTATION_SECONDS = 30", "EXPECTATION_SECONDS = 10"),
+    ),
+    "never repeats a lost deletion": (
+        4,
+        "wants 1 pod, but it still has 2",
+        ("self.expected = {}", "self.expected, self.deleted = {}, set()"),
+        (
+            "self.delete_pod(pod)",
+            'if pod["metadata"]["uid"] not in self.deleted:\n'
+            '                    self.deleted.add(pod["metadata"]["uid"])\n'
+            "                    self.delete_pod(pod)",
+        ),
+    ),
+}
+
 
 class Patient(diy.ReplicaSetController):
     """Tracks no pods. After each change, it waits until the cache must have caught up."""
@@ -40,19 +93,20 @@ class Patient(diy.ReplicaSetController):
         self.quiet_until = {}
 
     def reconcile(self, replicaset, pods):
-        name = replicaset["metadata"]["name"]
-        if self.now < self.quiet_until.get(name, 0):
-            self.retry_after(self.quiet_until[name] - self.now)
+        uid = replicaset["metadata"]["uid"]
+        if self.now < self.quiet_until.get(uid, 0):
+            self.retry_after(self.quiet_until[uid] - self.now)
             return
         count = 0
         for pod in pods:
-            if pod["metadata"].get("deletionTimestamp") or pod["status"]["phase"] == "Failed":
+            is_finished = pod["status"]["phase"] in ("Succeeded", "Failed")
+            if is_finished or pod["metadata"].get("deletionTimestamp"):
                 continue
-            owners = [owner["name"] for owner in pod["metadata"].get("ownerReferences", [])]
+            owners = [owner["uid"] for owner in pod["metadata"].get("ownerReferences", [])]
             if not diy.matches(replicaset["spec"]["selector"], pod):
-                if name in owners:
+                if uid in owners:
                     self.release_pod(pod)
-            elif owners in ([], [name]):
+            elif owners in ([], [uid]):
                 count += 1
                 if count > replicaset["spec"]["replicas"]:
                     self.delete_pod(pod)
@@ -61,7 +115,7 @@ class Patient(diy.ReplicaSetController):
         for _ in range(replicaset["spec"]["replicas"] - count):
             self.create_pod(replicaset)
         if count != replicaset["spec"]["replicas"]:
-            self.quiet_until[name] = self.now + 21
+            self.quiet_until[uid] = self.now + 21
             self.retry_after(21)
 
 
@@ -69,6 +123,14 @@ class Patient(diy.ReplicaSetController):
 def test_a_wrong_solution_is_caught(name):
     words, *edits = WRONG[name]
     assert_caught(mutate("replicaset", *edits), words)
+
+
+@pytest.mark.parametrize("name", WRONG_IN_STAGE)
+def test_a_stage_catches_a_wrong_solution(name):
+    stage, words, *edits = WRONG_IN_STAGE[name]
+    result = diy.test(mutate("replicaset", *edits), stage=stage)
+    assert not result.passed
+    assert words in result.violation, result
 
 
 @pytest.mark.parametrize("program", [diy.get_lab("replicaset").solution, Patient])

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import Any
 
-from kubelab.api.objects import Obj, controller_of, get, labels_of, name_of
+from kubelab.api.objects import Obj, controller_of, labels_of, name_of
 from kubelab.cluster import Cluster
 from kubelab.controllers.util.pods import is_active, is_terminating
 from kubelab.diy.cluster_trial import ClusterTrial, Lister, draw_steps
@@ -17,6 +17,7 @@ from kubelab.diy.search import Stage, Step, Violation
 from kubelab.sim.plurals import format_count
 
 REPLICASETS = "/apis/apps/v1/namespaces/default/replicasets"
+STATEFULSETS = "/apis/apps/v1/namespaces/default/statefulsets"
 WEB = {"app": "web"}
 
 
@@ -32,7 +33,9 @@ def build_replicaset(name: str, replicas: int, labels: dict[str, str]) -> dict[s
 
 
 def get_owner_name(pod: Obj) -> str:
-    return str(get(controller_of(pod), "name", default=""))
+    """Return the name of a pod's owner, preceded by its kind unless it is a ReplicaSet."""
+    owner = controller_of(pod)
+    return f"{owner['kind']} {owner['name']}".removeprefix("ReplicaSet ") if owner else ""
 
 
 def is_selected(replicaset: Obj, pod: Obj) -> bool:
@@ -94,6 +97,18 @@ class ReplicaSetTrial(ClusterTrial):
         self.send("PATCH", f"{PODS}/{name}", {"spec": {"activeDeadlineSeconds": 1}})
         return f"Make pod {name} fail, so that its phase becomes Failed."
 
+    def complete_pod(self) -> str | None:
+        if not (name := self._take_pod()):
+            return None
+        self.send("PATCH", f"{PODS}/{name}/status", {"status": {"phase": "Succeeded"}})
+        return f"Set the phase of pod {name} to Succeeded."
+
+    def orphan_pod(self) -> str | None:
+        if not (name := self._take_pod()):
+            return None
+        self.send("PATCH", f"{PODS}/{name}", {"metadata": {"ownerReferences": None}})
+        return f"Remove the owner reference from pod {name}."
+
     def relabel_pod(self) -> str | None:
         if not (name := self._take_pod()):
             return None
@@ -113,6 +128,20 @@ class ReplicaSetTrial(ClusterTrial):
         self.send("POST", REPLICASETS, build_replicaset("canary", 2, {**WEB, "track": "canary"}))
         return "Create ReplicaSet canary with 2 replicas, whose pods also have the label app=web."
 
+    def remove_track_label(self) -> str | None:
+        pods = self.list_objects("Pod")
+        name = next((name_of(pod) for pod in pods if get_owner_name(pod) == "canary"), "")
+        if not name:
+            return None
+        # Once `canary` releases this pod, `web` adopts it like any other stray.
+        self.strays.append(name)
+        self.send("PATCH", f"{PODS}/{name}", {"metadata": {"labels": {"track": None}}})
+        return f"Remove the label track=canary from pod {name}, which keeps the label app=web."
+
+    def create_statefulset(self) -> str:
+        self.send("POST", STATEFULSETS, {**build_replicaset("web", 1, WEB), "kind": "StatefulSet"})
+        return "Create a StatefulSet that is also named web, whose pod web-0 has the label app=web."
+
     def check(self) -> None:
         pods = self.list_objects("Pod")
         deleted = [
@@ -121,6 +150,11 @@ class ReplicaSetTrial(ClusterTrial):
             if is_terminating(pod) and name_of(pod) not in (*self.deleted, *self.removed)
         ]
         self.deleted |= dict.fromkeys(map(name_of, deleted))
+        for pod in deleted:
+            if (owner := get_owner_name(pod)) and owner not in self.wanted:
+                raise Violation(
+                    f"Your controller deleted pod {name_of(pod)}, which belongs to {owner}."
+                )
         for pod in pods:
             # A stray that was adopted and then relabeled has another label, but was rightly owned.
             if name_of(pod) in self.strays and labels_of(pod) == {"app": "db"}:
@@ -195,24 +229,46 @@ STAGES = (
         ReplicaSetTrial,
         lambda rng: draw_steps(rng, BASIC, 2, 4),
         runs=3,
-        examples=[[Step("scale", 4, pause=2), Step("scale", 1, pause=2), BASIC[-1]]],
-        hint="Compare spec.replicas with the number of pods that are not already being deleted.",
+        examples=[
+            [Step("scale", 4, pause=2), Step("scale", 1, pause=2), BASIC[-1]],
+            [Step("scale", 0)],
+            [LINGER],
+        ],
+        hint="Compare spec.replicas, which can be 0, with the number of pods that are not already "
+        "being deleted. A pod that is still Pending counts too.",
     ),
     Stage(
         "Act on the current state",
         ReplicaSetTrial,
         lambda rng: draw_steps(rng, [*BASIC, LINGER, FAIL, STOP, CRASH], 2, 5),
         runs=4,
-        examples=[[LINGER], [FAIL], [STOP, BASIC[-1], Step("scale", 3)], [CRASH]],
-        hint="Count the pods afresh in every call. Terminating and finished pods do not count.",
+        examples=[
+            [FAIL],
+            [Step("complete_pod", pause=1)],
+            [STOP, BASIC[-1], Step("scale", 3)],
+            [CRASH],
+        ],
+        hint="Count the pods afresh in every call, because your memory can be lost. A pod does not "
+        "count if it is terminating, or if its phase is Succeeded or Failed.",
     ),
     Stage(
         "Respect ownership",
         ReplicaSetTrial,
         lambda rng: draw_steps(rng, [*BASIC, *STRAYS, CANARY, RELABEL, CRASH], 3, 5),
         runs=4,
-        examples=[[STRAYS[1]], [CANARY], [STRAYS[0]], [RELABEL]],
-        hint="A pod counts only if the ReplicaSet both owns it and selects it.",
+        examples=[
+            [STRAYS[1]],
+            [CANARY],
+            [STRAYS[0]],
+            [RELABEL],
+            [Step("orphan_pod", pause=2)],
+            [CANARY, Step("remove_track_label", pause=2)],
+            [Step("create_statefulset", pause=2)],
+        ],
+        hint="A pod counts if the ReplicaSet both owns it and selects it. Adopt a selected pod "
+        "that has no owner, and count it in the same call. Release a pod that is no longer "
+        "selected. Compare owners by uid, because an object of another kind can have the same "
+        "name.",
     ),
     Stage(
         "Cope with a stale cache",
@@ -226,9 +282,14 @@ STAGES = (
             [Step("delay", 2), Step("scale", 3, pause=3), Step("scale", 4)],
             [Step("delay", 2), Step("scale", 3, pause=0.3), Step("disconnect", 5, pause=5)],
             [Step("scale", 6, pause=3), Step("delay", 2), Step("scale", 2, pause=0.3), STRAYS[1]],
+            [Step("delay", 2), Step("scale", 1, pause=0.3), Step("disconnect", 5, pause=5)],
+            # The new pod reaches the cache after 18 of the 20 seconds that the notebook allows.
+            # The pause gives a duplicate request time to reach the API server.
+            [Step("delay", 9), Step("scale", 3, pause=20)],
         ],
-        hint="The cache may not show the pods that you just created, so remember them. A request "
-        "can also get lost, so do not wait for them forever.",
+        hint="The cache can take 20 seconds to show your own requests. Remember the pods that you "
+        "created for each ReplicaSet, and choose the same pods each time that you scale down. Any "
+        "request can get lost, so use retry_after to check on it, and repeat it if necessary.",
     ),
 )
 

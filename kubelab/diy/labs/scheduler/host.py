@@ -41,6 +41,10 @@ class Scheduler(Program):
     def on_change(self, old: Manifest | None, new: Manifest | None) -> None:
         """React to a change to a pod or a node, after the cache has been updated.
 
+        When your scheduler starts or restarts, this is called with `old=None` for every existing
+        node and then for every existing pod, before the first call to `schedule`. An informer
+        reports its initial list in the same way.
+
         Args:
             old: The previous version of the object, or None if it is new.
             new: The current version, or None if it was deleted.
@@ -82,6 +86,10 @@ class SchedulerHost(Host, built_in.Scheduler):  # type: ignore[misc]  # Both def
         if synced and not self.running and (self.leading or not self.elects):
             self.running = True
             self.queue_pending()
+            # These objects arrived before this process became the leader. The queued pods are
+            # placed in later events, so the student's class sees all of the objects first.
+            for obj in (*self.informers["nodes"], *self.informers["pods"]):
+                self._report_change(None, obj)
 
     def _is_pending(self, pod: Obj | None) -> bool:
         if pod is None or pod["kind"] != "Pod":
@@ -99,6 +107,9 @@ class SchedulerHost(Host, built_in.Scheduler):  # type: ignore[misc]  # Both def
             self.in_progress.pop(uid_of(old), None)
         if new is not None and not (is_same and self._is_pending(old)):
             self._queue_pod(new)
+        self._report_change(old, new)
+
+    def _report_change(self, old: Obj | None, new: Obj | None) -> None:
         if self.program.on_change is not Scheduler.on_change:  # type: ignore[attr-defined]
             self.call_program("on_change", old, new)
 

@@ -9,6 +9,10 @@ SOLUTION = diy.get_lab("dns").solution
 IGNORES_NAMESPACE = ('f"{labels[-1]}/{labels[-2]}"', 'f"default/{labels[-2]}"')
 # Each wrong solution has the stage that it must fail, and the edits that produce it.
 WRONG = {
+    "forgets NodePort Services": (
+        1,
+        ("if not addresses:", 'if not addresses or service["spec"]["type"] != "ClusterIP":'),
+    ),
     "ignores the namespace": (1, IGNORES_NAMESPACE),
     "remembers Services forever": (
         1,

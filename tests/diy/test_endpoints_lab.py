@@ -29,6 +29,15 @@ WRONG = {
 FIND = "        versions = ["
 # Mistakes that a fixed example story catches, with the stage that it belongs to.
 WRONG_IN_STAGE = {
+    "misses a move from one Service to another": (
+        4,
+        "web-3",
+        (
+            "        versions = [pod for pod in (old, new) if pod is not None]",
+            "        was_member = old and any(selects(service, old) for service in services)\n"
+            "        versions = [old] if was_member else [new or old]",
+        ),
+    ),
     "assumes the default namespace": (
         1,
         "Service staging/web",

@@ -31,6 +31,11 @@ WRONG = {
 
 # Mistakes that a fixed story catches on every seed: the stage, the expected words and the edits.
 WRONG_IN_STAGE = {
+    "waits forever for a first Lease": (
+        1,
+        "never creates a Lease",
+        ("return self.now -", "return renewed is not None and self.now -"),
+    ),
     "has too long a grace period": (1, "at most 60 s", ("SECONDS = 40", "SECONDS = 65")),
     "expects every node to have a Lease": (1, "KeyError", (" if name in leases else None", "")),
     "marks a node that has no Lease yet": (

@@ -18,6 +18,21 @@ APPENDS = (
 )
 # Each wrong solution has the stage that it must fail, words from the violation, and its edits.
 WRONG = {
+    "forgets NodePort Services": (
+        3,
+        "default/public",
+        ('"None") != "None":', '"None") != "None" and service["spec"]["type"] == "ClusterIP":'),
+    ),
+    "stops at a slice that lacks the port": (
+        3,
+        "does not reach",
+        (
+            '        for port in endpoint_slice["ports"]:',
+            '        if port_name not in [port["name"] for port in endpoint_slice["ports"]]:\n'
+            "            break\n"
+            '        for port in endpoint_slice["ports"]:',
+        ),
+    ),
     "keeps the Service's port": (1, "does not reach", ("{port['port']}", "8080")),
     "never removes a rule": (
         1,

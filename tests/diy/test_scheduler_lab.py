@@ -39,6 +39,14 @@ MATCHES = 'diy.matches(pod["spec"].get("nodeSelector", {}), node)'
 SELECTOR = 'pod["spec"].get("nodeSelector", {})'
 # Mistakes that a fixed story catches on every seed: the stage, the expected words, and the edits.
 WRONG_IN_STAGE = {
+    "takes a pod's namesake for the pod itself": (
+        3,
+        "has only 1 CPU free",
+        (
+            "if name in free and",
+            'if other["metadata"]["name"] != pod["metadata"]["name"] and name in free and',
+        ),
+    ),
     "needs more than an exact fit for memory": (
         1,
         "still pending",

@@ -83,6 +83,10 @@ class LookupTrial(AuditedTrial):
         is_deleted = self.send("DELETE", f"{NAMESPACES}/shop/services/cart")
         return "Delete the Service cart in the namespace shop." if is_deleted else None
 
+    def expose_service(self) -> str:
+        self.send("PATCH", f"{NAMESPACES}/default/services/web", {"spec": {"type": "NodePort"}})
+        return "Change the type of the Service web to NodePort. It keeps its ClusterIP."
+
     def add_unready_pod(self) -> str | None:
         is_created = create_database_pod(self.cluster, "db-2", is_ready=False)
         return "Add the pod db-2, which never becomes ready." if is_created else None
@@ -139,7 +143,7 @@ LAB = Lab(
             LookupTrial,
             lambda rng: draw_steps(rng, [*EXISTING, RECREATE]),
             runs=3,
-            examples=[[*EXISTING, RECREATE, WEB]],
+            examples=[[*EXISTING, RECREATE, WEB], [Step("expose_service", pause=0.1), WEB]],
             hint="The first label is the Service and the second is its namespace. The answer is "
             "the ClusterIP, whether or not the Service has pods. Services change, so look them up "
             "for every query.",
@@ -184,8 +188,8 @@ LAB = Lab(
             ],
             hint="A name with a label in front of the Service's name exists only if a ready "
             "endpoint in one of the slices has exactly that hostname, and it has only an A record. "
-            "For a Service of type ExternalName, return only the CNAME record, whatever type the "
-            "client asked for. kubelab follows the alias and adds the addresses of its target.",
+            "For a Service of type ExternalName, return only the CNAME record, for A and AAAA "
+            "queries too. kubelab follows the alias and adds the addresses of its target.",
         ),
     ),
 )

@@ -161,6 +161,11 @@ class SelectionTrial(ClusterTrial):
         self.send("PATCH", f"{PODS}/{name_of(pod)}", {"metadata": {"labels": WEB}})
         return f"Change the label of pod {name_of(pod)} from tier=back to tier=front."
 
+    def create_back_service(self) -> str:
+        selector = {**WEB, "tier": "back"}
+        self.send("POST", "/api/v1/namespaces/default/services", build_service("back", selector))
+        return f"Create Service back with the selector {format_labels(selector)}."
+
     def _find_member(self) -> Obj | None:
         pods = self.list_objects("Pod", "default")
         return next((pod for pod in pods if is_active(pod) and matches(WEB, pod)), None)
@@ -350,6 +355,7 @@ STAGES = (
             [FINISH],
             [TERMINATE],
             [LOOKALIKE, Step("relabel_lookalike", pause=1)],
+            [Step("create_back_service", pause=1), LOOKALIKE, Step("relabel_lookalike", pause=1)],
             [Step("create_service", "default", "web-internal", pause=1), TOGGLE],
             [STAGING_SERVICE, FOREIGN],
             [Step("remove_pod_silently")],

@@ -230,6 +230,8 @@ class DetectionTrial(ClusterTrial):
         raise Violation(f"Your controller evicted pod {pod}, although {why}.")
 
     def check_goal(self) -> None:
+        if self.marked.get("node-4") is False:
+            raise Violation("node-4 never creates a Lease, but it is never marked as unreachable.")
         for name in NODES:
             is_off = name in self.powered_off
             if is_off and not self.marked[name]:

@@ -41,6 +41,10 @@ EXTRA_SERVICES: dict[str, tuple[str, dict[str, Any]]] = {
             "ports": [WEB_PORT, {"name": "stats", "port": 8125, "protocol": "UDP"}],
         },
     ),
+    "public": (
+        "of type NodePort, which also has a ClusterIP",
+        {"type": "NodePort", "selector": {"app": "web"}, "ports": [WEB_PORT]},
+    ),
     "manual": ("which has no selector and no EndpointSlices", {"ports": [{"port": 80}]}),
     "dual": (
         "which has the port 53 for both TCP and UDP",
@@ -135,6 +139,17 @@ class RoutingTrial(AuditedTrial):
             "Give the Service multi a second EndpointSlice, whose ports have other numbers and "
             "are in another order."
         )
+
+    def add_slice_without_port(self) -> str | None:
+        body = {
+            "metadata": {"name": "added", "labels": {"kubernetes.io/service-name": "web"}},
+            "addressType": "IPv4",
+            "ports": [{"name": "metrics", "port": 9100}],
+            "endpoints": [{"addresses": ["10.244.9.7"]}],
+        }
+        is_created = self.send("POST", SLICES, body)
+        sentence = "Give the Service web a second EndpointSlice, which lacks the port http."
+        return sentence if is_created else None
 
     def change_port(self) -> str | None:
         body = {"spec": {"ports": [{**WEB_PORT, "port": 9090}]}}
@@ -277,6 +292,7 @@ LAB = Lab(
                 [DELETE],
                 [scale(0)],
                 [Step("change_port")],
+                [create_service("public"), Step("add_slice_without_port")],
                 [create_service("multi"), Step("add_slice_with_other_ports")],
                 [
                     *map(create_service, ("manual", "dual")),

@@ -116,12 +116,12 @@ class SchedulerTrial(ClusterTrial):
         self.send("POST", PODS, build_sized_pod(name, cpu, gib, **spec))
         return f"Create {name}, which requests {cpu} CPU and {gib}Gi{words}."
 
-    def create_pod_with_same_name(self) -> str:
-        pod = build_sized_pod("pod-1", 1, 1, "kube-public", nodeSelector={"disk": "ssd"})
+    def create_pod_with_same_name(self, cpu: int = 1) -> str:
+        pod = build_sized_pod("pod-1", cpu, 1, "kube-public", nodeSelector={"disk": "ssd"})
         self.send("POST", "/api/v1/namespaces/kube-public/pods", pod)
         return (
-            "Create a pod named pod-1 in the namespace kube-public, which requests 1 CPU and 1Gi, "
-            "with the nodeSelector disk=ssd."
+            f"Create a pod named pod-1 in the namespace kube-public, which requests {cpu} CPU and "
+            "1Gi, with the nodeSelector disk=ssd."
         )
 
     def bind_foreign_pod(self, cpu: int, node: str) -> str:
@@ -277,6 +277,7 @@ STAGES = (
             [_create(3, 1), FAULTS[0], _create(3, 1)],
             [DELAYS[1], *[_create(cpu, 1, "ssd", pause=0.1) for cpu in (2, 1, 2)]],
             [_create(3, 1), Step("create_pod_with_same_name", pause=1), _create(2, 1, "ssd")],
+            [_create(3, 1, "ssd", pause=1), Step("create_pod_with_same_name", 3, pause=1)],
             [_create(1, 1), Step("bind_foreign_pod", 3, "node-2", pause=1), _create(2, 1, "ssd")],
         ],
         hint="A pod that you have just placed has no nodeName in the cache yet. Count it anyway, "

@@ -43,7 +43,18 @@ if sys.platform == "emscripten":
     collect_ignore_glob = NATIVE_ONLY
 
 # These folders run whole clusters for a long time, and take four fifths of the suite's time.
-LONG = ("bench", "fuzz", "kubeadm", "learn", "nodes", "practice", "stories", "timelines", "views")
+LONG = (
+    "bench",
+    "diy",
+    "fuzz",
+    "kubeadm",
+    "learn",
+    "nodes",
+    "practice",
+    "stories",
+    "timelines",
+    "views",
+)
 LONG_SHARE_FACTOR = 4
 
 

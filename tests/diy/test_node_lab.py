@@ -103,7 +103,8 @@ class ByTimestamps(diy.NodeController):
         unknown = []
         for node in nodes:
             lease = leases.get(node["metadata"]["name"])
-            if lease and self.now - self.parse_time(lease["spec"]["renewTime"]) > 50:
+            last = lease["spec"]["renewTime"] if lease else node["metadata"]["creationTimestamp"]
+            if self.now - self.parse_time(last) > 50:
                 self.mark_unreachable(node)
             conditions = {row["type"]: row["status"] for row in node["status"]["conditions"]}
             if conditions["Ready"] == "Unknown":

@@ -100,8 +100,10 @@ def test_progress_is_shown_on_a_terminal_and_then_erased(monkeypatch):
     terminal = io.StringIO()
     terminal.isatty = lambda: True
     monkeypatch.setattr(sys, "stderr", terminal)
-    diy.test(diy.get_lab("scheduler").solution, stage=1, runs=1)
-    assert "Stage 1: Find a node with room (run 3 of 3)" in terminal.getvalue()
+    (stage,) = diy.test(diy.get_lab("scheduler").solution, stage=1, runs=1).stages
+    assert (
+        f"Stage 1: Find a node with room (run {stage.runs} of {stage.runs})" in terminal.getvalue()
+    )
     assert terminal.getvalue().endswith("\r\x1b[K")
 
 

@@ -355,10 +355,10 @@ STAGES = (
             [FINISH],
             [TERMINATE],
             [LOOKALIKE, Step("relabel_lookalike", pause=1)],
-            [Step("create_back_service", pause=1), LOOKALIKE, Step("relabel_lookalike", pause=1)],
             [Step("create_service", "default", "web-internal", pause=1), TOGGLE],
             [STAGING_SERVICE, FOREIGN],
             [Step("remove_pod_silently")],
+            [Step("create_back_service", pause=1), LOOKALIKE, Step("relabel_lookalike", pause=1)],
         ],
         hint="Define find_services, or else every Service is rebuilt. Return all the Services in "
         "the pod's namespace that select either its old or its new version, and no others. When a "

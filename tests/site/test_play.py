@@ -126,6 +126,10 @@ def test_an_image_is_built_deployed_and_shown_without_a_server(visit):
     # Time runs by itself, so the pod starts.
     enter(page, "k rollout status deployment/mine", "successfully rolled out")
     page.wait_for_selector(f"{VIEW} [data-name^='default/mine-']")
+    # The rollout can finish before kube-proxy has written the Service's rules. The preview sends
+    # only one request, so wait until the NodePort works.
+    retry = "until curl -sf $(minikube service mine --url); do sleep 1; done; echo up-$((6 * 7))"
+    enter(page, retry, "up-42")
     page.click("[data-tab=preview]")
     assert page.frame_locator("#page").locator("h1").inner_text() == "My own page"
     assert page.get_attribute("#page", "sandbox") == ""

@@ -113,27 +113,26 @@ class RoutingTrial(AuditedTrial):
         )
         return "Add a web pod that never becomes ready." if is_created else None
 
-    def add_slice(self) -> str | None:
+    def _create_slice(
+        self, name: str, service: str, address: str, ports: list[dict[str, object]]
+    ) -> bool:
+        """Give a Service another EndpointSlice with one endpoint, and return whether it worked."""
         body = {
-            "metadata": {"name": "web-extra", "labels": {"kubernetes.io/service-name": "web"}},
+            "metadata": {"name": name, "labels": {"kubernetes.io/service-name": service}},
             "addressType": "IPv4",
-            "ports": [{"name": "http", "port": 80}],
-            "endpoints": [{"addresses": ["10.244.9.9"]}],
+            "ports": ports,
+            "endpoints": [{"addresses": [address]}],
         }
-        is_created = self.send("POST", SLICES, body)
-        return "Give the Service web a second EndpointSlice." if is_created else None
+        return self._has_object("Service", service) and self.send("POST", SLICES, body)
+
+    def add_slice(self) -> str | None:
+        if not self._create_slice("web-extra", "web", "10.244.9.9", [{"name": "http", "port": 80}]):
+            return None
+        return "Give the Service web a second EndpointSlice."
 
     def add_slice_with_other_ports(self) -> str | None:
-        body = {
-            "metadata": {"name": "multi-extra", "labels": {"kubernetes.io/service-name": "multi"}},
-            "addressType": "IPv4",
-            "ports": [
-                {"name": "stats", "port": 9125, "protocol": "UDP"},
-                {"name": "http", "port": 8000},
-            ],
-            "endpoints": [{"addresses": ["10.244.9.8"]}],
-        }
-        if not (self._has_object("Service", "multi") and self.send("POST", SLICES, body)):
+        ports = [{"name": "stats", "port": 9125, "protocol": "UDP"}, {"name": "http", "port": 8000}]
+        if not self._create_slice("multi-extra", "multi", "10.244.9.8", ports):
             return None
         return (
             "Give the Service multi a second EndpointSlice, whose ports have other numbers and "
@@ -141,15 +140,12 @@ class RoutingTrial(AuditedTrial):
         )
 
     def add_slice_without_port(self) -> str | None:
-        body = {
-            "metadata": {"name": "added", "labels": {"kubernetes.io/service-name": "web"}},
-            "addressType": "IPv4",
-            "ports": [{"name": "metrics", "port": 9100}],
-            "endpoints": [{"addresses": ["10.244.9.7"]}],
-        }
-        is_created = self.send("POST", SLICES, body)
-        sentence = "Give the Service web a second EndpointSlice, which lacks the port http."
-        return sentence if is_created else None
+        # The name sorts first, so that a proxy meets this slice before the one that has the port.
+        if not self._create_slice(
+            "added", "web", "10.244.9.7", [{"name": "metrics", "port": 9100}]
+        ):
+            return None
+        return "Give the Service web a second EndpointSlice, which lacks the port http."
 
     def change_port(self) -> str | None:
         body = {"spec": {"ports": [{**WEB_PORT, "port": 9090}]}}

@@ -109,7 +109,7 @@ class DNSHost(EmbeddingHost, CoreDNS):
             self.note(log=(*self.world.detail.get("log", ()), line))
             return PluginReply("SERVFAIL")
         believed, actual = describe_reply(reply), describe_reply(expected)
-        self.note(act=f"answers the {type_} query for {name}: {believed}")
+        self.note(act=f"answers the {type_} query for {name.rstrip('.')}: {believed}")
         if believed != actual:
             text = f"The answer to the {type_} query for {name} is wrong."
             self.record_finding(ANSWERS, text, f"{name} {type_}", believed, actual)

@@ -32,6 +32,7 @@ NATIVE_ONLY = [
     "pyodide/*",
     "practice/test_terminal.py",
     "realplane/*",
+    "second_day/*",
     "serve/*",
     "site/*",
     "test_notebooks.py",
@@ -105,7 +106,7 @@ def group_for_xdist(items: list[pytest.Item]) -> None:
     front, so that the run does not end with every process waiting for one.
     """
     first = ("pyodide", "site", "browser")
-    together = (*first, "imported")
+    together = (*first, "imported", "second_day")
     slow = {item.path for item in items if item.get_closest_marker("slow")}
 
     def position(item: pytest.Item) -> int:
@@ -164,6 +165,17 @@ def fetched() -> Callable[..., Any]:
             pytest.skip(str(error))
 
     return call
+
+
+@pytest.fixture(scope="session")
+def wheel(tmp_path_factory, pytestconfig, fetched):
+    """A wheel built from this checkout."""
+    from tests.pyodide.prepare import fetch
+
+    folder = tmp_path_factory.mktemp("wheel")
+    options = ["-q", "--no-deps", "-w", str(folder), str(pytestconfig.rootpath)]
+    fetched(fetch, [sys.executable, "-m", "pip", "wheel", *options], "what builds a wheel")
+    return next(folder.glob("kubelab-*.whl"))
 
 
 def program(name: str, remedy: str) -> str:

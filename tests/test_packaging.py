@@ -11,7 +11,6 @@ from pathlib import Path
 
 import pytest
 
-from tests.pyodide.prepare import fetch
 from tests.tidy import ROOT
 
 README = (ROOT / "README.md").read_text("utf-8")
@@ -36,25 +35,6 @@ def python(code: str, where: Path, **env: str) -> str:
 def test_import_loads_no_heavy_dependencies():
     code = f"import kubelab, sys; print(*[m for m in {HEAVY.split()} if m in sys.modules])"
     assert python(code, ROOT) == ""
-
-
-@pytest.fixture(scope="module")
-def wheel(tmp_path_factory: pytest.TempPathFactory, fetched) -> Path:
-    """A wheel built from this checkout."""
-    folder = tmp_path_factory.mktemp("wheel")
-    command = [
-        sys.executable,
-        "-m",
-        "pip",
-        "wheel",
-        "-q",
-        "--no-deps",
-        "-w",
-        str(folder),
-        str(ROOT),
-    ]
-    fetched(fetch, command, "what builds a wheel")
-    return next(folder.glob("kubelab-*.whl"))
 
 
 @pytest.mark.slow

@@ -8,6 +8,8 @@ import tempfile
 from pathlib import Path
 from typing import BinaryIO
 
+from kubelab import storage
+
 HOME_VARIABLE = "KUBELAB_HOME"
 
 
@@ -15,9 +17,8 @@ class Home:
     """The folder named by `KUBELAB_HOME`, or else `kubelab/local` in the user's data folder."""
 
     def __init__(self) -> None:
-        given = os.environ.get("XDG_DATA_HOME", "")
-        data = Path(given) if os.path.isabs(given) else Path.home() / ".local" / "share"
-        self.path = Path(os.environ.get(HOME_VARIABLE) or data / "kubelab" / "local").absolute()
+        default = storage.get_data_folder() / "local"
+        self.path = Path(os.environ.get(HOME_VARIABLE) or default).absolute()
         # The port, certificate and token of the running process.
         self.address_file = self.path / "process.json"
         self.log_file = self.path / "process.log"
@@ -48,20 +49,7 @@ class Home:
         The operating system releases the lock when its file is closed or its holder dies, so the
         lock tells a running process from a stale address file.
         """
-        file = (self.path / "process.lock").open("ab")
-        try:
-            if sys.platform == "win32":
-                import msvcrt
-
-                msvcrt.locking(file.fileno(), msvcrt.LK_NBLCK, 1)
-            else:
-                import fcntl
-
-                fcntl.flock(file, fcntl.LOCK_EX | fcntl.LOCK_NB)
-        except (BlockingIOError, PermissionError):
-            file.close()
-            return None
-        return file
+        return storage.try_lock(self.path / "process.lock")
 
     def is_process_running(self) -> bool:
         lock = self.try_lock()

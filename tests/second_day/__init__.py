@@ -1,0 +1,1 @@
+"""Tests that use the installed wheel a second time, outside the checkout."""

@@ -17,7 +17,8 @@ import sys
 from pathlib import Path
 from typing import Any
 
-from kubelab.cli.background.home import HOME_VARIABLE, Home, build_python_command, write_atomically
+from kubelab import storage
+from kubelab.cli.background.home import HOME_VARIABLE, Home, build_python_command
 
 STANDINS = ("minikube", "kind", "k3d", "docker")
 # These would point the stand-ins at what the real programs use.
@@ -196,7 +197,7 @@ def _write_programs(home: Home) -> None:
         "fallback/helm": NO_HELM,
     }
     for name, text in programs.items():
-        write_atomically(home.path / name, f"#!/bin/sh\n{text}".encode(), 0o700)
+        storage.write_file(home.path / name, f"#!/bin/sh\n{text}", 0o700)
 
 
 def _write_configuration(home: Home) -> None:
@@ -217,10 +218,10 @@ def _write_configuration(home: Home) -> None:
         ".zshrc": ZSH_STARTUP.format(setup=setup),
     }
     for name, text in startup_files.items():
-        write_atomically(home.path / "shell" / name, text.encode())
+        storage.write_file(home.path / "shell" / name, text, storage.PRIVATE)
     if not home.curl_routes.exists():
-        write_atomically(home.curl_routes, b"")
+        storage.write_file(home.curl_routes, b"", storage.PRIVATE)
     files = [file for file in (home.curl_routes, Path.home() / ".curlrc") if file.is_file()]
     quoted = [file.as_posix().replace("\\", "\\\\").replace('"', '\\"') for file in files]
     text = "".join(f'config = "{file}"\n' for file in quoted)
-    write_atomically(home.curl_routes.with_name(".curlrc"), text.encode())
+    storage.write_file(home.curl_routes.with_name(".curlrc"), text, storage.PRIVATE)

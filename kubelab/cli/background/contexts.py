@@ -14,7 +14,8 @@ import os
 from functools import partial
 from typing import Any
 
-from kubelab.cli.background.home import Home, write_atomically
+from kubelab import storage
+from kubelab.cli.background.home import Home
 from kubelab.client.kubeconfig import loader, writer
 from kubelab.client.kubeconfig.loader import LIST_FIELDS, ConfigError, find_entry
 from kubelab.serve.server import Server
@@ -133,7 +134,7 @@ class Contexts:
         self._save()
 
     def _save(self) -> None:
-        write_atomically(self.home.contexts_file, json.dumps(self.files).encode())
+        storage.write_file(self.home.contexts_file, json.dumps(self.files), storage.PRIVATE)
 
 
 def _pass_on_previous_context(data: Any, name: str, mark: Any) -> None:

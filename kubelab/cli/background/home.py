@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import os
 import sys
-import tempfile
 from pathlib import Path
 from typing import BinaryIO
 
@@ -42,6 +41,8 @@ class Home:
                     f"set {HOME_VARIABLE} to another folder"
                 )
             self.path.chmod(0o700)
+        for name in ("clusters", "curl", "shell", "bin", "fallback"):
+            (self.path / name).mkdir(mode=0o700, exist_ok=True)
 
     def try_lock(self) -> BinaryIO | None:
         """Take the lock that the process holds for as long as it lives, or return None.
@@ -56,20 +57,6 @@ class Home:
         if lock is not None:
             lock.close()
         return lock is None
-
-
-def write_atomically(path: Path, data: bytes, mode: int = 0o600) -> None:
-    """Replace a file in one step, so that a crash cannot leave half of it."""
-    path.parent.mkdir(mode=0o700, exist_ok=True)
-    handle, temporary = tempfile.mkstemp(dir=path.parent, prefix=".new-")
-    try:
-        with open(handle, "wb") as file:
-            file.write(data)
-        os.chmod(temporary, mode)
-        os.replace(temporary, path)
-    except OSError:
-        os.remove(temporary)
-        raise
 
 
 def build_python_command(module: str) -> list[str]:

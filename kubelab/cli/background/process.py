@@ -19,10 +19,10 @@ from collections.abc import Iterator
 from pathlib import Path
 from typing import Any
 
-from kubelab import standins
+from kubelab import standins, storage
 from kubelab.api import manifests
 from kubelab.cli.background import commands
-from kubelab.cli.background.home import Home, write_atomically
+from kubelab.cli.background.home import Home
 from kubelab.cli.background.workstation import HostWorkstation
 from kubelab.serve import clock, signals
 from kubelab.serve.control import ControlServer
@@ -98,7 +98,7 @@ class BackgroundProcess:
             "token": server.token,
             "authority": server.authority.pem.decode(),
         }
-        write_atomically(home.address_file, json.dumps(address).encode())
+        storage.write_file(home.address_file, json.dumps(address), storage.PRIVATE)
         self.last_command = time.monotonic()
         try:
             self._run_until_idle(stop_signals)

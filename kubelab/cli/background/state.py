@@ -19,8 +19,9 @@ from functools import cache
 from pathlib import Path
 from typing import Any, NamedTuple
 
+from kubelab import storage
 from kubelab.cli.background import rebuild
-from kubelab.cli.background.home import Home, write_atomically
+from kubelab.cli.background.home import Home
 from kubelab.cluster.cluster import Cluster
 from kubelab.runtime.process import Program
 from kubelab.runtime.pyapp.program import PythonApp
@@ -85,7 +86,7 @@ def save_cluster(home: Home, local: LocalCluster, secrets: ServerSecrets, port: 
     with zipfile.ZipFile(buffer, "w") as archive:
         archive.writestr("cluster.json", json.dumps(record))
         archive.writestr("world.pickle", world)
-    write_atomically(get_cluster_file(home, local.context), buffer.getvalue())
+    storage.write_file(get_cluster_file(home, local.context), buffer.getvalue(), storage.PRIVATE)
 
 
 class _PoweredOffPickler(pickle.Pickler):
@@ -126,7 +127,7 @@ def load_cluster(file: Path, docker: Docker) -> SavedCluster:
         return SavedCluster(local, secrets, record["port"])
     local, problems = rebuild.rebuild_cluster(settings, record["nodes"], record["objects"], docker)
     backup = file.with_suffix(".old")
-    write_atomically(backup, file.read_bytes())
+    storage.write_file(backup, file.read_bytes(), storage.PRIVATE)
     notice = (
         f"{local.context} was saved by another version of kubelab, so it was rebuilt from its API "
         "objects. Its volumes are empty, and images must be loaded into it again. The old state is "

@@ -12,9 +12,10 @@ import time
 from collections.abc import Callable
 from datetime import timedelta
 
+from kubelab import storage
 from kubelab.api import yamltext
 from kubelab.cli.background import contexts, state
-from kubelab.cli.background.home import Home, write_atomically
+from kubelab.cli.background.home import Home
 from kubelab.cli.background.overview import Overview
 from kubelab.client.kubeconfig.loader import ConfigError
 from kubelab.client.user import UserClient
@@ -133,7 +134,7 @@ class HostWorkstation(Workstation):
         containers = self.engine.list_as_stopped() if self.engine else []
         data = pickle.dumps((self.docker, self.minikube_config, containers))
         if data != self._saved_docker:
-            write_atomically(self.home.docker_file, data)
+            storage.write_file(self.home.docker_file, data, storage.PRIVATE)
             self._saved_docker = data
 
     def stop_cluster(self, local: LocalCluster) -> None:
@@ -293,7 +294,7 @@ class HostWorkstation(Workstation):
         lines += [f"connect-to = {address}::{closed}" for address in dict.fromkeys(addresses)]
         text = "".join(f"{line}\n" for line in lines)
         if text != self._curl_config or not self.home.curl_routes.exists():
-            write_atomically(self.home.curl_routes, text.encode())
+            storage.write_file(self.home.curl_routes, text, storage.PRIVATE)
             self._curl_config = text
 
     def _forward(self, port: int, payload: HttpRequest | str) -> Exchange | None:

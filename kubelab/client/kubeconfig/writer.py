@@ -10,16 +10,15 @@ Upstream: client-go's tools/clientcmd/config.go; kind's pkg/cluster/internal/kub
 from __future__ import annotations
 
 import contextlib
-import errno
 import io
 import json
 import os
-import tempfile
 import time
 from collections.abc import Callable, Iterator
 from functools import partial
 from typing import Any
 
+from kubelab import storage
 from kubelab.api import manifests
 from kubelab.client.kubeconfig.loader import (
     LIST_FIELDS,
@@ -45,7 +44,7 @@ def edit(path: str, change: Callable[[Any], object]) -> None:
             raise ConfigError(f'error loading config file "{path}": {error}') from None
         data, written = _parse_for_editing(text, path)
         change(data)
-        _replace_file(path, written(data))
+        storage.write_file(path, written(data), None if os.path.exists(path) else storage.PRIVATE)
 
 
 def _parse_for_editing(text: str, path: str) -> tuple[Any, Callable[[Any], str]]:
@@ -94,28 +93,6 @@ def lock_file(path: str) -> Iterator[None]:
         yield
     finally:
         os.remove(lock)
-
-
-def _replace_file(path: str, text: str) -> None:
-    """Replace a file atomically, keeping its mode and owner. A new file is private to the user."""
-    existing = os.stat(path) if os.path.exists(path) else None
-    handle, temp_path = tempfile.mkstemp(dir=os.path.dirname(path), prefix=".kubeconfig-")
-    try:
-        with open(handle, "w", encoding="utf-8") as file:
-            file.write(text)
-        if existing is not None:
-            os.chmod(temp_path, existing.st_mode & 0o7777)
-            if hasattr(os, "chown"):
-                with contextlib.suppress(PermissionError):
-                    os.chown(temp_path, existing.st_uid, existing.st_gid)
-        os.replace(temp_path, path)
-    except OSError as error:
-        os.remove(temp_path)
-        if error.errno != errno.EBUSY:
-            raise OSError(error.errno, error.strerror, path) from None
-        # A bind-mounted file, as in a container, can only be overwritten in place.
-        with open(path, "w", encoding="utf-8") as file:
-            file.write(text)
 
 
 def set_entry(data: Any, field: str, row: Any) -> None:

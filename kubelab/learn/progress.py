@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import csv
 import io
+from html import escape
 from typing import Any
 
 from kubelab.learn import catalog
@@ -46,7 +47,7 @@ class ProgressReport(Renderable):
         scores = {
             int(name[9:]): entry["score"]
             for name, entry in self.entries.items()
-            if name.startswith("incident ") and "score" in entry
+            if name.startswith("incident ") and name[9:].isdecimal() and "score" in entry
         }
         if scores:
             points = ", ".join(f"{number}: {scores[number]}" for number in sorted(scores))
@@ -110,10 +111,10 @@ class ProgressReport(Renderable):
     def html(self) -> str:
         """Return the report as HTML."""
         if len(self.build_rows()) == 1:
-            return f"<p>{EMPTY_MESSAGE} {self.remark}</p>"
+            return f"<p>{EMPTY_MESSAGE} {escape(self.remark)}</p>"
         tail = self.plain().split("\n")[len(self.build_rows()) :]
         return format_html_table(self.build_rows(), "Your progress") + "".join(
-            f"<p>{x}</p>" for x in tail
+            f"<p>{escape(x, quote=False)}</p>" for x in tail
         )
 
     def csv(self) -> str:

@@ -32,6 +32,7 @@ from kubelab.learn.checks import (
 from kubelab.learn.misconceptions import get_correction
 from kubelab.learn.progress import get_progress_store
 from kubelab.learn.rendering import Note, Renderable, Verdict
+from kubelab.practice.progress_entries import PREDICTION_FIELDS
 
 # The next hint appears automatically after this many failures. The first hint appears after the
 # first failure, or in later notebooks after the second or third.
@@ -142,7 +143,8 @@ def predict(
         )
     entry = get_progress_store().get_entry(moment.id)
     if "right" in entry:
-        entry.clear()
+        for field in PREDICTION_FIELDS:
+            entry.pop(field, None)
     entry.update(key=option.key, sure=sure or 2)
     get_progress_store().save()
     return Prediction(moment)

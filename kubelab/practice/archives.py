@@ -86,6 +86,11 @@ def read_archive(name: str, data: bytes) -> PackFiles:
     """Read the pack in an archive. Raises DownloadError if it is invalid or too large."""
     if len(data) > MAX_ARCHIVE_BYTES:
         raise DownloadError(f"{name} is larger than the limit of {MAX_ARCHIVE_BYTES // 10**6} MB")
+    return pack_from_files(_ENDING.sub("", name) or "pack", read_files(name, data))
+
+
+def read_files(name: str, data: bytes, kind: str = "pack") -> Files:
+    """Return an archive's files, whose names are not checked. Raises DownloadError."""
     try:
         files = _read_zip(data) if data[:2] != b"\x1f\x8b" else _read_tar(data)
     except (
@@ -104,10 +109,10 @@ def read_archive(name: str, data: bytes) -> PackFiles:
         raise DownloadError(f"{name} is not a readable zip or tar.gz archive{detail}") from None
     if files is None:
         raise DownloadError(
-            f"{name}: an unpacked pack is limited to {UNPACKED_BYTES // 10**6} MB and "
+            f"{name}: an unpacked {kind} is limited to {UNPACKED_BYTES // 10**6} MB and "
             f"{MAX_FILES:,} files"
         )
-    return pack_from_files(_ENDING.sub("", name) or "pack", files)
+    return files
 
 
 def pack_from_files(name: str, files: Files) -> PackFiles:

@@ -2,10 +2,13 @@
 
 from __future__ import annotations
 
+from contextlib import suppress
 from functools import cache
 from pathlib import Path
 
 PACKAGE = Path(__file__).resolve().parent.parent
+# These identify a copy of the course, even if the learner has renamed one of them.
+LANDMARKS = ("00-tour.ipynb", "glossary.md", "manifests/web.yaml")
 
 
 @cache
@@ -21,3 +24,13 @@ def get_notebook_title(number: str) -> str:
     """Return a notebook's title, such as `13 services and endpoints`."""
     name = list_notebook_files().get(number, "").removesuffix(".ipynb").replace("-", " ")
     return name or f"notebook {number}"
+
+
+def find_work_folder() -> Path:
+    """Return the copy of the course that contains the working directory, or else that directory."""
+    with suppress(OSError):
+        here = Path.cwd()
+        for folder in (here, *here.parents):
+            if sum((folder / name).exists() for name in LANDMARKS) >= len(LANDMARKS) - 1:
+                return Path() if folder == here else folder
+    return Path()

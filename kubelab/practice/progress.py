@@ -1,73 +1,147 @@
 """Store the learner's progress in a local JSON file next to the notebooks.
 
-The whole file is rewritten on each change. An unreadable file is renamed, and if the file cannot be
-written, progress is kept in memory only. `KUBELAB_PROGRESS` overrides the path. `KUBELAB_STILL`
-disables saving, so that stored notebook outputs do not depend on the user.
+Each open notebook has its own kernel, so every read and write first merges what the others have
+saved. If the file cannot be written, the learner is warned, and the changes stay in memory until a
+later write succeeds. `KUBELAB_PROGRESS` overrides the path. `KUBELAB_STILL` disables saving, so
+that stored notebook outputs do not depend on the user.
 """
 
 from __future__ import annotations
 
 import json
 import os
+import sys
 from contextlib import suppress
+from copy import deepcopy
 from pathlib import Path
-from typing import Any
 
+from kubelab import storage
 from kubelab.api import manifests
+from kubelab.practice import course
+from kubelab.practice.progress_entries import Entries, Entry, clean_entry, combine, merge
 from kubelab.practice.rendering import is_static
 
 FILE = "kubelab-progress.json"
+# Every release keeps the entries and fields that it does not know, so new ones need no new version.
+VERSION = 1
+
+
+def parse_entries(data: bytes, name: storage.StrPath = FILE) -> Entries:
+    """Read a progress file. Raises NewerVersionError, or ValueError if it is damaged."""
+    with suppress(json.JSONDecodeError, UnicodeError, RecursionError):
+        document = json.loads(manifests.decode_text(data))
+        if isinstance(document, dict):
+            storage.check_version(name, document.get("version", 1), VERSION)
+            if isinstance(entries := document.get("entries"), dict):
+                return {k: clean_entry(v) for k, v in entries.items() if isinstance(v, dict)}
+    raise ValueError(f"{name} is damaged, or is not a progress file")
+
+
+def format_entries(entries: Entries) -> bytes:
+    """Return the contents of a progress file."""
+    text = json.dumps({"version": VERSION, "entries": entries}, indent=1, sort_keys=True)
+    return f"{text}\n".encode()
 
 
 class ProgressStore:
     """The progress entries, as plain dicts by question ID."""
 
     def __init__(self) -> None:
-        self.entries: dict[str, dict[str, Any]] = {}
-        self.remark = ""
-        if not is_static():
-            self._load()
+        self.entries: Entries = {}
+        # Why progress cannot be saved at the moment.
+        self.error = ""
+        self._damage = ""
+        self._file = self.path().absolute()
+        # The file's contents when it was last read, and the entries without unsaved changes.
+        self._contents: bytes | None = None
+        self._base: Entries = {}
+        self.refresh()
+        if not (is_static() or os.environ.get("KUBELAB_PROGRESS") or self.path() == Path(FILE)):
+            # Earlier releases gave each subfolder of the course its own file.
+            with suppress(OSError, ValueError):
+                self.add(parse_entries(Path(FILE).read_bytes()))
 
     @staticmethod
     def path() -> Path:
-        """Return the path of the progress file, by default in the working directory."""
-        return Path(os.environ.get("KUBELAB_PROGRESS") or FILE)
+        """Return the path of the progress file, by default in the course folder."""
+        return Path(os.environ.get("KUBELAB_PROGRESS") or course.find_work_folder() / FILE)
 
-    def _load(self) -> None:
-        path = self.path()
-        try:
-            document = json.loads(manifests.decode_text(path.read_bytes()))
-            if not isinstance(document, dict) or not isinstance(document.get("entries"), dict):
-                raise ValueError
-            self.entries = {k: v for k, v in document["entries"].items() if isinstance(v, dict)}
-        except FileNotFoundError:
-            return
-        except (OSError, ValueError):
-            aside = path.with_suffix(".unreadable.json")
-            try:
-                path.replace(aside)
-                self.remark = (
-                    f"{path} could not be read, so it was renamed to {aside} and progress was reset"
-                )
-            except OSError:
-                self.remark = f"{path} could not be read, so progress was reset"
+    @property
+    def remark(self) -> str:
+        """What the learner should know about the state of the file, if anything."""
+        return self.error or self._damage
 
-    def get_entry(self, name: str) -> dict[str, Any]:
+    def get_entry(self, name: str) -> Entry:
         """Return a question's mutable entry. Call `save` after changing it."""
         return self.entries.setdefault(name, {})
 
-    def save(self) -> None:
-        """Write the file. If that fails, record a remark for the report."""
+    def add(self, entries: Entries) -> None:
+        """Add progress that was made elsewhere. Adding it a second time changes nothing."""
+        for name, other in entries.items():
+            entry, base = self.get_entry(name), self._base.setdefault(name, {})
+            tries = entry.get("tries", 0)
+            _assign(entry, combine(entry, other))
+            if added := entry.get("tries", 0) - tries:
+                # These tries are not new, so they must not add up if two kernels add them.
+                base["tries"] = base.get("tries", 0) + added
+
+    def refresh(self) -> None:
+        """Merge what other kernels have saved, or what the learner has uploaded."""
         if is_static():
             return
-        text = json.dumps({"version": 1, "entries": self.entries}, indent=1, sort_keys=True)
-        path = self.path()
         try:
-            draft = path.with_suffix(".new")
-            draft.write_text(text + "\n", "utf-8")
-            draft.replace(path)
-        except OSError as error:
-            self.remark = f"progress cannot be saved to disk ({error.strerror})"
+            self._merge(self._file.read_bytes())
+        except FileNotFoundError:
+            return
+        except (OSError, storage.NewerVersionError) as error:
+            self._record_error(error)
+
+    def save(self) -> None:
+        """Merge and write the file. If that fails, warn the learner and set `error`."""
+        if is_static():
+            return
+
+        def merge_and_format(contents: bytes | None) -> bytes:
+            self._merge(contents)
+            return format_entries(self.entries)
+
+        try:
+            storage.update_file(self._file, merge_and_format)
+        except (OSError, storage.NewerVersionError) as error:
+            self._record_error(error)
+            sys.stderr.write(f"Warning: {self.error}.\n")
+        else:
+            self._base, self._contents, self.error = deepcopy(self.entries), None, ""
+
+    def _merge(self, contents: bytes | None) -> None:
+        if contents is None or contents == self._contents:
+            return
+        try:
+            saved = parse_entries(contents, self._file)
+        except storage.NewerVersionError:
+            raise
+        except ValueError:
+            saved, copy = {}, storage.back_up(self._file, "unreadable")
+            self._damage = f"{self._file.name} could not be read, so it was set aside as {copy}"
+            sys.stderr.write(f"Warning: {self._damage}.\n")
+        for name, theirs in saved.items():
+            entry, base = self.get_entry(name), self._base.get(name, {})
+            _assign(entry, merge(base, entry, theirs))
+            self._base[name] = merge(base, base, theirs)
+        self._contents = contents
+
+    def _record_error(self, error: Exception) -> None:
+        reason = f"{self._file}: {error.strerror}" if isinstance(error, OSError) else error
+        self.error = (
+            f"progress cannot be saved to disk ({reason}). Your latest answers are only in memory "
+            "until you fix this and answer or check something again"
+        )
+
+
+def _assign(entry: Entry, fields: Entry) -> None:
+    """Replace an entry's fields in place, because a caller may be holding the entry."""
+    entry.clear()
+    entry.update(fields)
 
 
 def keep_progress() -> Path:
@@ -76,16 +150,13 @@ def keep_progress() -> Path:
     An existing file next to the notebooks is preferred. Otherwise it goes in the user's data
     directory.
     """
-    here = [Path(FILE), Path("kubelab-notebooks", FILE), Path("notebooks", FILE)]
-    existing = next((path for path in here if path.exists()), None)
-    if not os.environ.get("KUBELAB_PROGRESS") and existing is None:
-        given = os.environ.get("XDG_DATA_HOME", "")
-        home = Path(given) if os.path.isabs(given) else Path.home() / ".local" / "share"
-        existing = home / "kubelab" / FILE
+    if not os.environ.get("KUBELAB_PROGRESS"):
+        here = [ProgressStore.path(), Path(FILE)]
+        here += [Path("kubelab-notebooks", FILE), Path("notebooks", FILE)]
+        chosen = next((path for path in here if path.exists()), storage.get_data_folder() / FILE)
         with suppress(OSError):
-            existing.parent.mkdir(parents=True, exist_ok=True)
-    if existing is not None:
-        os.environ["KUBELAB_PROGRESS"] = str(existing.absolute())
+            chosen.parent.mkdir(parents=True, exist_ok=True)
+        os.environ["KUBELAB_PROGRESS"] = str(chosen.absolute())
     return ProgressStore.path()
 
 
@@ -93,8 +164,10 @@ _OPEN: dict[str, ProgressStore] = {}
 
 
 def get_progress_store() -> ProgressStore:
-    """Return this process's shared `ProgressStore` for the current progress file."""
+    """Return this process's shared `ProgressStore`, up to date with the current progress file."""
     name = "" if is_static() else str(ProgressStore.path().absolute())
-    if name not in _OPEN:
+    if name in _OPEN:
+        _OPEN[name].refresh()
+    else:
         _OPEN[name] = ProgressStore()
     return _OPEN[name]

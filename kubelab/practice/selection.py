@@ -39,11 +39,12 @@ def select_items(
                 f"{pack.name} has no domain {domain!r}; its domains are: {known}"
             )
         areas = {wanted: areas[wanted]}
+    progress = get_progress_store().entries
     for items in areas.values():
         order = {item.id: chance.random() for item in items}
         items.sort(
             key=lambda item: (
-                bool(get_progress_store().entries.get(item.id, {}).get("passed")),
+                bool(progress.get(item.id, {}).get("passed")),
                 order[item.id],
             )
         )

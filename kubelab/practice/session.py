@@ -97,6 +97,8 @@ class PracticeSession:
         self.began = clock() if clock is not None else None
         self.at = 0
         self.over = False
+        # This is false during a replay, whose answers were counted when they were first given.
+        self.saves_progress = True
         # The tasks that the learner has opened, by position, so that they can return to them.
         self._stages: dict[int, Stage] = {}
         self.stage = self._begin()
@@ -220,6 +222,8 @@ class PracticeSession:
         if share >= entry.share or (self.exam and not self.over):
             entry.late = entry.late or (left is not None and left < 0 and share > entry.share)
             entry.share, entry.missing = share, missing
+        if not self.saves_progress:
+            return
         kept = get_progress_store().get_entry(self.item.id)
         kept.update(
             score=max(round(100 * share), kept.get("score", 0)), tries=kept.get("tries", 0) + 1

@@ -1,0 +1,143 @@
+"""The commands that a learner typed in a task's widget, kept so that they can be replayed.
+
+The same task, seed and commands always produce the same cluster. A returning learner therefore gets
+the cluster back from the commands alone, and a grader can judge them without trusting any result.
+"""
+
+from __future__ import annotations
+
+import json
+from collections.abc import Iterable, Mapping
+from dataclasses import asdict, dataclass
+
+from kubelab import storage
+from kubelab.practice import scripts
+from kubelab.practice.items import Pack
+from kubelab.practice.progress import get_progress_store
+from kubelab.practice.session import ACTS, PracticeSession
+from kubelab.practice.source import PackError
+
+# The type of the notebook output that holds attempts, and the version of its format.
+MIME_TYPE = "application/vnd.kubelab.attempts+json"
+VERSION = 1
+MAX_COMMANDS = 1_000
+# The simulated time that passes each time the learner enters a command.
+TYPING_SECONDS = 2
+
+
+@dataclass(frozen=True)
+class Attempt:
+    """What a learner typed since the start of a task."""
+
+    item: str
+    seed: int
+    commands: tuple[str, ...] = ()
+    solution_shown: bool = False
+    # Whether the checks passed for the learner. Only a replay can confirm this.
+    claims_solved: bool = False
+    # Whether Python code or a view also changed the cluster, which a replay does not repeat.
+    is_partial: bool = False
+
+    def to_json(self) -> dict[str, object]:
+        """Return the attempt as it is stored."""
+        return {**asdict(self), "commands": list(self.commands)}
+
+    @classmethod
+    def from_json(cls, data: object) -> Attempt:
+        """Read a stored attempt. Raises ValueError if it is damaged or too long."""
+        fields = data if isinstance(data, dict) else {}
+        item, seed, commands = (fields.get(name) for name in ("item", "seed", "commands"))
+        if not (
+            isinstance(item, str)
+            and type(seed) is int
+            and isinstance(commands, list)
+            and all(isinstance(command, str) for command in commands)
+        ):
+            raise ValueError("the recorded commands of a task are damaged")
+        if len(commands) > MAX_COMMANDS:
+            raise ValueError(f"a task is limited to {MAX_COMMANDS:,} recorded commands")
+        flags = ("solution_shown", "claims_solved", "is_partial")
+        return cls(item, seed, tuple(commands), *(bool(fields.get(name)) for name in flags))
+
+
+def run_command(session: PracticeSession, text: str) -> tuple[list[str], str]:
+    """Run what the learner typed. Return its output, and the reply to `answer` or `cause`."""
+    try:
+        steps = scripts.parse(text).steps
+    except PackError as error:
+        return [f"error: {error.text}"], ""
+    lines: list[str] = []
+    reply = ""
+    for step in steps:
+        if step.word in ("answer", "cause"):
+            reply = getattr(session, step.word)(step.rest).plain()
+        elif step.word == "kubectl" or step.word in ACTS:
+            done = session.stage.runner.run_typed_command(step)
+            lines += f"{done.out}{done.err}".splitlines()
+        else:
+            allowed = ", ".join(["kubectl", *ACTS])
+            lines.append(f"error: {step.word} is only for pack authors; you can use {allowed}")
+            return lines, reply
+    session.stage.cluster.run(TYPING_SECONDS)
+    return lines, reply
+
+
+def replay(attempt: Attempt, pack: Pack, name: str) -> PracticeSession:
+    """Run an attempt on a new cluster of the given task. Raises PackError or SetupError."""
+    session = PracticeSession([(pack, name)], attempt.seed)
+    session.saves_progress = False
+    for command in attempt.commands:
+        run_command(session, command)
+    return session
+
+
+def save(attempt: Attempt) -> None:
+    """Keep an attempt in the progress file.
+
+    Each seed has its latest attempt and its latest solved one, so starting over loses no solution.
+    """
+    store = get_progress_store()
+    saved = store.get_entry(attempt.item).setdefault("attempts", {})
+    key = f"seed {attempt.seed}"
+    saved[key] = attempt.to_json()
+    if attempt.claims_solved:
+        is_assisted = attempt.solution_shown or attempt.is_partial
+        saved[f"{key}, solved with help" if is_assisted else f"{key}, solved"] = attempt.to_json()
+    store.save()
+
+
+def load(item: str, seed: int) -> Attempt:
+    """Return the latest attempt at a task, which may be empty. Raises ValueError if damaged."""
+    saved = get_progress_store().get_entry(item).get("attempts", {}).get(f"seed {seed}")
+    return Attempt(item, seed) if saved is None else Attempt.from_json(saved)
+
+
+def build_output(items: Iterable[str]) -> dict[str, object]:
+    """Return a MIME bundle that keeps the attempts at some tasks in a saved notebook."""
+    entries = get_progress_store().entries
+    saved = [one for item in items for one in entries.get(item, {}).get("attempts", {}).values()]
+    return {MIME_TYPE: {"version": VERSION, "attempts": saved}} if saved else {}
+
+
+def read_progress(entries: Mapping[str, Mapping[str, object]]) -> list[Attempt]:
+    """Return the attempts in the entries of a progress file. Raises ValueError if damaged."""
+    tables = [entry.get("attempts") for entry in entries.values()]
+    return _parse(one for table in tables if isinstance(table, dict) for one in table.values())
+
+
+def read_notebook(text: str) -> list[Attempt]:
+    """Return the attempts in the outputs of a saved notebook. Raises ValueError if damaged."""
+    saved: list[object] = []
+    try:
+        for cell in json.loads(text)["cells"]:
+            for output in cell.get("outputs", []):
+                if (record := output.get("data", {}).get(MIME_TYPE)) is not None:
+                    storage.check_version("the record of a task", record.get("version"), VERSION)
+                    saved += record["attempts"]
+    except (json.JSONDecodeError, LookupError, TypeError, AttributeError, RecursionError):
+        raise ValueError("it is not a valid Jupyter notebook") from None
+    return _parse(saved)
+
+
+def _parse(saved: Iterable[object]) -> list[Attempt]:
+    return list(dict.fromkeys(map(Attempt.from_json, saved)))

@@ -1,0 +1,80 @@
+"""The fields of a progress entry, and the rules for merging two versions of one.
+
+A field that is missing from one version is never treated as deleted, because that version may be an
+older file that the learner has uploaded.
+"""
+
+from __future__ import annotations
+
+import json
+import zlib
+from copy import deepcopy
+from typing import Any
+
+Entry = dict[str, Any]
+Entries = dict[str, Entry]
+
+# These fields describe one prediction, so they must all come from the same version.
+PREDICTION_FIELDS = ("key", "sure", "right", "misconception", "clicked")
+GROWING_FIELDS = ("passed", "score", "hints")
+FIELD_TYPES: dict[str, type | tuple[type, ...]] = {
+    **dict.fromkeys(("key", "misconception", "answers"), str),
+    **dict.fromkeys(("passed", "tries", "hints"), int),
+    "score": (int, float),
+    "attempts": dict,
+}
+
+
+def clean_entry(entry: Entry) -> Entry:
+    """Return a copy of an entry without the fields that have the wrong type."""
+    fields = {k: v for k, v in entry.items() if isinstance(v, FIELD_TYPES.get(k, object))}
+    return deepcopy(fields)
+
+
+def merge(base: Entry, mine: Entry, theirs: Entry) -> Entry:
+    """Apply the changes from `base` to `mine` on top of `theirs`."""
+    merged = _merge_fields(base, mine, theirs)
+    old, own, other = map(_get_prediction, (base, mine, theirs))
+    # `max` returns the first of equal candidates.
+    prediction = max((own, other) if own != old else (other, own), key=lambda one: "key" in one)
+    merged = {k: v for k, v in merged.items() if k not in PREDICTION_FIELDS} | prediction
+    for name in GROWING_FIELDS:
+        if name in mine and name in theirs:
+            merged[name] = max(mine[name], theirs[name])
+    if "tries" in merged:
+        before, now, saved = (entry.get("tries", 0) for entry in (base, mine, theirs))
+        merged["tries"] = max(before, saved) + now - before
+    if "attempts" in merged:
+        merged["attempts"] = _merge_fields(*(e.get("attempts", {}) for e in (base, mine, theirs)))
+    return deepcopy(merged)
+
+
+def combine(current: Entry, other: Entry) -> Entry:
+    """Merge two entries whose common history is unknown. The current prediction is preferred."""
+    combined = merge(other, other, current)
+    if current.get("key") == other.get("key"):
+        combined = _get_prediction(other) | combined
+    for key, attempt in other.get("attempts", {}).items():
+        # The longer attempt is the one to continue. The other is kept unless it is only its start.
+        shorter, longer = sorted(
+            (attempt, combined["attempts"][key]), key=lambda one: len(_get_commands(one))
+        )
+        combined["attempts"][key] = deepcopy(longer)
+        commands = _get_commands(shorter)
+        if commands != _get_commands(longer)[: len(commands)]:
+            checksum = zlib.crc32(json.dumps(commands).encode())
+            combined["attempts"][f"{key}, {checksum:08x}"] = deepcopy(shorter)
+    return combined
+
+
+def _merge_fields(base: Entry, mine: Entry, theirs: Entry) -> Entry:
+    return mine | theirs | {name: value for name, value in mine.items() if base.get(name) != value}
+
+
+def _get_prediction(entry: Entry) -> Entry:
+    return {name: entry[name] for name in PREDICTION_FIELDS if name in entry}
+
+
+def _get_commands(attempt: object) -> list[object]:
+    commands = attempt.get("commands") if isinstance(attempt, dict) else None
+    return commands if isinstance(commands, list) else []

@@ -221,6 +221,11 @@ class Lab:
         self.idle(page)
         assert not self.failures(page), self.failures(page)
 
+    @staticmethod
+    def save(page: Any) -> None:
+        """Save the notebook."""
+        page.evaluate("() => jupyterapp.shell.currentWidget.context.save()")
+
     def idle(self, page: Any) -> None:
         """Wait until the kernel is idle, all views have updated and all animations have ended."""
         page.wait_for_function(IDLE, polling=POLL_MS)

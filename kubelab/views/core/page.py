@@ -29,17 +29,18 @@ def load_player() -> str:
     return (HERE / "player.js").read_text("utf-8")
 
 
-@lru_cache(maxsize=1)
-def build_loader() -> str:
-    """Return a wrapper module that makes a page load the shared module only once.
+def build_loader(module: str = "") -> str:
+    """Return a wrapper module that adds a widget's still, and loads its module only once.
 
     A page never releases a module, and every widget brings its own. The wrapper therefore holds the
-    shared module as a string, which only the first widget compiles.
+    shared module as a string, which only the first widget compiles. The default is the views'.
     """
-    text = json.dumps(load_module())
+    text = json.dumps(module or load_module())
     return f"""\
+{(HERE / "saved_output.js").read_text("utf-8")}
 const load = () => import(URL.createObjectURL(new Blob([{text}], {{type: "text/javascript"}})));
-export default (await (globalThis["kubelab-{crc32(text.encode()):08x}"] ??= load())).default;
+const shared = await (globalThis["kubelab-{crc32(text.encode()):08x}"] ??= load());
+export default addStill(shared.default);
 """
 
 

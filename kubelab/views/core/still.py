@@ -11,6 +11,11 @@ from html import escape
 from typing import Any
 
 
+def render_bundle(state: dict[str, Any]) -> dict[str, str]:
+    """Render both forms as a MIME bundle."""
+    return {"text/plain": render_text(state), "text/html": render_html(state)}
+
+
 def render_html(state: dict[str, Any]) -> str:
     """Render the picture and its text as HTML that even an untrusted notebook displays."""
     head = state["head"]

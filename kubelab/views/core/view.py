@@ -429,13 +429,11 @@ class View(Navigation, PublicApi):
         return self
 
     def _repr_mimebundle_(self, **kwargs: Any) -> dict[str, str]:
-        state = self.state()
-        data = {"text/plain": still.render_text(state), "text/html": still.render_html(state)}
-        if not os.environ.get("KUBELAB_STILL"):
-            from kubelab.views.core import widget as live
+        if os.environ.get("KUBELAB_STILL"):
+            return still.render_bundle(self.state())
+        from kubelab.views.core import widget as live
 
-            data |= live.show(self)
-        return data
+        return live.show(self)
 
     def __repr__(self) -> str:
         return still.render_text(self.state())

@@ -14,10 +14,11 @@ from functools import lru_cache
 from typing import TYPE_CHECKING, Any
 
 from kubelab.sim.gc_pause import pause_gc
-from kubelab.views.core import causes, commands, page
+from kubelab.views.core import causes, commands, page, still
 from kubelab.views.core.desk import list_desks, lock_of
 from kubelab.views.core.navigation import MAX_EVENTS_PER_UPDATE
 from kubelab.views.core.picture import Picture, diff_order, diff_pieces
+from kubelab.views.core.saved_output import Still, define_widget
 
 if TYPE_CHECKING:
     from kubelab.views.core.view import View
@@ -33,36 +34,25 @@ _HOOKED: list[bool] = []
 @lru_cache(maxsize=1)
 def get_widget_class() -> Any:
     """Return the widget class, or None if anywidget is not installed."""
-    try:
-        import anywidget
-        import traitlets
-    except ImportError:
-        return None
-
-    class Stage(anywidget.AnyWidget):
-        """The widget that displays a view. `LiveView` provides its content."""
-
-        _esm = page.build_loader()
-        _css = page.load_stylesheet()
-        whole = traitlets.Dict().tag(sync=True)
-
-    return Stage
+    return define_widget(page.load_module(), page.load_stylesheet())
 
 
 def show(view: View) -> dict[str, str]:
-    """Return the display data for a view's widget, or an empty dictionary without anywidget."""
+    """Return the display data for a view's widget, or for its static form without anywidget."""
     widget_type = get_widget_class()
     if widget_type is None:
-        return {}
+        return still.render_bundle(view.state())
     if view.live is None:
         view.desk.join(view)
         view.live = LiveView(view, widget_type())
     _track_view(view.live)
     _install_cell_hook()
-    bundle = view.live.widget._repr_mimebundle_()
-    data = bundle[0] if isinstance(bundle, tuple) else bundle
-    only = "application/vnd.jupyter.widget-view+json"
-    return {only: data[only]} if data and only in data else {}
+    live = view.live
+    if live.still is None:
+        live.still = Still(live.widget, lambda: still.render_bundle(live.state))
+    else:
+        live.state = view.state()
+    return live.still.show()
 
 
 class LiveView:
@@ -83,19 +73,22 @@ class LiveView:
         self.opened: dict[str, bool] = {}
         self.fork: LiveView | None = None
         self.panel: Any = None
+        # The output that the notebook saves, and the state that was last drawn, which it shows.
+        self.still: Still | None = None
+        self.state: dict[str, Any] = {}
         widget.on_msg(self.received)
         widget.whole = self.build_full_update()
 
     def build_full_update(self) -> dict[str, Any]:
         """Build a numbered update that contains the complete picture."""
-        state = self.view.state()
+        state = self.state = self.view.state()
         self.sent = {}
         return self._update(state["picture"], self.build_header(state)) | {"base": 0}
 
     def build_update(self) -> dict[str, Any]:
         """Build the next update. For a new step, also include the picture before the step."""
         frame = self.view.frame
-        state = self.view.state(frame)
+        state = self.state = self.view.state(frame)
         out: dict[str, Any] = {}
         before = self.view.before_step(frame) if self.view.fresh else None
         self.view.fresh = False

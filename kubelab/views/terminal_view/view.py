@@ -16,9 +16,9 @@ from kubelab.api.clusterlike import ClusterLike
 from kubelab.sim import arguments
 from kubelab.views.core import widget
 from kubelab.views.core.palette import build_theme_css
+from kubelab.views.core.saved_output import Still, define_widget
 
 HERE = Path(__file__).parent
-WIDGET_TYPE = "application/vnd.jupyter.widget-view+json"
 # The number of characters that stay on the screen, and the most that one tick may advance.
 MAX_SCREEN_LENGTH = 200_000
 MAX_TICK_SECONDS = 30
@@ -28,16 +28,8 @@ GREETING = "A simulated bash. Type `help` for the commands.\n"
 @lru_cache(maxsize=1)
 def load_widget_class() -> Any:
     """Return the widget class, or None if anywidget is not installed."""
-    try:
-        import anywidget
-    except ImportError:
-        return None
-
-    class TerminalWidget(anywidget.AnyWidget):
-        _esm = (HERE / "terminal.js").read_text("utf-8")
-        _css = build_theme_css() + (HERE / "terminal.css").read_text("utf-8")
-
-    return TerminalWidget
+    css = build_theme_css() + (HERE / "terminal.css").read_text("utf-8")
+    return define_widget((HERE / "terminal.js").read_text("utf-8"), css)
 
 
 class TerminalView:
@@ -47,6 +39,7 @@ class TerminalView:
         self.session, self.rows = session, rows
         self.screen = GREETING
         self.widget: Any = None
+        self._still: Still | None = None
 
     def handle(self, message: dict[str, Any]) -> dict[str, Any]:
         """Apply a message from the page, and return the reply. Errors are shown in the terminal."""
@@ -100,19 +93,23 @@ class TerminalView:
     def __repr__(self) -> str:
         return f"{self.screen}{self.session.prompt or ''}"
 
+    def _render_still(self) -> dict[str, str]:
+        """Render the rows that fit on the screen, below a collapsed section with the others."""
+        lines = html.escape(repr(self)).split("\n")
+        earlier, visible = "\n".join(lines[: -self.rows]), "\n".join(lines[-self.rows :])
+        if earlier:
+            earlier = f"<details><summary>Earlier output</summary><pre>{earlier}</pre></details>"
+        return {"text/plain": repr(self), "text/html": f"{earlier}<pre>{visible}</pre>"}
+
     def _repr_mimebundle_(self, **_: object) -> dict[str, Any]:
-        data = {"text/plain": repr(self), "text/html": f"<pre>{html.escape(repr(self))}</pre>"}
         widget_class = None if os.environ.get("KUBELAB_STILL") else load_widget_class()
         if widget_class is None:
-            return data
-        if self.widget is None:
+            return self._render_still()
+        if self._still is None:
             self.widget = widget_class()
             self.widget.on_msg(self._on_message)
-        bundle = self.widget._repr_mimebundle_()
-        return {
-            **data,
-            WIDGET_TYPE: (bundle[0] if isinstance(bundle, tuple) else bundle)[WIDGET_TYPE],
-        }
+            self._still = Still(self.widget, self._render_still)
+        return self._still.show()
 
 
 def terminal(cluster: ClusterLike, *, rows: int = 18) -> TerminalView:

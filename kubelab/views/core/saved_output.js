@@ -1,0 +1,50 @@
+// The browser side of saved_output.py. It hides the still of a live widget and keeps it up to date.
+
+// How long a widget must stay unchanged before its still is replaced.
+const PAUSE_MS = 400;
+
+// JupyterLab ignores display updates after the page is reloaded or the cell is moved, although the
+// widget is still live. Write the still into the notebook if the update has not done that.
+function storeStill(model) {
+  const data = model.get("still");
+  if (!data["text/html"]) return;
+  const start = `<div class="kubelab-still ${model.get("still_key")}">`;
+  for (const { outputs } of model.widget_manager?.context?.model?.cells ?? []) {
+    for (let index = 0; index < (outputs?.length ?? 0); index++) {
+      const stored = outputs.get(index).data;
+      if (!String(stored["text/html"]).startsWith(start)) continue;
+      if (JSON.stringify(stored) !== JSON.stringify(data))
+        outputs.set(index, { output_type: "display_data", data, metadata: {} });
+    }
+  }
+}
+
+function addStill(widget) {
+  return {
+    initialize({ model }) {
+      let timer = null;
+      const reportPause = () => {
+        model.set("pauses", model.get("pauses") + 1);
+        model.save_changes();
+      };
+      const onChange = () => {
+        clearTimeout(timer);
+        timer = setTimeout(reportPause, PAUSE_MS);
+      };
+      model.on("msg:custom", onChange);
+      model.on("change:whole", onChange);
+      model.on("change:still", () => storeStill(model));
+      return () => clearTimeout(timer);
+    },
+    render(context) {
+      const still = `.${context.model.get("still_key")}`;
+      const style = document.createElement("style");
+      style.textContent = `${still}, .jp-OutputArea-child:has(> * > ${still}) { display: none }`;
+      // The widget measures itself while it renders, so it has to be visible first.
+      context.el.classList.add("kubelab-live");
+      const cleanUp = widget.render(context);
+      context.el.append(style);
+      return cleanUp;
+    },
+  };
+}

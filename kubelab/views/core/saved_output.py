@@ -1,0 +1,119 @@
+"""Widgets whose last state is saved in the notebook.
+
+A widget needs its kernel, so a reopened notebook would show "model not found" in its place. Each
+widget is therefore displayed as two outputs: a *still* in plain HTML, followed by the widget. A
+live widget hides its still, and the still hides a widget that could not be loaded. An untrusted
+notebook and nbconvert skip the widget, and show the still.
+
+The page reports when the widget has stopped changing, and the kernel then replaces the still.
+"""
+
+from __future__ import annotations
+
+import uuid
+from collections import deque
+from collections.abc import Callable, Mapping
+from typing import Any
+
+from kubelab.views.core import page
+
+Bundle = dict[str, Any]
+
+WIDGET_MIME_TYPE = "application/vnd.jupyter.widget-view+json"
+# The number of outputs that are kept up to date when one widget is displayed repeatedly.
+MAX_DISPLAYS = 10
+# JupyterLab renders a widget, and its error message, in a panel.
+HIDE_DEAD_WIDGET = (
+    ".jp-OutputArea-child:has(> * > .kubelab-still) + "
+    ".jp-OutputArea-child:has(> .lm-Panel):not(:has(.kubelab-live)) { display: none }"
+)
+
+
+def define_widget(module: str, css: str) -> Any:
+    """Return a widget class for an ES module, or None if anywidget is not installed.
+
+    The module receives its content in the `whole` trait, in custom messages, or in both.
+    """
+    try:
+        import anywidget
+        import traitlets
+    except ImportError:
+        return None
+
+    class Widget(anywidget.AnyWidget):
+        _esm = page.build_loader(module)
+        _css = css
+        whole = traitlets.Dict().tag(sync=True)
+        # `Still` and saved_output.js communicate through these traits.
+        still_key = traitlets.Unicode().tag(sync=True)
+        still = traitlets.Dict().tag(sync=True)
+        pauses = traitlets.Int().tag(sync=True)
+
+        def __init__(self) -> None:
+            super().__init__(still_key=f"kubelab-{uuid.uuid4().hex}")
+
+        def close(self) -> None:
+            # The page keeps the state of closed widgets, so make that state small.
+            self.still = {}
+            self.unobserve_all("pauses")
+            super().close()
+
+    return Widget
+
+
+class Still:
+    """The output that stands in for a widget from `define_widget` when there is no kernel.
+
+    `render` returns a new MIME bundle with `text/plain` and `text/html`. Any other entry, such as
+    JSON data, is saved in the notebook too.
+    """
+
+    def __init__(self, widget: Any, render: Callable[[], Mapping[str, object]]) -> None:
+        self.widget, self.render = widget, render
+        self._display_ids: deque[str] = deque(maxlen=MAX_DISPLAYS)
+        self._published: Bundle = {}
+        widget.observe(lambda _: self.update(), "pauses")
+
+    def show(self) -> Bundle:
+        """Display the still, and return the widget's bundle for `_repr_mimebundle_` to return.
+
+        Outside a Jupyter kernel, nothing is displayed and the bundle contains both forms.
+        """
+        from IPython import get_ipython
+        from IPython.display import display
+
+        bundle = self.widget._repr_mimebundle_()
+        data = (bundle[0] if isinstance(bundle, tuple) else bundle) or {}
+        live = {WIDGET_MIME_TYPE: data[WIDGET_MIME_TYPE]} if WIDGET_MIME_TYPE in data else {}
+        if not live or getattr(get_ipython(), "kernel", None) is None:
+            return {**self.render(), **live}
+        still = self._build_bundle()
+        if not self._display_ids:
+            self._published = still
+        elif still != self._published:
+            # The outputs now differ from each other, so the next update cannot be skipped.
+            self._published = {}
+        self._display_ids.append(uuid.uuid4().hex)
+        display(still, raw=True, display_id=self._display_ids[-1])
+        # A front end that skips the widget must not repeat what the still shows.
+        return {"text/plain": "", "text/html": "<span></span>", **live}
+
+    def update(self) -> None:
+        """Replace the still now, if it has been displayed and its content has changed."""
+        from IPython.display import update_display
+
+        if not self._display_ids or (still := self._build_bundle()) == self._published:
+            return
+        self._published = still
+        for display_id in list(self._display_ids):
+            update_display(still, raw=True, display_id=display_id)
+        self.widget.still = still
+
+    def _build_bundle(self) -> Bundle:
+        data = self.render()
+        html = (
+            f'<div class="kubelab-still {self.widget.still_key}">{data["text/html"]}'
+            "<p><i>This is saved output. To continue, run this cell and the cells above it.</i></p>"
+            f"<style>{HIDE_DEAD_WIDGET}</style></div>"
+        )
+        return {**data, "text/html": html}

@@ -12,6 +12,8 @@ import yaml
 import kubelab
 from kubelab import Cluster, editable, views
 from kubelab.cli import main
+from kubelab.cli.course_copy import update_copy
+from kubelab.course_files import read_course
 from kubelab.kubectl import completion
 
 completer = pytest.importorskip("IPython.core.completer", reason="no IPython")
@@ -28,15 +30,15 @@ def cluster() -> Any:
 
 
 def test_the_learners_notebooks_are_never_overwritten(tmp_path: Path) -> None:
-    ours, theirs = tmp_path / "ours", tmp_path / "theirs"
+    ours, theirs = tmp_path / "notebooks", tmp_path / "theirs"
     ours.mkdir()
     for name in ("00-tour.ipynb", "web.yaml", "kubelab-progress.json"):
         (ours / name).write_text("new")
-    main._copy_notebooks(ours, theirs)
+    update_copy(theirs, read_course(tmp_path))
     (theirs / "00-tour.ipynb").write_text("my work")
     (theirs / "web.yaml").unlink()
-    main._copy_notebooks(ours, theirs)
-    found = {path.name: path.read_text() for path in theirs.iterdir()}
+    update_copy(theirs, read_course(tmp_path))
+    found = {path.name: path.read_text() for path in theirs.glob("[!.]*")}
     assert found == {"00-tour.ipynb": "my work", "web.yaml": "new"}
 
 

@@ -7,13 +7,9 @@ the background are in `local.py` and `shell.py`.
 from __future__ import annotations
 
 import argparse
-import os
-import shutil
 import signal
-import subprocess
 import sys
 from collections.abc import Callable
-from importlib.util import find_spec
 from pathlib import Path
 from typing import Any
 
@@ -46,11 +42,12 @@ def _run(argv: list[str]) -> int:
         from kubelab.kubectl import remote
 
         return remote.main(argv[1:])
-    arguments, others = parser.parse_known_args(argv)
-    if arguments.command == "lab":
-        return _run_lab(arguments.folder, others)
-    if others:
-        parser.error(f"unrecognized arguments: {' '.join(others)}")
+    if argv[:1] == ["lab"]:
+        from kubelab.cli import lab
+
+        arguments, options = parser.parse_known_args(lab.join_option_values(argv))
+        return lab.run_lab(arguments.folder, options)
+    arguments = parser.parse_args(argv)
     if hasattr(arguments, "run"):
         status: int = arguments.run(arguments)
         return status
@@ -179,50 +176,6 @@ def _parse_speed(text: str) -> float | None:
     return None if text == "max" else _pace(text)
 
 
-def _run_lab(folder: Path | None, options: list[str]) -> int:
-    if find_spec("jupyterlab") is None:
-        sys.stderr.write(
-            "JupyterLab is not installed; install kubelab with: pip install 'kubelab[lab]'\n"
-        )
-        return 1
-    here = Path(__file__).resolve().parent.parent
-    installed, clone = here / "notebooks", here.parent / "notebooks"
-    if not installed.is_dir() and not clone.is_dir():
-        sys.stderr.write("error: this installation of kubelab does not include the notebooks\n")
-        return 1
-    if folder is None:
-        folder = Path("kubelab-notebooks") if installed.is_dir() else clone
-    try:
-        if not folder.exists() or not folder.samefile(clone):
-            _copy_notebooks(installed if installed.is_dir() else clone, folder)
-    except OSError as error:
-        sys.stderr.write(f"error: {error.filename}: {error.strerror}\n")
-        return 1
-    command = [sys.executable, "-m", "jupyterlab", str(folder / "00-tour.ipynb"), *options]
-    if hasattr(os, "geteuid") and os.geteuid() == 0:
-        command.append("--allow-root")
-    if os.name == "posix":
-        # Replace this process, so that JupyterLab receives Ctrl-C and other signals directly.
-        sys.stdout.flush()
-        os.execv(sys.executable, command)
-    return subprocess.call(command)
-
-
-def _copy_notebooks(notebooks: Path, folder: Path) -> None:
-    """Copy the notebooks that are missing, without overwriting the learner's work."""
-    folder.mkdir(parents=True, exist_ok=True)
-    for source in sorted(notebooks.iterdir()):
-        copy = folder / source.name
-        if source.name.startswith(".") or source.name in ("kubelab-progress.json", "__pycache__"):
-            continue
-        if source.is_dir():
-            # The learner's folder may be inside the source, and must not be copied into itself.
-            if not folder.resolve().is_relative_to(source.resolve()):
-                _copy_notebooks(source, copy)
-        elif not copy.exists():
-            shutil.copyfile(source, copy)
-
-
 def _run_operator(arguments: argparse.Namespace) -> int:
     from kubelab.cli import operator as abroad
     from kubelab.kubectl import remote
@@ -310,6 +263,7 @@ def _serve(arguments: argparse.Namespace) -> int:
             speed=0 if arguments.paused else arguments.speed,
             kubeconfig=arguments.kubeconfig,
             http=arguments.http,
+            keep_events=clock.KEEP_EVENTS,
         )
         names = serve_dns(cluster, arguments.dns_port) if arguments.dns_port is not None else None
     except (OSError, ValueError) as error:

@@ -5,13 +5,14 @@ from __future__ import annotations
 import pytest
 
 from kubelab._compat.course import MANIFESTS, RENAMED_NOTEBOOKS, restore_manifests
-from kubelab.cli import main
+from kubelab.cli.course_copy import update_copy
+from kubelab.course_files import read_course
 from tests.tidy import ROOT
 
 
 @pytest.fixture
 def folder(tmp_path):
-    main._copy_notebooks(ROOT / "notebooks", tmp_path)
+    update_copy(tmp_path, read_course())
     return tmp_path
 
 

@@ -1,0 +1,102 @@
+"""Create a learner's copy of the course, and update it after an upgrade.
+
+The contents of an edited file never change. Each step is atomic and the record is written last, so
+the next launch completes an update that was interrupted.
+"""
+
+from __future__ import annotations
+
+import os
+from collections.abc import Mapping
+from dataclasses import dataclass, field
+from pathlib import Path
+
+from kubelab import course_files, storage
+from kubelab._compat.course import RENAMED_NOTEBOOKS
+
+# Replaced files are kept here, because the originals in a clone may have held a learner's work.
+BACKUP_FOLDER = ".kubelab-replaced"
+MAX_LISTED_FILES = 5
+
+
+@dataclass
+class Changes:
+    """The files that an update has touched or left alone, as relative paths."""
+
+    added: list[str] = field(default_factory=list)
+    updated: list[str] = field(default_factory=list)
+    removed: list[str] = field(default_factory=list)
+    kept: list[str] = field(default_factory=list)
+    renamed: list[str] = field(default_factory=list)
+
+    def describe(self) -> list[str]:
+        """Return the lines of a report. Only the learner's own files are listed in full."""
+        lines = []
+        for action, names in (
+            ("Added", self.added),
+            ("Updated, because you had not changed them", self.updated),
+            ("Removed, because the course has renamed or dropped them", self.removed),
+        ):
+            if names:
+                others = len(names) - MAX_LISTED_FILES
+                ending = f" and {others} more" if others > 0 else ""
+                lines.append(f"{action}: {', '.join(names[:MAX_LISTED_FILES])}{ending}")
+        lines += [f"Renamed your {old} to {RENAMED_NOTEBOOKS[old]}" for old in self.renamed]
+        if self.kept:
+            lines.append(f"Kept, because you have edited or run them: {', '.join(self.kept)}")
+            lines.append("To get the current version of one, rename your copy and start again.")
+        return lines or ["Nothing needed updating."]
+
+
+def update_copy(folder: Path, course: Mapping[str, bytes]) -> Changes:
+    """Bring a folder up to date with the course. Raises OSError or NewerVersionError."""
+    folder.mkdir(parents=True, exist_ok=True)
+    changes = Changes()
+    with storage.lock(folder / course_files.RECORD_NAME):
+        recorded = course_files.read_record(folder)
+        unedited = course_files.find_unedited(folder, course)
+        for old, new in RENAMED_NOTEBOOKS.items():
+            if old in unedited or not (folder / old).is_file():
+                continue
+            if new in unedited:
+                _back_up(folder, new)
+                unedited.remove(new)
+            elif os.path.lexists(folder / new):
+                changes.kept.append(old)
+                continue
+            (folder / old).replace(folder / new)
+            changes.renamed.append(old)
+        for name, data in course.items():
+            current = course_files.fingerprint(name, data)
+            if not os.path.lexists(folder / name):
+                (folder / name).parent.mkdir(parents=True, exist_ok=True)
+                storage.write_file(folder / name, data)
+                changes.added.append(name)
+            elif name not in unedited:
+                if recorded.get(name) != current:
+                    changes.kept.append(name)
+            elif course_files.fingerprint_copy(folder, name) != current:
+                _back_up(folder, name)
+                storage.write_file(folder / name, data)
+                changes.updated.append(name)
+        for name in _list_unused(folder, unedited - set(course), {*unedited, *changes.added}):
+            _back_up(folder, name)
+            (folder / name).unlink()
+            changes.removed.append(name)
+        course_files.write_record(folder, course)
+    return changes
+
+
+def _list_unused(folder: Path, obsolete: set[str], unedited: set[str]) -> list[str]:
+    """Return the obsolete files, except manifests and figures that a learner's notebook names."""
+    for path in (*folder.glob("*.ipynb"), *folder.glob("[!.]*/*.ipynb")):
+        if obsolete and path.is_file() and path.relative_to(folder).as_posix() not in unedited:
+            text = path.read_text("utf-8", "replace")
+            obsolete = {name for name in obsolete if name.endswith(".ipynb") or name not in text}
+    return sorted(obsolete)
+
+
+def _back_up(folder: Path, name: str) -> None:
+    data, path = (folder / name).read_bytes(), folder / BACKUP_FOLDER / f"{name}.bak"
+    path.parent.mkdir(parents=True, exist_ok=True)
+    storage.write_file(storage.choose_free_name(path, "old", data), data)

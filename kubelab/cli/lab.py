@@ -1,0 +1,134 @@
+"""`kubelab lab`: open the learner's copy of the course in JupyterLab."""
+
+from __future__ import annotations
+
+import json
+import os
+import re
+import shlex
+import subprocess
+import sys
+from importlib import metadata
+from importlib.util import find_spec
+from pathlib import Path
+
+from kubelab import course_files, storage
+from kubelab.cli.course_copy import update_copy
+
+DEFAULT_FOLDER = Path("kubelab-notebooks")
+TOUR = "00-tour.ipynb"
+# The JupyterLab options that take a value.
+VALUE_OPTION = re.compile(
+    r"--(\w+\.[\w.]+|ip|port|port-retries|sock|sock-mode|transport|browser|config|log-level"
+    r"|keyfile|certfile|client-ca|gateway-url|(app|notebook|preferred)-dir)"
+)
+ROOT_OPTION = re.compile(r"--(\w+\.)?(root|notebook)[-_]dir\b")
+
+
+def join_option_values(argv: list[str]) -> list[str]:
+    """Turn `--port 8889` into `--port=8889`, so that the value is not taken for the folder."""
+    joined: list[str] = []
+    for word in argv:
+        if joined and VALUE_OPTION.fullmatch(joined[-1]):
+            joined[-1] += f"={word}"
+        else:
+            joined.append(word)
+    return joined
+
+
+def run_lab(folder: Path | None, options: list[str]) -> int:
+    """Update the notebooks in a folder, and run JupyterLab there with the given options."""
+    if find_spec("jupyterlab") is None:
+        sys.stderr.write(
+            "error: JupyterLab is not installed. It is part of kubelab's lab extra, so run:\n"
+            f"  {format_install_command()}\n"
+        )
+        return 1
+    originals = course_files.SOURCE / "notebooks"
+    if not originals.is_dir():
+        sys.stderr.write("error: this installation of kubelab does not include the notebooks\n")
+        return 1
+    if folder is None:
+        folder = _find_copy() if course_files.SOURCE == course_files.PACKAGE else originals
+    root = folder = Path(os.path.realpath(os.path.expanduser(folder)))
+    if os.path.exists(folder) and folder.samefile(originals):
+        # The originals link to the manual, which is next to them.
+        root = folder.parent
+    elif not _prepare_copy(folder):
+        return 1
+    command = [sys.executable, "-m", "jupyterlab", str(folder / TOUR), *options]
+    # Jupyter refuses to start if its configuration names a root that lacks the notebook.
+    if not any(ROOT_OPTION.match(option) for option in options):
+        command.append(f"--ServerApp.root_dir={root}")
+    if hasattr(os, "geteuid") and os.geteuid() == 0:
+        command.append("--allow-root")
+    sys.stdout.flush()
+    if os.name == "posix":
+        # Replace this process, so that JupyterLab receives Ctrl-C and other signals directly.
+        os.execv(sys.executable, command)
+    return subprocess.call(command)
+
+
+def _find_copy() -> Path:
+    """Return the default folder, or the copy that the working directory is in."""
+    if not DEFAULT_FOLDER.exists():
+        for folder in (Path.cwd(), *Path.cwd().parents):
+            has_record = os.path.exists(folder / course_files.RECORD_NAME)
+            if (has_record or folder.name == DEFAULT_FOLDER.name) and any(folder.glob("*.ipynb")):
+                return folder
+    return DEFAULT_FOLDER
+
+
+def _prepare_copy(folder: Path) -> bool:
+    """Update a copy and report the result. Return whether there is a course to open."""
+    was_usable = os.path.isfile(folder / TOUR)
+    try:
+        changes = update_copy(folder, course_files.read_course())
+    except FileExistsError as error:
+        problem = f"{error.filename} is not a folder"
+    except OSError as error:
+        problem = f"{error.filename}: {error.strerror}"
+    except storage.NewerVersionError as error:
+        problem = str(error)
+    else:
+        sys.stdout.write("\n  ".join([f"Your notebooks are in {folder}", *changes.describe()]))
+        sys.stdout.write("\n")
+        return True
+    if was_usable:
+        sys.stderr.write(f"warning: could not finish updating the notebooks: {problem}\n")
+    else:
+        sys.stderr.write(f"error: {problem}; choose another folder with `kubelab lab FOLDER`\n")
+    return was_usable
+
+
+def format_install_command() -> str:
+    """Return the command that adds the lab extra, for the tool that installed kubelab."""
+    prefix, requirement = Path(sys.prefix), _find_requirement()
+    if (prefix / "uv-receipt.toml").exists():
+        command = ["uv", "tool", "install", "--force", *requirement]
+    elif prefix.parent.name.startswith("archive-v"):
+        command = ["uvx", "--from", requirement[-1], "kubelab", "lab"]
+    elif (prefix / "pipx_metadata.json").exists():
+        command = ["pipx", "install", "--force", *requirement]
+        if prefix.parent.name != "venvs":
+            command = ["pipx", "run", "--spec", requirement[-1], "kubelab", "lab"]
+    elif find_spec("pip") is None:
+        command = ["uv", "pip", "install", "--python", sys.executable, *requirement]
+    else:
+        command = [sys.executable, "-m", "pip", "install", *requirement]
+    return shlex.join(command) if os.name == "posix" else subprocess.list2cmdline(command)
+
+
+def _find_requirement() -> list[str]:
+    """Return the arguments that install the lab extra from where this kubelab came from."""
+    if course_files.SOURCE != course_files.PACKAGE:
+        return ["-e", f"{course_files.SOURCE}[lab]"]
+    try:
+        origin = json.loads(metadata.distribution("kubelab").read_text("direct_url.json") or "")
+    except (metadata.PackageNotFoundError, ValueError):
+        return ["kubelab[lab]"]
+    url = origin["url"]
+    if repository := origin.get("vcs_info"):
+        revision = repository.get("requested_revision")
+        url = f"{repository['vcs']}+{url}" + (f"@{revision}" if revision else "")
+    return [f"kubelab[lab] @ {url}"]

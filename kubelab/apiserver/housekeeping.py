@@ -45,6 +45,8 @@ class HousekeepingMixin(Component):
         # Whether reconciliation of the default roles has been scheduled.
         self.reconciles = False
         self.compaction = (0, 0)
+        # The revision of the previous round of compaction, which is at least five minutes old.
+        self.old_revision = 0
         if not self.watched:
             self.after(COMPACTION_SECONDS, "compact", background=True)
         if self.restored:
@@ -163,6 +165,7 @@ class HousekeepingMixin(Component):
         if isinstance(result, records.Failure):
             return
         version, revision = self.compaction
+        self.old_revision = revision
         if result.succeeded:
             self.compaction = (version + 1, result.header.revision)
             if revision:

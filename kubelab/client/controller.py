@@ -138,6 +138,10 @@ class ControllerManager(Client):
     def passed(self, verb: str, args: tuple[Any, ...], turns: int, due: int) -> None:
         self.controllers[args[0]].passed(args[1], due)
 
+    def on_wake(self, gap_ns: int) -> None:
+        for controller in self.controllers.values():
+            controller.on_wake(gap_ns)
+
 
 class Controller:
     """The base class for control loops.
@@ -183,6 +187,9 @@ class Controller:
 
     def passed(self, key: str, due: int) -> None:
         """Account for skipped syncs of a periodic key. The next sync is at `due`."""
+
+    def on_wake(self, gap_ns: int) -> None:
+        """Account for a suspend, during which no component ran."""
 
     def watch(self, kind: str, handler: str = "", only: HandlerFilter | None = None) -> Informer:
         """Return the shared informer for a kind, and call `handler(old, new)` on each change.

@@ -40,6 +40,8 @@ class Candidate(Client):
     alone = True
     identity = ""
     leading = False
+    # The total length of all suspends, which does not count toward the age of a renewal.
+    slept_ns = 0
 
     def campaign(self) -> None:
         """Join the election."""
@@ -157,13 +159,13 @@ class Candidate(Client):
                 },
             }
         )
-        self.create(lease, reply="on_lease_written", context=(self.now,))
+        self.create(lease, reply="on_lease_written", context=(self.now - self.slept_ns,))
 
     def _update_lease(self, lease: Obj, spec: Any) -> None:
         changed = merge_fields(
             lease, spec=Obj({**spec, "renewTime": format_micro_timestamp(self.now)})
         )
-        self.update(changed, reply="on_lease_written", context=(self.now,))
+        self.update(changed, reply="on_lease_written", context=(self.now - self.slept_ns,))
 
     def on_lease_written(self, response: Response, sent_ns: int) -> None:
         """Handle the result of a Lease write, which another candidate may have beaten."""
@@ -173,7 +175,7 @@ class Candidate(Client):
             elif response.status == 409:
                 self._get_lease()
             return
-        self.lease, self.renewed_ns = response.body, sent_ns
+        self.lease, self.renewed_ns = response.body, sent_ns + self.slept_ns
         if self.leading:
             return
         self.leading = True
@@ -222,6 +224,14 @@ class Candidate(Client):
             isinstance(component, Candidate) and component.leading and component.identity == holder
             for _, component in self.world.components.peek_items()
         )
+
+    def on_wake(self, gap_ns: int) -> None:
+        super().on_wake(gap_ns)
+        self.slept_ns += gap_ns
+        if self.identity:
+            self.renewed_ns += gap_ns
+            self.changed_ns += gap_ns
+            self.requested_ns += gap_ns
 
     def passed(self, verb: str, args: tuple[Any, ...], turns: int, due: int) -> None:
         """Account for skipped rounds, in which the Lease would have been renewed."""

@@ -92,6 +92,7 @@ class UserClient(Client):
             if call.watch and call.context[0] == token:
                 del self.calls[call_id]
                 self.send(self.servers[self.server], "cancel_request", self.name, call_id)
+        self.opened.pop(token, None)
         self.streams.pop(token, None)
 
     def write(self, token: int, data: Any, end: bool, channel: int = 0) -> None:

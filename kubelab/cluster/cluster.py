@@ -1220,7 +1220,8 @@ class Cluster(InspectionMixin):
             port: The port on the loopback interface. The default is a free port.
             **options: `speed` is the simulation speed as a multiple of real time, or None for the
                 maximum. `kubeconfig` is the path of the file to write. `http=True` disables TLS,
-                and `host` is the address to listen on.
+                and `host` is the address to listen on. `keep_events` is the number of recent events
+                to keep while serving: 500,000 by default, or None for the whole history.
 
         Returns:
             The server, with `build_url`, `kubeconfig` and `stop()`.

@@ -62,7 +62,8 @@ class InspectionMixin(PublicApi):
     def trace(self) -> Trace:
         """All events so far, oldest first. The event with ID `n` is `trace[n - 1]`.
 
-        A slice of the trace displays as a table.
+        A slice of the trace displays as a table. If a served cluster has discarded old events,
+        slices and loops leave them out, and indexing returns a placeholder.
 
         Example:
             >>> c.trace[-1].id == len(c.trace)
@@ -89,7 +90,7 @@ class InspectionMixin(PublicApi):
             A list of events, root cause first, that displays as a table.
 
         Raises:
-            ApiError: The object has never existed.
+            ApiError: The object has never existed, or its whole history has been discarded.
             ValueError: There is no such event, or the name is malformed.
 
         Example:
@@ -111,6 +112,8 @@ class InspectionMixin(PublicApi):
         write_event = find_write_event(self.world, last.mod_revision) if last is not None else None
         if write_event is not None:
             return self.world.trace[write_event - 1]
+        if last is not None and self.history.begins:
+            return self.world.trace.build_placeholder(self.history.begins)
         # An object that was deleted before the last compaction is only in the trace.
         for _, event_id in reversed(self._get_write_log() if store.compacted > 0 else ()):
             event = self.world.trace[event_id - 1]
@@ -164,6 +167,12 @@ class InspectionMixin(PublicApi):
                 revision = max(revision, written[count - 1][0])
         return int(min(revision, newest.store.revision))
 
+    def _get_first_revision(self) -> int:
+        """Return the oldest revision that can still be inspected."""
+        if self.history.begins:
+            return self._get_revision_after(self.history.begins)
+        return int(self._get_latest_member().first_revision)
+
     def moment(self) -> Moment:
         """Return a snapshot of the current objects, without sending a request."""
         return Moment(self._get_latest_member().store)
@@ -200,7 +209,7 @@ class InspectionMixin(PublicApi):
             raise ValueError("at() needs exactly one of revision= and event=")
         written = self._get_write_log()
         if event is not None:
-            revision = self._get_revision_after(self.history.resolve_event_id(event))
+            revision = self._get_revision_after(self.history.resolve_retained_event(event))
         revision = arguments.check_integer(revision, "revision")
         store = self._get_latest_member().store
 
@@ -208,7 +217,7 @@ class InspectionMixin(PublicApi):
             kept = self._get_latest_member(world).store
             return bool(kept.compacted <= revision <= kept.revision)
 
-        begins = self._get_latest_member().first_revision
+        begins = self._get_first_revision()
         if 1 <= revision < begins:
             why = "older changes are not kept" if self.history.begins else "as it was read"
             raise ValueError(f"the past of this cluster begins at revision {begins}, {why}")
@@ -269,7 +278,7 @@ class InspectionMixin(PublicApi):
             >>> [change.what for change in c.changes(since=start) if change.action == "create"]
             ['pod/web-...']
         """
-        first = self._parse_revision(since, "since", self._get_latest_member().first_revision)
+        first = self._parse_revision(since, "since", self._get_first_revision())
         last = self._parse_revision(until, "until", self.revision)
         if first > last:
             raise ValueError(f"since must not be after revision {last}, got {first}")

@@ -14,6 +14,7 @@ Authentication and disk latency are not simulated.
 
 from __future__ import annotations
 
+from bisect import bisect_right
 from collections.abc import Mapping
 from typing import Any
 
@@ -384,15 +385,19 @@ class Member(WatchServer):
             self.written.append((self.store.revision, self.world.current))
         self.note(revision=self.store.revision)
 
+    def discard_past(self, event: int, ns: int) -> None:
+        # The last write up to the event is kept, because it gives the revision at that event.
+        count = bisect_right(self.written, event, key=lambda row: row[1])
+        self.written = AppendOnlyLog(self.written[max(count - 1, 0) :])
+
     # Leases.
 
     def expire(self) -> None:
         """Revoke the expired leases, each in a separate revision."""
         self.expiry_timer = None
         expired = self.store.lessor.list_expired(self.now)
-        due = [lease for lease in expired if self.revoking.get(lease, 0) <= self.now][
-            :MAX_REVOCATIONS_PER_CHECK
-        ]
+        self.revoking = {lease: until for lease, until in self.revoking.items() if until > self.now}
+        due = [lease for lease in expired if lease not in self.revoking][:MAX_REVOCATIONS_PER_CHECK]
         for lease in due:
             # Do not propose it again while this proposal may still be in flight.
             self.revoking[lease] = self.now + 7 * SECOND

@@ -103,6 +103,11 @@ class Peer(PendingCalls):
         base, since = self.clock_base
         return base + (self.world.now - since) * self.clock_rate // 1000
 
+    def on_wake(self, gap_ns: int) -> None:
+        base, since = self.clock_base
+        self.clock_base = (base, since + gap_ns)
+        self.waiting = {call: until and until + gap_ns for call, until in self.waiting.items()}
+
     def set_clock_rate(self, rate: int) -> None:
         """Set the clock's speed, in thousandths of real speed."""
         self.clock_base = (self._read_clock(), self.now)

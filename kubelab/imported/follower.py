@@ -23,7 +23,7 @@ from kubelab.imported.changes import convert_watch_event
 from kubelab.imported.dump import Dump
 from kubelab.imported.watcher import WatchEvent, WatchRunner
 from kubelab.sim import arguments
-from kubelab.sim.history import ExternalInput, History
+from kubelab.sim.history import History
 from kubelab.sim.kernel import SECOND, Event, World, from_datetime, to_datetime
 
 # The real cluster's name in the trace, and the component that stores its objects.
@@ -64,8 +64,6 @@ class ClusterFollower(History):
         self.scheduler_config = scheduler_config
         # Watch events that have not been applied yet.
         self.batch: deque[WatchEvent] = deque()
-        # The index of the oldest input that is still retained.
-        self.first = 0
 
     def get_cluster_time(self) -> int:
         """Return the real cluster's current time."""
@@ -115,7 +113,7 @@ class ClusterFollower(History):
             self.batch = self.batch or self.watches.take_batch()
             change = convert_watch_event(self.batch.popleft(), self)
             if change is not None:
-                if len(self.inputs) - self.first >= 2 * MIN_RETAINED_CHANGES:
+                if len(self.inputs) >= 2 * MIN_RETAINED_CHANGES:
                     self._discard_old_history()
                 self.inject(STORE, change.verb, change.objects, change.told, actor=ACTOR)
                 return super().step()
@@ -125,27 +123,17 @@ class ClusterFollower(History):
         """Discard the history before the latest snapshot that has enough changes after it."""
         known = len(self.inputs) - MIN_RETAINED_CHANGES
         place = max(at for at, shot in enumerate(self.snapshots) if at == 0 or shot[2] <= known)
-        event, past, first = self.snapshots[place]
-        if first <= self.first:
+        if not self.snapshots[place][2]:
             return
-        self.snapshots, self.recalled = self.snapshots[place:], []
-        self.begins, self.first = event, first
+        past = self.discard_before(place)
         member: Any = past.components[STORE]
         since = to_datetime(past.now).strftime("%Y-%m-%d %H:%M:%S")
         summary = Obj(said=f"History before {since} UTC was discarded to save memory.")
         self.inject(STORE, "forget", member.store.revision, summary, actor=ACTOR)
         super().step()
-        world, now = self.world, past.now
-        world.trace.free_chunks(event, Event(0, now, ACTOR, "forget", STORE, summary, None))
-        self.inputs.free_chunks(first, ExternalInput(0, now, STORE, "forget", (), None, ACTOR))
-        self._member.written.free_chunks(len(member.written), (0, 0))
-
-    def resolve_event_id(self, event: int | Event, least: int = 0) -> int:
-        """Return the ID of a retained event. Raises TypeError or ValueError for any other."""
-        number = super().resolve_event_id(event, least)
-        if number < self.begins:
-            raise ValueError(f"history before event {self.begins} has been discarded")
-        return number
+        # No component of a mirror reads these records, so a replay does not depend on them.
+        self.world.trace.horizon = self.begins
+        self._member.discard_past(self.begins, past.now)
 
     def run(self, seconds: float, *, quick: bool | None = None) -> None:
         """Apply changes as they arrive for this many real seconds."""

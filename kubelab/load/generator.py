@@ -22,7 +22,7 @@ from heapq import heappush
 
 from kubelab.load import narration
 from kubelab.load.paths import is_running
-from kubelab.load.player import SEND, RequestPlayer, Step
+from kubelab.load.player import SEND, RequestPlayer, Step, delay_step
 from kubelab.load.routing import Client, NotReady, Route, Router, RouteTarget, parse_destination
 from kubelab.load.state import Load, LoadSpec
 from kubelab.load.statistics import (
@@ -140,6 +140,20 @@ class LoadGenerator(Component):
         if self.world.continuous and start_ns < self.now:
             with self._suppress_notes():
                 RequestPlayer(self, (start_ns - self.world.epoch) / SECOND, self.seconds).play()
+
+    def on_wake(self, gap_ns: int) -> None:
+        """Continue each load and each request in flight from where it was before the suspend."""
+        gap = gap_ns / SECOND
+        self.played_ns += gap_ns
+        self.steps = sorted(delay_step(step, gap) for step in self.steps)
+        for load in self.loads.values():
+            load.since += gap
+            load.ends += gap
+            load.last_response += gap
+
+    def discard_past(self, event: int, ns: int) -> None:
+        for load in self.loads.values():
+            load.recorder.discard_seconds(event)
 
     @contextmanager
     def _suppress_notes(self, cause: int | None = None) -> Iterator[None]:
@@ -438,7 +452,8 @@ def _find_busiest_flows(
 
 def _build_benchmark_result(load: Load) -> BenchmarkResult:
     recorder = load.recorder
-    stats = summarize(load.name, load.spec.url, list(recorder.seconds), recorder.failures)
+    seconds = [*recorder.discarded, *recorder.seconds]
+    stats = summarize(load.name, load.spec.url, seconds, recorder.failures)
     errors: dict[str, int] = {}
     for failure in stats.failures:
         if not failure.exchange.status:

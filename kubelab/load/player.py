@@ -79,6 +79,18 @@ ARRIVE, SEND, PROCESS, RETURN = range(4)
 Step = tuple[float, int, int, Request, CallFrame | None, RequestResult | None]
 
 
+def delay_step(step: Step, seconds: float) -> Step:
+    """Move a step into the future, together with the start and the deadlines of its request."""
+
+    def delay_frame(frame: CallFrame | None) -> CallFrame | None:
+        if frame is None:
+            return None
+        return frame._replace(deadline=frame.deadline + seconds, caller=delay_frame(frame.caller))
+
+    time, number, kind, (name, start, slot), frame, result = step
+    return time + seconds, number, kind, (name, start + seconds, slot), delay_frame(frame), result
+
+
 class RequestPlayer:
     """Advances the requests of a generator from one time to another."""
 

@@ -28,6 +28,8 @@ BUCKET_RATIO = 1.03
 MIN_LATENCY = 1e-5
 # The number of kinds of failure that are listed when statistics are displayed.
 MAX_FAILURES_SHOWN = 5
+# The number of seconds that a load keeps even if the history of that time is discarded.
+MIN_KEPT_SECONDS = 900
 
 
 class FailureKind(NamedTuple):
@@ -117,6 +119,8 @@ class Recorder:
 
     def __init__(self) -> None:
         self.seconds: AppendOnlyLog[SecondStats] = AppendOnlyLog()
+        # The totals of the discarded seconds as a single entry, for the report of hey or ab.
+        self.discarded: list[SecondStats] = []
         # Each kind of failure that has occurred, and its index by error and reason.
         self.failures: list[FailureKind] = []
         self.kinds: dict[tuple[str, str], int] = {}
@@ -177,10 +181,37 @@ class Recorder:
         self._reset()
         return second
 
+    def discard_seconds(self, event: int) -> None:
+        """Replace the seconds up to an event with their totals."""
+        count = bisect_right(self.seconds, event, key=lambda second: second.event)
+        count = min(count, len(self.seconds) - MIN_KEPT_SECONDS)
+        if count > 0:
+            self.discarded = [_merge_seconds([*self.discarded, *self.seconds[:count]])]
+            self.seconds = AppendOnlyLog(self.seconds[count:])
+
     def get_seconds_since(self, time: float) -> list[SecondStats]:
         """Return the seconds that ended after a time."""
         start = bisect_right(self.seconds, time + 1e-6, key=lambda second: second.time)
         return list(self.seconds.iter_from(start))
+
+
+def _merge_seconds(seconds: Sequence[SecondStats]) -> SecondStats:
+    """Add up the requests, latencies and failures of several seconds."""
+    buckets: Counter[int] = Counter()
+    failures: Counter[int] = Counter()
+    for second in seconds:
+        failures.update(dict(second.failures))
+        for latency, count in second.iter_buckets():
+            buckets[round(math.log(max(latency, MIN_LATENCY), BUCKET_RATIO))] += count
+    histogram = array("f")
+    for power, count in sorted(buckets.items()):
+        histogram.extend((BUCKET_RATIO**power, count))
+    return seconds[-1]._replace(
+        requests=sum(second.requests for second in seconds),
+        total_latency=math.fsum(second.total_latency for second in seconds),
+        histogram=histogram.tobytes(),
+        failures=tuple(failures.items()),
+    )
 
 
 def _pack_histogram(latencies: list[float]) -> bytes:

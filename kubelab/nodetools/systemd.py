@@ -191,8 +191,7 @@ def _get_last_transition_ns(script: Any, component: Any) -> int:
     """Return when a service was last started or stopped."""
     verbs = ("halt", "begin", "shell") if component.stopped else ("start",)
     trace = script.process.runtime.world.trace
-    for number in range(len(trace) - 1, max(len(trace) - MAX_JOURNAL_EVENTS, -1), -1):
-        event = trace[number]
+    for event in trace.iter_recent(MAX_JOURNAL_EVENTS):
         if event.verb in verbs and (event.target == component.name or component.stopped):
             return int(event.ns)
     return int(script.process.runtime.world.epoch)
@@ -212,8 +211,7 @@ def read_journal(script: Any, unit: str) -> list[str]:
     name, pid, trace = get_unit_component(script, unit), UNITS[unit][2], runtime.world.trace
     pid = systemd.process if systemd is not None else pid
     entries: list[tuple[int, str]] = []
-    for number in range(len(trace) - 1, max(len(trace) - MAX_JOURNAL_EVENTS, -1), -1):
-        event: Event = trace[number]
+    for event in trace.iter_recent(MAX_JOURNAL_EVENTS):
         if event.target != name or event.verb in UNLOGGED_VERBS:
             continue
         component: Any = runtime.world.components.get(name)

@@ -34,6 +34,10 @@ ANONYMOUS = "system:anonymous"
 # The key prefix of network requests made by a program rather than a shell command.
 PROGRAM_KEY_PREFIX = "program:"
 LOG_TAIL_LINES, LOG_TAIL_BYTES = 80, 2048
+# Rotation always keeps this many lines, unless they exceed the kubelet's containerLogMaxSize.
+MIN_LOG_LINES, MAX_LOG_BYTES = 5000, 10 << 20
+# The length of the timestamp and the stream name before each line in a log file.
+LOG_PREFIX_BYTES = 40
 
 
 class NoAnswer:
@@ -110,6 +114,8 @@ class Process:
         self.busy: dict[str, float] = {}
         self.ports: list[tuple[str, int]] = []
         self.lines: AppendOnlyLog[tuple[int, str]] = AppendOnlyLog()
+        # The number of earlier lines that rotation has removed.
+        self.rotated_lines = 0
         # The current line of output, until its newline is written.
         self.partial = ""
         self.exited = False
@@ -256,6 +262,17 @@ class Process:
             self.runtime.exited(self, code)
 
     # Methods for the runtime.
+
+    def rotate_log(self, ns: int) -> None:
+        """Drop the lines from before a time, within `MIN_LOG_LINES` and `MAX_LOG_BYTES`."""
+        size = 0
+        for kept, (written_ns, line) in enumerate(reversed(self.lines)):
+            if size >= MAX_LOG_BYTES or (kept >= MIN_LOG_LINES and written_ns < ns):
+                dropped = len(self.lines) - kept
+                self.rotated_lines += dropped
+                self.lines = AppendOnlyLog(list(self.lines.iter_from(dropped)))
+                return
+            size += LOG_PREFIX_BYTES + len(line)
 
     def tail(self) -> str:
         """Return the end of the log, which the kubelet can use as a termination message."""

@@ -7,6 +7,8 @@ dropped. A real scheduler discards each decision at the end of its cycle.
 
 from __future__ import annotations
 
+from collections.abc import Callable
+
 from kubelab.scheduler.decision import Decision
 
 MAX_DECISIONS_PER_POD = 4
@@ -46,6 +48,14 @@ class DecisionHistory:
         decisions = self.by_pod.get(key)
         if decisions:
             self.by_pod[key] = (*decisions[:-1], decisions[-1]._replace(node=None, message=message))
+
+    def discard_deleted(self, ns: int, exists: Callable[[str], bool]) -> None:
+        """Drop the deleted pods whose last decision was made before a time."""
+        self.by_pod = {
+            key: rows for key, rows in self.by_pod.items() if rows[-1].ns >= ns or exists(key)
+        }
+        self.full = {number: row for number, row in self.full.items() if row[0] in self.by_pod}
+        self.size = sum(size for _, _, size, _ in self.full.values())
 
     def _pop_oldest(self) -> tuple[str, int, int, Decision]:
         return self.full.pop(next(iter(self.full)))

@@ -135,6 +135,10 @@ class Scheduler(Candidate):
         """The recent decisions for each pod, by `namespace/name`, from oldest to newest."""
         return self.history.by_pod
 
+    def discard_past(self, event: int, ns: int) -> None:
+        pods = self.informers["v1/Pod"]
+        self.history.discard_deleted(ns, lambda key: pods.get(key) is not None)
+
     def explain(self, key: str) -> Decision | None:
         """Return the latest decision for a pod, or None."""
         decisions = self.history.by_pod.get(key)

@@ -4,6 +4,9 @@
 pauses the clock. An internal error is printed on stderr and fails the health checks from then on,
 but the clock keeps running. If time cannot advance at all, the server stops rather than serve a
 frozen cluster.
+
+The clock also lets a cluster run indefinitely. It trims the history, and it treats a jump of the
+real time as a suspend, because simulating a whole night would block all clients for minutes.
 """
 
 from __future__ import annotations
@@ -24,6 +27,30 @@ TICK_SECONDS = 0.02
 CATCH_UP_SPEED = 0.8
 # After this many consecutive errors at the same virtual time, the simulation is stuck.
 MAX_CONSECUTIVE_ERRORS = 10
+# A longer gap in real time is a suspend. A new background cluster starts nearly this far behind.
+MAX_GAP_SECONDS = 40
+# The end of a suspend is simulated, so that every node has renewed its Lease before a client asks.
+WAKE_SECONDS = 10
+# A cluster that is further ahead than this does not slow down: the wall clock was set back.
+MAX_LEAD_SECONDS = 600
+# The number of events that a served cluster keeps. Only a notebook can rewind or view them.
+KEEP_EVENTS, KEEP_EVENTS_IN_NOTEBOOK = 10_000, 500_000
+
+
+class Stopwatch:
+    """Measures real time, including the sleep that `time.monotonic` leaves out on most systems."""
+
+    def __init__(self) -> None:
+        self.monotonic = time.monotonic()
+        # What the wall clock would show if it had never been set back.
+        self.wall = time.time()
+
+    def lap(self) -> float:
+        """Return the seconds since the last call, which are never negative."""
+        now, before = time.monotonic(), self.wall
+        self.wall = max(before + (now - self.monotonic), time.time())
+        self.monotonic = now
+        return self.wall - before
 
 
 class Clock:
@@ -37,12 +64,10 @@ class Clock:
 
     def run(self) -> None:
         """Advance time until the server stops. This runs in its own thread."""
-        before = time.monotonic()
+        stopwatch = Stopwatch()
         while not self.server.stopping.wait(TICK_SECONDS):
-            now = time.monotonic()
-            passed, before = now - before, now
             try:
-                self._advance(passed)
+                self.advance(stopwatch.lap())
             except Exception as error:
                 self.report_error(error)
                 if self._is_stuck():
@@ -51,14 +76,20 @@ class Clock:
                     )
                     self.server.stop()
 
-    def _advance(self, passed: float) -> None:
+    def advance(self, passed: float) -> None:
+        """Do the work of one tick, `passed` real seconds after the previous one."""
         cluster, speed = self.server.cluster, self.server.speed
         if self.server.follows_wall_clock:
             follow_wall_clock(cluster, passed)
-        elif speed is None:
-            cluster.settle(60)
-        elif speed:
-            cluster.run(passed * speed)
+            return
+        with cluster.lock:
+            if speed is None:
+                cluster.settle(60)
+            elif speed:
+                # At a speed that the computer cannot reach, each tick would outlast the last.
+                cluster.run(min(_skip_gap(cluster, passed) * speed, max(MAX_GAP_SECONDS, speed)))
+            if self.server.keep_events is not None and not cluster.history.followed:
+                cluster.history.trim(self.server.keep_events)
 
     def _is_stuck(self) -> bool:
         """Count an error, and check whether errors keep occurring without time advancing."""
@@ -82,10 +113,23 @@ def follow_wall_clock(cluster: ClusterLike, passed: float) -> None:
     """Advance a cluster to the real time, of which `passed` seconds have gone by since last time.
 
     Requests also advance a cluster, so it can be ahead. It then runs a little slower until the real
-    time has caught up.
+    time has caught up. Simulated time never runs backward, so after the wall clock was set far
+    back, the cluster keeps its normal speed, and with it the ages that the API server reports.
     """
     with cluster.lock:
-        cluster.run(max(time.time() - cluster.now.timestamp(), passed * CATCH_UP_SPEED))
+        behind = time.time() - cluster.now.timestamp()
+        speed = CATCH_UP_SPEED if behind > -MAX_LEAD_SECONDS else 1
+        cluster.run(_skip_gap(cluster, max(behind, min(passed, WAKE_SECONDS) * speed)))
+        cluster.history.trim(KEEP_EVENTS)
+
+
+def _skip_gap(cluster: ClusterLike, seconds: float) -> float:
+    """Suspend a cluster for most of a long gap, and return the seconds that remain to be run."""
+    if seconds <= MAX_GAP_SECONDS:
+        return seconds
+    if not cluster.history.followed:
+        cluster.history.suspend(seconds - WAKE_SECONDS)
+    return WAKE_SECONDS
 
 
 def create_when_etcd_ready(make: Callable[[], Any], ends: Sequence[int]) -> Any:

@@ -33,8 +33,9 @@ from kubelab.api.rest import ADMIN, Response
 from kubelab.api.users import EXPIRED_CERTIFICATE_USER
 from kubelab.network import podclient
 from kubelab.serve import credentials
-from kubelab.serve.clock import Clock, validate_speed
+from kubelab.serve.clock import KEEP_EVENTS_IN_NOTEBOOK, Clock, validate_speed
 from kubelab.serve.handler import Handler
+from kubelab.sim import arguments
 from kubelab.sim.kernel import to_datetime
 
 LOOPBACK = "127.0.0.1"
@@ -60,9 +61,13 @@ class Server:
         *,
         saved_secrets: credentials.ServerSecrets | None = None,
         follows_wall_clock: bool = False,
+        keep_events: int | None = KEEP_EVENTS_IN_NOTEBOOK,
     ) -> None:
         self.host = host
         self.follows_wall_clock = follows_wall_clock
+        if keep_events is not None:
+            keep_events = arguments.check_integer(keep_events, "keep_events", 1000)
+        self.keep_events = keep_events
         authority_key, token, stamp_key = saved_secrets or ("", "", "")
         self._secret = (
             bytes.fromhex(stamp_key)
@@ -238,6 +243,7 @@ def serve(
     kubeconfig: str | None = None,
     http: bool = False,
     host: str = LOOPBACK,
+    keep_events: int | None = KEEP_EVENTS_IN_NOTEBOOK,
 ) -> Server:
     """Start a server. A `speed` of None runs as fast as possible, and 0 pauses the clock.
 
@@ -247,4 +253,4 @@ def serve(
         raise RuntimeError(
             "cannot serve from a browser, which has no sockets; use c.kubectl or c.request instead"
         )
-    return Server(cluster, port, speed, kubeconfig, http, host)
+    return Server(cluster, port, speed, kubeconfig, http, host, keep_events=keep_events)

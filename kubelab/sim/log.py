@@ -46,9 +46,9 @@ class AppendOnlyLog(Generic[T]):
         """Return a log that contains only the first `size` items."""
         twin = self.fork()
         number, rest = divmod(size, self.CHUNK)
-        if number < len(self.chunks):
+        if (later := self.size // self.CHUNK - number) > 0:
             twin.open = self.get_chunk(number)
-            del twin.chunks[number:]
+            del twin.chunks[-later:]
         twin.open = twin.open[:rest]
         twin.size = min(size, self.size)
         return twin
@@ -62,15 +62,6 @@ class AppendOnlyLog(Generic[T]):
         """Replace a full chunk with the same number of items. Forks are not affected."""
         assert len(items) == self.CHUNK
         self.chunks[number] = items
-
-    def free_chunks(self, size: int, instead: T) -> None:
-        """Free the full chunks within the first `size` items by replacing their items with a
-        placeholder.
-
-        Forks are not affected.
-        """
-        number = min(size // self.CHUNK, len(self.chunks))
-        self.chunks[:number] = [[instead] * self.CHUNK] * number
 
     def drop_chunks(self, chunks: int) -> None:
         """Remove the first chunks, which shifts the indexes of all remaining items."""
@@ -88,27 +79,23 @@ class AppendOnlyLog(Generic[T]):
         size = self.size
         if type(index) is int and 0 <= index < size:
             number, offset = divmod(index, self.CHUNK)
-            return (self.open if number == len(self.chunks) else self.get_chunk(number))[offset]
+            return (self.open if number == size // self.CHUNK else self.get_chunk(number))[offset]
         if isinstance(index, slice):
-            return self._as_slice([self[i] for i in range(*index.indices(size))])
+            return [self[i] for i in range(*index.indices(size))]
         if index < 0:
             index += size
         if not 0 <= index < size:
             raise IndexError(f"index {index} is out of range: the log has {size} items")
         number, offset = divmod(index, self.CHUNK)
-        return (self.open if number == len(self.chunks) else self.get_chunk(number))[offset]
+        return (self.open if number == size // self.CHUNK else self.get_chunk(number))[offset]
 
     def __iter__(self) -> Iterator[T]:
         return self.iter_from(0)
 
-    def _as_slice(self, items: list[T]) -> list[T]:
-        """Wrap the result of slicing. A subclass can return a richer kind of list."""
-        return items
-
     def iter_from(self, start: int) -> Iterator[T]:
         """Yield the items from index `start` onward."""
         number, skip = divmod(start, self.CHUNK)
-        while number < len(self.chunks):
+        while number < self.size // self.CHUNK:
             yield from self.get_chunk(number)[skip:]
             number, skip = number + 1, 0
         yield from self.open[skip:]

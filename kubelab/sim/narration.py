@@ -32,6 +32,9 @@ CLOCK: Table = {
             "nothing."
         )
     },
+    "suspend": {"": "The computer was asleep or busy, so the clock jumps to {until}."},
+    "discard": {"": "The history before {until} is discarded to save memory."},
+    "discarded": {"": "This event and its causes were discarded to save memory."},
     "skip_heartbeats": {
         "skips": "The simulator now skips heartbeats that would change nothing.",
         "": "The simulator now sends every heartbeat again.",

@@ -17,6 +17,9 @@ Invariants:
   - The last minute of a run is simulated in full, so that heartbeat times are up to date.
 
 Counters such as store revisions and log lines end up lower than they would without the skip.
+
+The clock also handles two events of long-running clusters: `suspend`, in which time passes while
+nothing runs at all, and `discard`, in which components free their records of the past.
 """
 
 from __future__ import annotations
@@ -26,7 +29,7 @@ from contextlib import contextmanager
 from heapq import heapify, heappush
 from typing import TYPE_CHECKING, Any
 
-from kubelab.sim.kernel import SECOND, Component, Event, RoutineTimer, World, format_timestamp
+from kubelab.sim.kernel import SECOND, SEQ, Component, Event, RoutineTimer, World, format_timestamp
 
 if TYPE_CHECKING:
     from kubelab.sim.history import History
@@ -44,6 +47,8 @@ RETRY_INTERVAL_NS = SECOND
 FAR_NS = 1 << 63
 # A link this slow can make a lease renewal miss its turn.
 SLOW_LINK_NS = SECOND // 2
+# Timers that are due within this time stand still during a suspend.
+SHORT_TIMER_NS = 60 * SECOND
 
 
 def install_clock(world: World, *, large: bool = False) -> None:
@@ -247,6 +252,46 @@ class Clock(Component):
         self.world.free_until = until
         self.world.background = True
         self.note(skips=until > self.now)
+
+    def suspend(self, gap_ns: int) -> None:
+        """Jump ahead as if all machines had been asleep.
+
+        Messages and short timers keep their remaining time, so that no timeout overtakes the
+        response that it waits for. Longer timers keep their deadline, or follow the short ones if
+        it has passed.
+        """
+        world, before = self.world, self.now
+        world.now += gap_ns
+        for heap in (world.work, world.periodic):
+            heap[:] = [
+                (max(due, world.now + min(due - before, SHORT_TIMER_NS)), *rest)
+                for due, *rest in heap
+            ]
+            heapify(heap)
+        for component in self._list_started_components():
+            component.on_wake(gap_ns)
+        world.background = True
+        self.note(until=format_timestamp(world.now), seconds=gap_ns // SECOND)
+
+    def discard(self, event: int, ns: int) -> None:
+        """Let the components free their records up to an event that the history has discarded."""
+        world = self.world
+        world.trace.horizon, world.trace.firsts = event, {}
+        # A timer that was canceled after it had fired would otherwise be remembered forever.
+        queued = (entry[SEQ] for entry in (*world.work, *world.periodic))
+        for timer in world.cancelled.keys() - queued:
+            del world.cancelled[timer]
+        for component in self._list_started_components():
+            component.discard_past(event, ns)
+        world.background = True
+        self.note(until=format_timestamp(ns))
+
+    def _list_started_components(self) -> list[Component]:
+        return [
+            component
+            for component in self.world.components.values()
+            if component.orphaned or not (component.stopped or component.starting)
+        ]
 
     def postpone_if_free(self, entry: tuple[Any, ...]) -> bool:
         """Postpone a free routine to its next tick, and return whether it was postponed."""

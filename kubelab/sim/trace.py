@@ -3,21 +3,24 @@
 Recent events are kept as objects. Older ones are pickled in columns and compressed, one chunk at a
 time, which works well because their details are repetitive. Reading an old event unpacks its chunk
 into a small cache. Causes are stored uncompressed, so following a causal chain unpacks nothing.
+
+A long-running cluster discards its oldest events (see `History.discard_before`). The others keep
+their IDs, and reading a discarded event returns a placeholder, at which its causal chain ends.
 """
 
 from __future__ import annotations
 
 from array import array
-from collections.abc import Callable, Iterable
+from collections.abc import Callable, Iterable, Iterator
 from datetime import datetime
 from functools import singledispatch
-from typing import NamedTuple
+from typing import NamedTuple, overload
 
 from kubelab.sim.log import AppendOnlyLog
 from kubelab.sim.packing import pack_value, unpack_value
 from kubelab.sim.tables import Printer, Table, Tabular, format_printable
 from kubelab.sim.times import to_datetime
-from kubelab.sim.tree import Obj
+from kubelab.sim.tree import EMPTY, Obj
 
 # The number of recent chunks that stay unpacked, and the size of the cache of older ones.
 UNPACKED_CHUNKS = 16
@@ -27,6 +30,8 @@ MAX_CACHED_CHUNKS = 32
 # requested event and for every `STRIDE`th event on the chain.
 MAX_CACHED_ROOTS, STRIDE = 4096, 4
 PREVIEW_EVENTS = 10
+# The verb of the placeholder for a discarded event.
+DISCARDED = "discarded"
 
 
 class Event(NamedTuple):
@@ -68,9 +73,7 @@ class Event(NamedTuple):
         return to_datetime(self.ns)
 
     def __str__(self) -> str:
-        return (
-            f"{self.id}  {format_time_of_day(self.time)}  {format_printable(describe_event(self))}"
-        )
+        return f"{self.id}  {_format_event_time(self)}  {format_printable(describe_event(self))}"
 
     def _repr_pretty_(self, printer: Printer, cycle: bool) -> None:
         printer.text(str(self))
@@ -82,6 +85,10 @@ class Event(NamedTuple):
 def format_time_of_day(time: datetime) -> str:
     """Format a time of day with millisecond precision."""
     return time.strftime("%H:%M:%S.%f")[:-3]
+
+
+def _format_event_time(event: Event) -> str:
+    return "earlier" if event.verb == DISCARDED else format_time_of_day(event.time)
 
 
 @singledispatch
@@ -113,7 +120,7 @@ class Events(Tabular, list[Event]):
         return Events, (list(self),)
 
     def _build_table(self) -> Table:
-        rows = [(event.id, format_time_of_day(event.time), self._tell(event)) for event in self]
+        rows = [(event.id, _format_event_time(event), self._tell(event)) for event in self]
         return Table(("event", "time", "what happened"), rows, () if rows else ("No events.",))
 
     def to_records(self) -> list[dict[str, object]]:
@@ -144,7 +151,7 @@ class Trace(AppendOnlyLog[Event]):
     """All events so far."""
 
     CHUNK = 512
-    __slots__ = ("firsts", "read")
+    __slots__ = ("begins", "firsts", "freed", "horizon", "read", "start_ns")
 
     def __init__(self) -> None:
         super().__init__()
@@ -152,6 +159,54 @@ class Trace(AppendOnlyLog[Event]):
         self.read: dict[int, list[Event]] = {}
         # The root causes of recently requested events.
         self.firsts: dict[int, int] = {}
+        # The number of events that have been discarded.
+        self.begins = 0
+        # The same number as components see it. Only an event changes it, so that a replay sees as
+        # much of the past as the original run did.
+        self.horizon = 0
+        # The number of chunks that were removed from the front, and the time of the first event.
+        self.freed = 0
+        self.start_ns = 0
+
+    def fork(self) -> Trace:
+        twin = super().fork()
+        twin.begins, twin.horizon = self.begins, self.horizon
+        twin.freed, twin.start_ns = self.freed, self.start_ns
+        return twin
+
+    def discard(self, count: int, unneeded: int) -> None:
+        """Discard the first `count` events, and free the first `unneeded`, which no replay reads."""
+        self.start_ns, self.begins = self[0].ns, count
+        del self.chunks[: unneeded // self.CHUNK - self.freed]
+        self.freed, self.read = unneeded // self.CHUNK, {}
+
+    def build_placeholder(self, number: int) -> Event:
+        """Return a stand-in for a discarded event. It has the time of the very first event."""
+        return Event(number, self.start_ns, "clock", DISCARDED, "clock", EMPTY, None)
+
+    @overload
+    def __getitem__(self, index: int) -> Event: ...
+    @overload
+    def __getitem__(self, index: slice) -> list[Event]: ...
+    def __getitem__(self, index: int | slice) -> Event | list[Event]:
+        if isinstance(index, slice):
+            return Events(self[at] for at in range(self.size)[index] if at >= self.begins)
+        if self.begins and -self.size <= index < self.size and index % self.size < self.begins:
+            return self.build_placeholder(index % self.size + 1)
+        return AppendOnlyLog.__getitem__(self, index)
+
+    def iter_from(self, start: int) -> Iterator[Event]:
+        return super().iter_from(max(start, self.begins))
+
+    def __reversed__(self) -> Iterator[Event]:
+        return self._iter_back_to(self.begins)
+
+    def iter_recent(self, count: int) -> Iterator[Event]:
+        """Yield up to `count` events, newest first. This is how a component may read the trace."""
+        return self._iter_back_to(max(self.horizon, self.size - count))
+
+    def _iter_back_to(self, start: int) -> Iterator[Event]:
+        return map(super().__getitem__, reversed(range(start, self.size)))
 
     def append(self, item: Event) -> None:
         self.open.append(item)
@@ -165,11 +220,10 @@ class Trace(AppendOnlyLog[Event]):
             if type(self.chunks[number]) is list:
                 self.chunks[number] = pack_chunk(self.chunks[number])
 
-    def _as_slice(self, items: list[Event]) -> list[Event]:
-        return Events(items)
-
     def _build_preview(self) -> Table:
         summary = f"{len(self)} events. These are the latest; slice the trace to see others."
+        if self.begins:
+            summary += f" The first {self.begins} were discarded to save memory."
         return Events(self[-PREVIEW_EVENTS:])._build_table()._replace(above=(summary,))
 
     def __repr__(self) -> str:
@@ -179,7 +233,7 @@ class Trace(AppendOnlyLog[Event]):
         return self._build_preview().to_html()
 
     def get_chunk(self, number: int) -> list[Event]:
-        chunk = self.chunks[number]
+        chunk = self.chunks[number - self.freed]
         if type(chunk) is list:
             return chunk
         events = self.read.get(number)
@@ -190,8 +244,11 @@ class Trace(AppendOnlyLog[Event]):
         return events
 
     def cause(self, number: int) -> int:
-        """Return the ID of an event's cause, or 0 if it came from outside."""
+        """Return the ID of an event's cause, or 0 if it came from outside or is unknown."""
+        if number <= self.horizon:
+            return 0
         at, offset = divmod(number - 1, self.CHUNK)
+        at -= self.freed
         if at < len(self.chunks):
             chunk = self.chunks[at]
             return int(
@@ -204,7 +261,7 @@ class Trace(AppendOnlyLog[Event]):
         chain = []
         while number:
             chain.append(number)
-            number = self.cause(number)
+            number = self.cause(number) if number > self.begins else 0
         return chain[::-1]
 
     def get_root_cause_id(self, number: int) -> int:
@@ -230,7 +287,8 @@ def pack_chunk(events: list[Event]) -> PackedChunk:
     """Compress a full chunk of events."""
     _, *columns, details, causes = zip(*events, strict=True)
     rest = pack_value((columns, list(map(dict, details))))
-    return PackedChunk(array("I", [cause or 0 for cause in causes]), rest)
+    typecode = "I" if events[-1].id < 1 << 32 else "Q"
+    return PackedChunk(array(typecode, [cause or 0 for cause in causes]), rest)
 
 
 def _unpack_chunk(chunk: PackedChunk, first: int) -> list[Event]:

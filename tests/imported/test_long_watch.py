@@ -65,4 +65,4 @@ def test_oldest_changes_are_discarded(monkeypatch):
     assert c.at(event=begins + 1).get("Pod", name, space)
     said = [c.tell(event) for event in c.trace if event.verb == "forget" and event.id]
     assert "was discarded to save memory." in said[-1]
-    assert len(c.history.inputs) - c.history.first < 600
+    assert len(c.history.inputs) < 600

@@ -226,6 +226,10 @@ class CacherMixin(EtcdClientMixin, aggregation.AggregationMixin):
                 watcher, "BOOKMARK", get_list_watch.build_bookmark(watcher, cache)
             )
 
+    def discard_past(self, event: int, ns: int) -> None:
+        for cache in self.caches.values():
+            cache.shrink(self.old_revision)
+
     def routine(self, verb: str, args: tuple[Any, ...]) -> RoutineTimer | None:
         return (
             RoutineTimer(BOOKMARK_SECONDS * SECOND, free=True)

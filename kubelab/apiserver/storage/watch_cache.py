@@ -25,6 +25,7 @@ from kubelab.api.selectors import FieldSelector, LabelSelector
 INITIAL_EVENTS_END = "k8s.io/initial-events-end"
 # The number of changes kept for resuming watches.
 MAX_CACHED_EVENTS = 2048
+MIN_CACHED_EVENTS = 100
 # Kubernetes does not cache Events: reads go to etcd, and each client has its own etcd watch. In
 # kubelab, the watchers share a cache that exists only while there is at least one.
 UNCACHED_PREFIX = "/registry/events/"
@@ -131,6 +132,11 @@ class WatchCache:
         change = WatchCacheEvent(revision, old, obj)
         self.changes.append(change)
         return change
+
+    def shrink(self, revision: int) -> None:
+        """Drop the changes before a revision, except for the last `MIN_CACHED_EVENTS`."""
+        while len(self.changes) > MIN_CACHED_EVENTS and self.changes[0].revision < revision:
+            self.oldest = self.changes.popleft().revision
 
     def list_objects(self, namespace: str = "") -> list[Obj]:
         """Return all objects, or those in one namespace, in key order."""

@@ -207,6 +207,8 @@ class PodMatcher:
         _remove_from_index(index.services, values, key)
         if not index.services:
             del self.indexes[namespace][keys]
+            if not self.indexes[namespace]:
+                del self.indexes[namespace]
         del self.members[key]
 
     def on_pod_changed(self, old: Obj | None, new: Obj | None) -> list[str]:

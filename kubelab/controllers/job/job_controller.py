@@ -148,6 +148,7 @@ class JobController(PodBatches):
         job = self.jobs.get(key)
         if job is None or is_finished(job):
             self.backoffs.pop(key, None)
+            self.sync_states.pop(key, None)
             self._release_orphaned_pods(key)
             return
         if is_managed_externally(job):

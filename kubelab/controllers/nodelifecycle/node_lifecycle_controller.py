@@ -212,6 +212,9 @@ class NodeLifecycleController(Controller):
         """Account for skipped health checks, each of which would have seen every heartbeat."""
         self.seen = dict.fromkeys(self.seen, due - MONITOR_PERIOD_SECONDS * SECOND)
 
+    def on_wake(self, gap_ns: int) -> None:
+        self.seen = {name: seen_ns + gap_ns for name, seen_ns in self.seen.items()}
+
     def _handle_overdue_nodes(self, late: list[str]) -> None:
         silent = [name for name in late if self._is_overdue(self.nodes.get(name))]
         waiting = [name for name in silent if name not in self.unready] + [

@@ -120,7 +120,8 @@ class KubeletServer(Client):
         stamped = bool(options.get("timestamps"))
         text = render_log(lines, options, self.now)
         if options.get("follow") and source.state == RUNNING:
-            self._start_following(LogStream(reply_to, token, source.id, len(lines), stamped), text)
+            sent = self.runtime.count_log_lines(source.id)
+            self._start_following(LogStream(reply_to, token, source.id, sent, stamped), text)
         else:
             self.send_response(reply_to, token, code=200, text=text)
 
@@ -174,14 +175,14 @@ class KubeletServer(Client):
         stream = self.streams.get(number)
         if stream is None:
             return
-        lines = self.runtime.logs(stream.container_id)
         container = self.runtime.containers.get(stream.container_id)
         runs = container is not None and container.running
-        new = lines[stream.sent :]
+        new = self.runtime.logs(stream.container_id, stream.sent)
         self.note(lines=len(new))
         if runs:
             self.after(FOLLOW_SECONDS, "follow", number, background=True)
-            self.streams[number] = stream._replace(sent=len(lines))
+            sent = self.runtime.count_log_lines(stream.container_id)
+            self.streams[number] = stream._replace(sent=sent)
         else:
             del self.streams[number]
         text = "".join(format_log_line(row, stream.timestamps) for row in new)

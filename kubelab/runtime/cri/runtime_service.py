@@ -124,10 +124,23 @@ class Runtime(
         """Return a pod's sandboxes, oldest first."""
         return [self.sandboxes[id_] for id_ in self.sandboxes_by_pod.get(pod_uid, ())]
 
-    def logs(self, container_id: str) -> list[tuple[int, str]]:
-        """Return a container's log lines with their timestamps."""
+    def logs(self, container_id: str, start: int = 0) -> list[tuple[int, str]]:
+        """Return a container's log lines with their timestamps, after its first `start` lines."""
         container = self.containers.get(container_id)
-        return list(container.process.lines) if container and container.process else []
+        if container is None or (process := container.process) is None:
+            return []
+        return list(process.lines.iter_from(max(start - process.rotated_lines, 0)))
+
+    def count_log_lines(self, container_id: str) -> int:
+        """Return how many lines a container has logged, including those that were rotated away."""
+        container = self.containers.get(container_id)
+        process = container.process if container else None
+        return process.rotated_lines + len(process.lines) if process else 0
+
+    def discard_past(self, event: int, ns: int) -> None:
+        for container in self.containers.values():
+            if container.process is not None:
+                container.process.rotate_log(ns)
 
     def find(
         self, namespace: str, pod: str, container: str, *, previous: bool = False

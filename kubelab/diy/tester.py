@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Sequence
+from contextvars import ContextVar
 from functools import cache
 from typing import cast
 
@@ -19,6 +20,8 @@ NOT_REPEATABLE = (
     "The same story did not fail in the same way twice. Keep all state in attributes of self, "
     "because global variables carry over from one run to the next."
 )
+# `kubelab grade` sets this to receive the classes that a hand-in tests.
+submit_class: ContextVar[Callable[[type], None] | None] = ContextVar("submit_class", default=None)
 
 
 def test(
@@ -48,6 +51,10 @@ def test(
         True
     """
     lab = find_lab(program)
+    if submit := submit_class.get():
+        # The grader runs the full test only once, after the last cell.
+        submit(program)
+        stage, runs = 1, 1
     stages = list(enumerate(lab.stages, 1))
     if stage is not None:
         stages = [stages[arguments.check_integer(stage, "stage", 1, len(stages)) - 1]]

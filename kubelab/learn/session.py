@@ -32,6 +32,7 @@ from kubelab.learn.checks import (
 from kubelab.learn.misconceptions import get_correction
 from kubelab.learn.progress import get_progress_store
 from kubelab.learn.rendering import Note, Renderable, Verdict
+from kubelab.practice.hooks import grading_hook
 from kubelab.practice.progress_entries import PREDICTION_FIELDS
 
 # The next hint appears automatically after this many failures. The first hint appears after the
@@ -180,6 +181,8 @@ def check(id: str, thing: Any = ..., *, seed: int | None = None) -> Renderable:
     Example:
         >>> feedback = learn.check("01.a", c)
     """
+    if hook := grading_hook.get():
+        return hook.on_check(id, thing)
     if (broken := lab.parse_number(id)) is not None:
         return lab.check_incident(broken, thing)
     try:

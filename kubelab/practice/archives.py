@@ -18,6 +18,7 @@ import tarfile
 import tempfile
 import zipfile
 import zlib
+from contextlib import suppress
 from pathlib import Path
 from typing import NamedTuple
 
@@ -29,6 +30,7 @@ MAX_ARCHIVE_BYTES = 20_000_000
 UNPACKED_BYTES = paths.MAX_BYTES
 MAX_FILES = paths.MAX_FILES
 ITEMS = (".yaml", ".yml")
+_UTF8_FLAG = 0x800
 _ENDING = re.compile(r"\.(?:zip|tgz|tar\.gz)$", re.I)
 # Metadata files that operating systems and Git add.
 _CLUTTER = re.compile(r"(?:^|/)(?:__MACOSX|\.git|\.DS_Store|\._[^/]*)(?:/|$)")
@@ -89,10 +91,17 @@ def read_archive(name: str, data: bytes) -> PackFiles:
     return pack_from_files(_ENDING.sub("", name) or "pack", read_files(name, data))
 
 
-def read_files(name: str, data: bytes, kind: str = "pack") -> Files:
-    """Return an archive's files, whose names are not checked. Raises DownloadError."""
+def read_files(
+    name: str, data: bytes, kind: str = "pack", limits: tuple[int, int] | None = None
+) -> Files:
+    """Return an archive's files, whose names are not checked. Raises DownloadError.
+
+    `limits` are the most bytes and files after unpacking. The default is those of a pack.
+    """
+    max_bytes, max_files = limits or (UNPACKED_BYTES, MAX_FILES)
+    read = _read_tar if data[:2] == b"\x1f\x8b" else _read_zip
     try:
-        files = _read_zip(data) if data[:2] != b"\x1f\x8b" else _read_tar(data)
+        files = read(data, max_bytes, max_files)
     except (
         zipfile.BadZipFile,
         tarfile.TarError,
@@ -109,8 +118,8 @@ def read_files(name: str, data: bytes, kind: str = "pack") -> Files:
         raise DownloadError(f"{name} is not a readable zip or tar.gz archive{detail}") from None
     if files is None:
         raise DownloadError(
-            f"{name}: an unpacked {kind} is limited to {UNPACKED_BYTES // 10**6} MB and "
-            f"{MAX_FILES:,} files"
+            f"{name}: an unpacked {kind} is limited to {max_bytes // 10**6} MB and "
+            f"{max_files:,} files"
         )
     return files
 
@@ -129,11 +138,11 @@ def pack_from_files(name: str, files: Files) -> PackFiles:
     return PackFiles(name, files)
 
 
-def _read_zip(data: bytes) -> Files | None:
+def _read_zip(data: bytes, max_bytes: int, max_files: int) -> Files | None:
     """Return the files in a zip archive, or None if they exceed the limits."""
     with zipfile.ZipFile(io.BytesIO(data)) as archive:
         rows = [row for row in archive.infolist() if not row.is_dir()]
-        if sum(row.file_size for row in rows) > UNPACKED_BYTES or len(rows) > MAX_FILES:
+        if sum(row.file_size for row in rows) > max_bytes or len(rows) > max_files:
             return None
         files = {}
         for row in rows:
@@ -141,15 +150,23 @@ def _read_zip(data: bytes) -> Files | None:
             if row.compress_type not in (zipfile.ZIP_STORED, zipfile.ZIP_DEFLATED):
                 raise NotImplementedError("only the standard Deflate compression is supported")
             with archive.open(row) as file:
-                files[row.filename] = file.read(row.file_size + 1)
+                files[_decode_name(row)] = file.read(row.file_size + 1)
         return files
 
 
-def _read_tar(data: bytes) -> Files | None:
+def _decode_name(row: zipfile.ZipInfo) -> str:
+    """Return an entry's name. Many tools write UTF-8 without setting the flag that says so."""
+    if not row.flag_bits & _UTF8_FLAG:
+        with suppress(UnicodeError):
+            return row.filename.encode("cp437").decode()
+    return row.filename
+
+
+def _read_tar(data: bytes, max_bytes: int, max_files: int) -> Files | None:
     """Return the files in a tar.gz archive, or None if they exceed the limits."""
     with gzip.GzipFile(fileobj=io.BytesIO(data)) as file:
-        plain = file.read(UNPACKED_BYTES + 1)
-    if len(plain) > UNPACKED_BYTES:
+        plain = file.read(max_bytes + 1)
+    if len(plain) > max_bytes:
         return None
     files: Files = {}
     with tarfile.open(fileobj=io.BytesIO(plain), mode="r:") as archive:
@@ -157,12 +174,12 @@ def _read_tar(data: bytes) -> Files | None:
         for count, member in enumerate(archive, 1):
             # A sparse file can be far larger than the archive that contains it.
             size += abs(member.size)
-            if size > UNPACKED_BYTES or count > 2 * MAX_FILES:
+            if size > max_bytes or count > 2 * max_files:
                 return None
             inner = archive.extractfile(member) if member.isfile() else None
             if inner is not None:
                 files[member.name.removeprefix("./")] = inner.read()
-            if len(files) > MAX_FILES:
+            if len(files) > max_files:
                 return None
     return files
 

@@ -19,6 +19,7 @@ from pathlib import Path
 from kubelab.api.links import DownloadError
 from kubelab.practice import archives, parser, paths, scripts, source, sources
 from kubelab.practice.fields import Fields
+from kubelab.practice.hooks import grading_hook
 from kubelab.practice.items import Domain, Item, Pack
 from kubelab.practice.source import LocatedMapping, PackError, Scalar
 
@@ -196,6 +197,8 @@ def resolve_location(what: str | os.PathLike[str]) -> tuple[Pack, str]:
     Raises NotFoundError if it does not exist, and Wrong if the pack is invalid.
     """
     text = os.fspath(what)
+    if (hook := grading_hook.get()) and (assigned := hook.resolve_location(text)):
+        return assigned
     path = Path(text)
     if text.lower().endswith((".yaml", ".yml")) and path.is_file():
         return _locate_item_file(path)

@@ -14,6 +14,7 @@ from datetime import datetime
 from kubelab.api.errors import ApiError
 from kubelab.practice import course, packs, scripts
 from kubelab.practice.checks import CheckResult
+from kubelab.practice.hooks import grading_hook
 from kubelab.practice.items import INCIDENT, QUESTION, Item, Pack, ScriptCommand
 from kubelab.practice.progress import get_progress_store
 from kubelab.practice.rendering import Note, Renderable, escape_controls
@@ -120,6 +121,8 @@ class PracticeSession:
         self.changed(stage)
         self.entry.begun = True
         self._stages[self.at] = stage
+        if hook := grading_hook.get():
+            hook.on_task_started(stage)
         return stage
 
     def _switch_to(self, position: int) -> None:
@@ -178,6 +181,8 @@ class PracticeSession:
             return Note(
                 "this is a multiple-choice question", "choose an option, for example `answer a`"
             )
+        if hook := grading_hook.get():
+            hook.on_task_checked(self.stage)
         self.entry.tries += 1
         results = self._grade()
         lines, seen = [], ""

@@ -152,12 +152,27 @@ def lock(path: StrPath) -> Iterator[None]:
         return
     target = Path(os.path.realpath(path))
     deadline = time.monotonic() + LOCK_TIMEOUT_SECONDS
-    while (file := try_lock(target.with_name(f".{target.name}.lock"))) is None:
+    lock_file = target.with_name(f".{target.name}.lock")
+    while (file := try_lock(lock_file)) is None or _close_if_removed(file, lock_file):
         if time.monotonic() > deadline:
             raise OSError(errno.ETIMEDOUT, "another process has locked the file", os.fspath(path))
         time.sleep(LOCK_RETRY_SECONDS)
     with file:
-        yield
+        try:
+            yield
+        finally:
+            # Windows cannot remove an open file, so the lock file stays there.
+            with suppress(OSError):
+                lock_file.unlink()
+
+
+def _close_if_removed(file: BinaryIO, path: Path) -> bool:
+    """Close a lock file and return True if its previous holder has removed it in the meantime."""
+    with suppress(FileNotFoundError):
+        if os.path.samestat(os.fstat(file.fileno()), path.stat()):
+            return False
+    file.close()
+    return True
 
 
 def try_lock(lock_file: Path) -> BinaryIO | None:

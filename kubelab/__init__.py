@@ -9,6 +9,8 @@ with `kubelab.cluster`.
 
 from __future__ import annotations
 
+import os as _os
+import sys as _sys
 from importlib import import_module as _import_module
 from typing import TYPE_CHECKING
 
@@ -61,3 +63,8 @@ def load_ipython_extension(shell: InteractiveShell) -> None:
     from kubelab import magics
 
     magics.register_magics(shell)
+
+
+# The first cell of every notebook imports kubelab, so that is where a student on Binder is warned.
+if "ipykernel" in _sys.modules and any(name.startswith("BINDER_") for name in _os.environ):
+    _import_module("kubelab.learn.binder").show_notice()

@@ -79,6 +79,7 @@ TOUCHES_SOME = {
     # A fast generator that is seeded from the world.
     "kubelab/load/player.py": {"random"},
     "kubelab/__init__.py": {"IPython"},
+    "kubelab/learn/binder.py": {"IPython"},
     # Waits for file locks.
     "kubelab/storage.py": {"time"},
     "kubelab/cluster/cluster.py": {"threading"},

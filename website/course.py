@@ -19,6 +19,7 @@ import zipfile
 from pathlib import Path
 from typing import Any
 
+from kubelab import course_files
 from kubelab._compat.course import RENAMED_NOTEBOOKS
 from website import downloads, memory
 
@@ -151,8 +152,13 @@ def build(site: Path, work: Path, root: Path) -> None:
         notebook = json.loads(path.read_text("utf-8"))
         notebook["metadata"]["kernelspec"]["name"] = "python"
         path.write_text(json.dumps(notebook, ensure_ascii=False, indent=1), "utf-8")
+    # `learn.save_work` uses this hidden file to tell a student's files from the originals.
+    course_files.write_record(contents)
     # By default, JupyterLite leaves out any folder named `build`, which is where the labs are.
-    config = {"LiteBuildConfig": {"ignore_contents": [r"/\.ipynb_checkpoints"]}}
+    config = {
+        "LiteBuildConfig": {"ignore_contents": [r"/\.ipynb_checkpoints"]},
+        "ContentsManager": {"allow_hidden": True},
+    }
     (here / "jupyter_lite_config.json").write_text(json.dumps(config), "utf-8")
     command = [sys.executable, "-m", "jupyterlite_core", "build", "--lite-dir", str(here)]
     command += ["--output-dir", str(course), "--contents", str(contents), "--no-libarchive"]

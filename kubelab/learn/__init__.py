@@ -9,6 +9,7 @@
     incident(1)                 get a broken cluster to repair
     practice("cka/refused")     start a task from a practice pack
     report()                    show your progress and the topics to review
+    save_work()                 put all of your work into one file, for restore_work()
 
 Nothing in this package is part of a cluster. Correct answers are not stored. Each question has a
 function that derives the answer from the trace, so the answer stays correct whatever the learner
@@ -24,6 +25,7 @@ from kubelab.learn.progress import report
 from kubelab.learn.session import check, hint, predict, recall
 from kubelab.learn.statements import card
 from kubelab.learn.student import set_seed
+from kubelab.learn.work import restore_work, save_work
 
 __all__ = [
     "card",
@@ -35,6 +37,8 @@ __all__ = [
     "predict",
     "recall",
     "report",
+    "restore_work",
+    "save_work",
     "set_seed",
     "show_manifest",
 ]

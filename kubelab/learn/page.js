@@ -2,16 +2,7 @@
 // and a command line) in a notebook.
 // The full state arrives in the trait `whole`, and buttons send {do, id, …}. All logic is in Python.
 
-function element(name, attributes, ...children) {
-  const node = document.createElement(name);
-  for (const [key, value] of Object.entries(attributes || {})) {
-    if (key === "onclick") node.addEventListener("click", value);
-    else if (value === true) node.setAttribute(key, "");
-    else if (value !== false && value !== "") node.setAttribute(key, value);
-  }
-  node.append(...children.filter((child) => child !== null && child !== ""));
-  return node;
-}
+import { element } from "./element.js";
 
 // Build the message that submits the option and the confidence selected in the form.
 export function commit(id, form) {

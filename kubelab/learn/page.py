@@ -6,16 +6,23 @@ Without anywidget, questions are displayed statically and answered with function
 
 from __future__ import annotations
 
-from functools import lru_cache
+from collections.abc import Callable, Mapping
+from functools import cache
 from pathlib import Path
 from typing import Any
 
+from kubelab.learn.rendering import format_widget_states
+from kubelab.practice.progress import get_progress_store
 from kubelab.views.core.palette import build_theme_css
+from kubelab.views.core.saved_output import WIDGET_MIME_TYPE as WIDGET_MIME_TYPE
+from kubelab.views.core.saved_output import Still, define_widget
 
 HERE = Path(__file__).parent
-WIDGET_MIME_TYPE = "application/vnd.jupyter.widget-view+json"
+ELEMENT_IMPORT = 'import { element } from "./element.js";'
 # The open widgets by question, so that rerunning a cell closes its previous widget.
 _SHOWN: dict[str, list[Any]] = {}
+# The same for widgets that stay open however many others follow.
+_PERMANENT: dict[str, list[Any]] = {}
 MAX_OPEN_WIDGETS = 40
 
 
@@ -40,34 +47,29 @@ def find_user_clusters() -> list[Any]:
     return first + list(contents.values())
 
 
-@lru_cache(maxsize=1)
-def load_widget_class() -> Any:
-    """Return the widget class, or None if anywidget is not installed."""
-    try:
-        import anywidget
-        import traitlets
-    except ImportError:
-        return None
-
-    class Questions(anywidget.AnyWidget):
-        """One or more questions with their buttons."""
-
-        _esm = (HERE / "page.js").read_text(encoding="utf-8")
-        # Reuse the colors of the views, scoped to questions.
-        _css = build_theme_css().replace(".kl", ".klq") + (HERE / "page.css").read_text(
-            encoding="utf-8"
-        )
-        whole = traitlets.Dict().tag(sync=True)
-
-    return Questions
+@cache
+def load_widget_class(script: str = "page.js") -> Any:
+    """Return the widget class for a script, or None if anywidget is not installed."""
+    module, helper, css = (
+        (HERE / name).read_text("utf-8") for name in (script, "element.js", "page.css")
+    )
+    # Reuse the colors of the views, scoped to questions.
+    theme = build_theme_css().replace(".kl", ".klq")
+    return define_widget(module.replace(ELEMENT_IMPORT, helper), theme + css)
 
 
-def build_widget_bundle(*questions: Any, folded: bool = False) -> dict[str, Any]:
-    """Return a MIME bundle with a widget for the questions. It is empty without anywidget."""
+def build_widget_bundle(
+    *questions: Any, folded: bool = False, record: Callable[[], Mapping[str, object]] = dict
+) -> dict[str, Any]:
+    """Return a MIME bundle with a widget for the questions. It is empty without anywidget.
+
+    `record` returns more MIME types to save in the notebook.
+    """
     result = load_widget_class()
     if result is None:
         return {}
     widget = result()
+    still = Still(widget, lambda: {**format_widget_states(**widget.whole), **record()})
 
     def draw() -> None:
         widget.whole = {"folded": folded, "questions": [one.get_state() for one in questions]}
@@ -81,20 +83,23 @@ def build_widget_bundle(*questions: Any, folded: bool = False) -> dict[str, Any]
         except Exception as error:
             # A traceback in a message handler would not appear in the notebook.
             chosen.alert = f"That did not work: {error}"
+        if problem := get_progress_store().error:
+            chosen.alert = f"{chosen.alert} Warning: {problem}.".lstrip()
         draw()
+        still.update()
 
     draw()
     widget.on_msg(on_message)
-    _register_widget(widget, "/".join(f"{type(one).__name__} {one.id}" for one in questions))
-    bundle = widget._repr_mimebundle_()
-    data = bundle[0] if isinstance(bundle, tuple) else bundle
-    return {WIDGET_MIME_TYPE: data[WIDGET_MIME_TYPE]} if data and WIDGET_MIME_TYPE in data else {}
+    register_widget(widget, "/".join(f"{type(one).__name__} {one.id}" for one in questions))
+    return still.show()
 
 
-def _register_widget(widget: Any, name: str) -> None:
-    for old in _SHOWN.pop(name, []):
+def register_widget(widget: Any, name: str, is_permanent: bool = False) -> None:
+    """Close the previous widget with this name, and the oldest ones if too many are open."""
+    widgets = _PERMANENT if is_permanent else _SHOWN
+    for old in widgets.pop(name, []):
         old.close()
-    _SHOWN[name] = [widget]
+    widgets[name] = [widget]
     while len(_SHOWN) > MAX_OPEN_WIDGETS:
         for old in _SHOWN.pop(next(iter(_SHOWN))):
             old.close()

@@ -6,24 +6,26 @@
 
 The packs and checks are the same as for `kubelab practice` in a terminal, where you use the real
 kubectl instead of this command line. Time advances only when the learner does something.
+Typed commands are saved, and they are replayed when the learner opens the task again.
 """
 
 from __future__ import annotations
 
 import os
+from dataclasses import dataclass, field, replace
 from typing import Any
 
 from kubelab.learn import page
-from kubelab.practice import packs, scripts
+from kubelab.practice import attempts, packs
+from kubelab.practice.attempts import TYPING_SECONDS as TYPING_SECONDS
+from kubelab.practice.attempts import Attempt
 from kubelab.practice.items import QUESTION
-from kubelab.practice.rendering import Note, Renderable, is_static
+from kubelab.practice.rendering import Note, Renderable, is_static, pluralize
 from kubelab.practice.selection import select_items
-from kubelab.practice.session import ACTS, PracticeSession
+from kubelab.practice.session import PracticeSession
 from kubelab.practice.source import PackError
 from kubelab.practice.stage import SetupError
 
-# The simulated time that passes each time the learner enters a command.
-TYPING_SECONDS = 2
 SESSION_COMMANDS = ("task", "check", "hint", "next", "back", "again", "solution", "score", "story")
 # The most recently started session for each item.
 _SESSIONS: dict[str, Practice] = {}
@@ -35,7 +37,9 @@ def find_session(id: str) -> Practice | None:
     return session if session is not None and session.sitting.item.id == id else None
 
 
-def practice(what: Any = "", seed: int = 0, *, minutes: int = 0, domain: str = "") -> Renderable:
+def practice(
+    what: Any = "", seed: int = 0, *, minutes: int = 0, domain: str = "", resume: bool = True
+) -> Renderable:
     """Start a practice task, or a session with several tasks from a pack.
 
     Args:
@@ -44,6 +48,7 @@ def practice(what: Any = "", seed: int = 0, *, minutes: int = 0, domain: str = "
         seed: A seed that varies the names and the order of the tasks.
         minutes: Choose tasks that fit into this many minutes.
         domain: Choose tasks from this domain only.
+        resume: Replay the commands that you typed the last time you opened a task with this seed.
 
     Returns:
         The session, for display. An invalid argument produces a note that explains the problem.
@@ -67,20 +72,42 @@ def practice(what: Any = "", seed: int = 0, *, minutes: int = 0, domain: str = "
             return Note(
                 f"the pack {pack.name} has no items", "add a file with `kind: Task` and a `title`"
             )
-        return Practice(PracticeSession(chosen, seed))
+        return Practice(PracticeSession(chosen, seed), resume)
     except (PackError, SetupError, packs.NotFoundError) as error:
         return Note(str(error), "run practice() to list the packs")
+
+
+@dataclass
+class OpenTask:
+    """What the learner has typed in one task of a session, and the output."""
+
+    attempt: Attempt
+    lines: list[str] = field(default_factory=list)
+    # The number of events and the answer after the last command, to detect changes from Python.
+    position: tuple[int, str] = (0, "")
 
 
 class Practice(Renderable):
     """A practice session in a notebook."""
 
-    def __init__(self, sitting: PracticeSession) -> None:
+    def __init__(self, sitting: PracticeSession, resume: bool = True) -> None:
         self.sitting = sitting
         self.id = sitting.item.id
         self.said = self.alert = ""
-        self.lines: list[str] = []
-        _SESSIONS[self.id] = self
+        self._resume = resume and not is_static()
+        self._tasks: dict[str, OpenTask] = {}
+        self._open_task()
+
+    @property
+    def _task(self) -> OpenTask:
+        if self.sitting.item.id not in self._tasks:
+            self._open_task()
+        return self._tasks[self.sitting.item.id]
+
+    @property
+    def lines(self) -> list[str]:
+        """The commands typed in the current item, and their output."""
+        return self._task.lines
 
     @property
     def cluster(self) -> Any:
@@ -89,7 +116,10 @@ class Practice(Renderable):
 
     def check(self) -> Renderable:
         """Run the current item's checks and return the results."""
-        return self.sitting.check()
+        result = self.sitting.check()
+        if result and self._task.attempt.commands:
+            self._record(replace(self._get_attempt(), claims_solved=True))
+        return result
 
     def hint(self) -> Renderable:
         """Return the next hint."""
@@ -98,12 +128,17 @@ class Practice(Renderable):
     def next(self) -> Practice | Renderable:
         """Move to the next item. `.cluster` then refers to that item's cluster."""
         message = self.sitting.next()
-        _SESSIONS[self.sitting.item.id] = self
+        self.said = message.plain() if self.sitting.over else ""
+        self._open_task()
         return message if self.sitting.over else self
 
     def again(self) -> Practice:
         """Restart the current item."""
         self.sitting.again()
+        self.said, self._task.lines, self._task.position = "", [], self._get_position()
+        self._record(
+            replace(self._task.attempt, commands=(), claims_solved=False, is_partial=False)
+        )
         return self
 
     def answer(self, word: str) -> Renderable:
@@ -112,7 +147,10 @@ class Practice(Renderable):
 
     def solution(self) -> Renderable:
         """Return a sample solution."""
-        return self.sitting.solution()
+        solution = self.sitting.solution()
+        if self.sitting.entry.shown:
+            self._record(replace(self._task.attempt, solution_shown=True))
+        return solution
 
     def score(self) -> Renderable:
         """Return the score and the topics to review."""
@@ -133,7 +171,10 @@ class Practice(Renderable):
 
     def _repr_mimebundle_(self, **_: Any) -> dict[str, Any]:
         data: dict[str, Any] = {"text/plain": self.plain(), "text/html": self.html()}
-        return data if is_static() else data | page.build_widget_bundle(self)
+        if is_static():
+            return data
+        items = [entry.item.id for entry in self.sitting.entries]
+        return data | page.build_widget_bundle(self, record=lambda: attempts.build_output(items))
 
     def get_state(self) -> dict[str, Any]:
         """Return the state that the widget displays."""
@@ -159,34 +200,76 @@ class Practice(Renderable):
         if do == "type":
             self.run_commands(str(command.get("line", "")))
         elif do == "answer":
-            self.said = self.sitting.answer(str(command.get("word", ""))).plain()
+            self.run_commands(f"answer {command.get('word', '')}")
+        elif do in ("next", "again"):
+            getattr(self, do)()
+        elif do in ("back", "task"):
+            message = getattr(self.sitting, do)().plain()
+            self.said = message if self.sitting.over else ""
+            self._open_task()
         elif do in SESSION_COMMANDS:
-            self.said = getattr(self.sitting, do)().plain()
-            if do in ("next", "back", "again", "task"):
-                self.said, self.lines = self.said if self.sitting.over else "", []
-                _SESSIONS[self.sitting.item.id] = self
+            self.said = getattr(self.sitting if do == "story" else self, do)().plain()
 
     def run_commands(self, text: str) -> None:
-        """Run typed commands as a terminal would, and record their output."""
-        self.lines += [f"$ {line}" for line in text.strip().splitlines()]
+        """Run typed commands as a terminal would, and record them and their output."""
         if text.strip() in SESSION_COMMANDS:
+            self.lines.append(f"$ {text.strip()}")
             self.on_command({"do": text.strip()})
             return
-        try:
-            steps = scripts.parse(text).steps
-        except PackError as error:
-            self.lines.append(f"error: {error.text}")
+        attempt = self._get_attempt()
+        self._run(text)
+        if len(attempt.commands) < attempts.MAX_COMMANDS:
+            self._record(replace(attempt, commands=(*attempt.commands, text), claims_solved=False))
+        else:
+            self._record(replace(attempt, is_partial=True))
+            self.alert = (
+                f"Only the first {attempts.MAX_COMMANDS:,} commands of a task are saved. "
+                "Next: press Start over."
+            )
+
+    def _run(self, text: str) -> None:
+        self.lines.extend(f"$ {line}" for line in text.strip().splitlines())
+        output, reply = attempts.run_command(self.sitting, text)
+        self.lines.extend(output)
+        self.said, self._task.position = reply or self.said, self._get_position()
+
+    # Saving and resuming.
+
+    def _open_task(self) -> None:
+        """Register the current item and, on the first visit, replay its saved commands."""
+        item, seed = self.sitting.item.id, self.sitting.seed
+        _SESSIONS[item] = self
+        if item in self._tasks:
             return
-        for step in steps:
-            if step.word in ("answer", "cause"):
-                self.said = getattr(self.sitting, step.word)(step.rest).plain()
-                continue
-            if step.word != "kubectl" and step.word not in ACTS:
-                self.lines.append(
-                    f"error: {step.word} is only for pack authors; you can use kubectl, "
-                    f"{', '.join(ACTS)}"
-                )
-                return
-            done = self.sitting.stage.runner.run_typed_command(step)
-            self.lines += f"{done.out}{done.err}".splitlines()
-        self.cluster.run(TYPING_SECONDS)
+        task = self._tasks[item] = OpenTask(Attempt(item, seed), position=self._get_position())
+        try:
+            saved = attempts.load(item, seed)
+        except ValueError as error:
+            self.alert = f"Your earlier commands were not restored: {error}."
+            return
+        task.attempt = saved if self._resume else Attempt(item, seed, (), saved.solution_shown)
+        if not task.attempt.commands:
+            return
+        self.sitting.saves_progress = False
+        try:
+            for command in saved.commands:
+                self._run(command)
+        finally:
+            self.sitting.saves_progress = True
+        count = pluralize(len(saved.commands), "command")
+        missing = ", but not the changes that you made from Python" if saved.is_partial else ""
+        self.alert = f"Restored {count} from last time{missing}. Start over resets the cluster."
+
+    def _get_position(self) -> tuple[int, str]:
+        return len(self.cluster.trace), self.sitting.stage.runner.answer
+
+    def _get_attempt(self) -> Attempt:
+        """Return the current attempt, marked as partial if anything else changed the cluster."""
+        task = self._task
+        is_unchanged = task.position == self._get_position()
+        return task.attempt if is_unchanged else replace(task.attempt, is_partial=True)
+
+    def _record(self, attempt: Attempt) -> None:
+        previous, self._task.attempt = self._task.attempt, attempt
+        if attempt != previous:
+            attempts.save(attempt, previous)

@@ -7,8 +7,8 @@ import io
 from html import escape
 from typing import Any
 
-from kubelab.learn import catalog
-from kubelab.learn.misconceptions import claim_of, get_correction
+from kubelab.learn import catalog, student
+from kubelab.learn.misconceptions import CLAIMS, claim_of, get_correction
 from kubelab.learn.rendering import Renderable, format_html_table, format_table
 from kubelab.practice.progress import FILE as FILE
 from kubelab.practice.progress import ProgressStore as ProgressStore
@@ -83,7 +83,7 @@ class ProgressReport(Renderable):
         matches = {
             one["misconception"]: None for one in self.entries.values() if one.get("misconception")
         }
-        return sorted(matches)
+        return sorted(name for name in matches if name in CLAIMS)
 
     def summarize_confidence(self) -> str:
         """Summarize how often the learner was correct at each confidence level."""
@@ -133,7 +133,7 @@ class ProgressReport(Renderable):
         ]
         writer = csv.DictWriter(text, fields, extrasaction="ignore", lineterminator="\n")
         writer.writeheader()
-        for name in sorted(self.entries):
+        for name in sorted(self.entries.keys() - {student.SEED_ENTRY}):
             row = {"id": name, **self.entries[name]}
             writer.writerow({field: escape_csv_cell(value) for field, value in row.items()})
         return text.getvalue()

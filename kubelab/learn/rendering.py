@@ -16,6 +16,7 @@ from kubelab.practice.rendering import MARKS as MARKS
 from kubelab.practice.rendering import Note as Note
 from kubelab.practice.rendering import Renderable as Renderable
 from kubelab.practice.rendering import Verdict as Verdict
+from kubelab.practice.rendering import escape_controls
 from kubelab.practice.rendering import format_html_table as format_html_table
 from kubelab.practice.rendering import format_table as format_table
 from kubelab.practice.rendering import is_static as is_static
@@ -53,3 +54,33 @@ def format_question_html(
         f'<div style="{BOX}"><b>Predict {moment.id}.</b> {escape(moment.asks)}'
         f"{rows}{escape(tail)}</div>"
     )
+
+
+def format_widget_states(questions: list[dict[str, Any]], folded: bool) -> dict[str, str]:
+    """Return what a widget shows, without its buttons, as a MIME bundle for a reopened notebook."""
+    texts, html = [], ""
+    for state in questions:
+        if state.get("kind") == "task":
+            title, screen, chosen = state["head"], "\n".join(state["lines"]), state["answered"]
+            options = [(letter, f"{letter}) {text}") for letter, text in state["options"]]
+            question, feedback = [state["text"]], [state["said"]]
+        else:
+            title = state["asks"] and f"Predict {state['id']}: {state['asks']}"
+            screen, chosen, options = "", state["key"], state["options"]
+            question, feedback = [], [state["verdict"], state["why"] if state["events"] else ""]
+            feedback += [f"{number}  {text}" for number, text in state["events"]]
+        question += [text + (" ✎ your answer" if key == chosen else "") for key, text in options]
+        parts = [
+            ("<b>{}</b>", title),
+            *(("<div>{}</div>", line) for line in question),
+            ('<pre style="max-height:320px;overflow:auto;margin:6px 0">{}</pre>', screen),
+            *(('<div style="margin-top:6px">{}</div>', one) for one in (*feedback, state["alert"])),
+        ]
+        texts += [text for _, text in parts if text]
+        body = "".join(tag.format(escape(text)) for tag, text in parts if text)
+        # These classes keep MathJax from reading the dollar signs of commands as mathematics.
+        classes = "tex2jax_ignore mathjax_ignore"
+        html += f'<div class="{classes}" style="{BOX};white-space:pre-wrap">{body}</div>'
+    if folded:
+        html = f"<details><summary>Two review questions (1 minute)</summary>{html}</details>"
+    return {"text/plain": escape_controls("\n".join(texts)), "text/html": html}

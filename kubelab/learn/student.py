@@ -4,7 +4,11 @@ from __future__ import annotations
 
 import os
 
+from kubelab.practice.progress import get_progress_store
+
 SEED_VARIABLE = "KUBELAB_STUDENT_SEED"
+# The progress entry that holds the seed that was set last, and the one that was restored.
+SEED_ENTRY = "seed"
 
 
 def set_seed(seed: int) -> None:
@@ -26,11 +30,36 @@ def set_seed(seed: int) -> None:
     if type(seed) is not int or seed < 0:
         raise ValueError(f"seed must be a non-negative integer, got {seed!r}")
     os.environ[SEED_VARIABLE] = str(seed)
+    if seed != _get_saved_seed("last"):
+        # `save_work` may run in another notebook. The new seed also replaces a restored one.
+        store = get_progress_store()
+        store.get_entry(SEED_ENTRY).update(last=seed, restored=0)
+        store.save()
 
 
 def get_seed() -> int:
     """Return the student's seed, or 0. Raise ValueError if the environment holds an invalid one."""
-    text = os.environ.get(SEED_VARIABLE, "").strip() or "0"
+    text = os.environ.get(SEED_VARIABLE, "").strip() or str(_get_saved_seed("restored"))
     if not text.isdecimal():
         raise ValueError(f"{SEED_VARIABLE} must be a non-negative integer, got {text!r}")
     return int(text)
+
+
+def find_last_seed() -> int:
+    """Return this notebook's seed, or else the one that another notebook has set."""
+    return get_seed() or _get_saved_seed("last")
+
+
+def restore_seed(seed: int) -> bool:
+    """Make a seed the default of all notebooks, or return False if the student has another one."""
+    if not seed or find_last_seed() not in (0, seed):
+        return False
+    get_progress_store().get_entry(SEED_ENTRY).update(last=seed, restored=seed)
+    if not get_seed():
+        del os.environ[SEED_VARIABLE]
+    return True
+
+
+def _get_saved_seed(name: str) -> int:
+    seed = get_progress_store().entries.get(SEED_ENTRY, {}).get(name)
+    return seed if type(seed) is int and seed > 0 else 0

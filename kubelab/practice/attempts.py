@@ -14,6 +14,7 @@ from kubelab import storage
 from kubelab.practice import scripts
 from kubelab.practice.items import Pack
 from kubelab.practice.progress import get_progress_store
+from kubelab.practice.progress_entries import set_aside
 from kubelab.practice.session import ACTS, PracticeSession
 from kubelab.practice.source import PackError
 
@@ -91,15 +92,18 @@ def replay(attempt: Attempt, pack: Pack, name: str) -> PracticeSession:
     return session
 
 
-def save(attempt: Attempt) -> None:
-    """Keep an attempt in the progress file.
+def save(attempt: Attempt, previous: Attempt) -> None:
+    """Keep an attempt in the progress file, in place of its previous state.
 
     Each seed has its latest attempt and its latest solved one, so starting over loses no solution.
     """
     store = get_progress_store()
     saved = store.get_entry(attempt.item).setdefault("attempts", {})
     key = f"seed {attempt.seed}"
-    saved[key] = attempt.to_json()
+    replaced, saved[key] = saved.get(key), attempt.to_json()
+    if replaced != previous.to_json():
+        # Another notebook has worked on the same task.
+        set_aside(saved, key, replaced)
     if attempt.claims_solved:
         is_assisted = attempt.solution_shown or attempt.is_partial
         saved[f"{key}, solved with help" if is_assisted else f"{key}, solved"] = attempt.to_json()

@@ -90,7 +90,8 @@ class ProgressStore:
         if is_static():
             return
         try:
-            self._merge(self._file.read_bytes())
+            if self._merge(self._file.read_bytes()):
+                self.save()
         except FileNotFoundError:
             return
         except (OSError, storage.NewerVersionError) as error:
@@ -113,9 +114,10 @@ class ProgressStore:
         else:
             self._base, self._contents, self.error = deepcopy(self.entries), None, ""
 
-    def _merge(self, contents: bytes | None) -> None:
+    def _merge(self, contents: bytes | None) -> bool:
+        """Merge the file, and return whether it was replaced by one that lacks saved progress."""
         if contents is None or contents == self._contents:
-            return
+            return False
         try:
             saved = parse_entries(contents, self._file)
         except storage.NewerVersionError:
@@ -129,6 +131,7 @@ class ProgressStore:
             _assign(entry, merge(base, entry, theirs))
             self._base[name] = merge(base, base, theirs)
         self._contents = contents
+        return bool(saved) and self._base != saved
 
     def _record_error(self, error: Exception) -> None:
         reason = f"{self._file}: {error.strerror}" if isinstance(error, OSError) else error

@@ -55,16 +55,20 @@ def combine(current: Entry, other: Entry) -> Entry:
     if current.get("key") == other.get("key"):
         combined = _get_prediction(other) | combined
     for key, attempt in other.get("attempts", {}).items():
-        # The longer attempt is the one to continue. The other is kept unless it is only its start.
+        # The longer attempt is the one to continue.
         shorter, longer = sorted(
             (attempt, combined["attempts"][key]), key=lambda one: len(_get_commands(one))
         )
         combined["attempts"][key] = deepcopy(longer)
-        commands = _get_commands(shorter)
-        if commands != _get_commands(longer)[: len(commands)]:
-            checksum = zlib.crc32(json.dumps(commands).encode())
-            combined["attempts"][f"{key}, {checksum:08x}"] = deepcopy(shorter)
+        set_aside(combined["attempts"], key, shorter)
     return combined
+
+
+def set_aside(attempts: dict[str, object], key: str, replaced: object) -> None:
+    """Keep a replaced attempt under another key, unless its replacement continues it."""
+    commands = _get_commands(replaced)
+    if commands != _get_commands(attempts[key])[: len(commands)]:
+        attempts[f"{key}, {zlib.crc32(json.dumps(commands).encode()):08x}"] = deepcopy(replaced)
 
 
 def _merge_fields(base: Entry, mine: Entry, theirs: Entry) -> Entry:

@@ -1,0 +1,41 @@
+"""The notice that a Binder session is temporary, which appears when a notebook imports kubelab."""
+
+from __future__ import annotations
+
+from IPython import get_ipython
+from IPython.core.interactiveshell import ExecutionInfo, ExecutionResult
+from IPython.display import display
+
+from kubelab.learn.work import WorkReport
+from kubelab.practice.rendering import is_static
+
+NOTICE = WorkReport(
+    "This Binder session is temporary.",
+    "Binder deletes your files after about ten idle minutes. Save your work before you leave, and "
+    "restore it when you come back.",
+    is_notice=True,
+)
+
+
+def show_notice() -> None:
+    """Display the notice in the running cell, and again whenever that cell is rerun."""
+    shell = get_ipython()
+    if shell is None or getattr(shell, "kernel", None) is None or is_static():
+        return
+    first_cell: list[str | None] = []
+
+    def on_cell_end(result: ExecutionResult | None) -> None:
+        if not first_cell and result is not None and result.info is not None:
+            first_cell.append(_identify_cell(result.info))
+
+    def on_cell_start(info: ExecutionInfo) -> None:
+        if _identify_cell(info) in first_cell:
+            display(NOTICE)
+
+    shell.events.register("post_run_cell", on_cell_end)
+    shell.events.register("pre_run_cell", on_cell_start)
+    display(NOTICE)
+
+
+def _identify_cell(info: ExecutionInfo) -> str | None:
+    return info.cell_id or info.raw_cell

@@ -1,0 +1,224 @@
+// The buttons that download and restore a student's work, and the copy of it that the browser keeps
+// on Binder. The kernel (work.py) creates and reads the zip file.
+
+import { element } from "./element.js";
+
+// Jupyter's server limits a WebSocket message to 10 MB.
+const CHUNK_BYTES = 1_000_000;
+const COPY_DELAY_MS = 5000;
+const SLOW_REPLY_MS = 5000;
+const MAX_COPIES = 5;
+// Every set of buttons answers this event by saving its notebook.
+const SAVE_EVENT = "kubelab-save-notebooks";
+
+function request(model, message, buffers = []) {
+  const id = Math.random().toString(36);
+  return new Promise((resolve) => {
+    const onReply = (reply, files) => {
+      if (reply.id !== id) return;
+      model.off("msg:custom", onReply);
+      resolve({ ...reply, file: files?.length ? new Blob(files) : null });
+    };
+    model.on("msg:custom", onReply);
+    model.send({ ...message, id }, undefined, buffers);
+  });
+}
+
+// Save the open notebooks that have these buttons, and return a warning if anything is still unsaved.
+async function saveNotebooks() {
+  const contexts = new Set();
+  window.dispatchEvent(new CustomEvent(SAVE_EVENT, { detail: contexts }));
+  const unsaved = [...contexts].filter((context) => !context.isDisposed && context.model.dirty);
+  const results = await Promise.allSettled(unsaved.map((context) => context.save()));
+  await new Promise((resolve) => setTimeout(resolve, 100));
+  const isComplete =
+    contexts.size &&
+    results.every(({ status }) => status === "fulfilled") &&
+    !document.querySelector(".lm-TabBar-tab.jp-mod-dirty:not(.jp-mod-current)");
+  return isComplete ? "" : "\nUnsaved changes are not included. Save all open files and try again.";
+}
+
+// Run one operation on the browser's copies. Each launch has its own, so that a new and empty
+// session never replaces the work of an earlier one.
+function useCopies(operate) {
+  return new Promise((resolve, reject) => {
+    const opening = indexedDB.open("kubelab-work", 1);
+    opening.onupgradeneeded = () =>
+      opening.result.createObjectStore("copies", { keyPath: "launch" });
+    opening.onerror = () => reject(opening.error);
+    opening.onsuccess = () => {
+      const transaction = opening.result.transaction("copies", "readwrite");
+      const operation = operate(transaction.objectStore("copies"));
+      transaction.oncomplete = () => resolve(operation.result);
+      transaction.onabort = () => reject(transaction.error);
+      opening.result.close();
+    };
+  });
+}
+
+async function listCopies() {
+  const copies = await useCopies((store) => store.getAll());
+  return copies.sort((a, b) => b.time - a.time);
+}
+
+const deleteCopy = (copy) => useCopies((store) => store.delete(copy.launch));
+
+// Bring this launch's copy up to date. Throws an error if the copy is not complete.
+async function updateCopy(model) {
+  const { launch } = model.get("whole");
+  const previous = await useCopies((store) => store.get(launch));
+  const reply = await request(model, { do: "save", digest: previous?.digest });
+  const { file, digest, summary } = reply;
+  if (file && summary) {
+    await useCopies((store) => store.put({ launch, file, digest, summary, time: Date.now() }));
+    // A few short visits must not push out the copy with the most work in it.
+    const copies = await listCopies();
+    const largest = copies.reduce((a, b) => (b.file.size > a.file.size ? b : a));
+    for (const copy of copies.slice(MAX_COPIES)) if (copy !== largest) await deleteCopy(copy);
+  }
+  if (!reply.succeeded) throw new Error(reply.text.split("\n")[0]);
+}
+
+// Update the copy after the student does something. Polling would keep an idle session alive.
+function keepCopy(model, el, signal, showProblem) {
+  const context = model.widget_manager?.context;
+  let timer = null;
+  const update = () => {
+    timer = null;
+    if (signal.aborted || context?.isDisposed) return;
+    updateCopy(model).then(
+      () => showProblem(""),
+      (error) => showProblem(`This browser could not keep a full copy. ${error.message}`),
+    );
+  };
+  const schedule = () => {
+    timer ??= setTimeout(update, COPY_DELAY_MS);
+  };
+  const onInput = (event) => {
+    const notebook = event.target.closest?.(".jp-NotebookPanel");
+    // Another notebook has its own notice.
+    if (notebook && el.isConnected && !notebook.contains(el)) return;
+    if (event.type === "click" || event.key === "Enter") schedule();
+  };
+  for (const type of ["click", "keyup"])
+    document.addEventListener(type, onInput, { capture: true, signal });
+  context?.fileChanged.connect(schedule);
+  signal.addEventListener("abort", () => context?.fileChanged.disconnect(schedule));
+  schedule();
+}
+
+function download(file, name) {
+  const href = URL.createObjectURL(new Blob([file], { type: "application/zip" }));
+  element("a", { href, download: name }).click();
+  setTimeout(() => URL.revokeObjectURL(href), 60_000);
+}
+
+async function restore(model, file, name) {
+  const { maxBytes } = model.get("whole");
+  if (file.size > maxBytes)
+    return { text: `${name} is too large: a work file is limited to ${maxBytes / 1e6} MB.` };
+  // Otherwise, an open notebook would later be saved over its restored version.
+  await saveNotebooks();
+  for (let offset = 0; offset < file.size; offset += CHUNK_BYTES) {
+    const chunk = await file.slice(offset, offset + CHUNK_BYTES).arrayBuffer();
+    await request(model, { do: "upload", offset }, [chunk]);
+  }
+  return request(model, { do: "restore", name });
+}
+
+function render({ model, el }) {
+  const { text, isNotice, fileName, launch } = model.get("whole");
+  const lifetime = new AbortController();
+  const status = element("p", { class: "klq-text", role: "status" });
+  const problem = element("p", { class: "klq-alert", role: "alert" });
+  const controls = element("fieldset");
+  const offers = element("div");
+
+  // Binder may have ended the session already, in which case the browser's copy is all that is left.
+  const offerOwnCopy = async () => {
+    const copy = await useCopies((store) => store.get(launch)).catch(() => null);
+    if (!controls.disabled) return;
+    status.textContent = "Waiting for the kernel, which is busy or has stopped. ";
+    const onclick = () => download(copy.file, fileName);
+    if (copy) status.append(element("button", { onclick }, "Download this browser's copy"));
+  };
+  const perform = async (action) => {
+    controls.disabled = true;
+    status.textContent = "Working…";
+    const timer = setTimeout(offerOwnCopy, SLOW_REPLY_MS);
+    status.textContent = await action().catch((error) => `That did not work: ${error.message}`);
+    clearTimeout(timer);
+    controls.disabled = false;
+    drawOffers();
+  };
+  const button = (label, action, style = "") =>
+    element("button", { class: style, onclick: () => perform(action) }, label);
+
+  const save = async () => {
+    const warning = await saveNotebooks();
+    const reply = await request(model, { do: "save" });
+    if (reply.file) download(reply.file, fileName);
+    return reply.text + warning;
+  };
+  const restoreCopy = async (copy) => {
+    const reply = await restore(model, copy.file, "this browser's copy");
+    // The old copy goes only when this launch's copy contains everything in it.
+    if (reply.succeeded) await updateCopy(model).then(() => deleteCopy(copy), console.warn);
+    return reply.text;
+  };
+  const discardCopy = async (copy) => {
+    if (confirm(`Delete the copy with ${copy.summary}?`)) await deleteCopy(copy);
+    return "";
+  };
+  const renderOffer = (copy) => {
+    const time = new Date(copy.time).toLocaleString([], {
+      dateStyle: "medium",
+      timeStyle: "short",
+    });
+    return element(
+      "p",
+      {},
+      `This browser kept ${copy.summary} (${time}). `,
+      button("Restore this copy", () => restoreCopy(copy), "klq-main"),
+      button("Delete", () => discardCopy(copy)),
+    );
+  };
+  const drawOffers = async () => {
+    const copies = isNotice ? await listCopies().catch(() => []) : [];
+    offers.replaceChildren(...copies.filter((copy) => copy.launch !== launch).map(renderOffer));
+  };
+
+  const picker = element("input", { type: "file", accept: ".zip", hidden: true });
+  picker.addEventListener("change", async () => {
+    const [file] = picker.files;
+    if (file) await perform(async () => (await restore(model, file, file.name)).text);
+    picker.value = "";
+  });
+  controls.append(
+    button("Save my work", save, "klq-main"),
+    element("button", { onclick: () => picker.click() }, "Restore my work…"),
+    picker,
+    offers,
+  );
+  const [first, ...rest] = text.split("\n");
+  el.append(
+    element(
+      "div",
+      { class: "klq", "data-work": true, "data-lm-suppress-shortcuts": "true" },
+      element("p", { class: "klq-text" }, element("b", {}, first), ["", ...rest].join("\n")),
+      controls,
+      status,
+      problem,
+    ),
+  );
+
+  const context = model.widget_manager?.context;
+  const { signal } = lifetime;
+  if (context)
+    window.addEventListener(SAVE_EVENT, (event) => event.detail.add(context), { signal });
+  if (isNotice) keepCopy(model, el, signal, (message) => problem.replaceChildren(message));
+  drawOffers();
+  return () => lifetime.abort();
+}
+
+export default { render };

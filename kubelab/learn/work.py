@@ -1,0 +1,210 @@
+"""`save_work` and `restore_work`, and the buttons that do the same from the browser."""
+
+from __future__ import annotations
+
+import hashlib
+import os
+import platform
+import sys
+from collections.abc import Mapping, Sequence
+from pathlib import Path
+
+from kubelab import storage
+from kubelab.learn import page, student, work_file
+from kubelab.learn.work_file import Work
+from kubelab.practice import course
+from kubelab.practice.progress import get_progress_store
+from kubelab.practice.rendering import Renderable, escape_controls, is_static, pluralize
+from kubelab.views.core.saved_output import Still
+
+DEFAULT_NAME = "my-work.zip"
+MAX_LISTED_FILES = 10
+# The digests of the work files that this kernel has written or restored, which need no backup.
+_KNOWN_FILES: set[str] = set()
+
+
+class WorkReport(Renderable):
+    """A message above the buttons that save and restore. It is truthy if nothing went wrong."""
+
+    def __init__(self, *lines: str, succeeded: bool = True, is_notice: bool = False) -> None:
+        self.lines, self.succeeded, self.is_notice = lines, succeeded, is_notice
+
+    def __bool__(self) -> bool:
+        return self.succeeded
+
+    def plain(self) -> str:
+        """Return the message as text."""
+        return escape_controls("\n".join(self.lines))
+
+    def _repr_mimebundle_(self, **_: object) -> dict[str, str]:
+        still = super()._repr_mimebundle_()
+        if is_static() or page.load_widget_class("work.js") is None:
+            return still
+        return Still(WorkButtons(self).widget, still.copy).show()
+
+
+def save_work(path: str | os.PathLike[str] = DEFAULT_NAME) -> WorkReport:
+    """Save everything that you have made in the course folder into one zip file.
+
+    The file holds your new and edited files, including `my-kubernetes`, as well as your progress,
+    the commands that you typed in tasks, and your seed. You can restore it later or hand it in.
+    Notebooks are included as they were last saved.
+
+    Args:
+        path: The file to write. An existing file is first copied to `NAME.previous.zip`, unless
+            this kernel has saved or restored it.
+
+    Returns:
+        A report, for display, with buttons that download and restore your work. If anything could
+        not be saved, the report is falsy and explains why.
+
+    Example:
+        >>> saved = learn.save_work("my-work.zip")
+    """
+    try:
+        target = _parse_path(path)
+        work = work_file.collect_work(course.find_work_folder())
+        data = work_file.format_work(work)
+        lines = [f"Saved {_summarize(work)} to {target}."]
+        # The existing file may be an upload that the student has not restored yet.
+        _KNOWN_FILES.add(_digest(data))
+        if target.is_file() and _digest(target.read_bytes()) not in _KNOWN_FILES:
+            lines.append(f"The earlier file is now {storage.back_up(target, 'previous')}.")
+        storage.write_file(target, data)
+    except (OSError, ValueError) as error:
+        return _warn(_report_error("saved", error))
+    return _warn(_report(work, *lines, "Notebooks are included as they were last saved."))
+
+
+def restore_work(path: str | os.PathLike[str] = DEFAULT_NAME) -> WorkReport:
+    """Restore a file from `save_work` into the course folder.
+
+    Its progress is merged with yours. If you have changed a file in the meantime, your version
+    stays, and the saved one is written next to it as `NAME.restored.EXT`.
+
+    Args:
+        path: The file to read.
+
+    Returns:
+        A report, for display, with buttons that download and restore your work. If anything could
+        not be restored, the report is falsy and explains why.
+
+    Example:
+        >>> saved = learn.save_work("my-work.zip")
+        >>> restored = learn.restore_work("my-work.zip")
+    """
+    try:
+        source = _parse_path(path)
+        if not source.is_file():
+            raise ValueError(f"there is no file {source}; upload the zip file, or check its name")
+        with source.open("rb") as file:
+            return _warn(_restore(file.read(work_file.MAX_BYTES + 1), str(source)))
+    except (OSError, ValueError) as error:
+        return _warn(_report_error("restored", error))
+
+
+def _parse_path(path: object) -> Path:
+    if not isinstance(path, (str, os.PathLike)) or not path:
+        raise ValueError(f'path must be a file name such as "{DEFAULT_NAME}", got {path!r}')
+    return Path(os.path.expanduser(path))
+
+
+def _restore(data: bytes, name: str) -> WorkReport:
+    work = work_file.read_work(data, name)
+    copies = work_file.restore_files(work, course.find_work_folder())
+    has_seed = student.restore_seed(work.seed)
+    store = get_progress_store()
+    store.add({k: v for k, v in work.entries.items() if k != student.SEED_ENTRY})
+    store.save()
+    if store.error:
+        work.left_out["your progress"] = store.error
+    lines = [f"Restored {_summarize(work)} from {name}."]
+    lines += _shorten(
+        [f"{file} has changed here, so your saved version is {to}." for file, to in copies.items()]
+    )
+    if work.seed:
+        unused = f"The file's seed, {work.seed}, was not restored, because you have set another."
+        lines.append(f"Your seed is {work.seed}." if has_seed else unused)
+    if any(file.endswith(".ipynb") and file not in copies for file in work.files):
+        lines.append("If a restored notebook is open, choose File > Reload Notebook from Disk.")
+    if not work.left_out:
+        _KNOWN_FILES.add(_digest(data))
+    return _report(work, *lines)
+
+
+def _digest(data: bytes) -> str:
+    """Identify a work file together with the folder that has its contents."""
+    return hashlib.sha256(bytes(course.find_work_folder().absolute()) + data).hexdigest()
+
+
+def _summarize(work: Work) -> str:
+    files = sum(name not in work.left_out for name in work.files)
+    items = sum(name != student.SEED_ENTRY for name in work.entries)
+    return f"{pluralize(files, 'file')} and your progress on {pluralize(items, 'item')}"
+
+
+def _shorten(lines: list[str]) -> list[str]:
+    rest = len(lines) - MAX_LISTED_FILES
+    return sorted(lines)[:MAX_LISTED_FILES] + ([f"… and {rest} more."] if rest > 0 else [])
+
+
+def _report(work: Work, *lines: str) -> WorkReport:
+    missing = [f"Left out {name}: {reason}." for name, reason in work.left_out.items()]
+    return WorkReport(*_shorten(missing), *lines, succeeded=not missing)
+
+
+def _report_error(verb: str, error: Exception) -> WorkReport:
+    reason = f"{error.filename}: {error.strerror}" if isinstance(error, OSError) else error
+    return WorkReport(f"Your work was not {verb}: {reason}.", succeeded=False)
+
+
+def _warn(report: WorkReport) -> WorkReport:
+    """Print a failure, because a notebook displays only the value of a cell's last line."""
+    if not report:
+        sys.stderr.write(f"Warning: {report.plain().splitlines()[0]}\n")
+    return report
+
+
+class WorkButtons:
+    """The kernel's side of `work.js`, which replies to each of its requests."""
+
+    def __init__(self, report: WorkReport) -> None:
+        self.upload = bytearray()
+        self.widget = page.load_widget_class("work.js")()
+        # Every launch on Binder has its own URL prefix and host name.
+        launch = f"{os.environ.get('JUPYTERHUB_SERVICE_PREFIX', '')} {platform.node()}"
+        self.widget.whole = {
+            "text": report.plain(),
+            "isNotice": report.is_notice,
+            "fileName": DEFAULT_NAME,
+            "maxBytes": work_file.MAX_BYTES,
+            "launch": f"{launch} {course.find_work_folder().absolute()}",
+        }
+        self.widget.on_msg(self.on_message)
+        page.register_widget(self.widget, f"work {report.plain()}", is_permanent=report.is_notice)
+
+    def on_message(
+        self, _: object, request: Mapping[str, object], buffers: Sequence[memoryview]
+    ) -> None:
+        """Handle a request to save the work, to receive a part of a file, or to restore it."""
+        reply, files, report = {"id": request.get("id")}, [], WorkReport()
+        action = request.get("do")
+        try:
+            if action == "save":
+                work = work_file.collect_work(course.find_work_folder())
+                data = work_file.format_work(work)
+                reply["digest"] = _digest(data)
+                reply["summary"] = _summarize(work) if work.files or work.entries else ""
+                files = [] if reply["digest"] == request.get("digest") else [data]
+                report = _report(work, f"Downloaded {_summarize(work)} as {DEFAULT_NAME}.")
+            elif action == "upload":
+                if not request.get("offset"):
+                    self.upload.clear()
+                self.upload += buffers[0]
+            elif action == "restore":
+                data, self.upload = bytes(self.upload), bytearray()
+                report = _restore(data, str(request.get("name")))
+        except Exception as error:
+            # A traceback in a message handler would not appear in the notebook.
+            report = _report_error("saved" if action == "save" else "restored", error)
+        self.widget.send({**reply, "text": report.plain(), "succeeded": bool(report)}, files)

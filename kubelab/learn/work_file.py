@@ -1,0 +1,201 @@
+"""The work file: a zip archive of everything that a student has made in the course folder.
+
+It holds the new and edited files under their own paths, the progress file, and a manifest with the
+format version and the seed. Restoring it runs no code, stays inside the folder, and never replaces
+a file that the student has changed.
+"""
+
+from __future__ import annotations
+
+import io
+import json
+import os
+import zipfile
+from contextlib import suppress
+from dataclasses import dataclass, field
+from pathlib import Path
+
+from kubelab import course_files, storage
+from kubelab.api.links import DownloadError
+from kubelab.learn import student
+from kubelab.practice import archives, course, paths, progress
+from kubelab.practice.progress_entries import Entries, combine
+
+MANIFEST = "kubelab-work.json"
+VERSION = 1
+MAX_BYTES = archives.UNPACKED_BYTES
+# The manifest and the progress file count toward the limit of an archive.
+MAX_FILES = archives.MAX_FILES - 2
+# The room that is left for the manifest and for the archive's own headers.
+RESERVED_BYTES = 2_000_000
+SIZE_LIMIT = f"a work file is limited to {MAX_BYTES // 10**6} MB"
+GENERATED_FOLDERS = ("__pycache__", "__MACOSX", "node_modules")
+# Other hidden files can hold credentials, or configure programs that would run what they contain.
+HARMLESS_HIDDEN_FILES = (".dockerignore", ".gitignore", ".helmignore")
+
+
+@dataclass
+class Work:
+    """The contents of a work file. `left_out` has the reason for each file that is missing."""
+
+    files: dict[str, bytes]
+    entries: Entries
+    seed: int
+    left_out: dict[str, str] = field(default_factory=dict)
+
+
+def collect_work(folder: Path) -> Work:
+    """Gather the work in a folder. Raises ValueError if it has too many files."""
+    store = progress.get_progress_store()
+    work = Work({}, {k: v for k, v in store.entries.items() if v}, student.find_last_seed())
+    files = _list_edited_files(folder, work.left_out)
+    if not os.environ.get("KUBELAB_PROGRESS"):
+        # `kubelab practice` saves here if it is started outside the course folder.
+        _add_progress(work, storage.get_data_folder() / progress.FILE)
+    for name, path in list(files.items()):
+        if path.name in (progress.FILE, store.path().name) and _add_progress(work, path):
+            del files[name]
+    room = MAX_BYTES - RESERVED_BYTES - len(progress.format_entries(work.entries))
+    # Start with the small files, so that one large download cannot crowd out the notebooks.
+    for size, name in sorted((path.stat().st_size, name) for name, path in files.items()):
+        if name in (MANIFEST, progress.FILE):
+            work.left_out[name] = "this version of kubelab cannot use it"
+        elif size > room:
+            work.left_out[name] = SIZE_LIMIT
+        else:
+            try:
+                data = files[name].read_bytes()
+            except OSError as error:
+                work.left_out[name] = str(error.strerror)
+                continue
+            if not _is_work_file(data):
+                work.files[name] = data
+                room -= size
+    return work
+
+
+def _list_edited_files(folder: Path, left_out: dict[str, str]) -> dict[str, Path]:
+    if (folder / "kubelab").resolve() == course.PACKAGE:
+        raise ValueError("this is kubelab's source folder; work in its `notebooks` folder instead")
+
+    def on_error(error: OSError) -> None:
+        left_out[os.path.relpath(error.filename, folder)] = str(error.strerror)
+
+    files: dict[str, Path] = {}
+    for parent, folders, names in os.walk(folder, onerror=on_error):
+        folders[:] = [
+            name
+            for name in folders
+            if not (_is_ignored(name) or os.path.exists(Path(parent, name, "pyvenv.cfg")))
+        ]
+        links = [name for name in folders if Path(parent, name).is_symlink()]
+        for path in (Path(parent, name) for name in names + links if not _is_ignored(name)):
+            name = path.relative_to(folder).as_posix()
+            if path.is_symlink() or not path.is_file():
+                left_out[name] = "it is a link or a special file"
+            elif not paths.is_plain_name(name):
+                left_out[name] = "its name is not valid on every system"
+            else:
+                files[name] = path
+        if len(files) > MAX_FILES:
+            raise ValueError(
+                f"{folder.absolute()} has too many files, since a work file is limited to "
+                f"{archives.MAX_FILES:,}; keep the course in a folder of its own"
+            )
+    unedited = course_files.find_unedited(folder)
+    return {name: path for name, path in files.items() if name not in unedited}
+
+
+def _is_ignored(name: str) -> bool:
+    return name in GENERATED_FOLDERS or (name[:1] == "." and name not in HARMLESS_HIDDEN_FILES)
+
+
+def _is_work_file(data: bytes) -> bool:
+    with suppress(zipfile.BadZipFile, ValueError, NotImplementedError):
+        return MANIFEST in zipfile.ZipFile(io.BytesIO(data)).namelist()
+    return False
+
+
+def _add_progress(work: Work, path: Path) -> bool:
+    """Add the entries of a progress file, and return whether it could be read."""
+    try:
+        entries = progress.parse_entries(path.read_bytes())
+    except (OSError, ValueError):
+        return False
+    work.entries |= {k: combine(work.entries.get(k, {}), v) for k, v in entries.items() if v}
+    return True
+
+
+def format_work(work: Work) -> bytes:
+    """Return the contents of a work file. The same work always produces the same bytes."""
+    manifest = json.dumps({"version": VERSION, "seed": work.seed}).encode()
+    files = {**work.files, MANIFEST: manifest, progress.FILE: progress.format_entries(work.entries)}
+    buffer = io.BytesIO()
+    with zipfile.ZipFile(buffer, "w") as archive:
+        for name in sorted(files):
+            archive.writestr(zipfile.ZipInfo(name), files[name], zipfile.ZIP_DEFLATED)
+    return buffer.getvalue()
+
+
+def parse_manifest(data: bytes, name: str) -> int:
+    """Return the seed in a manifest. Raises ValueError if it is damaged or from a newer version."""
+    with suppress(json.JSONDecodeError, UnicodeError, RecursionError):
+        if isinstance(manifest := json.loads(data), dict):
+            storage.check_version(name, manifest.get("version"), VERSION)
+            if type(seed := manifest.get("seed", 0)) is int and seed >= 0:
+                return seed
+    raise ValueError(f"{name} is damaged: its {MANIFEST} is invalid")
+
+
+def read_work(data: bytes, name: str) -> Work:
+    """Read a work file. Raises ValueError if it is damaged, too large or from a newer version."""
+    if len(data) > MAX_BYTES:
+        raise ValueError(f"{name} is too large: {SIZE_LIMIT}")
+    try:
+        members = archives.read_files(name, data, "work file")
+    except DownloadError as error:
+        raise ValueError(str(error)) from None
+    for path in members:
+        if not paths.is_plain_name(path):
+            raise ValueError(f"{name} is damaged: {path[:200]!r} is not a path inside a folder")
+    # Safari unpacks downloads, and compressing the result again adds a top folder.
+    files = archives.pack_from_files(name, members).files
+    if MANIFEST not in files:
+        raise ValueError(f"{name} is not a work file; choose a file that save_work created")
+    work = Work({}, {}, parse_manifest(files.pop(MANIFEST), name))
+    if progress.FILE in files:
+        work.entries = progress.parse_entries(files.pop(progress.FILE), f"the progress in {name}")
+    for path, contents in files.items():
+        if any(map(_is_ignored, path.split("/"))):
+            work.left_out[path] = "it is a hidden or generated file"
+        else:
+            work.files[path] = contents
+    return work
+
+
+def restore_files(work: Work, folder: Path) -> dict[str, str]:
+    """Write the files into a folder, and add those that cannot be written to `work.left_out`.
+
+    Returns the name of the second copy for each file that the student has changed in the meantime.
+    """
+    unedited = course_files.find_unedited(folder)
+    copies = {}
+    # Second copies from an earlier restore have longer names, and must get those names back first.
+    for name in sorted(work.files, key=len, reverse=True):
+        data = work.files[name]
+        try:
+            target = paths.resolve_inside(folder, name)
+            if target.is_file() and target.read_bytes() == data:
+                continue
+            is_taken = target.exists() and name not in unedited
+            if is_taken:
+                target = storage.choose_free_name(target, "restored", data)
+            target.parent.mkdir(parents=True, exist_ok=True)
+            storage.write_file(target, data)
+            if is_taken:
+                copies[name] = target.name
+        except paths.UnsafePathError:
+            work.left_out[name] = "a link leads out of the course folder"
+        except OSError as error:
+            work.left_out[name] = str(error.strerror)
+    return copies

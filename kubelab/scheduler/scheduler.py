@@ -136,7 +136,7 @@ class Scheduler(Candidate):
         return self.history.by_pod
 
     def discard_past(self, event: int, ns: int) -> None:
-        pods = self.informers["v1/Pod"]
+        pods = self.lister.informers["v1/Pod"]
         self.history.discard_deleted(ns, lambda key: pods.get(key) is not None)
 
     def explain(self, key: str) -> Decision | None:

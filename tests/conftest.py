@@ -125,6 +125,18 @@ def group_for_xdist(items: list[pytest.Item]) -> None:
     items.sort(key=position)
 
 
+@pytest.fixture(scope="session", autouse=True)
+def private_clusters(tmp_path_factory):
+    """Give each test process its own registry of clusters, and hide the developer's kubeconfig."""
+    folder = tmp_path_factory.mktemp("clusters")
+    with pytest.MonkeyPatch.context() as patch:
+        patch.setenv("KUBELAB_HOME", str(folder / "home"))
+        patch.setenv("KUBECONFIG", str(folder / "kubeconfig"))
+        for name in ("KUBELAB_KUBECONFIG", "JUPYTERHUB_SERVICE_PREFIX", "JUPYTERHUB_PUBLIC_URL"):
+            patch.delenv(name, raising=False)
+        yield
+
+
 @pytest.fixture
 def update_golden(request: pytest.FixtureRequest) -> bool:
     """Whether golden files should be rewritten instead of compared."""

@@ -76,6 +76,7 @@ TOUCHES_SOME = {
     "kubelab/diy/guard.py": {"random"},
     "kubelab/cli/builtin_kubectl.py": {"threading"},
     "kubelab/cli/ssh.py": {"threading"},
+    "kubelab/standins/sockets.py": {"threading"},
     # A fast generator that is seeded from the world.
     "kubelab/load/player.py": {"random"},
     "kubelab/__init__.py": {"IPython"},
@@ -103,7 +104,6 @@ THIRD_PARTY = {
     "jinja2": "kubelab/runtime/pyapp/library/flask_app.py",
     # Optional: imported only for type checking and by `to_pandas`.
     "pandas": "kubelab/",
-    "ruamel": "kubelab/client/kubeconfig/",
     "dns": "kubelab/dns/",
     "fontTools": "generators/regexp.py",
     "jupytext": "generators/notebook_text.py",

@@ -32,11 +32,38 @@ def by_namespace(obj: Obj) -> str:
     return namespace_of(obj)
 
 
+class TemporaryContext:
+    """A context that is the current one in a file until `end` is called."""
+
+    def __init__(self, path: str, name: str, cluster: Obj, user: Obj) -> None:
+        from kubelab.client.kubeconfig import contexts, writer
+
+        def add(data: contexts.Config) -> None:
+            contexts.check_name(data, path, name, owner, cluster["server"])
+            contexts.add(data, name, owner, contexts.Endpoint())
+            contexts.get_settings(data, "clusters", name).update(cluster)
+            writer.set_entry(data, "users", {"name": name, "user": user})
+
+        self.path, self.name, owner = path, name, contexts.Owner("", name)
+        self.end = lambda: writer.edit(path, lambda data: contexts.remove(data, name, owner))
+        writer.edit(path, add)
+
+
+def add_kubeconfig_context(
+    path: str | None, url: str, pem: bytes | None, token: str
+) -> TemporaryContext:
+    """Add an administrator's context to a kubeconfig."""
+    from kubelab.client.kubeconfig import contexts
+    from kubelab.serve.registration import choose_kubeconfig
+
+    rows = contexts.build_entries("kubelab", contexts.Endpoint(url, (pem or b"").decode(), token))
+    cluster, user = rows["clusters"]["cluster"], rows["users"]["user"]
+    return TemporaryContext(choose_kubeconfig(path), "kubelab", cluster, user)
+
+
 def write_kubeconfig(path: str | None, url: str, pem: bytes | None, token: str) -> Path:
     """Add a permanent context to a kubeconfig, and return the file's path."""
-    from kubelab.serve import credentials
-
-    return Path(credentials.add_kubeconfig_context(path, url, pem, token).path)
+    return Path(add_kubeconfig_context(path, url, pem, token).path)
 
 
 def for_kubelet(pem: bytes, now_ns: int, seed: int | str) -> bytes:

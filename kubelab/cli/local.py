@@ -27,7 +27,7 @@ def add_commands(commands: Any) -> None:
         "--kubeconfig",
         help="the file to add the context to (default: $KUBECONFIG or ~/.kube/config)",
     )
-    status = commands.add_parser("status", help="list the background clusters and their open ports")
+    status = commands.add_parser("status", help="list the clusters and their open ports")
     stop = commands.add_parser("stop", help="stop the background clusters and keep their state")
     stop.add_argument("name", nargs="?", metavar="NAME", help=f"{NAME_HELP} (default: all)")
     delete = commands.add_parser("delete", help="delete a background cluster and its state")
@@ -36,9 +36,7 @@ def add_commands(commands: Any) -> None:
     which.add_argument(
         "--all", action="store_true", help="delete all clusters and all images of `kubelab shell`"
     )
-    service = commands.add_parser(
-        "service", help="open a Service of a background cluster in your browser"
-    )
+    service = commands.add_parser("service", help="open a Service in your browser")
     service.add_argument("name", metavar="NAME", help="the name of the Service")
     service.add_argument("--url", action="store_true", help="only print the URL")
     service.add_argument("--https", action="store_true", help="use HTTPS instead of HTTP")

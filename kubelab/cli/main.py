@@ -263,6 +263,7 @@ def _serve(arguments: argparse.Namespace) -> int:
             speed=0 if arguments.paused else arguments.speed,
             kubeconfig=arguments.kubeconfig,
             http=arguments.http,
+            served_by="kubelab serve",
             keep_events=clock.KEEP_EVENTS,
         )
         names = serve_dns(cluster, arguments.dns_port) if arguments.dns_port is not None else None

@@ -60,6 +60,7 @@ if TYPE_CHECKING:
     from matplotlib.figure import Figure
     from networkx import DiGraph
 
+    from kubelab.cluster.saving.clusters import SaveReport
     from kubelab.imported.dump import Dump
     from kubelab.oncall.answer import Answer
     from kubelab.oncall.outcome import Outcome
@@ -1224,10 +1225,11 @@ class Cluster(InspectionMixin):
                 to keep while serving: 500,000 by default, or None for the whole history.
 
         Returns:
-            The server, with `build_url`, `kubeconfig` and `stop()`.
+            The server, with `url`, `kubeconfig`, `context` and `stop()`.
 
         Raises:
-            OSError: The port is not available.
+            OSError: The port is not available, or the kubeconfig cannot be written.
+            ValueError: The kubeconfig is invalid or locked.
             RuntimeError: Python is running in a browser.
 
         Example:
@@ -1237,10 +1239,13 @@ class Cluster(InspectionMixin):
             >>> server.stop()
         """
         from kubelab.serve import serve
+        from kubelab.standins.sockets import SERVICE_PATH, ServiceEndpoint
 
         arguments.check_integer(port, "port", 0, 65535)
 
-        return serve(self, port, **options)
+        server = serve(self, port, **options)
+        server.services[SERVICE_PATH] = ServiceEndpoint(server)
+        return server
 
     def diagnose(self, what: str, namespace: str = "") -> Answer:
         """Explain why an object is not running, and what would fix it, as `kubelab why` does.
@@ -1411,6 +1416,57 @@ class Cluster(InspectionMixin):
         return run_sweep(
             self, change, values, seconds, measure=measure, namespace=namespace, system=system
         )
+
+    # Saving and opening.
+
+    def save(self, path: str | Path) -> SaveReport:
+        """Save the cluster to a file that `Cluster.open` reads, also in later versions of kubelab.
+
+        The file holds the objects, disks, volumes, images, loads, faults and the terminal's files.
+        It holds no history and no Python classes. Saving does not change the cluster.
+
+        Args:
+            path: The file to write or replace, by convention with the suffix `.kubelab`.
+
+        Returns:
+            A report whose `not_saved` lists what the file cannot hold.
+
+        Raises:
+            OSError: The file cannot be written. An earlier version of it is left intact.
+            ValueError: The cluster exceeds the size limit of a file.
+
+        Example:
+            >>> c.save("week3.kubelab").path.name
+            'week3.kubelab'
+        """
+        from kubelab.cluster.saving.clusters import save_cluster
+
+        return save_cluster(self, path)
+
+    @classmethod
+    def open(cls, path: str | Path, *, allow_code: bool = False) -> Cluster:
+        """Open a cluster that `save` wrote. Its history starts at the moment of saving.
+
+        Args:
+            path: The file.
+            allow_code: Whether to run the Python apps in the file's images. They run with your
+                privileges, so allow them only if you trust the file. Otherwise, stand-ins answer.
+
+        Returns:
+            A running cluster with the same names, UIDs, IP addresses and restart counts.
+
+        Raises:
+            OSError: The file cannot be read.
+            ValueError: The file is damaged, too large, or from a newer version of kubelab.
+
+        Example:
+            >>> _ = c.save("week3.kubelab")
+            >>> Cluster.open("week3.kubelab").get("service/web") == c.get("service/web")
+            True
+        """
+        from kubelab.cluster.saving.clusters import open_cluster
+
+        return open_cluster(cls, path, allow_code=allow_code)
 
     # Rewinding and forking.
 

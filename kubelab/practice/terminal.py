@@ -61,7 +61,7 @@ class Terminal:
             stage.hand_out(self.work)
         if self.server is None:
             config = str(self.folder / "kubeconfig")
-            self.server = stage.cluster.serve(kubeconfig=config, speed=self.speed)
+            self.server = stage.cluster.serve(kubeconfig=config, speed=self.speed, served_by="")
             self.server.services[PATH] = self.handle_request
         else:
             self.server.cluster = stage.cluster

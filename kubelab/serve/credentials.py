@@ -1,4 +1,4 @@
-"""Credentials for HTTPS clients: a certificate authority, a token and a kubeconfig.
+"""Credentials for HTTPS clients: a certificate authority and a token.
 
 Each server creates its own CA, which signs the server's certificate and any client certificates.
 The CA certificate and the token go into a kubeconfig that only its owner can read. Keys and tokens
@@ -10,10 +10,8 @@ Upstream: kubeadm's `certs` and `kubeconfig` phases.
 
 from __future__ import annotations
 
-import base64
 import datetime
 import ipaddress
-import os
 import secrets
 import ssl
 import tempfile
@@ -23,7 +21,6 @@ from typing import Any, NamedTuple
 
 from kubelab.api import signing
 from kubelab.api import x509 as pki
-from kubelab.client.kubeconfig.writer import TemporaryContext
 
 # The name of the cluster, user and context in the kubeconfig.
 CONTEXT = "kubelab"
@@ -216,23 +213,3 @@ def identity_from_certificate(certificate: Any) -> tuple[str, tuple[str, ...]]:
     users = [value for key, value in rows if key == "commonName"]
     groups = tuple(value for key, value in rows if key == "organizationName")
     return (users[0] if users else ""), groups
-
-
-def add_kubeconfig_context(
-    path: str | None, url: str, pem: bytes | None, token: str
-) -> TemporaryContext:
-    """Add an administrator context to a kubeconfig for as long as the server runs.
-
-    The path defaults to `KUBELAB_KUBECONFIG`, which an image can set for its terminals, or else to
-    a new temporary file. New files are readable only by their owner. Raises ConfigError or OSError
-    on failure.
-    """
-    path = path or os.environ.get("KUBELAB_KUBECONFIG")
-    target = os.fspath(path) if path else f"{tempfile.mkdtemp(prefix='kubelab-')}/kubeconfig"
-    cluster: dict[str, Any] = {"server": url}
-    if pem is not None:
-        cluster["certificate-authority-data"] = base64.b64encode(pem).decode()
-    elif url.startswith("http:"):
-        # Some clients use plain HTTP only if TLS verification is turned off.
-        cluster["insecure-skip-tls-verify"] = True
-    return TemporaryContext(target, CONTEXT, cluster, {"token": token} if token else {})

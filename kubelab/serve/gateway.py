@@ -20,8 +20,9 @@ import threading
 from collections.abc import Callable
 from typing import Any
 
-from kubelab.network import httpwire
+from kubelab.network import httpwire, jupyter_proxy
 from kubelab.network.payloads import Exchange, HttpRequest, HttpResponse
+from kubelab.serve import proxied_pages
 from kubelab.serve.credentials import CertificateAuthority
 from kubelab.serve.handler import LARGEST_BODY_BYTES, BodyReader
 from kubelab.serve.server import LOOPBACK
@@ -161,12 +162,20 @@ class _HttpRelay(BodyReader):
             body.decode("utf-8", "surrogateescape"),
             isinstance(self.request, ssl.SSLSocket),
         )
+        reply = proxied_pages.relay(request, self._send)
+        self.close_connection |= not isinstance(reply, HttpResponse)
+        self.wfile.write(httpwire.serialize_reply(reply, self.command))
+
+    def _send(self, request: HttpRequest) -> object:
         exchange = self.forward(self.port, request)
         if exchange is None or exchange.error:
             raise ConnectionResetError
-        self.close_connection |= not isinstance(exchange.payload, HttpResponse)
-        self.wfile.write(httpwire.serialize_reply(exchange.payload, self.command))
+        return exchange.payload
+
+    def send_error(self, code: int, message: str | None = None, explain: str | None = None) -> None:
+        self._reject(code, "the request is malformed or too long")
 
     def _reject(self, status: int, reason: str) -> None:
         self.close_connection = True
-        self.wfile.write(httpwire.render(HttpResponse(status, f"kubelab: {reason}\n")))
+        response = HttpResponse(int(status), f"kubelab: {reason}\n", (jupyter_proxy.SANDBOX,))
+        self.wfile.write(httpwire.render(response))

@@ -19,6 +19,9 @@ from kubelab.serve.credentials import NAMES
 
 def find_foreign_header(headers: Message, bound_host: str, *, tls: bool) -> str | None:
     """Return the header that shows that a request comes from another site, or None."""
+    if prefix := headers.get("X-ProxyContextPath"):
+        # Through Jupyter's proxy, the API's own proxy to an app would not be sandboxed.
+        return f"X-ProxyContextPath: {prefix}"
     hosts = headers.get_all("Host", [])
     for host in hosts:
         if not _is_own_host(host, bound_host, tls):

@@ -31,16 +31,16 @@ from kubelab.api.clusterlike import ClusterLike
 from kubelab.api.objects import freeze
 from kubelab.api.rest import ADMIN, Response
 from kubelab.api.users import EXPIRED_CERTIFICATE_USER
+from kubelab.client.kubeconfig.contexts import Endpoint
 from kubelab.network import podclient
-from kubelab.serve import credentials
+from kubelab.serve import credentials, registration
 from kubelab.serve.clock import KEEP_EVENTS_IN_NOTEBOOK, Clock, validate_speed
 from kubelab.serve.handler import Handler
 from kubelab.sim import arguments
 from kubelab.sim.kernel import to_datetime
 
 LOOPBACK = "127.0.0.1"
-# The environment variable in which clients look for their kubeconfig.
-VARIABLE = "KUBECONFIG"
+VARIABLE = registration.VARIABLE
 # The endpoint that `kubelab ssh` uses to run a command on a node.
 SHELL = "/kubelab/shell"
 # An OpenSSL flag for which the ssl module has no name.
@@ -48,7 +48,7 @@ X509_V_FLAG_NO_CHECK_TIME = 0x200000
 
 
 class Server:
-    """A running server, with its `url`, `kubeconfig` path, `token` and `authority`."""
+    """A running server, with its `url`, `kubeconfig` path, `context`, `token` and `authority`."""
 
     def __init__(
         self,
@@ -61,6 +61,8 @@ class Server:
         *,
         saved_secrets: credentials.ServerSecrets | None = None,
         follows_wall_clock: bool = False,
+        served_by: str = "",
+        writes_kubeconfig: bool = True,
         keep_events: int | None = KEEP_EVENTS_IN_NOTEBOOK,
     ) -> None:
         self.host = host
@@ -91,16 +93,20 @@ class Server:
         self._http = HttpServer((host, port), handler, self.trust)
         self.port = self._http.server_address[1]
         self.url = f"{'http' if http else 'https'}://{host}:{self.port}"
-        pem = self.authority.pem if self.authority else None
-        try:
-            self._stay = credentials.add_kubeconfig_context(kubeconfig, self.url, pem, self.token)
-        except BaseException:
-            self._http.server_close()
-            raise
-        self.kubeconfig = self._stay.path
-        # Point `!kubectl` in a notebook, and any other subprocess, at this server.
-        self._before = os.environ.get(VARIABLE)
-        os.environ[VARIABLE] = self.kubeconfig
+        pem = self.authority.pem.decode() if self.authority else ""
+        self.endpoint = Endpoint(self.url, pem, self.token)
+        self.kubeconfig = self.context = ""
+        # What has to be undone when the server stops.
+        self.cleanups = contextlib.ExitStack()
+        if writes_kubeconfig:
+            try:
+                nodes = len(self.cluster.machines)
+                entry = registration.Registration(kubeconfig, self.endpoint, served_by, nodes)
+            except BaseException:
+                self._http.server_close()
+                raise
+            self.kubeconfig, self.context = entry.path, entry.context
+            self.cleanups.callback(entry.end)
         self._threads = [
             threading.Thread(target=self._http.serve_forever, args=(0.1,), daemon=True),
             threading.Thread(target=self.clock.run, daemon=True),
@@ -143,12 +149,9 @@ class Server:
         """Stop the server and its clock, leaving the cluster unchanged."""
         if not self.stopping.is_set():
             self.stopping.set()
-            if os.environ.get(VARIABLE) == self.kubeconfig:
-                os.environ.pop(VARIABLE)
-                if self._before is not None:
-                    os.environ[VARIABLE] = self._before
+            # The announcement fails if the terminal has been closed.
             with contextlib.suppress(OSError, ValueError):
-                self._stay.end()
+                self.cleanups.close()
             self._http.shutdown()
             self._http.server_close()
             for thread in self._threads:
@@ -244,6 +247,7 @@ def serve(
     http: bool = False,
     host: str = LOOPBACK,
     keep_events: int | None = KEEP_EVENTS_IN_NOTEBOOK,
+    served_by: str = registration.SERVED_BY_PYTHON,
 ) -> Server:
     """Start a server. A `speed` of None runs as fast as possible, and 0 pauses the clock.
 
@@ -253,4 +257,6 @@ def serve(
         raise RuntimeError(
             "cannot serve from a browser, which has no sockets; use c.kubectl or c.request instead"
         )
-    return Server(cluster, port, speed, kubeconfig, http, host, keep_events=keep_events)
+    return Server(
+        cluster, port, speed, kubeconfig, http, host, served_by=served_by, keep_events=keep_events
+    )

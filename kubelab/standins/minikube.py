@@ -15,6 +15,7 @@ from kubelab.kubelet.node.node_status import VERSION
 from kubelab.network import podclient
 from kubelab.standins import minikube_addons, minikube_images, nodes, provisioning, services
 from kubelab.standins.invocation import CommandError, OpenNodeShell, OpenUrl, RunKubectl
+from kubelab.standins.jupyter_urls import note_browser_urls
 from kubelab.standins.local_cluster import CONTROL_PLANE_ROLE, LocalCluster
 from kubelab.standins.minikube_profiles import (
     TOOL,
@@ -315,6 +316,7 @@ def open_service(session: Session) -> None:
             )
             session.print(f"* Opening service {namespace}/{name} in default browser...")
             session.handoff = session.handoff or OpenUrl(urls[0])
+        note_browser_urls(session, *urls)
 
 
 @TOOL.command("service list", "namespace|n= output|o=")
@@ -327,6 +329,7 @@ def list_services(session: Session) -> None:
         entries = services.select_service_routes(routes, local, f"{namespace}/{name}")
         urls = [f"http://{entry.address}" for entry in entries]
         rows.append({"Namespace": namespace, "Name": name, "URLs": urls})
+        note_browser_urls(session, *urls)
     if session.get_flag("output") == "json":
         session.print_json(rows)
     else:
@@ -353,6 +356,7 @@ def open_dashboard(session: Session) -> None:
     if url:
         session.print(url)
         session.handoff = None if session.is_on("url") else OpenUrl(url)
+        note_browser_urls(session, url)
 
 
 @TOOL.command("ssh", "node|n= native-ssh", flags_end_after=1)

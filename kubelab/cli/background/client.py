@@ -13,10 +13,11 @@ import subprocess
 import sys
 import threading
 import time
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
 from typing import Any
 
-from kubelab.cli.background.home import HOME_VARIABLE, Home, build_python_command
+from kubelab.cli.background.home import Home, build_python_command
+from kubelab.client.kubeconfig.home_folder import HOME_VARIABLE
 
 CONNECT_SECONDS = 15
 STARTUP_SECONDS = 120
@@ -37,11 +38,14 @@ def run_command(home: Home, argv: Sequence[str], kubeconfig: str = "") -> Json:
     New contexts go to `kubeconfig`, or by default to the file that kubectl would change. Raises
     BackgroundError or OSError.
     """
+    files = [os.path.abspath(os.path.expanduser(kubeconfig))] if kubeconfig else list_kubeconfigs()
     request = {
         "argv": list(argv),
         "cwd": os.getcwd(),
         "env": dict(os.environ),
-        "kubeconfig": os.path.abspath(kubeconfig or _find_kubeconfig()),
+        # kubectl adds entries to the first file that exists, or else to the last.
+        "kubeconfig": next(filter(os.path.exists, files), files[-1]),
+        "kubeconfigs": files,
     }
     response = _send(home, request)
     if response.get("needs_stdin"):
@@ -61,11 +65,11 @@ def run_command(home: Home, argv: Sequence[str], kubeconfig: str = "") -> Json:
     return response
 
 
-def _find_kubeconfig() -> str:
-    """Return the file to which kubectl adds entries: the first that exists, or else the last."""
-    files = [file for file in os.environ.get("KUBECONFIG", "").split(os.pathsep) if file]
+def list_kubeconfigs(env: Mapping[str, str] = os.environ, folder: str = "") -> list[str]:
+    """Return the files that kubectl reads in an environment and a working directory."""
+    files = [file for file in env.get("KUBECONFIG", "").split(os.pathsep) if file]
     files = files or [os.path.expanduser("~/.kube/config")]
-    return next((file for file in files if os.path.exists(file)), files[-1])
+    return [os.path.abspath(os.path.join(folder, file)) for file in files]
 
 
 def _send(home: Home, request: Json) -> Json:

@@ -5,11 +5,14 @@
 
 from __future__ import annotations
 
+from kubelab.cli.background import client, served
 from kubelab.cli.background.workstation import HostWorkstation
 from kubelab.client.kubeconfig import loader
+from kubelab.client.kubeconfig.registry import read_current_context
 from kubelab.standins import OpenUrl, provisioning, services
 from kubelab.standins.images import Docker
 from kubelab.standins.invocation import CommandError
+from kubelab.standins.jupyter_urls import note_browser_urls
 from kubelab.standins.local_cluster import LocalCluster
 from kubelab.standins.minikube_addons import enable_addon
 from kubelab.standins.tool import Session, Tool
@@ -29,7 +32,10 @@ def _get_workstation(session: Session) -> HostWorkstation:
 def _require_cluster(session: Session, name: str) -> LocalCluster:
     local = session.workstation.find_context(name)
     if local is None:
-        known = ", ".join(session.workstation.clusters)
+        records = _get_workstation(session).registry.list_served()
+        if name in records:
+            raise CommandError(f"error: {served.explain_stopping(name, records[name])}")
+        known = ", ".join([*session.workstation.clusters, *records])
         advice = f"the clusters are {known}" if known else "create one with `kubelab start`"
         raise CommandError(f"error: there is no cluster named {name!r}; {advice}")
     return local
@@ -38,7 +44,9 @@ def _require_cluster(session: Session, name: str) -> LocalCluster:
 @TOOL.command("start", "nodes= kubeadm addons= if-idle")
 def start(session: Session) -> None:
     workstation, name = _get_workstation(session), next(iter(session.args), KUBELAB)
-    if session.is_on("if-idle") and workstation.list_running():
+    if session.is_on("if-idle") and _select_for_shell(session):
+        return
+    if workstation.find_context(name) is None and _select_served(session, name):
         return
     if name == KUBELAB and workstation.find_context(name) is None:
         count = session.get_number("nodes", DEFAULT_NODES, 1, provisioning.MAX_NODES)
@@ -62,16 +70,63 @@ def start(session: Session) -> None:
     for addon in session.get_list("addons"):
         enable_addon(session, local, addon)
     if not session.is_on("if-idle"):
-        session.print(f"The current context in {workstation.client_kubeconfig} is now {name}.")
+        _print_current_context(session)
     services.note_moved_ports(session, local)
+
+
+def _print_current_context(session: Session) -> None:
+    workstation = _get_workstation(session)
+    path = loader.get_default_file(workstation.client_kubeconfigs)
+    name = read_current_context(workstation.client_kubeconfigs)
+    text = workstation.registry.take_change(path) or f"the current context in {path} is {name}."
+    session.print(text[0].upper() + text[1:])
+
+
+def _select_served(session: Session, name: str) -> bool:
+    """Point kubectl at the served cluster that has this name or context, if there is one."""
+    workstation = _get_workstation(session)
+    name = workstation.registry.find_cluster(workstation.client_kubeconfigs, name)[0] or name
+    record = workstation.registry.list_served().get(name)
+    if record is None:
+        return False
+    if session.flags:
+        advice = served.explain_stopping(name, record)
+        raise CommandError(f"error: these options need a background cluster, but {advice}")
+    workstation.point_kubectl_at(name)
+    session.print(f"The cluster is already running: {served.describe(name, record)}.")
+    _print_current_context(session)
+    return True
+
+
+def _select_for_shell(session: Session) -> bool:
+    """Make sure that kubectl in `kubelab shell` uses a running cluster, if there is one.
+
+    All shells share their current context, so a new shell changes a working one only to follow the
+    terminal from which it was opened to a served cluster, and only the first time.
+    """
+    workstation = _get_workstation(session)
+    registry, path = workstation.registry, str(workstation.home.kubeconfig)
+    records = registry.list_served()
+    files = client.list_kubeconfigs(session.invocation.env, workstation.client_folder)
+    outside, name = registry.find_cluster(files)[0], registry.find_cluster([path])[0]
+    if not name or (outside in records and path not in records[outside].placements):
+        if name := outside or _find_latest(workstation):
+            workstation.point_kubectl_at(name)
+    if name in records:
+        session.note(
+            f"{served.describe(name, records[name])}. kubectl, helm and `minikube service` use it; "
+            "for images and add-ons, switch to a background cluster with `kubelab start`."
+        )
+    return bool(name)
 
 
 @TOOL.command("status")
 def show_status(session: Session) -> None:
     workstation = _get_workstation(session)
-    if not workstation.list_running():
+    records = workstation.registry.list_served()
+    if not (workstation.list_running() or records):
         session.status = EXIT_NOT_RUNNING
-    if not workstation.clusters:
+    if not (workstation.clusters or records):
         session.print("There is no cluster. Create one with `kubelab start`.")
         return
     rows: list[tuple[object, ...]] = [("CLUSTER", "CREATED BY", "STATUS", "NODES", "API SERVER")]
@@ -81,6 +136,8 @@ def show_status(session: Session) -> None:
         rows.append((name, local.tool, status, len(local.nodes), server.url if server else ""))
         if server and server.clock.trouble:
             session.note(f"{name} had an internal error: {server.clock.trouble}")
+    for name, record in records.items():
+        rows.append((name, record.served_by, "Running", record.nodes, record.endpoint.url))
     session.print_table(rows)
     routes = [
         (entry.address, entry.route.context, entry.route.kind, entry.route.name, entry.route.port)
@@ -90,6 +147,7 @@ def show_status(session: Session) -> None:
     if routes:
         session.print("")
         session.print_table([("ADDRESS", "CLUSTER", "TYPE", "TARGET", "PORT"), *routes])
+        note_browser_urls(session, *(f"http://{row[0]}" for row in routes if row[-1] != 443))
     for local in workstation.list_running():
         services.note_moved_ports(session, local)
 
@@ -106,7 +164,10 @@ def stop(session: Session) -> None:
     if not session.args and workstation.engine is not None:
         for container in list(workstation.engine.containers):
             workstation.engine.stop(container)
-    if not chosen:
+    records = {} if session.args else _get_workstation(session).registry.list_served()
+    for name, record in records.items():
+        session.note(f"{served.explain_stopping(name, record)}.")
+    if not (chosen or records):
         session.print("No cluster is running.")
 
 
@@ -129,30 +190,41 @@ def delete(session: Session) -> None:
 
 @TOOL.command("service", "namespace= cluster= url https")
 def open_service(session: Session) -> None:
-    local, namespace = _find_selected_cluster(session)
-    namespace = session.get_flag("namespace") or namespace
-    entries = services.open_service(session, local, namespace, session.args[0])
-    urls = [
-        f"{'https' if session.is_on('https') else 'http'}://{entry.address}" for entry in entries
-    ]
+    workstation = _get_workstation(session)
+    name, namespace = _find_selected_cluster(session)
+    namespace = session.get_flag("namespace") or namespace or "default"
+    if record := workstation.registry.list_served().get(name):
+        flags = ["--url", f"--namespace={namespace}", f"--https={session.is_on('https')}"]
+        result = served.open_service(record, [*flags, "--", session.args[0]], {})
+        session.stderr.append(result.stderr)
+        session.status, urls = result.status, result.stdout.split()
+    else:
+        urls = _open_local_service(session, name, namespace)
     session.print(*urls)
-    if not session.is_on("url"):
+    if urls and not session.is_on("url"):
         session.handoff = OpenUrl(urls[0])
+    note_browser_urls(session, *urls)
 
 
-def _find_selected_cluster(session: Session) -> tuple[LocalCluster, str]:
-    """Return the cluster and namespace of `--cluster`, or else those of kubectl's context."""
-    workstation, name, namespace = _get_workstation(session), session.get_flag("cluster"), ""
-    try:
-        config = loader.load(workstation.client_kubeconfig)
-        context = config.get_entry("contexts", name or config.data["current-context"]) or {}
-        if context.get("cluster") in workstation.servers:
-            name, namespace = context["cluster"], context.get("namespace", "")
-    except (loader.ConfigError, OSError):
-        pass  # The most recent cluster will do.
-    local = _require_cluster(session, name) if name else workstation.current
+def _open_local_service(session: Session, name: str, namespace: str) -> list[str]:
+    local = _require_cluster(session, name) if name else None
     if local is None or not local.is_running:
         raise CommandError(
             f"error: the cluster is not running; run `kubelab start{f' {name}' if name else ''}`"
         )
-    return local, namespace or "default"
+    entries = services.open_service(session, local, namespace, session.args[0])
+    return [f"{'https' if session.is_on('https') else 'http'}://{one.address}" for one in entries]
+
+
+def _find_selected_cluster(session: Session) -> tuple[str, str]:
+    """Return the cluster and namespace of `--cluster`, or else those of kubectl's context."""
+    workstation, wanted = _get_workstation(session), session.get_flag("cluster")
+    name, namespace = workstation.registry.find_cluster(workstation.client_kubeconfigs, wanted)
+    return name or wanted or _find_latest(workstation), namespace
+
+
+def _find_latest(workstation: HostWorkstation) -> str:
+    """Return the running cluster that was selected or served most recently, or ""."""
+    if workstation.current is not None:
+        return workstation.current.context
+    return next(reversed(workstation.registry.list_served()), "")

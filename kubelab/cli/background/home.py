@@ -2,28 +2,25 @@
 
 from __future__ import annotations
 
-import os
 import sys
 from pathlib import Path
 from typing import BinaryIO
 
 from kubelab import storage
-
-HOME_VARIABLE = "KUBELAB_HOME"
+from kubelab.client.kubeconfig import home_folder
 
 
 class Home:
     """The folder named by `KUBELAB_HOME`, or else `kubelab/local` in the user's data folder."""
 
     def __init__(self) -> None:
-        default = storage.get_data_folder() / "local"
-        self.path = Path(os.environ.get(HOME_VARIABLE) or default).absolute()
+        self.path = home_folder.get_path()
         # The port, certificate and token of the running process.
         self.address_file = self.path / "process.json"
         self.log_file = self.path / "process.log"
         self.clusters = self.path / "clusters"
         self.docker_file = self.path / "docker.pickle"
-        # The kubeconfig files to which contexts were added.
+        # Format 1 of the registry, which is only read in order to migrate it.
         self.contexts_file = self.path / "contexts.json"
         # The kubeconfig of `kubelab shell`, which never contains a real cluster.
         self.kubeconfig = self.path / "kubeconfig"
@@ -32,15 +29,7 @@ class Home:
 
     def create(self) -> None:
         """Create the folder. Raises OSError if another user could change what is in it."""
-        self.path.mkdir(mode=0o700, parents=True, exist_ok=True)
-        if sys.platform != "win32":
-            status = self.path.stat()
-            if status.st_uid != os.getuid() or status.st_mode & 0o002:
-                raise OSError(
-                    f"{self.path} must belong to you and must not be writable by other users; "
-                    f"set {HOME_VARIABLE} to another folder"
-                )
-            self.path.chmod(0o700)
+        home_folder.create(self.path)
         for name in ("clusters", "curl", "shell", "bin", "fallback"):
             (self.path / name).mkdir(mode=0o700, exist_ok=True)
 

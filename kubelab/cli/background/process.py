@@ -21,7 +21,7 @@ from typing import Any
 
 from kubelab import standins, storage
 from kubelab.api import manifests
-from kubelab.cli.background import commands
+from kubelab.cli.background import commands, served
 from kubelab.cli.background.home import Home
 from kubelab.cli.background.workstation import HostWorkstation
 from kubelab.serve import clock, signals
@@ -30,6 +30,8 @@ from kubelab.serve.control import ControlServer
 TICK_SECONDS = 0.1
 LOCK_SECONDS = 2
 SAVE_SECONDS = 20
+# How often to look for served clusters whose process has died.
+CLEANUP_SECONDS = 0.5
 # Saving gets at most this share of the time, however large the state is.
 MAX_LOAD = 0.02
 # How long an idle process waits for the next command of a lab sheet.
@@ -104,7 +106,7 @@ class BackgroundProcess:
             self._run_until_idle(stop_signals)
         finally:
             with self.lock:
-                self.is_exiting = True
+                self.is_exiting = workstation.is_unattended = True
                 for local in workstation.list_running():
                     with self._log_errors():
                         workstation.stop_cluster(local)
@@ -115,6 +117,7 @@ class BackgroundProcess:
     def _run_until_idle(self, stop_signals: list[int]) -> None:
         """Do the periodic work. The process also ends if its folder is deleted."""
         next_save = time.monotonic() + SAVE_SECONDS
+        next_cleanup = 0.0
         revisions: list[int] = []
         while not (stop_signals or self.is_exiting) and self.home.address_file.exists():
             began = time.thread_time()
@@ -129,6 +132,10 @@ class BackgroundProcess:
             time.sleep(min(max(TICK_SECONDS, 5 * (time.thread_time() - began)), 1))
             if self.lock.acquire(blocking=False):
                 try:
+                    if time.monotonic() >= next_cleanup:
+                        next_cleanup = time.monotonic() + CLEANUP_SECONDS
+                        with self._log_errors():
+                            self.workstation.registry.clean_up(is_unattended=True)
                     if time.monotonic() >= next_save:
                         next_save = time.monotonic() + max(SAVE_SECONDS, self._save() / MAX_LOAD)
                     if time.monotonic() - self.last_command > IDLE_SECONDS and self._is_idle():
@@ -177,13 +184,16 @@ class BackgroundProcess:
         with self.lock:
             if self.is_exiting:
                 return {"retry": True}
-            workstation.client_kubeconfig = request["kubeconfig"]
+            workstation.client_kubeconfigs = request.get("kubeconfigs") or [request["kubeconfig"]]
             workstation.client_folder = request["cwd"]
             was_idle, result = self._is_idle(), standins.Result(1)
             with self._log_errors():
+                workstation.registry.clean_up()
                 try:
                     run = commands.TOOL.run if argv[0] == "kubelab" else standins.run
-                    result = run(workstation, invocation)
+                    result = served.try_standin(workstation, invocation) or run(
+                        workstation, invocation
+                    )
                 except StdinNeeded:
                     return {"needs_stdin": True}
                 workstation.update_ports()
@@ -191,6 +201,7 @@ class BackgroundProcess:
             self.last_command = time.monotonic()
             self.is_exiting = self._is_idle() and (argv[0] == "kubelab" or not was_idle)
             notices, workstation.notices = workstation.notices, []
+            notices += workstation.registry.take_notices()
         handoff = result.handoff
         return {
             "status": result.status,

@@ -14,10 +14,11 @@ from datetime import timedelta
 
 from kubelab import storage
 from kubelab.api import yamltext
-from kubelab.cli.background import contexts, state
+from kubelab.cli.background import state
 from kubelab.cli.background.home import Home
 from kubelab.cli.background.overview import Overview
-from kubelab.client.kubeconfig.loader import ConfigError
+from kubelab.client.kubeconfig import contexts, loader
+from kubelab.client.kubeconfig.registry import SERVED_NAME, Registry
 from kubelab.client.user import UserClient
 from kubelab.cluster.cluster import Cluster
 from kubelab.network.payloads import Exchange, HttpRequest
@@ -28,8 +29,9 @@ from kubelab.serve.server import LOOPBACK, Server
 from kubelab.standins import Workstation
 from kubelab.standins.invocation import CommandError
 from kubelab.standins.local_cluster import LocalCluster, ManagedCluster
-from kubelab.standins.ports import OpenRoute, PortTable
+from kubelab.standins.ports import OpenRoute
 from kubelab.standins.routes import TIMEOUT_SECONDS
+from kubelab.standins.sockets import SocketPortTable
 
 # A cluster boots in simulated time. It starts this far in the past, so that it is ready by now.
 BOOT_TIME = timedelta(seconds=35)
@@ -39,27 +41,14 @@ RESPONSE_POLL_SECONDS = 0.002
 FIRST_LOAD_BALANCER_IPS = tuple(f"203.0.113.{number}" for number in range(1, 21))
 
 
-class SocketPortTable(PortTable):
-    """A port table whose ports are real sockets."""
-
-    def __init__(self, gateway: Gateway) -> None:
-        super().__init__()
-        self.gateway = gateway
-
-    def listen(self, port: int) -> int:
-        return self.gateway.listen(port)
-
-    def close(self, port: int) -> None:
-        self.gateway.close(port)
-
-
 class HostWorkstation(Workstation):
     """Serves each running cluster's API and routes on loopback, and saves its state in `home`.
 
     Attributes:
-        client_kubeconfig: The kubeconfig file of the command that is running.
+        client_kubeconfigs: The kubeconfig files of the command that is running.
         client_folder: The working directory of that command.
         notices: Messages for the learner, which the next command prints.
+        is_unattended: Whether the process is ending without a command that could print them.
     """
 
     def __init__(self, home: Home) -> None:
@@ -67,8 +56,10 @@ class HostWorkstation(Workstation):
         self.home = home
         self.gateway = Gateway(self._forward)
         self.ports = SocketPortTable(self.gateway)
-        self.contexts = contexts.Contexts(home)
-        self.client_kubeconfig = str(home.kubeconfig)
+        self.registry = Registry(home.path)
+        self.registry.migrate(home.contexts_file)
+        self.is_unattended = False
+        self.client_kubeconfigs = [str(home.kubeconfig)]
         self.client_folder = str(home.path)
         self.notices: list[str] = []
         self.servers: dict[str, Server] = {}
@@ -86,8 +77,6 @@ class HostWorkstation(Workstation):
 
     def load(self) -> None:
         """Read the saved state. All clusters start out stopped."""
-        for name in list(self.contexts.files):
-            self.notices += self.contexts.remove(name)
         if self.home.docker_file.exists():
             self._load_docker()
         for file in sorted(self.home.clusters.glob("*.zip")):
@@ -144,7 +133,7 @@ class HostWorkstation(Workstation):
 
     def delete_cluster(self, local: LocalCluster) -> None:
         super().delete_cluster(local)
-        self.contexts.forget(local.context)
+        self.registry.forget(local.context)
         self._identities.pop(local.context, None)
         file = state.get_cluster_file(self.home, local.context)
         for path in (file, file.with_suffix(".old")):
@@ -177,43 +166,48 @@ class HostWorkstation(Workstation):
 
     # The API server and its contexts.
 
-    def _list_kubeconfigs(self) -> list[str]:
-        return list(dict.fromkeys([self.client_kubeconfig, str(self.home.kubeconfig)]))
+    def _list_kubeconfigs(self) -> list[list[str]]:
+        return [self.client_kubeconfigs, [str(self.home.kubeconfig)]]
 
     def check_context(self, context: str) -> None:
+        if context.startswith(SERVED_NAME):
+            raise CommandError(f"error: names that start with {SERVED_NAME} are reserved")
+        for files in self._list_kubeconfigs():
+            self.registry.check_name(context, files)
+
+    def point_kubectl_at(self, name: str) -> None:
+        """Make a running cluster the current context, for the client and in `kubelab shell`."""
         try:
-            for path in self._list_kubeconfigs():
-                contexts.check_name_is_free(path, context)
-        except ConfigError as error:
-            raise CommandError(f"error: {error}") from None
+            for files in self._list_kubeconfigs():
+                self.registry.use(name, files)
+        except (OSError, ValueError) as error:
+            raise CommandError(f"error: kubectl could not be pointed at {name}: {error}") from None
 
     def attach(self, local: LocalCluster) -> None:
-        if local.context not in self.servers:
+        if local.context in self.servers:
+            self.point_kubectl_at(local.context)
+            return
+        try:
             server = self.servers[local.context] = self._start_server(local)
-            # `Contexts` writes the kubeconfig files that are used.
-            os.remove(server.kubeconfig)
-            self._identities[local.context] = server.export_secrets(), server.port
-        for path in self._list_kubeconfigs():
-            try:
-                self.export_kubeconfig(local, path)
-            except (CommandError, OSError) as error:
-                reason = str(error).removeprefix("error: ")
-                self.notices.append(
-                    f"{local.context} is running, but {path} could not be updated: {reason}"
-                )
+            self.registry.register(local.context, server.endpoint)
+            self.point_kubectl_at(local.context)
+        except BaseException:
+            self.detach(local)
+            local.power_off()
+            raise
+        self._identities[local.context] = server.export_secrets(), server.port
 
     def _start_server(self, local: LocalCluster) -> Server:
         known_secrets, port = self._identities.get(local.context, (None, 0))
         clock.follow_wall_clock(local.cluster, 0)
-        kubeconfig = self.home.clusters / f"{local.context}.kubeconfig"
-        kubeconfig.unlink(missing_ok=True)
 
         def serve(port: int) -> Server:
             return Server(
                 local.cluster,
                 port,
                 1,
-                str(kubeconfig),
+                None,
+                writes_kubeconfig=False,
                 saved_secrets=known_secrets,
                 follows_wall_clock=True,
             )
@@ -232,7 +226,9 @@ class HostWorkstation(Workstation):
         server = self.servers.pop(local.context, None)
         if server is not None:
             server.stop()
-        self.notices += self.contexts.remove(local.context)
+        # Otherwise, the next command removes the contexts and announces which one is current.
+        if not self.is_unattended:
+            self.registry.release(local.context)
         for port, overview in list(self._overviews.items()):
             if overview.local is local:
                 self.gateway.close(port)
@@ -246,19 +242,17 @@ class HostWorkstation(Workstation):
         return f"http://{LOOPBACK}:{port}{self._overviews[port].path}"
 
     def get_kubeconfig(self, local: LocalCluster) -> str:
-        entries = contexts.build_entries(local.context, self.servers[local.context])
+        entries = contexts.build_entries(local.context, self.servers[local.context].endpoint)
         lists = {field: [row] for field, row in entries.items()}
         return yamltext.to_yaml(
             {"apiVersion": "v1", "kind": "Config", "current-context": local.context, **lists}
         )
 
     def export_kubeconfig(self, local: LocalCluster, path: str) -> str:
-        path = os.path.join(self.client_folder, path) if path else self.client_kubeconfig
-        try:
-            self.contexts.add(path, local.context, self.servers[local.context])
-        except ConfigError as error:
-            raise CommandError(f"error: {error}") from None
-        return path
+        file = os.path.abspath(os.path.join(self.client_folder, path))
+        files = [file] if path else self.client_kubeconfigs
+        self.registry.use(local.context, files)
+        return loader.get_default_file(files)
 
     # Ports.
 

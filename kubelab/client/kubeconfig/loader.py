@@ -10,6 +10,7 @@ Upstream: client-go's tools/clientcmd/loader.go.
 from __future__ import annotations
 
 import os
+from collections.abc import Sequence
 from typing import Any, NamedTuple
 
 from kubelab.api import manifests
@@ -42,8 +43,11 @@ class Kubeconfig(NamedTuple):
 
     def get_default_file(self) -> str:
         """Return the file for new entries: the first that exists, or else the last one."""
-        existing = [file for file in self.files if os.path.exists(file)]
-        return existing[0] if existing else self.files[-1]
+        return get_default_file(self.files)
+
+
+def get_default_file(files: Sequence[str]) -> str:
+    return next(filter(os.path.exists, files), files[-1])
 
 
 def find_entry(data: Any, field: str, name: str) -> Any:
@@ -61,7 +65,11 @@ def get_loading_precedence(explicit: str = "") -> tuple[str, ...]:
 
 def load(explicit: str = "") -> Kubeconfig:
     """Load and merge the kubeconfig files. Raises ConfigError or OSError."""
-    files = get_loading_precedence(explicit)
+    return merge(get_loading_precedence(explicit))._replace(explicit=bool(explicit))
+
+
+def merge(files: Sequence[str]) -> Kubeconfig:
+    """Load and merge the given files. Raises ConfigError or OSError."""
     data: dict[str, Any] = {"apiVersion": "v1", "kind": "Config", "current-context": ""}
     origins: dict[tuple[str, str], str] = {}
     lists: dict[str, list[Any]] = {field: [] for field in LIST_FIELDS}
@@ -77,7 +85,7 @@ def load(explicit: str = "") -> Kubeconfig:
                     lists[field].append(row)
     for field, rows in lists.items():
         data[field] = sorted(rows, key=lambda row: row["name"])
-    return Kubeconfig(data, files, bool(explicit), origins)
+    return Kubeconfig(data, tuple(files), False, origins)
 
 
 def read(path: str) -> dict[str, Any]:

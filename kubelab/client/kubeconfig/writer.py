@@ -1,25 +1,27 @@
 """Edit a kubeconfig file while preserving its other entries, comments and permissions.
 
-The file is edited under the same lock that kubectl uses, and is replaced atomically. A server can
-add a temporary context (`TemporaryContext`), which restores the previous contents when the server
-exits.
+The file is edited under the same lock that kubectl uses, and is replaced atomically.
 
 Upstream: client-go's tools/clientcmd/config.go; kind's pkg/cluster/internal/kubeconfig.
 """
 
 from __future__ import annotations
 
+import codecs
 import contextlib
-import io
-import json
 import os
+import sys
 import time
 from collections.abc import Callable, Iterator
 from functools import partial
+from pathlib import Path
 from typing import Any
+
+import yaml
 
 from kubelab import storage
 from kubelab.api import manifests
+from kubelab.client.kubeconfig import splicing
 from kubelab.client.kubeconfig.loader import (
     LIST_FIELDS,
     ConfigError,
@@ -30,6 +32,16 @@ from kubelab.client.kubeconfig.loader import (
 )
 
 LOCK_TIMEOUT_SECONDS = 3.0
+# With O_TEMPORARY, Windows deletes the lock when it is closed or its process dies.
+LOCK_FLAGS = os.O_CREAT | os.O_EXCL | os.O_WRONLY | getattr(os, "O_TEMPORARY", 0)
+# Elsewhere, a lock with these contents is valid only while its process has an flock on it.
+LOCK_SIGNATURE = b"kubelab\n"
+ENCODINGS = {
+    codecs.BOM_UTF8: "utf-8",
+    codecs.BOM_UTF16_LE: "utf-16-le",
+    codecs.BOM_UTF16_BE: "utf-16-be",
+    b"": "utf-8",
+}
 
 
 def edit(path: str, change: Callable[[Any], object]) -> None:
@@ -38,38 +50,30 @@ def edit(path: str, change: Callable[[Any], object]) -> None:
     with lock_file(path):
         # Edit the target of a symlink instead of replacing the link.
         path = os.path.realpath(path)
-        try:
-            text = manifests.read_file(path) if os.path.exists(path) else ""
-        except manifests.ManifestError as error:
-            raise ConfigError(f'error loading config file "{path}": {error}') from None
-        data, written = _parse_for_editing(text, path)
+        is_new = not os.path.exists(path)
+        old, data = ({}, {}) if is_new else (read_for_editing(path), read(path))
         change(data)
-        storage.write_file(path, written(data), None if os.path.exists(path) else storage.PRIVATE)
+        if data != old:
+            content = b"" if is_new else Path(path).read_bytes()
+            mark = next(filter(content.startswith, ENCODINGS))
+            text = splicing.rewrite(manifests.decode_text(content), old, data)
+            mode = None if content else storage.PRIVATE
+            storage.write_file(path, mark + text.encode(ENCODINGS[mark]), mode)
 
 
-def _parse_for_editing(text: str, path: str) -> tuple[Any, Callable[[Any], str]]:
-    """Parse a file, and return its contents and a serializer for the same format."""
-    with contextlib.suppress(ValueError):
-        data = json.loads(text or "{}")
-        return validate_config(data, path), lambda data: json.dumps(data, indent=2) + "\n"
-    from ruamel.yaml import YAML
-    from ruamel.yaml.error import YAMLError
-
-    yaml = YAML()
-    yaml.preserve_quotes = True
-    yaml.width = 1 << 20
+def read_for_editing(path: str) -> dict[str, Any]:
+    """Read a file like `loader.read`, but report a syntax error in more detail than kubectl."""
     try:
-        data = yaml.load(text.removeprefix("\ufeff"))
-    except YAMLError as error:
-        message = " ".join(str(error).split())
-        raise ConfigError(f'error loading config file "{path}": {message}') from None
-
-    def written(data: Any) -> str:
-        out = io.StringIO()
-        yaml.dump(data, out)
-        return out.getvalue()
-
-    return validate_config({} if data is None else data, path), written
+        return read(path)
+    except ConfigError:
+        try:
+            validate_config(yaml.load(manifests.read_file(path), yaml.BaseLoader), path)
+        except (yaml.YAMLError, manifests.ManifestError, RecursionError) as error:
+            # The indented lines quote the file, which contains credentials.
+            lines = [line.strip() for line in str(error).splitlines() if line[:4].strip()]
+            message = " ".join(lines).replace('in "<unicode string>",', "at").rstrip(":")
+            raise ConfigError(f'error loading config file "{path}": {message}') from None
+        raise
 
 
 @contextlib.contextmanager
@@ -79,20 +83,41 @@ def lock_file(path: str) -> Iterator[None]:
     while True:
         try:
             # client-go uses mode 0, but Windows cannot delete a read-only file.
-            os.close(os.open(lock, os.O_CREAT | os.O_EXCL | os.O_WRONLY, 0o600))
+            handle = os.open(lock, LOCK_FLAGS, 0o600)
             break
         except FileExistsError:
             if time.monotonic() > deadline:
                 raise ConfigError(
                     f"{path} is locked by another program; if none is running, remove {lock}"
                 ) from None
+            remove_stale_lock(path)
             time.sleep(0.05)
         except OSError as error:
             raise OSError(error.errno, error.strerror, path) from None
     try:
+        if sys.platform != "win32":
+            with contextlib.suppress(OSError, ImportError):
+                import fcntl
+
+                fcntl.flock(handle, fcntl.LOCK_EX)
+                os.write(handle, LOCK_SIGNATURE)
         yield
     finally:
-        os.remove(lock)
+        if sys.platform != "win32":
+            Path(lock).unlink(missing_ok=True)
+        os.close(handle)
+
+
+def remove_stale_lock(path: str) -> None:
+    """Remove a file's lock if a kubelab process died while holding it. Other locks stay."""
+    if sys.platform != "win32":
+        with contextlib.suppress(OSError, ImportError), open(f"{path}.lock", "r+b") as file:
+            import fcntl
+
+            fcntl.flock(file, fcntl.LOCK_EX | fcntl.LOCK_NB)
+            is_current = os.path.samestat(os.fstat(file.fileno()), os.stat(file.name))
+            if is_current and file.read(100) == LOCK_SIGNATURE:
+                os.remove(file.name)
 
 
 def set_entry(data: Any, field: str, row: Any) -> None:
@@ -113,48 +138,6 @@ def remove_entry(data: Any, field: str, name: str) -> None:
     row = find_entry(data, field, name)
     if row is not None:
         data[field].remove(row)
-
-
-class TemporaryContext:
-    """A context that is temporarily added to a file and made the current context."""
-
-    def __init__(self, path: str, name: str, cluster: Any, user: Any) -> None:
-        self.path, self.name = path, name
-        self.rows = {
-            "clusters": {"name": name, "cluster": cluster},
-            "users": {"name": name, "user": user},
-            "contexts": {"name": name, "context": {"cluster": name, "user": name}},
-        }
-        # The entries to restore. None for a newly created file, which is left as it is.
-        self.before: dict[str, Any] | None = None
-        edit(path, self._add_context)
-
-    def _add_context(self, data: Any) -> None:
-        if data:
-            self.before = {field: find_entry(data, field, self.name) for field in LIST_FIELDS}
-            self.before["current-context"] = data.get("current-context") or ""
-        for key, value in (("apiVersion", "v1"), ("kind", "Config")):
-            data.setdefault(key, value)
-        for field, row in self.rows.items():
-            set_entry(data, field, row)
-        data["current-context"] = self.name
-
-    def end(self) -> None:
-        """Remove the context, unless it has been modified. Raises the same errors as `edit`."""
-        if self.before is not None and os.path.exists(self.path):
-            edit(self.path, self._remove_context)
-
-    def _remove_context(self, data: Any) -> None:
-        assert self.before is not None
-        if find_entry(data, "clusters", self.name) != self.rows["clusters"]:
-            return
-        for field in LIST_FIELDS:
-            if self.before[field] is None:
-                remove_entry(data, field, self.name)
-            else:
-                set_entry(data, field, self.before[field])
-        if data.get("current-context") == self.name:
-            data["current-context"] = self.before["current-context"]
 
 
 def save(config: Kubeconfig, changed: dict[str, Any]) -> None:

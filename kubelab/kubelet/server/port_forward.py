@@ -17,7 +17,7 @@ from typing import Any, NamedTuple
 
 from kubelab.api.objects import Obj
 from kubelab.kubelet.server.server import KubeletServer
-from kubelab.network import httpwire
+from kubelab.network import httpwire, jupyter_proxy
 from kubelab.network.payloads import HttpRequest, RequestOutcome
 
 # The connection is closed if a request grows larger than this.
@@ -53,6 +53,8 @@ class Connection(NamedTuple):
     busy: str = OPENING
     # Whether the connection must be closed after the response.
     last: bool = False
+    # The HTTP request in flight, as the client sent it.
+    request: HttpRequest | None = None
 
 
 class PortForwarder(KubeletServer):
@@ -127,12 +129,15 @@ class PortForwarder(KubeletServer):
         if data and httpwire.is_http(data):
             parsed = httpwire.parse(data)
             if parsed is not None:
-                payload, rest = parsed
+                request, rest = parsed
+                payload = jupyter_proxy.remove_credentials(request)
                 last = httpwire.wants_close(data)
-                connection = connection._replace(buffer=rest, busy=payload.method, last=last)
+                connection = connection._replace(
+                    buffer=rest, busy=payload.method, last=last, request=request
+                )
         elif data:
             payload = data.decode("utf-8", "surrogateescape")
-            connection = connection._replace(buffer=b"", busy=TEXT)
+            connection = connection._replace(buffer=b"", busy=TEXT, request=None)
         self.connections[key] = connection
         if payload is not None:
             if isinstance(payload, HttpRequest):
@@ -154,7 +159,10 @@ class PortForwarder(KubeletServer):
             self._on_connection_failed(key, outcome)
             return
         if connection.busy != OPENING:
-            data = httpwire.serialize_reply(outcome.payload, connection.busy)
+            reply = outcome.payload
+            if connection.request is not None:
+                reply = jupyter_proxy.confine_reply(connection.request, reply)
+            data = httpwire.serialize_reply(reply, connection.busy)
             self._send_frame(connection, 2 * connection.number, data)
         if connection.last:
             self._close(key)

@@ -1,0 +1,49 @@
+"""What the background process does for the clusters of `kubelab serve` and `Cluster.serve`.
+
+Those clusters run in other processes, and it finds them in the registry.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Mapping, Sequence
+
+from kubelab.cli.background.workstation import HostWorkstation
+from kubelab.client.kubeconfig.registry import Record
+from kubelab.kubectl.remote import RemoteClient
+from kubelab.standins import Invocation, OpenUrl, Result
+from kubelab.standins.jupyter_urls import HUB_VARIABLES
+from kubelab.standins.sockets import SERVICE_PATH
+
+
+def describe(name: str, record: Record) -> str:
+    return f"{name} is served by `{record.served_by}` in process {record.pid}"
+
+
+def explain_stopping(name: str, record: Record) -> str:
+    action = "press Ctrl-C" if record.served_by == "kubelab serve" else "call the server's `stop()`"
+    return f"{describe(name, record)}; {action} there to stop it"
+
+
+def open_service(record: Record, args: Sequence[str], env: Mapping[str, str]) -> Result:
+    """Run `minikube service` in the process that serves a cluster."""
+    url, authority, token = record.endpoint
+    request = {"args": args, "env": {name: env[name] for name in HUB_VARIABLES if name in env}}
+    try:
+        client = RemoteClient(url, token, authority.encode() or None)
+        response = client.request("POST", SERVICE_PATH, request)
+    except OSError as error:
+        return Result(1, stderr=f"error: the cluster at {url} does not respond: {error}\n")
+    if response.status != 200:
+        return Result(1, stderr=f"error: {url} cannot open a Service: {response.message}\n")
+    body = response.body
+    handoff = OpenUrl(body["handoff"]) if body["handoff"] else None
+    return Result(body["status"], body["stdout"], body["stderr"], handoff)
+
+
+def try_standin(workstation: HostWorkstation, invocation: Invocation) -> Result | None:
+    """Run `minikube service` on a served cluster if kubectl uses one and minikube has none."""
+    if invocation.argv[:2] != ("minikube", "service") or workstation.list_clusters("minikube"):
+        return None
+    name, _ = workstation.registry.find_cluster(workstation.client_kubeconfigs)
+    record = workstation.registry.list_served().get(name)
+    return open_service(record, invocation.argv[2:], invocation.env) if record else None

@@ -19,6 +19,7 @@ import shlex
 import sys
 from typing import Any
 
+from kubelab import storage
 from kubelab._compat.course import support_released_notebooks
 from kubelab.api.objects import Obj
 from kubelab.cluster.cluster import Cluster
@@ -128,8 +129,7 @@ def manifest(variables: dict[str, Any], line: str, cell: str) -> None:
     if not name:
         run_kubectl(variables, "apply -f -", cell)
         return
-    with open(name, "w", encoding="utf-8") as file:
-        file.write(cell)
+    storage.write_file(name, cell)
     sys.stdout.write(f"Wrote {name}.\n")
 
 

@@ -8,11 +8,12 @@ of an old notebook names one that is missing from the course folder, it is put b
 from __future__ import annotations
 
 import re
-import shutil
 from collections.abc import Sequence
 from contextlib import suppress
 from pathlib import Path
 from typing import Any
+
+from kubelab import storage
 
 MANIFESTS = Path(__file__).with_name("course_manifests")
 QUOTED_FILE_NAME = re.compile(r"""["']([a-z]+\.yaml)["']""")
@@ -61,7 +62,7 @@ def restore_manifests(cells: Sequence[str], folder: Path) -> None:
         if not (folder / name).exists():
             # In a read-only folder, the cell itself reports the missing file.
             with suppress(OSError):
-                shutil.copyfile(MANIFESTS / name, folder / name)
+                storage.write_file(folder / name, (MANIFESTS / name).read_bytes())
 
 
 def support_released_notebooks(shell: Any) -> None:

@@ -15,6 +15,7 @@ from html import escape
 from pathlib import Path
 from typing import NamedTuple, TypedDict
 
+from kubelab import storage
 from kubelab.api import manifests
 from kubelab.learn import catalog
 
@@ -199,5 +200,5 @@ def write_decks(source: Path, target: Path) -> int:
         raise ValueError(f"{source} contains no core lessons; pass the course's directory")
     target.mkdir(parents=True, exist_ok=True)
     for name, page in decks.items():
-        (target / name).write_text(page, "utf-8")
+        storage.write_file(target / name, page)
     return len(decks)

@@ -14,6 +14,7 @@ import re
 from pathlib import Path
 from typing import Any
 
+from kubelab import storage
 from kubelab.learn import catalog
 from kubelab.learn.catalog import Exercise
 from kubelab.learn.rendering import format_table
@@ -106,5 +107,5 @@ def write_assignment(notebook: Path, target: Path) -> int:
             cells.append(cell)
     book["cells"] = cells
     target.parent.mkdir(parents=True, exist_ok=True)
-    target.write_text(json.dumps(book, indent=1, ensure_ascii=False) + "\n", "utf-8")
+    storage.write_file(target, json.dumps(book, indent=1, ensure_ascii=False) + "\n")
     return sum(bool(c["metadata"].get("nbgrader", {}).get("grade")) for c in cells)

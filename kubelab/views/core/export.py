@@ -14,6 +14,7 @@ from html import escape
 from pathlib import Path
 from typing import Any
 
+from kubelab import storage
 from kubelab.views.core import page as files
 from kubelab.views.core.arguments import Misuse
 from kubelab.views.core.desk import lock_of
@@ -218,5 +219,5 @@ def _require_view(given: Any) -> View:
 
 def _write_if_requested(text: str, path: str | Path | None) -> str:
     if path is not None:
-        Path(path).write_text(text, "utf-8")
+        storage.write_file(path, text)
     return text

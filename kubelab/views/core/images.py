@@ -13,6 +13,7 @@ from itertools import groupby
 from pathlib import Path
 from typing import Any
 
+from kubelab import storage
 from kubelab.views.core import diagram
 from kubelab.views.core.arguments import Misuse, require_one_of
 from kubelab.views.core.decisions import is_user_action
@@ -62,7 +63,7 @@ def save_frame(
     """
     target = _check_arguments(view, path, (".svg", ".png"), theme, scale)
     svg = render_frame_svg(view, caption=caption, theme=theme)
-    target.write_bytes(svg.encode() if target.suffix.lower() == ".svg" else rasterize(svg, scale))
+    storage.write_file(target, svg if target.suffix.lower() == ".svg" else rasterize(svg, scale))
     return target
 
 
@@ -105,7 +106,7 @@ def save_animation(
         raise Misuse(f"seconds must be a number from 0.1 to 60, got {seconds!r}")
     if target.suffix.lower() == ".svg":
         svg = render_animation_svg(view, steps=steps, seconds=seconds, caption=caption, theme=theme)
-        target.write_bytes(svg.encode())
+        storage.write_file(target, svg)
         return target
     pictures = _record(view, steps, caption)
     pngs = [rasterize(picture.svg(THEMES[theme]), scale) for picture in pictures]
@@ -114,7 +115,9 @@ def save_animation(
     except ImportError:
         raise ImportError(_format_missing_package("Pillow")) from None
     first, *rest = (Image.open(BytesIO(png)).convert("RGB") for png in pngs)
-    first.save(target, save_all=True, append_images=rest, duration=seconds * 1000, loop=0)
+    output, form = BytesIO(), target.suffix[1:]
+    first.save(output, form, save_all=True, append_images=rest, duration=seconds * 1000, loop=0)
+    storage.write_file(target, output.getvalue())
     return target
 
 

@@ -85,11 +85,11 @@ def _to_exercise(item: Item) -> Exercise:
                 "task"
             )
             raise CannotGradeError(message, f"use the cluster from {start}")
-        results = stage.run_checks(Runner(c, item, stage.runner.answer, stage.runner.cause))
-        for result in results:
+        runner = Runner(c, item, stage.runner.answer, stage.runner.cause)
+        for result in checks.iter_checks(runner, stage.before):
             if result.failed is not None:
                 raise result.failed
-        return f"{'; '.join(result.check.that for result in results)}."
+        return f"{'; '.join(check.that for check in item.checks)}."
 
     hints = item.hints or ("read the task again",)
     return Exercise(

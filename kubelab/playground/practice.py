@@ -16,7 +16,7 @@ from kubelab.practice.items import INCIDENT, Item, Pack
 from kubelab.practice.progress import get_progress_store
 from kubelab.practice.session import PracticeSession
 from kubelab.practice.stage import Stage
-from kubelab.practice.verdicts import fork_cluster, truncate_value
+from kubelab.practice.verdicts import truncate_value
 
 # Where the visitor's own packs are unpacked.
 PACKS = Path("packs")
@@ -164,10 +164,8 @@ def _describe_exam(session: PracticeSession) -> dict[str, Any]:
 
 def iter_check_results(stage: Stage) -> Iterator[dict[str, Any]]:
     """Run a task's checks one at a time, so that the terminal can respond in between."""
-    later = fork_cluster(stage.cluster)
-    later.run(checks.SETTLE_SECONDS)
-    for check in stage.item.checks:
-        failure = checks.run_check(later, check, stage.runner, stage.before)
+    for result in checks.iter_checks(stage.runner, stage.before):
+        failure = result.failed
         if failure is None:
             yield {"passed": True}
         else:

@@ -76,11 +76,17 @@ def run_checks(
     runner: Runner, before: InitialState, patience: int = SETTLE_SECONDS
 ) -> list[CheckResult]:
     """Run all checks of the runner's item, without changing the runner's cluster."""
+    return list(iter_checks(runner, before, patience))
+
+
+def iter_checks(
+    runner: Runner, before: InitialState, patience: int = SETTLE_SECONDS
+) -> Iterator[CheckResult]:
+    """Run the checks one at a time, so that the caller can stop at the first failure."""
     later = fork_cluster(runner.cluster)
     later.run(patience)
-    return [
-        CheckResult(check, run_check(later, check, runner, before)) for check in runner.item.checks
-    ]
+    for check in runner.item.checks:
+        yield CheckResult(check, run_check(later, check, runner, before))
 
 
 def run_check(

@@ -85,7 +85,9 @@ class Registry:
         with storage.lock(file):
             # The running clusters are registered again if the file was deleted or damaged.
             own = {name: self._records[name] for name in self._locks}
-            self._records = {**own, **self._read(file)}
+            self._records = self._read(file)
+            for name, record in own.items():
+                self._records.setdefault(name, record)
             yield self._records
             self._save()
 

@@ -41,6 +41,12 @@ class Assignment(NamedTuple):
     items: tuple[GradedItem, ...]
 
 
+def is_mentioned(item: GradedItem, code: str) -> bool:
+    """Check whether some code names an item, its pack or the base class of its lab."""
+    words = [diy.get_lab(item.location).base.__name__] if item.kind == "lab" else item.id.split("/")
+    return any(re.search(rf"(?<!\w){re.escape(word)}(?!\w)", code) for word in words)
+
+
 def load_assignment(argument: str) -> Assignment:
     """Load an assignment from a YAML file, or from IDs separated by commas.
 

@@ -4,9 +4,10 @@ from __future__ import annotations
 
 from kubelab import diy
 from kubelab.grading.assignment import GradedItem
-from kubelab.grading.results import Mark
+from kubelab.grading.limits import TimeLimitExceeded
+from kubelab.grading.results import Mark, flag_item
 from kubelab.learn import catalog, lab
-from kubelab.practice import packs
+from kubelab.practice.checks import iter_checks
 from kubelab.practice.rendering import Verdict
 from kubelab.practice.stage import Stage
 from kubelab.practice.verdicts import (
@@ -18,6 +19,11 @@ from kubelab.practice.verdicts import (
 
 NOT_ATTEMPTED = "Not attempted."
 UNCHECKABLE = "The answer could not be checked."
+INVALID = "The answer is not valid."
+USED_SOLUTION = "The sample solution was opened."
+# Code that worked for the student can raise these here, for example because it needs a file that
+# was not handed in, or because they ran the cells in another order.
+ENVIRONMENT_ERRORS = (ImportError, OSError, EOFError, NameError, MemoryError, TimeLimitExceeded)
 
 
 def grade_exercise(item: GradedItem, answer: object, seed: int) -> Mark:
@@ -31,14 +37,15 @@ def grade_exercise(item: GradedItem, answer: object, seed: int) -> Mark:
             raise NotStartedError
         exercise.judge(answer, seed)
     except NotStartedError:
-        return Mark(item.id, 0, NOT_ATTEMPTED, NOT_ATTEMPTED)
+        return Mark(item.id, 0, NOT_ATTEMPTED, NOT_ATTEMPTED, is_fallback=True)
     except CheckFailedError as error:
         mistake = f"Expected: {error.wanted} ({error.looked_at})"
         return Mark(item.id, 0, _describe_failure(error), mistake)
     except CannotGradeError as error:
-        return Mark(item.id, 0, f"{UNCHECKABLE} {error}", UNCHECKABLE)
-    except Exception as error:
-        return Mark(item.id, 0, f"{UNCHECKABLE} {describe_exception(error)}", UNCHECKABLE)
+        if isinstance(error.__cause__, ENVIRONMENT_ERRORS) or item.kind == "task":
+            return flag_item(item, f"{UNCHECKABLE[:-1]}: {error}.")
+        # The student got the same message, for example that their function returns nothing.
+        return Mark(item.id, 0, f"{INVALID[:-1]}: {error}.", INVALID)
     return Mark(item.id, 1)
 
 
@@ -52,22 +59,14 @@ def grade_incident(item: GradedItem, answer: object) -> Mark:
     if isinstance(verdict, Verdict) and verdict.passed:
         missing = "The repair, its lack of side effects or the root cause is missing."
         return Mark(item.id, share, missing, missing)
+    if isinstance(verdict, Verdict) and verdict.error is not None:
+        return flag_item(item, f"{UNCHECKABLE} {verdict.plain()}")
     return Mark(item.id, share, verdict.plain(), "The cluster was not repaired.")
-
-
-def grade_task_manifest(item: GradedItem, manifest: str, seed: int) -> Mark:
-    """Apply a manifest to the cluster of a practice task, and grade the result."""
-    stage = Stage(packs.load_item(*packs.resolve_location(item.location)), seed)
-    status, _, errors = stage.runner.kubectl("apply -f -", manifest)
-    if status:
-        rejected = "kubectl apply failed."
-        return Mark(item.id, 0, f"{rejected} {truncate_value(errors.strip(), 400)}", rejected)
-    return grade_task(item, stage)
 
 
 def grade_task(item: GradedItem, stage: Stage) -> Mark:
     """Grade the cluster of a practice task. It earns its points only if every check passes."""
-    for result in stage.run_checks():
+    for result in iter_checks(stage.runner, stage.before):
         if result.failed is not None:
             mistake = f"Expected: {result.check.that}"
             return Mark(item.id, 0, _describe_failure(result.failed), mistake)
@@ -86,6 +85,11 @@ def grade_component(item: GradedItem, program: type, seed: int) -> Mark:
             mistake = f"Stage {stage.number} failed: {stage.title}."
             return Mark(item.id, share, f"{mistake} {result.violation}", mistake)
     return Mark(item.id, share)
+
+
+def doubt_failure(item: GradedItem, mark: Mark, doubt: str) -> Mark:
+    """Flag a failure that may not be the student's. A pass stands."""
+    return mark if mark.share == 1 else flag_item(item, f"{doubt} {mark.reason}")
 
 
 def describe_exception(error: BaseException) -> str:

@@ -5,19 +5,26 @@ from __future__ import annotations
 import argparse
 import os
 import sys
+import tempfile
 from collections.abc import Callable, Sequence
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
-from kubelab.grading import handins, reports
+from kubelab import storage
+from kubelab.grading import feedback, handins, reports, submissions
 from kubelab.grading.assignment import EXAMPLES, Assignment, GradingError, load_assignment
+from kubelab.grading.gradebook import Gradebook
 from kubelab.grading.results import StudentResult
+from kubelab.grading.roster import ROSTER_NAME, Roster
+from kubelab.grading.students import Student, match_students
 from kubelab.practice.rendering import escape_controls
+from kubelab.sim.plurals import format_count
 
 WARNING = (
     "Notebooks, Python files and links contain code, which grading runs with your permissions. "
     "Grade them in a container."
 )
+GRADEBOOK = "gradebook.csv"
 REPORTS = {
     "grades.csv": reports.format_csv,
     "junit.xml": reports.format_junit,
@@ -40,21 +47,32 @@ def build_parser() -> argparse.ArgumentParser:
         "folder",
         metavar="FOLDER",
         type=Path,
-        help="the hand-ins, with one file or one subfolder for each student",
+        help="a zip file from Canvas or Moodle, or a folder with an entry for each student",
     )
     parser.add_argument(
         "-o",
         "--output",
         type=Path,
         default=Path("grades"),
-        help="the folder for grades.csv, junit.xml and overview.html (default: grades)",
+        help="the folder for the reports, the gradebook and the feedback (default: grades)",
     )
     parser.add_argument(
         "--roster",
         type=Path,
-        help=(
-            f"a CSV file with each student's name and seed (default: FOLDER/{handins.ROSTER_NAME})"
-        ),
+        help=f"a CSV file with the columns student and seed (default: FOLDER/{ROSTER_NAME})",
+    )
+    parser.add_argument(
+        "--gradebook",
+        type=Path,
+        help="a Canvas gradebook or Moodle grading worksheet in CSV, to copy with the marks added",
+    )
+    parser.add_argument(
+        "--column", help="the gradebook's column for the marks, if it has several assignments"
+    )
+    parser.add_argument(
+        "--dry-run",
+        action="store_true",
+        help="only show how the files match the students and their seeds",
     )
     parser.add_argument(
         "--time-limit",
@@ -95,51 +113,114 @@ def main(argv: Sequence[str]) -> int:
     try:
         if os.name != "posix":
             raise GradingError("grading needs Linux or macOS; on Windows, use WSL or a container")
-        assignment = load_assignment(arguments.assignment)
-        students = _find_students(arguments)
-        arguments.output.mkdir(parents=True, exist_ok=True)
-        results = _grade_class(assignment, students, arguments)
-        for name, format_report in REPORTS.items():
-            # Excel needs the byte order mark to recognize UTF-8.
-            encoding = "utf-8-sig" if name.endswith(".csv") else "utf-8"
-            text = format_report(assignment, results)
-            (arguments.output / name).write_bytes(text.encode(encoding))
+        with tempfile.TemporaryDirectory(prefix="kubelab-hand-ins-") as scratch:
+            _run(arguments, Path(scratch))
     except GradingError as error:
         sys.stderr.write(escape_controls(f"error: {error}\n"))
         return 1
     except OSError as error:
-        if error.filename is None:
+        if isinstance(error, BrokenPipeError):
             raise
-        sys.stderr.write(escape_controls(f"error: {error.filename}: {error.strerror}\n"))
+        where = f"{error.filename}: " if error.filename else ""
+        sys.stderr.write(escape_controls(f"error: {where}{error.strerror}\n"))
         return 1
-    _print(f"Wrote {', '.join(REPORTS)} to {arguments.output}")
     return 0
 
 
-def _find_students(arguments: argparse.Namespace) -> list[handins.Student]:
-    roster = arguments.roster or arguments.folder / handins.ROSTER_NAME
-    seeds = handins.read_roster(roster) if arguments.roster or roster.is_file() else {}
-    excluded = [roster, arguments.output, Path(arguments.assignment)]
-    excluded += [arguments.output / name for name in REPORTS]
-    students = handins.find_students(arguments.folder, seeds, excluded)
+def _run(arguments: argparse.Namespace, scratch: Path) -> None:
+    assignment = load_assignment(arguments.assignment)
+    files = submissions.list_files(
+        arguments.folder, scratch, _list_own_files(arguments, assignment)
+    )
+    included = files.pop(ROSTER_NAME, None)
+    roster = seeds = Roster(path) if (path := arguments.roster or included) else None
+    if arguments.gradebook:
+        roster = Roster(arguments.gradebook)
+    gradebook = None
+    if roster and (arguments.gradebook or arguments.column or roster.lms):
+        gradebook = Gradebook(roster, assignment, arguments.column)
+        _print(gradebook.describe())
+        if seeds is None or seeds is roster:
+            seeds = roster if roster.has_seeds else None
+    elif arguments.column:
+        raise GradingError("--column needs a gradebook; name its file with --gradebook")
+    grouped = submissions.group_files(
+        files, scratch, lambda name: bool(roster and roster.find_exactly(name))
+    )
+    students = match_students(grouped, roster, seeds)
     if not students:
         raise GradingError(f"{arguments.folder} is empty; add a file or folder for each student")
+    _report_matches(students, arguments.dry_run)
+    if not arguments.dry_run:
+        (arguments.output / feedback.FOLDER).mkdir(parents=True, exist_ok=True)
+        results = _grade_class(assignment, students, arguments)
+        _write_outputs(_build_outputs(assignment, students, results, gradebook), arguments)
+        if count := sum(result.needs_review for result in results):
+            _print(f"Review {format_count(count, 'student')} by hand; see overview.html for why.")
+
+
+def _list_own_files(arguments: argparse.Namespace, assignment: Assignment) -> list[Path]:
+    """Return the teacher's files and folders, which may be among the hand-ins."""
+    outputs = ("", *REPORTS, GRADEBOOK, feedback.FOLDER, feedback.ARCHIVE)
+    return [
+        *filter(None, [arguments.roster, arguments.gradebook, Path(arguments.assignment)]),
+        *(arguments.output / name for name in outputs),
+        *(Path(item.location).parent for item in assignment.items if item.kind == "task"),
+    ]
+
+
+def _report_matches(students: list[Student], is_verbose: bool) -> None:
     for student in students:
-        if seeds and student.seed is None:
-            student.notes.append("This name is not in the roster.")
-    return students
+        for warning in student.warnings if student.submissions else ["Nothing was handed in."]:
+            sys.stderr.write(escape_controls(f"warning: {student.name}: {warning}\n"))
+        for one in student.submissions if is_verbose else ():
+            seed = "no seed" if student.seed is None else f"seed {student.seed}"
+            files = f"{format_count(len(one.files), 'file')} from {one.name}"
+            _print(" ".join([f"{student.name}: {seed}, {files}.", *one.problems]))
+
+
+def _build_outputs(
+    assignment: Assignment,
+    students: list[Student],
+    results: list[StudentResult],
+    gradebook: Gradebook | None,
+) -> dict[str, bytes]:
+    outputs = {}
+    for name, format_report in REPORTS.items():
+        # Excel needs the byte order mark to recognize UTF-8.
+        encoding = "utf-8-sig" if name.endswith(".csv") else "utf-8"
+        outputs[name] = format_report(assignment, results).encode(encoding)
+    if gradebook is not None:
+        points = {
+            student.member: result.sum_points(assignment.items)
+            for student, result in zip(students, results, strict=True)
+            if student.member and student.submissions and not result.needs_review
+        }
+        outputs[GRADEBOOK] = gradebook.fill_in(points)
+    return outputs | feedback.build_files(assignment, students, results)
+
+
+def _write_outputs(outputs: dict[str, bytes], arguments: argparse.Namespace) -> None:
+    inputs = [path.resolve() for path in (arguments.roster, arguments.gradebook) if path]
+    for name, data in outputs.items():
+        path = arguments.output / name
+        # The teacher may have entered the flagged marks into the last run's gradebook.
+        is_precious = name == GRADEBOOK or path.resolve() in inputs
+        if is_precious and path.is_file() and path.read_bytes() != data:
+            _print(f"Kept the previous {name} as {storage.back_up(path, 'previous').name}")
+        storage.write_file(path, data)
+    names = dict.fromkeys("".join(name.partition("/")[:2]) for name in outputs)
+    _print(f"Wrote {', '.join(names)} to {arguments.output}")
 
 
 def _grade_class(
-    assignment: Assignment, students: list[handins.Student], arguments: argparse.Namespace
+    assignment: Assignment, students: list[Student], arguments: argparse.Namespace
 ) -> list[StudentResult]:
     # This module needs POSIX, so it is imported only after that has been checked.
     from kubelab.grading.process import Grader
 
-    formats = [
-        handins.FORMATS.get(p.suffix.lower()) for one in students for p in one.files.values()
-    ]
-    if any(format_ not in (None, "manifest") for format_ in formats):
+    names = [name for student in students for one in student.submissions for name in one.files]
+    if any(handins.FORMATS.get(Path(name).suffix.lower()) != "manifest" for name in names):
         sys.stderr.write(f"warning: {WARNING}\n")
     grader = Grader(assignment.items, arguments.time_limit, arguments.memory_limit << 20)
     possible = reports.format_points(sum(item.points for item in assignment.items))
@@ -147,8 +228,9 @@ def _grade_class(
     with ThreadPoolExecutor(arguments.jobs) as pool:
         try:
             for result in pool.map(grader.grade, students):
-                points = reports.format_points(result.sum_points(assignment.items))
-                note = result.notes[0] if result.notes else ""
+                points = reports.format_total(result, assignment.items) or "?"
+                flags = [f"Needs review: {m.reason}" for m in result.marks if m.needs_review]
+                note = (*flags, *result.notes, "")[0]
                 _print(f"{result.name:<{width}}  {points:>5} of {possible}  {note}".rstrip())
                 results.append(result)
         finally:

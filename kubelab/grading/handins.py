@@ -1,183 +1,162 @@
-"""Find the students in a folder of hand-ins, and decide how each of their files is graded."""
+"""Decide how each of a student's files is graded, and against which items."""
 
 from __future__ import annotations
 
-import csv
-import io
-import os
 import re
+from collections import defaultdict
 from collections.abc import Sequence
-from dataclasses import dataclass, field
-from pathlib import Path
+from pathlib import Path, PurePosixPath
 from typing import Literal, NamedTuple
 
+from kubelab import course_files
 from kubelab.api import manifests
-from kubelab.grading.assignment import GradedItem, GradingError
+from kubelab.grading.assignment import GradedItem, is_mentioned
+from kubelab.grading.results import Outcome, flag_item
+from kubelab.grading.roster import fold_name
+from kubelab.grading.submissions import Files
+from kubelab.practice import attempts, packs
 
-ROSTER_NAME = "seeds.csv"
-MAX_FILE_BYTES = 20_000_000
-MAX_FILES = 500
-MAX_HAND_INS = 60
-MAX_SEED_DIGITS = 18
-Format = Literal["notebook", "script", "manifest", "links"]
+MAX_HAND_INS = 200
+COURSE = course_files.SOURCE / "notebooks"
+Format = Literal["notebook", "script", "manifest", "links", "attempts"]
 FORMATS: dict[str, Format] = {
     ".ipynb": "notebook",
     ".py": "script",
     ".yaml": "manifest",
     ".yml": "manifest",
     ".txt": "links",
+    ".html": "links",
     ".url": "links",
     ".webloc": "links",
     ".link": "links",
 }
-IGNORED_FOLDERS = ("__MACOSX", "__pycache__")
+PACK_ITEM = re.compile(r"(?m)^kind: *(?:Task|Question|Incident)\s*$")
+COURSE_SUBFOLDER = re.compile(r"(?:^|/)((?:manifests|apps|figures|teaching)/.+)")
 
 
 class HandIn(NamedTuple):
     """Files that are graded together in one process, against some of the assignment's items."""
 
     format: Format
-    files: tuple[Path, ...]
+    files: tuple[str, ...]
     items: tuple[GradedItem, ...]
 
 
-@dataclass
-class Student:
-    """A student's files by relative name. `seed` is None if the roster does not list them."""
-
-    name: str
-    seed: int | None = None
-    files: dict[str, Path] = field(default_factory=dict)
-    notes: list[str] = field(default_factory=list)
-
-
-def read_roster(path: Path) -> dict[str, int]:
-    """Read a CSV file with a student's name and seed on each line, and an optional header.
-
-    Raises:
-        GradingError: The file cannot be read, or a line is invalid.
-    """
-    try:
-        text = manifests.read_file(path).replace("\0", "")
-        # Spreadsheets in many countries separate values with semicolons.
-        delimiter = max(",;\t", key=text.count)
-        rows = list(csv.reader(io.StringIO(text, newline=""), delimiter=delimiter))
-    except OSError as error:
-        raise GradingError(f"cannot read {path}: {error.strerror}") from None
-    except (csv.Error, manifests.ManifestError) as error:
-        raise GradingError(f"{path}: {error}") from None
-    seeds: dict[str, int] = {}
-    for number, row in enumerate(rows, 1):
-        name, seed = (*(cell.strip() for cell in row), "", "")[:2]
-        if (not name and not seed) or (not seeds and seed.lower() == "seed"):
-            continue
-        if not name or not seed.isdecimal() or len(seed) > MAX_SEED_DIGITS:
-            raise GradingError(f"{path}, line {number}: expected a name and a seed, as in ada,17")
-        if seeds.setdefault(name, int(seed)) != int(seed):
-            raise GradingError(f"{path}, line {number}: {name} has two different seeds")
-    return seeds
-
-
-def find_students(folder: Path, seeds: dict[str, int], excluded: Sequence[Path]) -> list[Student]:
-    """Return everyone who has a file or a subfolder in `folder`, or a line in the roster.
-
-    Raises:
-        GradingError: The folder cannot be read.
-    """
-    students = {name.casefold(): Student(name, seed) for name, seed in seeds.items()}
-    skipped = [path.resolve() for path in excluded]
-    try:
-        entries = sorted(folder.iterdir())
-    except OSError as error:
-        raise GradingError(f"cannot read the folder {folder}: {error.strerror}") from None
-    for entry in entries:
-        if _is_hidden(entry.name) or entry.resolve() in skipped:
-            continue
-        is_folder = entry.is_dir() and not entry.is_symlink()
-        name = entry.name if is_folder else entry.stem
-        student = students.setdefault(name.casefold(), Student(name))
-        if is_folder:
-            _add_folder(student, entry)
-        else:
-            _add_file(student, entry.name, entry)
-    return [students[key] for key in sorted(students)]
-
-
-def _is_hidden(name: str) -> bool:
-    return name.startswith(".") or name in IGNORED_FOLDERS
-
-
-def _add_folder(student: Student, folder: Path) -> None:
-    for parent, folders, files in os.walk(folder):
-        folders[:] = sorted(name for name in folders if not _is_hidden(name))
-        for name in sorted(name for name in files if not _is_hidden(name)):
-            if len(student.files) == MAX_FILES:
-                student.notes.append(f"Only the first {MAX_FILES} files were read.")
-                return
-            path = Path(parent, name)
-            _add_file(student, path.relative_to(folder).as_posix(), path)
-
-
-def _add_file(student: Student, name: str, path: Path) -> None:
-    if path.is_symlink() or not path.is_file():
-        student.notes.append(f"{name} was ignored, because it is not a regular file.")
-    elif path.stat().st_size > MAX_FILE_BYTES:
-        student.notes.append(f"{name} was ignored, because it exceeds {MAX_FILE_BYTES:,} bytes.")
-    elif not path.stat().st_size:
-        student.notes.append(f"{name} is empty.")
-    elif path.suffix.lower() == ".json":
-        student.notes.append(f"{name} was ignored, because stored results are never trusted.")
-    else:
-        student.files[name] = path
-
-
-def plan_hand_ins(student: Student, items: Sequence[GradedItem]) -> list[HandIn]:
-    """Decide which of a student's files to grade against which items."""
-    by_format: dict[Format, list[Path]] = {one: [] for one in FORMATS.values()}
-    for name, path in student.files.items():
-        format_ = FORMATS.get(path.suffix.lower())
-        # A student may hand in their whole course folder, which includes the lessons' manifests.
-        if format_ and not name.startswith(("manifests/", "apps/")):
-            by_format[format_].append(path)
+def plan_hand_ins(files: Files, items: Sequence[GradedItem]) -> tuple[list[HandIn], Outcome]:
+    """Return what to grade, and the flags and notes for the files that cannot be graded."""
     tasks = tuple(item for item in items if item.kind == "task")
-    hand_ins = [
-        *(HandIn("notebook", (path,), tuple(items)) for path in by_format["notebook"]),
-        *(HandIn("script", (path,), tuple(items)) for path in by_format["script"]),
-        *(HandIn("links", (path,), tasks) for path in by_format["links"] if tasks),
-        *_plan_manifests(by_format["manifest"], [item for item in items if item.takes_manifest]),
+    manifest_items = [item for item in items if item.takes_manifest]
+    hand_ins, rest = [], Outcome([], [])
+    unplanned: defaultdict[str, list[str]] = defaultdict(list)
+    for name, path in files.items():
+        data = path.read_bytes()
+        text = manifests.decode_text(data)
+        if _is_course_material(name, data, text):
+            continue
+        format_ = _detect_format(name, text)
+        if tasks and (format_ == "attempts" or attempts.MIME_TYPE in text):
+            hand_ins.insert(0, HandIn("attempts", (name,), tasks))
+        if not text.strip():
+            unplanned["empty"].append(name)
+        elif format_ == "notebook" or format_ == "script":
+            if not _is_other_lesson(name, text, items):
+                hand_ins.append(HandIn(format_, (name,), tuple(items)))
+        elif format_ == "links" and tasks:
+            hand_ins.append(HandIn("links", (name,), tasks))
+        elif format_ == "manifest":
+            unplanned["manifest"].append(name)
+        elif not _is_progress(name, text):
+            unplanned["unknown"].append(name)
+        elif len(files) == 1:
+            rest.notes.append(f"{name} has stored results, which are never trusted.")
+    hand_ins += [
+        HandIn("manifest", names, (item,))
+        for item in manifest_items
+        if (names := _choose_manifests(unplanned["manifest"], item, manifest_items))
     ]
-    if len(hand_ins) > MAX_HAND_INS:
-        student.notes.append(f"Only the first {MAX_HAND_INS} hand-ins were graded.")
-    if not hand_ins and student.files:
-        names = ", ".join(list(student.files)[:3])
-        student.notes.append(f"No file has a format that fits this assignment: {names}.")
-    elif not hand_ins and not student.notes:
-        student.notes.append("Nothing was handed in.")
-    return hand_ins[:MAX_HAND_INS]
+    problems = [f"{name} is empty." for name in unplanned["empty"][:3]]
+    if files and not hand_ins and not problems:
+        problems.append(f"No file has a format that fits this assignment: {_list([*files])}.")
+    elif unplanned["unknown"]:
+        problems.append(f"These files could not be graded: {_list(unplanned['unknown'])}.")
+    if problems:
+        rest.marks.extend(flag_item(item, " ".join(problems), is_fallback=True) for item in items)
+    for skipped in hand_ins[MAX_HAND_INS:]:
+        reason = f"Only the first {MAX_HAND_INS} hand-ins were graded."
+        rest.marks.extend(flag_item(item, reason) for item in skipped.items)
+    return hand_ins[:MAX_HAND_INS], rest
 
 
-def _plan_manifests(files: list[Path], items: list[GradedItem]) -> list[HandIn]:
-    """Match manifests to items by file name. The remaining files are tried on the other items."""
-    hand_ins, unmatched = [], []
-    for item in items:
-        named = tuple(path for path in files if _is_named_after(path, item))
-        if named:
-            hand_ins.append(HandIn("manifest", named, (item,)))
-        else:
-            unmatched.append(item)
-    rest = tuple(path for path in files if not any(path in one.files for one in hand_ins))
-    if rest and unmatched:
-        hand_ins.append(HandIn("manifest", rest, tuple(unmatched)))
-        # The files may be parts of one answer, or answers to different items.
-        if len(rest) > 1:
-            hand_ins += [HandIn("manifest", (path,), tuple(unmatched)) for path in rest]
-    return hand_ins
+def _list(names: list[str]) -> str:
+    return ", ".join(names[:3]) + (f" and {len(names) - 3} more" if len(names) > 3 else "")
 
 
-def _is_named_after(path: Path, item: GradedItem) -> bool:
-    """Check for a name such as `07.2.yaml`, `ada-07-2.yaml` or `refused.yaml`."""
+def _detect_format(name: str, text: str) -> Format | None:
+    suffix = PurePosixPath(name).suffix.lower()
+    # Browsers and editors append these extensions to files of other types.
+    if suffix in (".json", ".txt", ""):
+        if text.lstrip().startswith("{") and re.search(r'"cells"\s*:', text):
+            return "notebook"
+        if _is_progress(name, text):
+            return "attempts" if '"attempts"' in text else None
+        if re.search(r"""\bapiVersion["']? *:""", text) and ".html#" not in text:
+            return "manifest"
+    return FORMATS.get(suffix)
+
+
+def _is_progress(name: str, text: str) -> bool:
+    return name.lower().endswith(".json") and (
+        "kubelab-progress" in name or ('"entries"' in text and '"apiVersion"' not in text)
+    )
+
+
+def _is_course_material(name: str, data: bytes, text: str) -> bool:
+    """Recognize what comes along when a student hands in their whole course folder."""
+    path = PurePosixPath(name)
+    if path.name in (packs.HEAD, "__init__.py"):
+        return True
+    if FORMATS.get(path.suffix) == "manifest" and PACK_ITEM.search(text):
+        return not re.search("(?m)^apiVersion", text)
+    match = COURSE_SUBFOLDER.search(name)
+    if match is None:
+        return False
+    # These Python files are apps that run in pods.
+    return path.suffix == ".py" or _read_if_present(COURSE / match[1]) == data
+
+
+def _read_if_present(path: Path) -> bytes | None:
+    try:
+        return path.read_bytes()
+    except OSError:
+        return None
+
+
+def _is_other_lesson(name: str, text: str, items: Sequence[GradedItem]) -> bool:
+    """Recognize a complete notebook of the course that has nothing to do with this assignment."""
+    file = PurePosixPath(name).name
+    return (
+        any(lesson.name == file for lesson in COURSE.rglob("*.ipynb"))
+        and '"nbformat"' in text
+        and not any(is_mentioned(item, text) for item in items)
+    )
+
+
+def _choose_manifests(
+    names: list[str], item: GradedItem, items: list[GradedItem]
+) -> tuple[str, ...]:
+    """Return the manifests that are named after an item, or after none of the items."""
+    return tuple(
+        name
+        for name in names
+        if is_named_after(name, item) or not any(is_named_after(name, other) for other in items)
+    )
+
+
+def is_named_after(name: str, item: GradedItem) -> bool:
+    """Check for a name such as `07.2.yaml`, `ada-07-2.yaml` or `refused/service.yaml`."""
 
     def normalize(text: str) -> str:
-        return re.sub(r"[\W_]+", "-", f"-{text.lower()}-")
+        return re.sub(r"[\W_]+", "-", f"-{fold_name(text)}-")
 
-    return normalize(item.id.rpartition("/")[2]) in normalize(path.stem)
+    path, wanted = PurePosixPath(name), normalize(item.id.rpartition("/")[2])
+    return wanted in normalize(path.stem) or wanted == normalize(path.parent.name)

@@ -7,39 +7,47 @@ import json
 import re
 import zlib
 from functools import partial
-from pathlib import PurePosixPath
 
 from kubelab.cluster import Cluster
 from kubelab.grading import checks
 from kubelab.grading.assignment import GradedItem
 from kubelab.grading.job import Job
-from kubelab.grading.results import Mark
+from kubelab.grading.results import Mark, flag_item
+from kubelab.grading.tasks import AssignedTasks
 from kubelab.playground.session import Playground
 
 # The address itself is never opened. Everything that a replay needs is in its fragment.
 FRAGMENT = re.compile(r"://[^\s#]*#([\w-]{8,})", re.ASCII)
 MAX_LINKS = 50
 MAX_LINK_BYTES = 20_000_000
-UNREPLAYABLE = "The link could not be replayed."
-USED_SOLUTION = "The sample solution was opened."
+# A shorter fragment that cannot be decoded is probably a section of some other page.
+MIN_LINK_LENGTH = 60
+# Another release may generate other pod names without changing the link's last event.
+MISSING_POD = re.compile(r'pods "[a-z0-9.-]+-[bcdfghjklmnpqrstvwxz2456789]{5}" not found')
 
 
 def grade_links(job: Job, text: str) -> None:
     """Grade each link in a text against the task that it belongs to."""
     fragments = list(dict.fromkeys(FRAGMENT.findall(text)))
     if not fragments:
-        job.add_note("it contains no playground link")
+        job.flag("it contains no playground link", is_fallback=True)
     if len(fragments) > MAX_LINKS:
-        job.add_note(f"only its first {MAX_LINKS} links were graded")
+        job.flag(f"only its first {MAX_LINKS} links were graded")
+    tasks = AssignedTasks(job.items)
     for number, fragment in enumerate(fragments[:MAX_LINKS], 1):
         try:
             link, start = _decode(fragment)
         except ValueError:
-            job.add_note(f"link {number} is truncated or damaged")
+            job.flag(
+                f"link {number} is truncated or damaged",
+                is_fallback=len(fragment) < MIN_LINK_LENGTH,
+            )
             continue
-        item = _find_item(job.items, str(start.get("item", "")))
+        item = tasks.find_item(str(start.get("item", "")))
         if item is None:
-            job.add_note(f"link {number} does not belong to a task of this assignment")
+            job.flag(
+                f"link {number} does not belong to a task of this assignment", is_fallback=True
+            )
             continue
         # The task comes from the assignment, never from a path or a pack that the link names.
         start["item"] = item.location
@@ -61,21 +69,19 @@ def _decode(fragment: str) -> tuple[dict[str, object], dict[str, object]]:
     return link, start
 
 
-def _find_item(items: list[GradedItem], path: str) -> GradedItem | None:
-    """Find a task by ID. An uploaded pack can have another name, so there the task's suffices."""
-    exact = [item for item in items if item.id == path]
-    name, is_uploaded = PurePosixPath(path).name, path.startswith("packs/")
-    uploaded = [item for item in items if is_uploaded and PurePosixPath(item.id).name == name]
-    return next(iter(exact + uploaded), None)
-
-
 def _grade_link(item: GradedItem, link: dict[str, object]) -> Mark:
     playground = Playground(Cluster(1))
     try:
-        playground.on_restore(link, trusted=True)
+        replay = playground.on_restore(link, trusted=True)
     except ValueError as error:
-        return Mark(item.id, 0, f"{UNREPLAYABLE[:-1]}: {error}.", UNREPLAYABLE)
+        return flag_item(item, f"The link could not be replayed: {error}.")
     assert playground.session is not None
     if playground.session.entry.shown:
-        return Mark(item.id, 0, USED_SOLUTION, USED_SOLUTION)
-    return checks.grade_task(item, playground.session.stage)
+        return Mark(item.id, 0, checks.USED_SOLUTION, checks.USED_SOLUTION)
+    mark = checks.grade_task(item, playground.session.stage)
+    if replay["differs"]:
+        doubt = "The link replays differently, so it may be from another release or pack."
+        return checks.doubt_failure(item, mark, doubt)
+    if MISSING_POD.search(replay["output"]):
+        return checks.doubt_failure(item, mark, "The link names a pod that its replay lacks.")
+    return mark

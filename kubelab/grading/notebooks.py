@@ -1,79 +1,116 @@
 """Grade a notebook or a Python file by running its code and checking what it passes to `check`.
 
-Stored outputs are never read. Only the arguments of `check` count, so printing a verdict or
-redefining `check` earns nothing.
+Stored verdicts are never read. Only the arguments of `check` and the clusters of practice tasks
+count, so printing a verdict or redefining `check` earns nothing.
 """
 
 from __future__ import annotations
 
 import json
+import re
 from collections.abc import Callable
+from contextvars import copy_context
 from functools import partial
-from typing import TYPE_CHECKING
+from pathlib import Path
+from typing import NamedTuple
 
-from kubelab import diy, learn
-from kubelab.diy.tester import test as test_component
+from kubelab import diy
+from kubelab.diy.catalog import find_lab
+from kubelab.diy.tester import submit_class
 from kubelab.grading import checks
-from kubelab.grading.limits import TimeLimitExceeded, limit_time
-from kubelab.learn import session, student
+from kubelab.grading.assignment import GradedItem, is_mentioned
+from kubelab.grading.job import Job
+from kubelab.grading.limits import limit_time
+from kubelab.grading.results import Mark, flag_item
+from kubelab.grading.tasks import AssignedTasks
+from kubelab.learn import practice_widget, student
+from kubelab.practice import attempts
+from kubelab.practice.hooks import grading_hook
+from kubelab.practice.items import Pack
 from kubelab.practice.rendering import Note, Renderable
+from kubelab.practice.stage import Stage
 
-if TYPE_CHECKING:
-    from kubelab.grading.job import Job
-
-MAX_REPORTED_ERRORS = 3
+WIDGET_MIME_TYPE = "application/vnd.jupyter.widget-view+json"
 
 
-def parse_cells(text: str) -> list[str]:
-    """Return the source of a notebook's code cells. Raise ValueError if it is not a notebook."""
+class Cell(NamedTuple):
+    """A code cell, and the MIME types of its stored outputs."""
+
+    source: str
+    output_types: frozenset[str] = frozenset()
+
+
+def parse_cells(text: str) -> list[Cell]:
+    """Return a notebook's code cells. Raise ValueError if it is not a notebook."""
     try:
-        cells = json.loads(text)["cells"]
-        return ["".join(cell["source"]) for cell in cells if cell["cell_type"] == "code"]
-    except (ValueError, LookupError, TypeError, RecursionError):
+        return [
+            Cell(
+                "".join(cell["source"]),
+                frozenset(key for one in cell.get("outputs", ()) for key in one.get("data", ())),
+            )
+            for cell in json.loads(text)["cells"]
+            if cell["cell_type"] == "code"
+        ]
+    except (ValueError, LookupError, TypeError, AttributeError, RecursionError):
         raise ValueError("it is not a valid Jupyter notebook") from None
 
 
 class CodeGrader:
-    """Runs the cells of one hand-in, and records a mark whenever they call `check`."""
+    """Runs the cells of one hand-in, and grades their answers as a `GradingHook`."""
 
-    def __init__(self, job: Job) -> None:
-        self.job = job
+    def __init__(self, job: Job, cells: list[Cell]) -> None:
+        self.job, self.cells = job, cells
         self.items = {item.id: item for item in job.items}
+        self.tasks = AssignedTasks(job.items)
+        self.stages: dict[Stage, GradedItem] = {}
+        code = "\n".join(cell.source for cell in cells)
+        self.mentioned = [item for item in job.items if is_mentioned(item, code)]
         # The class that the hand-in tested last, for each lab.
         self.tested: dict[str, type] = {}
         self.namespace: dict[str, object] = {"__name__": "__main__"}
 
-    def run(self, cells: list[str]) -> None:
-        """Run the cells in order. A cell that fails does not stop the ones after it."""
-        self._intercept_checks()
-        run_cell, errors = self._make_cell_runner(), 0
-        for number, source in enumerate(cells, 1):
-            try:
-                with limit_time(self.job.step_seconds):
-                    run_cell(source)
-            except BaseException as error:
-                errors += 1
-                is_limit = isinstance(error, (TimeLimitExceeded, MemoryError))
-                if errors <= MAX_REPORTED_ERRORS or is_limit:
-                    where = f"code cell {number}" if len(cells) > 1 else "the code"
-                    self.job.add_note(f"{where} {self.job.explain_error(error)}")
+    def run(self) -> None:
+        """Run the cells, and then grade the tasks and classes that they leave behind."""
+        copy_context().run(self._run_cells)
+        for stage, item in self.stages.items():
+            self.job.grade(item, partial(self._grade_final_state, item, stage))
         for item in self.job.items:
             if item.kind == "lab" and (program := self._find_component(item.location)):
                 self.job.grade(
                     item, partial(checks.grade_component, item, program, self._get_seed())
                 )
+        for item in self.mentioned:
+            # `practice` returns a note instead of raising, for example if Helm is missing.
+            is_opened = any("practice(" in c.source and item.id in c.source for c in self.cells)
+            if item.kind == "task" and is_opened and item not in self.stages.values():
+                self.job.flag(f"{item.id} could not be started", [item], is_fallback=True)
 
-    def _intercept_checks(self) -> None:
-        for module in (learn, session):
-            vars(module)["check"] = self._on_check
-        vars(diy)["test"] = self._on_test
+    def _run_cells(self) -> None:
+        """Run the cells in order. A cell that fails does not stop the ones after it."""
+        grading_hook.set(self)
+        submit_class.set(self._on_test)
+        run_cell = self._make_cell_runner()
+        for number, cell in enumerate(self.cells, 1):
+            try:
+                with limit_time(self.job.step_seconds):
+                    run_cell(cell.source)
+            except BaseException as error:
+                where = f"code cell {number}" if len(self.cells) > 1 else "the code"
+                problem = f"{where} {self.job.explain_error(error)}"
+                is_own_mistake = not isinstance(error, checks.ENVIRONMENT_ERRORS)
+                self.job.flag(
+                    problem,
+                    self.mentioned or None,
+                    is_fallback=is_own_mistake or not self.mentioned,
+                )
 
     def _make_cell_runner(self) -> Callable[[str], object]:
         """Return a function that runs one cell, with magics if IPython is installed."""
         try:
             from IPython.core.interactiveshell import InteractiveShell
         except ImportError:
-            self.job.add_note("was run without IPython, so its magics failed; install kubelab[lab]")
+            if any(re.search(r"(?m)^\s*[%!]", cell.source) for cell in self.cells):
+                self.job.flag("its magics need IPython; install kubelab[lab]", self.mentioned)
             return lambda source: exec(compile(source, "<cell>", "exec"), self.namespace)
         # The output is discarded, so the value of a cell's last line is not rendered.
         shell = InteractiveShell.instance(user_ns=self.namespace, ast_node_interactivity="none")
@@ -84,22 +121,55 @@ class CodeGrader:
         """Return the roster's seed, or else the one that the notebook has set."""
         return student.get_seed() if self.job.seed is None else self.job.seed
 
-    def _on_check(self, id: str, thing: object = ..., *, seed: int | None = None) -> Renderable:
+    def resolve_location(self, location: str) -> tuple[Pack, str] | None:
+        """Substitute the teacher's pack for the student's copy."""
+        return self.tasks.resolve_location(location)
+
+    def on_task_started(self, stage: Stage) -> None:
+        """Keep an assigned task, so that it is graded even if the code never checks it."""
+        item = self.tasks.find_item(stage.item.id)
+        if item is not None and stage.item.folder == Path(item.location).parent:
+            self.stages[stage] = item
+            self.job.record_task_seed(item, stage.seed)
+        elif item is not None:
+            self.job.flag(f"it starts {item.id} from a pack with another name", [item])
+
+    def on_task_checked(self, stage: Stage) -> None:
+        """Grade a task's cluster as it is now."""
+        if item := self.stages.get(stage):
+            self.job.grade(item, partial(checks.grade_task, item, stage))
+
+    def _grade_final_state(self, item: GradedItem, stage: Stage) -> Mark:
+        if len(stage.cluster.trace) != stage.since or stage.runner.answer:
+            return checks.grade_task(item, stage)
+        types = {name for cell in self.cells for name in cell.output_types}
+        if self.job.format == "script" or attempts.MIME_TYPE in types:
+            return Mark(item.id, 0, checks.NOT_ATTEMPTED, checks.NOT_ATTEMPTED, is_fallback=True)
+        # The notebook may be from an older release, or its outputs may have been cleared.
+        reason = "The task was opened, but the notebook has no record of commands in its widget."
+        return flag_item(item, reason, is_fallback=WIDGET_MIME_TYPE not in types)
+
+    def on_check(self, id: str, thing: object) -> Renderable:
         """Grade a call to `check` immediately, because later cells may change the answer."""
-        item = self.items.get(" ".join(str(id).split()))
-        if item is not None and item.kind == "incident":
-            self.job.grade(item, partial(checks.grade_incident, item, thing))
-        elif item is not None and item.kind != "lab":
-            self.job.record_seed(self._get_seed())
-            self.job.grade(item, partial(checks.grade_exercise, item, thing, self._get_seed()))
+        item = self.items.get(" ".join(str(id).lower().split())) or self.tasks.find_item(str(id))
+        if item is not None and item.kind != "lab":
+            self.job.grade(item, partial(self._grade_answer, item, thing))
         return _Submitted("submitted for grading")
 
-    def _on_test(self, program: type, *_: object, **__: object) -> diy.Result:
-        """Record the class passed to `diy.test`. The full test runs once, after the last cell."""
-        for lab in diy.LABS:
-            if isinstance(program, type) and issubclass(program, lab.base) and _is_own(program):
-                self.tested[lab.name] = program
-        return test_component(program, stage=1, runs=1)
+    def _grade_answer(self, item: GradedItem, answer: object) -> Mark:
+        if item.kind == "incident":
+            return checks.grade_incident(item, answer)
+        if item.kind == "task":
+            session = practice_widget.find_session(item.id)
+            if session is None or session.sitting.stage not in self.stages:
+                return flag_item(item, "The task is checked, but not open.", is_fallback=True)
+        else:
+            self.job.record_seed(self._get_seed())
+        return checks.grade_exercise(item, answer, self._get_seed())
+
+    def _on_test(self, program: type) -> None:
+        if _is_own(program):
+            self.tested[find_lab(program).name] = program
 
     def _find_component(self, name: str) -> type | None:
         """Return the class that was tested last, or else the one that was defined last."""

@@ -13,9 +13,11 @@ from contextlib import suppress
 from pathlib import Path
 
 from kubelab.grading.assignment import GradedItem
-from kubelab.grading.handins import HandIn, Student, plan_hand_ins
+from kubelab.grading.handins import COURSE, HandIn, plan_hand_ins
 from kubelab.grading.job import Job
-from kubelab.grading.results import Outcome, StudentResult, choose_best_marks
+from kubelab.grading.results import Outcome, StudentResult, choose_best_marks, flag_item
+from kubelab.grading.students import Student
+from kubelab.grading.submissions import Files, add_without_replacing
 from kubelab.learn.student import SEED_VARIABLE
 
 PACKAGE = Path(__file__).resolve().parents[1]
@@ -41,11 +43,33 @@ class Grader:
 
     def grade(self, student: Student) -> StudentResult:
         """Grade all hand-ins of a student."""
-        outcomes = [self._grade_hand_in(student, one) for one in plan_hand_ins(student, self.items)]
-        marks = choose_best_marks((mark for one in outcomes for mark in one.marks), self.items)
-        seeds = (student.seed, *(outcome.seed for outcome in outcomes), 0)
-        notes = (*student.notes, *(note for outcome in outcomes for note in outcome.notes))
-        return StudentResult(student.name, next(s for s in seeds if s is not None), marks, notes)
+        files: Files = {}
+        for submission in student.submissions:
+            for name, path in submission.files.items():
+                add_without_replacing(files, name, path)
+        hand_ins, (marks, notes, _) = plan_hand_ins(files, self.items)
+        problems = [problem for one in student.submissions for problem in one.problems]
+        if not files and not problems:
+            notes.append("Nothing was handed in.")
+        if student.may_be_unmatched:
+            problems.append("A hand-in that matches no name could belong to this student.")
+        marks += [flag_item(item, problem) for problem in problems[:1] for item in self.items]
+        seed = student.seed
+        for hand_in in hand_ins:
+            passed = [mark.item for mark in marks if mark.share == 1]
+            if any(item.id not in passed for item in hand_in.items):
+                outcome = self._grade_hand_in(student, files, hand_in, passed)
+                marks += outcome.marks
+                notes += outcome.notes
+                seed = outcome.seed if seed is None else seed
+        notes = list(dict.fromkeys([*notes, *problems]))
+        return StudentResult(
+            student.name,
+            seed or 0,
+            choose_best_marks(marks, self.items),
+            tuple(notes),
+            tuple(student.warnings),
+        )
 
     def cancel(self) -> None:
         """Stop all running processes, and start no new ones."""
@@ -53,13 +77,16 @@ class Grader:
         for process in list(self.running):
             _kill_group(process)
 
-    def _grade_hand_in(self, student: Student, hand_in: HandIn) -> Outcome:
-        names = [name for name, path in student.files.items() if path in hand_in.files]
+    def _grade_hand_in(
+        self, student: Student, all_files: Files, hand_in: HandIn, passed: list[str]
+    ) -> Outcome:
+        names = list(hand_in.files)
         with tempfile.TemporaryDirectory(
             prefix="kubelab-grade-", ignore_cleanup_errors=True
         ) as tmp:
             home, work = Path(tmp), Path(tmp, "work")
-            if hand_in.format in ("notebook", "script"):
+            is_code = hand_in.format in ("notebook", "script")
+            if is_code:
                 # Code runs next to the student's other files, as it did in Jupyter.
                 directory, files = (work / names[0]).parent, [Path(names[0]).name]
             else:
@@ -72,19 +99,20 @@ class Grader:
                 self.seconds,
                 self.memory_bytes,
                 str(home / "results.jsonl"),
+                student.lacks_seed,
+                passed,
             )
             try:
-                _copy_files(student, work, directory)
+                if is_code:
+                    _copy_course(directory)
+                _copy_files(all_files if is_code else {n: all_files[n] for n in names}, work)
                 problem = self._run_worker(job, home, directory)
             except OSError as error:
                 problem = f"it could not be graded ({error.strerror or error})"
-            outcome = job.read_outcome()
-        if problem:
-            outcome.notes.append(f"{', '.join(files)}: {problem}.")
-        return outcome
+            return job.read_outcome(problem)
 
     def _run_worker(self, job: Job, home: Path, directory: Path) -> str:
-        """Run a job, and return what went wrong with its process, if anything."""
+        """Run a job, and return how its process ended."""
         if self.is_cancelled:
             return "grading was interrupted"
         environment = {name: os.environ[name] for name in INHERITED_VARIABLES if name in os.environ}
@@ -116,7 +144,7 @@ class Grader:
             finally:
                 _kill_group(process)
                 self.running.remove(process)
-        return f"its process ended with status {process.returncode}" if process.returncode else ""
+        return f"its process ended with status {process.returncode}"
 
 
 def _kill_group(process: subprocess.Popen[bytes]) -> None:
@@ -125,14 +153,14 @@ def _kill_group(process: subprocess.Popen[bytes]) -> None:
         os.killpg(process.pid, signal.SIGKILL)
 
 
-def _copy_files(student: Student, work: Path, directory: Path) -> None:
-    """Copy the files that the lessons read into `directory`, and the student's into `work`."""
-    directory.mkdir(parents=True)
-    for course in (PACKAGE / "notebooks", PACKAGE.parent / "notebooks"):
-        if course.is_dir():
-            unneeded = shutil.ignore_patterns(".*", "*.ipynb", "*.json", "figures")
-            shutil.copytree(course, directory, ignore=unneeded, dirs_exist_ok=True)
-            break
-    for name, path in student.files.items():
+def _copy_course(directory: Path) -> None:
+    """Copy the files that the lessons read."""
+    if COURSE.is_dir():
+        unneeded = shutil.ignore_patterns(".*", "*.ipynb", "*.json", "figures")
+        shutil.copytree(COURSE, directory, ignore=unneeded)
+
+
+def _copy_files(files: Files, work: Path) -> None:
+    for name, path in files.items():
         (work / name).parent.mkdir(parents=True, exist_ok=True)
         shutil.copyfile(path, work / name)

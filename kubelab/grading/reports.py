@@ -10,7 +10,7 @@ from html import escape
 from xml.etree import ElementTree
 
 from kubelab.grading.assignment import Assignment, GradedItem
-from kubelab.grading.results import Mark, StudentResult
+from kubelab.grading.results import NEEDS_REVIEW, Mark, StudentResult
 from kubelab.practice.rendering import escape_controls, escape_csv_cell
 from kubelab.sim.plurals import format_count
 
@@ -24,6 +24,7 @@ meter { width: 10rem; }
 summary { cursor: pointer; }
 li, summary { overflow-wrap: anywhere; }
 .failed { background: #d1242f26; }
+.review { background: #d4a72c40; }
 """
 
 
@@ -32,19 +33,41 @@ def format_points(points: float) -> str:
     return f"{round(points, 2):g}"
 
 
+def format_total(result: StudentResult, items: Sequence[GradedItem]) -> str:
+    """Format a student's points. The text is empty if they need review."""
+    return "" if result.needs_review else format_points(result.sum_points(items))
+
+
+def _format_mark(mark: Mark, item: GradedItem) -> str:
+    return "" if mark.needs_review else format_points(mark.share * item.points)
+
+
 def format_csv(assignment: Assignment, results: Sequence[StudentResult]) -> str:
     """Return a table with a row for each student and a column for each item."""
     items, text = assignment.items, io.StringIO()
     possible = format_points(sum(item.points for item in items))
     rows: list[list[object]] = [
-        ["student", "seed", "points", "possible", *(item.id for item in items), "comments"]
+        [
+            "student",
+            "seed",
+            "points",
+            "possible",
+            *(item.id for item in items),
+            "comments",
+            "review",
+        ]
     ]
     for result in results:
-        pairs = zip(result.marks, items, strict=True)
-        points = [format_points(mark.share * item.points) for mark, item in pairs]
-        reasons = [f"{mark.item}: {mark.reason}" for mark in result.marks if mark.reason]
-        total, comments = format_points(result.sum_points(items)), [*result.notes, *reasons]
-        rows.append([result.name, result.seed, total, possible, *points, " ".join(comments)])
+        points = map(_format_mark, result.marks, items)
+        reasons = [
+            f"{mark.item}: {NEEDS_REVIEW if mark.reason in result.notes else mark.reason}"
+            for mark in result.marks
+            if mark.reason
+        ]
+        comments = " ".join([*result.warnings, *result.notes, *reasons])
+        flagged = ", ".join(mark.item for mark in result.marks if mark.needs_review)
+        total = format_total(result, items)
+        rows.append([result.name, result.seed, total, possible, *points, comments, flagged])
     csv.writer(text).writerows([escape_csv_cell(cell) for cell in row] for row in rows)
     return text.getvalue()
 
@@ -53,8 +76,9 @@ def format_junit(assignment: Assignment, results: Sequence[StudentResult]) -> st
     """Return JUnit XML with a test suite for each student and a test case for each item."""
 
     def count(marks: Sequence[Mark]) -> dict[str, str]:
-        failures = sum(mark.share < 1 for mark in marks)
-        return {"tests": str(len(marks)), "failures": str(failures), "errors": "0"}
+        errors = sum(mark.needs_review for mark in marks)
+        failures = sum(mark.share < 1 for mark in marks) - errors
+        return {"tests": str(len(marks)), "failures": str(failures), "errors": str(errors)}
 
     all_marks = [mark for result in results for mark in result.marks]
     root = ElementTree.Element("testsuites", count(all_marks), name=_clean(assignment.title))
@@ -62,16 +86,17 @@ def format_junit(assignment: Assignment, results: Sequence[StudentResult]) -> st
         name = _clean(result.name)
         suite = ElementTree.SubElement(root, "testsuite", count(result.marks), name=name)
         properties = ElementTree.SubElement(suite, "properties")
-        points = format_points(result.sum_points(assignment.items))
+        points = format_total(result, assignment.items)
         for key, value in (("seed", str(result.seed)), ("points", points)):
             ElementTree.SubElement(properties, "property", name=key, value=value)
         for mark in result.marks:
             case = ElementTree.SubElement(suite, "testcase", classname=name, name=_clean(mark.item))
             if mark.share < 1:
-                failure = ElementTree.SubElement(case, "failure", message=_clean(mark.mistake))
+                tag = "error" if mark.needs_review else "failure"
+                failure = ElementTree.SubElement(case, tag, message=_clean(mark.mistake))
                 failure.text = _clean(mark.reason)
-        if result.notes:
-            ElementTree.SubElement(suite, "system-err").text = _clean("\n".join(result.notes))
+        if notes := result.warnings + result.notes:
+            ElementTree.SubElement(suite, "system-err").text = _clean("\n".join(notes))
     ElementTree.indent(root)
     return f'<?xml version="1.0" encoding="UTF-8"?>\n{ElementTree.tostring(root, "unicode")}\n'
 
@@ -79,16 +104,28 @@ def format_junit(assignment: Assignment, results: Sequence[StudentResult]) -> st
 def format_overview(assignment: Assignment, results: Sequence[StudentResult]) -> str:
     """Return a page that groups the class's mistakes by item, starting with the hardest item."""
     items, title = assignment.items, _escape(assignment.title)
-    average = sum(result.sum_points(items) for result in results) / len(results)
+    graded = [result for result in results if not result.needs_review]
+    average = sum(result.sum_points(items) for result in graded) / max(len(graded), 1)
+    flags = [
+        f"<b>{_escape(result.name)}</b>, {_escape(mark.item)}: {_escape(mark.reason)}"
+        for result in results
+        for mark in result.marks
+        if mark.needs_review
+    ]
     possible = sum(item.points for item in items)
     order = sorted(range(len(items)), key=lambda i: sum(one.marks[i].share for one in results))
-    problems = [f"<b>{_escape(one.name)}</b>: {_escape(n)}" for one in results for n in one.notes]
+    problems = [
+        f"<b>{_escape(one.name)}</b>: {_escape(n)}"
+        for one in results
+        for n in one.warnings + one.notes
+    ]
     parts = [
         '<!doctype html><html lang="en"><meta charset="utf-8">',
         '<meta name="viewport" content="width=device-width">',
         f"<title>Results: {title}</title><style>{STYLE}</style><h1>Results: {title}</h1>",
-        f"<p>{format_count(len(results), 'student')} earned an average of {format_points(average)} "
+        f"<p>{format_count(len(graded), 'student')} earned an average of {format_points(average)} "
         f"out of {format_points(possible)} points.</p>",
+        f"<h2>Needs your review</h2>{_format_list(flags)}" if flags else "",
         "<h2>What the class got wrong</h2>",
         *(_format_item(items[i], [(one.name, one.marks[i]) for one in results]) for i in order),
         f"<h2>Problems with hand-ins</h2>{_format_list(problems)}" if problems else "",
@@ -98,6 +135,7 @@ def format_overview(assignment: Assignment, results: Sequence[StudentResult]) ->
 
 
 def _format_item(item: GradedItem, marks: Sequence[tuple[str, Mark]]) -> str:
+    marks = [(name, mark) for name, mark in marks if not mark.needs_review]
     by_mistake: dict[str, list[str]] = {}
     for name, mark in marks:
         if mark.share < 1:
@@ -118,11 +156,13 @@ def _format_table(items: Sequence[GradedItem], results: Sequence[StudentResult])
     rows = ["".join(f'<th scope="col">{_escape(text)}</th>' for text in headings)]
     for result in results:
         cells = "".join(
-            f'<td class="{"failed" if mark.share < 1 else "passed"}">'
+            '<td class="review">review</td>'
+            if mark.needs_review
+            else f'<td class="{"failed" if mark.share < 1 else "passed"}">'
             f"{format_points(mark.share * item.points)}</td>"
             for mark, item in zip(result.marks, items, strict=True)
         )
-        total = format_points(result.sum_points(items))
+        total = format_total(result, items) or "review"
         rows.append(f'<th scope="row">{_escape(result.name)}</th><td>{total}</td>{cells}')
     return "<table>" + "".join(f"<tr>{row}</tr>\n" for row in rows) + "</table>"
 

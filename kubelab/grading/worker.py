@@ -3,11 +3,10 @@
 from __future__ import annotations
 
 import sys
-from functools import partial
 from pathlib import Path
 
-from kubelab.api import manifests
-from kubelab.grading import checks, links, notebooks
+from kubelab.api.manifests import decode_text
+from kubelab.grading import links, manifests, notebooks, widgets
 from kubelab.grading.job import Job
 from kubelab.grading.limits import limit_resources
 
@@ -16,24 +15,27 @@ def main() -> None:
     """Grade the job on standard input."""
     job = Job.from_json(sys.stdin.read())
     limit_resources(job.memory_bytes)
+    run_job(job)
+
+
+def run_job(job: Job) -> None:
+    """Grade a job's files, and write the results to its log."""
     try:
-        texts = [manifests.decode_text(Path(name).read_bytes()) for name in job.files]
-        if not any(text.strip() for text in texts):
-            job.add_note("it is empty")
-        elif job.format == "manifest":
-            _grade_manifest(job, "\n---\n".join(texts).replace("\r\n", "\n") + "\n")
+        texts = {name: decode_text(Path(name).read_bytes()) for name in job.files}
+        name, text = next(iter(texts.items()))
+        if job.format == "manifest":
+            for item in job.items:
+                manifests.grade_manifests(job, item, texts)
         elif job.format == "links":
-            links.grade_links(job, texts[0])
+            links.grade_links(job, text)
+        elif job.format == "attempts":
+            widgets.grade_attempts(job, name, text)
         else:
-            cells = notebooks.parse_cells(texts[0]) if job.format == "notebook" else texts
-            notebooks.CodeGrader(job).run(cells)
+            is_notebook = job.format == "notebook"
+            cells = notebooks.parse_cells(text) if is_notebook else [notebooks.Cell(text)]
+            notebooks.CodeGrader(job, cells).run()
     except ValueError as error:
-        job.add_note(str(error))
+        job.flag(str(error))
     except Exception as error:
-        job.add_note(f"grading {job.explain_error(error)}")
-
-
-def _grade_manifest(job: Job, manifest: str) -> None:
-    for item in job.items:
-        check = checks.grade_task_manifest if item.kind == "task" else checks.grade_exercise
-        job.grade(item, partial(check, item, manifest, job.seed or 0))
+        job.flag(f"grading {job.explain_error(error)}")
+    job.record_end()

@@ -2,18 +2,17 @@
 
 from __future__ import annotations
 
-import csv
 import json
 import re
 import zlib
-from base64 import urlsafe_b64decode, urlsafe_b64encode
+from base64 import urlsafe_b64decode
 from xml.etree import ElementTree
 
 import pytest
 
-from kubelab import Cluster, diy
+from kubelab import diy
 from kubelab.cli.main import main
-from kubelab.playground.session import Playground
+from tests.grading.hand_ins import grade, make_link, make_notebook, write_files
 from tests.tidy import ROOT
 
 pytestmark = [pytest.mark.native, pytest.mark.xdist_group("grading")]
@@ -39,12 +38,6 @@ def get_manifest():
     return namespace["answer"]
 
 
-def make_notebook(*sources, output="07.1 ✓  07.2 ✓  07.3 ✓"):
-    outputs = [{"output_type": "stream", "name": "stdout", "text": output}]
-    cells = [{"cell_type": "code", "source": text, "outputs": outputs} for text in sources]
-    return json.dumps({"cells": cells})
-
-
 def solve_lesson():
     """Return the shipped lesson with its exercises filled in."""
     cells = [
@@ -56,26 +49,13 @@ def solve_lesson():
     return json.dumps({"cells": cells})
 
 
-def write_files(folder, files):
-    for name, content in files.items():
-        (folder / name).parent.mkdir(parents=True, exist_ok=True)
-        (folder / name).write_bytes(content.encode() if isinstance(content, str) else content)
-
-
-def grade(folder, assignment, files, *options):
-    write_files(folder / "class", files)
-    arguments = [assignment, str(folder / "class"), "-o", str(folder / "out"), *options]
-    assert main(["grade", *arguments]) == 0
-    with open(folder / "out/grades.csv", encoding="utf-8-sig", newline="") as file:
-        return {row["student"]: row for row in csv.DictReader(file)}
-
-
 MANIFEST = get_manifest()
 FORGED = json.dumps({"version": 1, "entries": {f"07.{n}": {"passed": True} for n in (1, 2, 3)}})
 UNTOLERANT = MANIFEST.replace("tolerations", "# tolerations")
 FAKE_CHECK = "def check(*args):\n    print('07.2 ✓')\ncheck('07.2', '')"
 CAPITALS = "ÉLODIE <b>"
 # Each file, with the student's points for 07.1, 07.2 and 07.3, and a part of the comments.
+# A question mark stands for an item that is flagged for the teacher.
 CLASS = {
     "solved.ipynb": (solve_lesson(), "111", ""),
     "untouched.ipynb": (json.dumps(LESSON), "000", "07.3: "),
@@ -88,26 +68,26 @@ CLASS = {
     "exits.ipynb": (make_notebook(SETUP, "raise SystemExit", solve("07.2")), "010", "SystemExit"),
     "dies.ipynb": (
         make_notebook(SETUP, solve("07.2"), "import os; os._exit(3)"),
-        "010",
+        "?1?",
         "status 3",
     ),
     "memory.ipynb": (make_notebook(SETUP, "bytes(10**10)", solve("07.2")), "010", "2048 MB"),
     "bom.ipynb": (make_notebook(SETUP, solve("07.2")).encode("utf-8-sig"), "010", ""),
-    "truncated.ipynb": (solve_lesson()[:900], "000", "not a valid Jupyter notebook"),
-    "empty.ipynb": ("", "000", "is empty"),
-    "blank.yaml": ("\n \n", "000", "is empty"),
+    "truncated.ipynb": (solve_lesson()[:900], "???", "not a valid Jupyter notebook"),
+    "empty.ipynb": ("", "???", "is empty"),
+    "blank.yaml": ("\n \n", "???", "is empty"),
     "script.py": (f"{SETUP}\n{solve('07.3')}", "001", ""),
     "manifest.yaml": (MANIFEST, "010", ""),
     "windows.YML": (MANIFEST.replace("\n", "\r\n").encode("utf-16"), "010", ""),
     "wrong.yaml": (UNTOLERANT, "000", "Expected: "),
     "wrong-too.yaml": (UNTOLERANT, "000", "Expected: "),
-    "invalid.yaml": ("kind: [", "000", "07.2: "),
-    "binary.yaml": (bytes(range(256)), "000", "07.2: "),
-    "forger/kubelab-progress.json": (FORGED, "000", "never trusted"),
-    "forged.json": (FORGED, "000", "never trusted"),
-    "essay.pdf": ("%PDF", "000", "No file has a format"),
+    "invalid.yaml": ("kind: [", "0?0", "07.2: "),
+    "binary.yaml": (bytes(range(256)), "0?0", "07.2: "),
+    "forger/kubelab-progress.json": (FORGED, "???", "never trusted"),
+    "forged.json": (FORGED, "???", "never trusted"),
+    "essay.pdf": ("%PDF", "???", "No file has a format"),
     "folder/week 3/07-2.yaml": (MANIFEST, "010", ""),
-    "shadow/kubelab.py": ("raise SystemExit('imported')", "000", "SystemExit"),
+    "shadow/kubelab.py": ("raise SystemExit('imported')", "???", "SystemExit"),
     "reads/work.ipynb": (make_notebook(SETUP, "check('07.2', open('a.txt').read())"), "010", ""),
     f"{CAPITALS}.yaml": (MANIFEST, "010", ""),
     "=1+1.yaml": (MANIFEST, "010", ""),
@@ -131,8 +111,9 @@ def test_each_hand_in_gets_the_right_marks(graded, file):
     _, marks, comment = CLASS[file]
     name = re.split(r"[./]", file)[0]
     row = graded[1][{"solved": "Solved", "=1+1": "'=1+1"}.get(name, name)]
-    assert row["07.1"] + row["07.2"] + row["07.3"] == marks, row["comments"]
-    assert (row["points"], row["possible"]) == (str(marks.count("1")), "3")
+    assert "".join(row[f"07.{n}"] or "?" for n in (1, 2, 3)) == marks, row["comments"]
+    assert (row["points"], row["possible"]) == ("" if "?" in marks else str(marks.count("1")), "3")
+    assert row["review"].count("07.") == marks.count("?")
     assert comment in row["comments"]
 
 
@@ -148,9 +129,10 @@ def test_roster_gives_seeds_and_reveals_missing_students(graded):
 def test_junit_report_agrees_with_the_csv(graded):
     folder, rows = graded
     root = ElementTree.parse(folder / "junit.xml").getroot()
-    passed = sum(int(row["points"]) for row in rows.values())
+    marks = [row[f"07.{n}"] for row in rows.values() for n in (1, 2, 3)]
+    assert int(root.get("errors")) == marks.count("") == len(root.findall(".//error"))
     assert int(root.get("tests")) == 3 * len(rows) == len(root.findall("*/testcase"))
-    assert int(root.get("failures")) == 3 * len(rows) - passed == len(root.findall(".//failure"))
+    assert int(root.get("failures")) == marks.count("0") == len(root.findall(".//failure"))
 
 
 @pytest.mark.slow
@@ -179,6 +161,7 @@ def test_process_that_ignores_the_alarm_is_killed(tmp_path):
     code = "import signal, time\nsignal.signal(signal.SIGALRM, signal.SIG_IGN)\ntime.sleep(999)"
     rows = grade(tmp_path, "07.3", {"deaf.py": code}, "--time-limit", "1")
     assert "15 seconds in total" in rows["deaf"]["comments"]
+    assert (rows["deaf"]["points"], rows["deaf"]["review"]) == ("", "07.3")
 
 
 def test_checks_use_the_rosters_seed_rather_than_the_notebooks(tmp_path):
@@ -268,16 +251,6 @@ def test_bad_arguments_are_explained(tmp_path, monkeypatch, capsys, assignment, 
     assert message in capsys.readouterr().err
 
 
-def make_link(item, *lines):
-    playground = Playground(Cluster(1))
-    playground.on_reset(item)
-    for line in lines:
-        playground.on_terminal("feed", [line])
-        playground.on_tick(2)
-    data = zlib.compress(json.dumps(playground.on_state()).encode())[2:-4]
-    return f"https://example.org/play.html#{urlsafe_b64encode(data).decode().rstrip('=')}"
-
-
 @pytest.mark.slow
 def test_playground_links_are_replayed(tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)
@@ -296,8 +269,8 @@ def test_playground_links_are_replayed(tmp_path, monkeypatch):
         "none.txt": "I forgot.",
     }
     rows = grade(tmp_path, f"{item},{old_item}", files)
-    points = {name: row["points"] for name, row in rows.items() if row["points"] != "0"}
-    assert points == {"solved": "1", "both": "2"}
+    points = {name: row["points"] for name, row in rows.items() if not row["review"]}
+    assert points == {"solved": "1", "both": "2", "wrong": "0", "peeked": "0"}
     assert "red" in rows["wrong"]["comments"]
     assert "sample solution" in rows["peeked"]["comments"]
     assert "does not belong" in rows["other"]["comments"]

@@ -1,0 +1,102 @@
+"""Fill in one column of a gradebook, so that Canvas or Moodle can import it again.
+
+Upstream: Canvas's `lib/gradebook_exporter.rb` and `lib/gradebook_importer.rb`, and Moodle's
+`mod/assign/gradingtable.php` and `mod/assign/feedback/offline/importgradeslib.php`.
+"""
+
+from __future__ import annotations
+
+import csv
+import io
+import re
+from collections.abc import Mapping
+
+from kubelab.grading.assignment import Assignment, GradingError
+from kubelab.grading.reports import format_points
+from kubelab.grading.roster import CANVAS_POINTS_ROW, Member, Roster, find_maximum_column
+from kubelab.grading.sheets import get_cell, normalize_heading
+
+# Canvas writes `Week 3 (55)`, and Moodle's course gradebook writes `Assignment: Week 3 (Real)`.
+ASSIGNMENT_HEADING = re.compile(r"(?is)(.*)\(\d+\)|assignment:(.*)\(real\)")
+CANVAS_TOTAL = re.compile(r"(?:Current|Final|Override) (?:Score|Points|Grade) \(")
+# Canvas marks a student who is excused, or to whom the assignment was not given.
+EXEMPT = ("EX", "N/A")
+
+
+class Gradebook:
+    """The column that receives the marks. Raises GradingError if it cannot be determined."""
+
+    def __init__(self, roster: Roster, assignment: Assignment, heading: str | None) -> None:
+        self.sheet, self.lms = roster.sheet, roster.lms
+        self.column = self._choose_column(heading, assignment.title)
+        self.possible = sum(item.points for item in assignment.items)
+        text = self._find_maximum()
+        match = re.fullmatch(r"(\d[\d\s.,']{0,15}?)(?:([.,])(\d{1,2}|\d{4,5}))?", text or "0")
+        # Moodle can show three decimals, but it never separates thousands.
+        if self.lms == "Moodle" and text:
+            match = re.fullmatch(r"(\d{1,9})(?:([.,])(\d+))?", text)
+        if match is None:
+            raise GradingError(f"{self.sheet.path}: the maximum grade {text!r} is not a number")
+        whole = re.sub(r"\D", "", match[1])
+        self.maximum = float(f"{whole}.{match[3] or 0}") or self.possible
+        self.decimal_separator = match[2] or "."
+
+    def describe(self) -> str:
+        """Say where the marks go, and on which scale."""
+        heading, maximum = self.sheet.header[self.column].strip(), format_points(self.maximum)
+        return f"Marks go into the gradebook's column {heading!r}, out of {maximum}."
+
+    def fill_in(self, points: Mapping[Member, float]) -> bytes:
+        """Return the file with these students' marks. All other cells stay as they are."""
+        rows = {line: list(row) for line, row in self.sheet.rows.items()}
+        for member, earned in points.items():
+            row = rows[member.line]
+            row += [""] * (len(self.sheet.header) - len(row))
+            if get_cell(row, self.column).upper() not in EXEMPT:
+                mark = format_points(earned / self.possible * self.maximum)
+                row[self.column] = mark.replace(".", self.decimal_separator)
+        text = io.StringIO()
+        # Canvas accepts only commas and semicolons.
+        writer = csv.writer(text, delimiter=";" if self.sheet.delimiter == ";" else ",")
+        writer.writerows([self.sheet.header, *rows.values()])
+        return text.getvalue().encode("utf-8-sig" if self.sheet.has_byte_order_mark else "utf-8")
+
+    def _choose_column(self, heading: str | None, title: str) -> int:
+        sheet = self.sheet
+        if heading and heading in sheet.header:
+            return sheet.header.index(heading)
+        titles = {
+            column: normalize_heading(match[1] or match[2] or "")
+            for column, text in enumerate(sheet.header)
+            if (match := ASSIGNMENT_HEADING.fullmatch(text.strip()))
+            and not CANVAS_TOTAL.search(text)
+        }
+        if heading or not titles:
+            if (column := sheet.find_column(heading or "grade")) is not None:
+                return column
+            if not heading and self.lms == "Moodle" and (maximum := find_maximum_column(sheet)):
+                return maximum - 1
+        wanted = normalize_heading(heading or title)
+        matches = [column for column, text in titles.items() if text == wanted]
+        if len(candidates := matches if heading else matches or list(titles)) == 1:
+            return candidates[0]
+        choices = ", ".join(repr(sheet.header[n]) for n in titles or range(len(sheet.header)))
+        raise GradingError(
+            f"{sheet.path}: choose the column for the marks with --column, from {choices}"
+        )
+
+    def _find_maximum(self) -> str:
+        sheet = self.sheet
+        if self.lms == "Moodle":
+            if sheet.find_column("scale") is not None:
+                raise GradingError(
+                    f"{sheet.path} uses a scale; set the assignment's grade type to Point in Moodle"
+                )
+            column = sheet.find_column("maximum grade")
+            if column is None and sheet.find_column("grade") is None:
+                column = find_maximum_column(sheet)
+            return next((get_cell(row, column) for row in sheet.rows.values()), "")
+        for row in sheet.rows.values():
+            if any(cell.strip().lower() == CANVAS_POINTS_ROW for cell in row):
+                return get_cell(row, self.column)
+        return ""

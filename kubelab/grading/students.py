@@ -1,0 +1,100 @@
+"""Match submissions to the roster. A name that is unknown or ambiguous is never guessed."""
+
+from __future__ import annotations
+
+from collections import Counter, defaultdict
+from collections.abc import Sequence
+from dataclasses import dataclass, field
+
+from kubelab.grading.roster import Member, Roster, fold_name
+from kubelab.grading.submissions import Submission
+
+
+@dataclass
+class Student:
+    """A student's row in the roster and their submissions, either of which may be missing."""
+
+    name: str
+    member: Member | None = None
+    submissions: list[Submission] = field(default_factory=list)
+    seed: int | None = None
+    # Whether the class has seeds, but this student's could not be found.
+    lacks_seed: bool = False
+    # Whether the student has no submission, but one that matched no name could be theirs.
+    may_be_unmatched: bool = False
+    warnings: list[str] = field(default_factory=list)
+
+
+def match_students(
+    submissions: Sequence[Submission], roster: Roster | None, seeds: Roster | None
+) -> list[Student]:
+    """Return everyone who has a submission or is in `roster`, with their seeds from `seeds`."""
+    listed = {member: Student(member.name, member) for member in (roster.members if roster else ())}
+    owners = _find_owners(submissions, roster) if roster else {}
+    unlisted = []
+    for submission in submissions:
+        for member in owners.get(submission, ()):
+            listed[member].submissions.append(submission)
+        if submission not in owners:
+            warnings = [_explain_mismatch(submission, roster)] if roster else []
+            unlisted.append(Student(submission.name, None, [submission], warnings=warnings))
+    students = sorted([*listed.values(), *unlisted], key=lambda one: fold_name(one.name))
+    for student in students:
+        student.may_be_unmatched = bool(unlisted) and not student.submissions
+        if seeds is not None and student.member is not None:
+            member = student.member
+            student.seed = member.seed if seeds is roster else _find_seed(member, seeds)
+            if student.seed is None and student.submissions:
+                student.warnings.append(f"{seeds.sheet.path.name} has no seed for this name.")
+        if student.seed is None:
+            student.seed = next((one.seed for one in student.submissions if one.seed), None)
+        student.lacks_seed = seeds is not None and student.seed is None
+    _distinguish_namesakes(students)
+    return students
+
+
+def _find_owners(
+    submissions: Sequence[Submission], roster: Roster
+) -> dict[Submission, list[Member]]:
+    owners: dict[Submission, list[Member]] = {}
+    claims: defaultdict[Member, list[Submission]] = defaultdict(list)
+    for submission in submissions:
+        if group := roster.find_group(submission.name):
+            owners[submission] = group
+        elif len(members := roster.find(submission.name, submission.lms_id)) == 1:
+            claims[members[0]].append(submission)
+    for member, rivals in claims.items():
+        # Submissions with merely similar names, or with different IDs, may be from two people.
+        exact = [one for one in rivals if one.lms_id or roster.find_exactly(one.name)]
+        if len({one.lms_id for one in exact if one.lms_id}) > 1:
+            exact = [one for one in exact if one.lms_id in member.aliases]
+        owners |= {one: [member] for one in (exact if len(rivals) > 1 else rivals)}
+    return owners
+
+
+def _explain_mismatch(submission: Submission, roster: Roster) -> str:
+    if members := roster.find(submission.name, submission.lms_id):
+        lines = " or ".join(f"{one.name} (line {one.line})" for one in members[:3])
+        return f"This name is ambiguous in the roster. It could be {lines}, or a namesake."
+    if roster.find(submission.name):
+        return f"This name is in the roster, but not with the ID {submission.lms_id}."
+    return "This name is not in the roster."
+
+
+def _find_seed(member: Member, seeds: Roster) -> int | None:
+    """Look up a gradebook's student in a separate roster, by any of their names."""
+    matches = [seeds.find(alias) for alias in member.aliases if alias != member.lms_id]
+    matches.append(seeds.find(member.name, member.lms_id))
+    candidates = {match[0].seed for match in matches if len(match) == 1}
+    return candidates.pop() if len(candidates) == 1 else None
+
+
+def _distinguish_namesakes(students: Sequence[Student]) -> None:
+    counts = Counter(fold_name(student.name) for student in students)
+    for student in students:
+        if counts[fold_name(student.name)] > 1:
+            member = student.member
+            if member is not None:
+                student.name += f" ({member.lms_id or f'line {member.line}'})"
+            elif lms_id := student.submissions[0].lms_id:
+                student.name += f" ({lms_id})"

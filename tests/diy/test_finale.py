@@ -119,7 +119,7 @@ def test_every_reference_solution_can_be_written_out(lab):
 def test_problems_with_saving_and_loading_are_explained(tmp_path):
     program = mutate(
         "store",
-        ("class Simple", "LOCK = object()\nclass Simple"),
+        ("class Simple", "from kubelab import Cluster\nLOCK = Cluster(nodes=0)\nclass Simple"),
         ("self.history = []", "self.history = LOCK and []"),
     )
     with pytest.raises(ValueError, match="global variable LOCK"):

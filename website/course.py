@@ -62,6 +62,7 @@ UNUSED_FILES = [
     "stubs",
     "django-stubs",
     "notebooks",
+    "docs",
     "labextension",
     "nbextension",
 ]

@@ -122,6 +122,13 @@ class Lab:
             path.parent.mkdir(parents=True, exist_ok=True)
             path.write_text(json.dumps(values), "utf-8")
 
+    def build_launcher(self) -> tuple[list[str], dict[str, str]]:
+        """Return the command that starts JupyterLab, and its environment."""
+        # Make the kernels import this checkout, even if it is not installed.
+        path = os.pathsep.join(filter(None, [str(ROOT), os.environ.get("PYTHONPATH")]))
+        command = [sys.executable, "-m", "jupyterlab", f"--ServerApp.root_dir={self.folder}"]
+        return command, os.environ | {"PYTHONPATH": path}
+
     def _serve(self) -> None:
         made = tempfile.TemporaryDirectory(prefix="kubelab-lab-", ignore_cleanup_errors=True)
         self.home = home = Path(self.stack.enter_context(made))
@@ -134,7 +141,8 @@ class Lab:
             probe.bind(("127.0.0.1", 0))
             port = probe.getsockname()[1]
         self.url = f"http://127.0.0.1:{port}"
-        env = os.environ | {
+        launcher, env = self.build_launcher()
+        env |= {
             "JUPYTER_RUNTIME_DIR": str(home / "runtime"),
             "JUPYTER_CONFIG_DIR": str(home / "config"),
             "JUPYTERLAB_SETTINGS_DIR": str(home / "settings"),
@@ -143,18 +151,13 @@ class Lab:
             "JUPYTER_TOKEN": self.token,
         }
         env.pop("KUBELAB_STILL", None)
-        # Make the kernels import this checkout, even if it is not installed.
-        env["PYTHONPATH"] = os.pathsep.join(filter(None, [str(ROOT), env.get("PYTHONPATH")]))
         command = [
-            sys.executable,
-            "-m",
-            "jupyterlab",
+            *launcher,
             "--no-browser",
             "--expose-app-in-browser",
             "--ServerApp.ip=127.0.0.1",
             f"--ServerApp.port={port}",
             "--ServerApp.port_retries=0",
-            f"--ServerApp.root_dir={self.folder}",
             "--LabApp.news_url=None",
             "--allow-root",
             "--ServerApp.terminals_enabled=False",

@@ -22,6 +22,8 @@ PRINTED = "<b>bold</b> 42"
 def step(lab, page):
     """Step the view, wait until its hidden still has followed, and return the still's position."""
     view = page.locator(".kl[data-view]")
+    view.wait_for()
+    lab.idle(page)
     before = view.get_attribute("data-event")
     while view.get_attribute("data-event") == before:
         lab.press(page, view, "Step")

@@ -98,8 +98,10 @@ def _create_draft(path: Path, mode: int) -> tuple[Path, int]:
     """Create an empty hidden file next to `path`, and return it with its file descriptor."""
     flags = os.O_WRONLY | os.O_CREAT | os.O_EXCL | getattr(os, "O_BINARY", 0)
     numbers = itertools.count()
+    # JupyterLite decides whether a file is a notebook when it is created, and not on a rename.
+    suffix = path.suffix if sys.platform == "emscripten" else ""
     while True:
-        draft = path.with_name(f".{path.name[:50]}.{next(numbers)}.draft")
+        draft = path.with_name(f".{path.name[:50]}.{next(numbers)}.draft{suffix}")
         try:
             return draft, os.open(draft, flags, mode)
         except FileExistsError:

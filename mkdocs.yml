@@ -45,6 +45,7 @@ nav:
   - How-to guides:
       - faults.md
       - experiments.md
+      - saving.md
       - own-images.md
       - extending.md
       - build-your-own.md

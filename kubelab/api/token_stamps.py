@@ -14,10 +14,21 @@ from __future__ import annotations
 import base64
 import hmac
 import json
+import re
 from weakref import WeakKeyDictionary
+
+from kubelab.api import signing
 
 # How much of the original `jti`, a UUID, is kept to make the token unique.
 PREFIX_LENGTH = 14
+# In a cluster file, tokens are stamped with the secret plus this suffix, which no socket accepts.
+SAVED_SUFFIX = b"/saved"
+# A token as it is in a file, and in the base64 of a Secret.
+TOKEN = re.compile(rb"eyJhbGciOi[\w-]{1,200}\.[\w-]+\.[\w-]+")
+ENCODED_TOKEN = re.compile(
+    rb"ZXlKaGJHY2lP(?:[A-Za-z0-9+/]{4})+(?:[A-Za-z0-9+/]{2}[A-Za-z0-9+/=]=)?"
+)
+
 # The secret of each world that is being served.
 SECRETS: WeakKeyDictionary[object, bytes] = WeakKeyDictionary()
 
@@ -31,11 +42,39 @@ def get_stamp_claims(world: object, claims: dict[str, object]) -> dict[str, obje
 def is_stamped(secret: bytes, token: str) -> bool:
     """Return whether a JWT's claims were stamped with this secret. The signature is not checked."""
     try:
-        _, payload, _ = token.split(".")
-        claims = json.loads(base64.urlsafe_b64decode(payload + "=" * (-len(payload) % 4)))
-        return hmac.compare_digest(claims["jti"], _get_stamped_id(secret, claims))
+        claims = _read_claims(token)
+        return hmac.compare_digest(str(claims["jti"]), _get_stamped_id(secret, claims))
     except (ValueError, LookupError, TypeError, RecursionError):
         return False
+
+
+def remove_stamps(document: bytes, secret: bytes, seed: int | str) -> bytes:
+    """Make the tokens in a document useless on the socket. They still work in the simulation."""
+    return _replace_stamps(document, secret, secret + SAVED_SUFFIX, seed)
+
+
+def restore_stamps(document: bytes, secret: bytes, seed: int | str) -> bytes:
+    """Undo `remove_stamps`, for a cluster that is served with the same secret again."""
+    return _replace_stamps(document, secret + SAVED_SUFFIX, secret, seed)
+
+
+def _replace_stamps(document: bytes, old: bytes, new: bytes, seed: int | str) -> bytes:
+    def replace(match: re.Match[bytes]) -> bytes:
+        if not is_stamped(old, token := match[0].decode()):
+            return match[0]
+        claims = _read_claims(token)
+        claims["jti"] = _get_stamped_id(new, claims)
+        return signing.create_jwt(signing.derive_key(str(seed)), claims).encode()
+
+    def replace_encoded(match: re.Match[bytes]) -> bytes:
+        return base64.b64encode(TOKEN.sub(replace, base64.b64decode(match[0])))
+
+    return ENCODED_TOKEN.sub(replace_encoded, TOKEN.sub(replace, document))
+
+
+def _read_claims(token: str) -> dict[str, object]:
+    _, payload, _ = token.split(".")
+    return dict(json.loads(base64.urlsafe_b64decode(payload + "=" * (-len(payload) % 4))))
 
 
 def _get_stamped_id(secret: bytes, claims: dict[str, object]) -> str:

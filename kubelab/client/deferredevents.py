@@ -49,6 +49,11 @@ class PendingRequest(NamedTuple):
     left: int
 
 
+def _merge_occurrences(first: BufferedEvent, last: BufferedEvent) -> Obj:
+    event = build_event(first.told)
+    return event if last is first else merge_fields(event, **build_repeat_patch(last.told))
+
+
 class DeferredEvents:
     """A buffer of Events that no client has requested yet."""
 
@@ -99,14 +104,11 @@ class DeferredEvents:
         self.waiting[self.last] = PendingRequest(client, server, call_id, request, len(entries))
         self.shared.note(client=client, events=len(entries))
         for first, last in entries:
-            event = build_event(first.told)
-            if last is not first:
-                event = merge_fields(event, **build_repeat_patch(last.told))
             path = build_url(get_by_qualified_name("v1/Event"), first.told.seen.namespace)
             self.shared.request(
                 "POST",
                 path,
-                body=event,
+                body=_merge_occurrences(first, last),
                 headers=first.headers,
                 user=first.user,
                 reply="deferred.on_event_written",
@@ -115,6 +117,17 @@ class DeferredEvents:
             )
         if not entries:
             self._forward_request(self.last)
+
+    def list_unwritten(self, now_ns: int) -> list[tuple[int, Obj]]:
+        """Return the buffered Events that have not expired, with the times of their creation."""
+        series: dict[str, list[BufferedEvent]] = {}
+        for entry in self.kept:
+            name = entry.told.seen.name
+            if entry.told.now_ns > now_ns - EVENT_TTL_NS and name not in self.written:
+                series.setdefault(name, []).append(entry)
+        return [
+            (row[0].told.now_ns, _merge_occurrences(row[0], row[-1])) for row in series.values()
+        ]
 
     def on_event_written(self, response: Response, number: int) -> None:
         """Count a completed write, even one that failed because its namespace was deleted."""

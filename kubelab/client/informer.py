@@ -14,7 +14,7 @@ streaming initial list of newer reflectors are not simulated.
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterable, Iterator
 from contextlib import nullcontext
 from typing import TYPE_CHECKING, Any, NamedTuple
 
@@ -203,6 +203,7 @@ class Informer:
             self._remove_object(key)
         self.client.note(kind=self.kind.kind, listed=len(self.store), revision=self.revision)
         first, self.synced = not self.synced, True
+        self.client.synced_ns = world.now
         self._start_watch()
         self.client.relisted(self.key)
         if first:
@@ -212,7 +213,15 @@ class Informer:
         """Seed the cache from another informer, and watch from that informer's revision."""
         self.store = {key_of(obj): obj for obj in objects}
         self.revision, self.synced = known.revision, True
+        self.client.synced_ns = self.client.now
         self._start_watch()
+        self.client.informed(self.key)
+
+    def preload(self, objects: Iterable[Obj]) -> None:
+        """Fill the cache while the first list is pending. That list then corrects it."""
+        for obj in objects:
+            self._store_object(key_of(obj), None, obj)
+        self.synced, self.client.synced_ns = True, self.client.now
         self.client.informed(self.key)
 
     def _start_watch(self) -> None:

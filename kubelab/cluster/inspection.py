@@ -22,7 +22,7 @@ from kubelab.sim import arguments
 from kubelab.sim.kernel import Event, World
 from kubelab.sim.log import AppendOnlyLog
 from kubelab.sim.public import PublicApi
-from kubelab.sim.trace import Events, Trace
+from kubelab.sim.trace import DISCARDED, Events, Trace
 from kubelab.sim.trace import describe_event as describe
 
 if TYPE_CHECKING:
@@ -100,6 +100,8 @@ class InspectionMixin(PublicApi):
         event = (
             self._get_last_change(what, namespace) if isinstance(what, str) else self.event(what)
         )
+        if event.verb == DISCARDED:
+            return Events([event])
         trace = self.world.trace
         return Events((trace[number - 1] for number in trace.get_causal_chain(event.id)), self.tell)
 
@@ -114,6 +116,9 @@ class InspectionMixin(PublicApi):
             return self.world.trace[write_event - 1]
         if last is not None and self.history.begins:
             return self.world.trace.build_placeholder(self.history.begins)
+        if last is not None and last.version and self.world.is_reopened:
+            # It has not changed since the cluster was opened, which is the first event.
+            return self.world.trace[0]
         # An object that was deleted before the last compaction is only in the trace.
         for _, event_id in reversed(self._get_write_log() if store.compacted > 0 else ()):
             event = self.world.trace[event_id - 1]

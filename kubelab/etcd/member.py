@@ -22,6 +22,7 @@ from kubelab.etcd import explain, narration, records, snapshot, txn, validation
 from kubelab.etcd.entries import Entry, validate_entry
 from kubelab.etcd.errors import NO_SPACE, NOT_FOR_LEARNER
 from kubelab.etcd.maintenance import QUOTA_BYTES, STORAGE_VERSION, ReplicatedState
+from kubelab.etcd.mvcc import Store
 from kubelab.etcd.pending_calls import PendingRead
 from kubelab.etcd.records import EtcdError, Failure, KeyValue, ResponseHeader
 from kubelab.etcd.watch_server import WatchServer
@@ -350,10 +351,12 @@ class Member(WatchServer):
         """Load objects and their revisions into the store. Call this before the member first
         starts.
         """
-        ids = self.store.cluster_id, self.store.member_id
-        self.store = snapshot.build_store(objects, revision)
-        self.first_revision = revision
-        self.store.cluster_id, self.store.member_id = ids
+        self.install_store(snapshot.build_store(objects, revision))
+
+    def install_store(self, store: Store) -> None:
+        """Use a store whose history starts now. Call this before the member first starts."""
+        store.cluster_id, store.member_id = self.store.cluster_id, self.store.member_id
+        self.store, self.first_revision = store, store.revision
 
     def dump_state(self) -> ReplicatedState:
         """Return the state produced by all applied entries."""

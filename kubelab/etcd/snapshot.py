@@ -11,7 +11,7 @@ from __future__ import annotations
 import base64
 import hashlib
 import json
-from collections.abc import Mapping
+from collections.abc import Iterable, Mapping
 from typing import NamedTuple
 
 from kubelab.etcd.keys import SortedKeys
@@ -127,10 +127,20 @@ def restore_image(image: StoreImage) -> Store:
 
 def build_store(objects: Mapping[str, tuple[int, Obj]], revision: int) -> Store:
     """Build a store without history from objects and the revisions that wrote them."""
+    records = (KeyValue(key.encode(), at, at, 1, obj) for key, (at, obj) in objects.items())
+    return build_compacted_store(records, revision)
+
+
+def build_compacted_store(
+    records: Iterable[KeyValue], revision: int, leases: Iterable[tuple[int, int]] = ()
+) -> Store:
+    """Build a store without history from its current records, and its leases with their TTLs."""
     store = Store()
-    for text, (written, obj) in objects.items():
-        key = text.encode()
-        store.latest[key] = KeyValue(key, written, written, 1, obj)
+    for lease, ttl in leases:
+        store.lessor.grant(lease, ttl, 0)
+    for kv in records:
+        store.latest[kv.key] = kv
+        store.lessor.attach(kv.lease, kv.key)
     store.keys = SortedKeys(list(store.latest))
     store.revision = store.compacted = revision
     store.log_start = revision + 1

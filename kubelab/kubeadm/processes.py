@@ -116,6 +116,9 @@ class ControlPlane(StatefulHostedProgram):
             process.log(str(error))
             process.exit(2 if self.program == "etcd" else 1)
             return
+        if self.was_serving:
+            self.begin(process)
+            return
         name = get_component_name(self.program, process.runtime.control_plane_slot)
         component = process.runtime.world.components[name]
         problem = self.check_files(process) or flag_effects.validate_flags(
@@ -255,7 +258,9 @@ class ControlPlane(StatefulHostedProgram):
         """Initialize etcd from its data directory, which has its previous data or a snapshot."""
         self.data = f"{self.flags.get('data-dir', 'default.etcd')}/{DATABASE}"
         text, component = process.files.text(self.data), world.components[name]
-        if text == component.kept or "," in self.flags.get("initial-cluster", ""):
+        if self.was_serving or text == component.kept:
+            return
+        if "," in self.flags.get("initial-cluster", ""):
             # In a multi-member cluster, each member catches up from the others.
             return
         fresh = type(component)(name, members=(name,))

@@ -24,6 +24,7 @@ from kubelab.client import sharedinformers
 from kubelab.client.events import EventRecorder
 from kubelab.client.informer import Informer
 from kubelab.kubelet import config, narration
+from kubelab.kubelet.checkpoint import KubeletCheckpoint, restore_checkpoint
 from kubelab.kubelet.devices import DriverRegistry
 from kubelab.kubelet.eviction import EvictionManager
 from kubelab.kubelet.hollow.on_demand import KubeletHandover
@@ -108,6 +109,8 @@ class Kubelet(PortForwarder):
         self.cluster_dns = cluster_dns
         # Driver registrations are files on the node's disk, so they survive a kubelet restart.
         self.drivers = DriverRegistry(self)
+        # In a saved cluster that has been opened, what the kubelet remembers at its first start.
+        self.checkpoint: KubeletCheckpoint | None = None
 
     def start(self) -> None:
         super().start()
@@ -135,6 +138,12 @@ class Kubelet(PortForwarder):
         self.static = StaticPods(self)
         self.streams: dict[int, LogStream] = {}
         self.interactive_calls: dict[str, int] = {}
+        # What the checkpoint says about the pods that have no worker yet, by UID.
+        self.saved_reasons: dict[str, dict[str, tuple[str, str]]] = {}
+        self.saved_statuses: dict[str, Obj] = {}
+        if self.checkpoint is not None:
+            restore_checkpoint(self, self.checkpoint)
+            self.checkpoint = None
         resumes = self.taken_over and not self.incarnation
         self.ready_for_pods = False
         began_ns = self.since.began_ns if resumes and self.since is not None else self.now

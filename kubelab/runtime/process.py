@@ -68,6 +68,13 @@ class Forward(NamedTuple):
     body: str = ""
 
 
+def build_image_files(base: images.ImageReference, custom: CustomImage | None) -> dict[str, str]:
+    """Return the files with which a container of an image starts."""
+    # A build starts from the files of its base image, and may have removed some of them.
+    files = base_images.copy_files(base) if custom is None or custom.description else {}
+    return files | dict(custom.files) if custom else files
+
+
 class Process:
     """A running container, as seen from inside."""
 
@@ -96,19 +103,17 @@ class Process:
         self.system = base_images.get_base_system(self.image)
         self.env: dict[str, str] = dict(config.env)
         self.working_dir = config.working_dir or base_images.get_working_directory(self.image)
-        image_files = base_images.copy_files(self.image)
-        if custom is not None:
-            # A build starts from the files of its base image, and may have removed some of them.
-            image_files = (image_files if custom.description else {}) | dict(custom.files)
         self.files = FileSystem(
             runtime.disk,
             config.mounts,
             read_only=config.read_only_root,
             user=config.user,
-            image=image_files,
+            image=build_image_files(self.image, custom),
         )
         self.files.seed = container_id
         self.started_ns = runtime.now
+        # How long the program took to open its first port, or 0 if it has opened none.
+        self.startup_ns = 0
         self.timers: dict[str, int] = {}
         # The threads that each waiting script keeps busy until its timer fires or is stopped.
         self.busy: dict[str, float] = {}
@@ -224,6 +229,7 @@ class Process:
         if (protocol, port) not in self.ports:
             self.runtime.listen(self, port, protocol)
             self.ports.append((protocol, port))
+            self.startup_ns = self.startup_ns or max(self.now - self.started_ns, 1)
 
     def ask(self, key: str, verb: str, name: str, *more: Any) -> None:
         """Look up a name (`resolve`) or send a request (`curl`).

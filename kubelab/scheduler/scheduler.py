@@ -71,6 +71,7 @@ class Scheduler(Candidate):
     ) -> None:
         super().__init__(name, servers=servers, agent=self.program, user=self.account)
         self.elects, self.alone = elects, alone
+        self.configuration = configuration
         self.settings = config.load_settings(configuration)
 
     def configure(self, text: str) -> None:

@@ -173,7 +173,7 @@ class Computer:
         # The text of `~/.kube/config` and the kubeconfig when the two last agreed.
         self.synced_kubeconfig: tuple[str, object] = ("", None)
         self.disk = Disk(HOSTNAME)
-        self.chance = Rng(cluster.world.seed, "terminal")
+        self.chance = Rng(cluster.world.rng_seed, "terminal")
         self.process = TerminalProcess(self)
         self.output: list[str] = []
         self.shell = TerminalScript(INTERACTIVE, MAIN)

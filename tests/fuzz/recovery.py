@@ -4,6 +4,7 @@
                 answer from every node.
     skipping    Skipping time gives the same state as playing every event, after every step.
     hollow      A large cluster ends in the same state as one whose nodes are all simulated.
+    saving      A cluster that is saved and opened during its faults loses nothing, and recovers.
 
 The seed modulo four selects the kind of cluster. Run a range of seeds, or replay a single one with
 its steps and traceback:
@@ -24,6 +25,7 @@ from kubelab import Cluster
 from kubelab.api.objects import get, key_of, labels_of, name_of
 from kubelab.kubelet.volume import contents
 from kubelab.sim import time_skip
+from tests.fuzz.saving import check_round_trip
 from tests.fuzz.scenarios import Scenario, generate_steps, kind_of
 from tests.fuzz.world import is_over, is_ready
 
@@ -218,7 +220,25 @@ def check_hollow(seed: int) -> None:
     assert_same(summarized_state(full.cluster), summarized_state(large.cluster), "at the end")
 
 
-PROPERTIES = {"recovers": check_recovers, "skipping": check_skipping, "hollow": check_hollow}
+def check_saving(seed: int) -> None:
+    scenario = Scenario(seed)
+    for number, step in enumerate(scenario.steps):
+        scenario.play(step)
+        if number in (seed % 5, len(scenario.steps) - 1):
+            later = scenario.cluster.fork()
+            later.run(1.5)
+            is_quiet = step.pause > 3 and exact_state(later) == exact_state(scenario.cluster)
+            scenario.cluster = check_round_trip(scenario.cluster, is_quiet=is_quiet)
+    scenario.steps = []
+    play_and_converge(scenario)
+
+
+PROPERTIES = {
+    "saving": check_saving,
+    "recovers": check_recovers,
+    "skipping": check_skipping,
+    "hollow": check_hollow,
+}
 
 
 def replay_command(name: str, seed: int) -> str:

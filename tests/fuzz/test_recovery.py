@@ -11,7 +11,12 @@ from tests.fuzz import recovery
 from tests.fuzz.scenarios import boot, settings, web
 
 # Seeds that once found a bug are part of the sample.
-SAMPLE = {"recovers": (0, 1, 2, 3, 4, 5, 9, 11, 318), "skipping": (0, 4, 5, 7, 28), "hollow": (0,)}
+SAMPLE = {
+    "recovers": (0, 1, 2, 3, 4, 5, 9, 11, 318),
+    "skipping": (0, 4, 5, 7, 28),
+    "hollow": (0,),
+    "saving": (0, 1, 2, 3, 5, 9),
+}
 
 
 @pytest.mark.parametrize(("name", "seed"), [(name, n) for name in SAMPLE for n in SAMPLE[name]])

@@ -11,19 +11,14 @@ import ssl
 import subprocess
 import sys
 import time
-import zipfile
-from datetime import timedelta
 from pathlib import Path
 
 import pytest
 import yaml
 
 from kubelab import Cluster
-from kubelab.cli.background import state
 from kubelab.cli.background.home import Home, build_python_command
 from kubelab.cli.main import main
-from kubelab.serve.credentials import ServerSecrets
-from kubelab.standins import Workstation
 from tests.test_examples import BLOCK
 from tests.tidy import ROOT
 
@@ -209,60 +204,6 @@ def test_the_lab_sheet_in_the_manual_runs_without_the_real_programs(home, tmp_pa
     assert "\nminikube\n1\n" in result.stdout.replace(" ", "")
     assert not (tmp_path / "trapped").exists()
     assert Path("config").read_text() == OWN_KUBECONFIG
-
-
-def test_a_cluster_from_another_version_is_rebuilt_from_its_objects(home):
-    home.create()
-    workstation = Workstation(Cluster)
-    local = workstation.create_cluster("kubelab", "kubelab", 2)
-    for line in (
-        "create namespace shop",
-        "-n shop create deployment web --image=nginx",
-        "-n shop expose deployment web --port=80 --type=NodePort",
-        "-n shop create job once --image=busybox -- true",
-        "label node node-2 tier=front",
-    ):
-        local.cluster.kubectl(line)
-    local.cluster.apply(
-        "{apiVersion: v1, kind: PersistentVolumeClaim, metadata: {name: data},"
-        " spec: {accessModes: [ReadWriteOnce], resources: {requests: {storage: 1Gi}}}}"
-    )
-    Path("Dockerfile").write_text('FROM python:3.12\nCOPY app.py /\nCMD ["python", "/app.py"]\n')
-    Path("app.py").write_text(
-        "import logging, time\nlog = logging.getLogger('app')\ntime.sleep(999)\n"
-    )
-    local.cluster.build_image("app:1")
-    local.cluster.kubectl("run app --image=app:1")
-    local.cluster.run(10)
-    assert local.cluster.get("pod/app")["status"]["phase"] == "Running"
-    state.save_cluster(home, local, ServerSecrets("", "", ""), 0)
-    file = state.get_cluster_file(home, "kubelab")
-
-    same = state.load_cluster(file, workstation.docker)
-    assert not same.notice
-    events = len(same.local.cluster.trace)
-    same.local.cluster.run(timedelta(days=90).total_seconds())
-    assert len(same.local.cluster.trace) - events < 1000
-
-    with zipfile.ZipFile(file) as archive:
-        record = json.loads(archive.read("cluster.json"))
-    with zipfile.ZipFile(file, "w") as archive:
-        archive.writestr("cluster.json", json.dumps({**record, "fingerprint": "older"}))
-        archive.writestr("world.pickle", "unreadable")
-    saved = state.load_cluster(file, workstation.docker)
-    assert "rebuilt" in saved.notice
-    assert "could not be restored" not in saved.notice
-    workstation.clusters["kubelab"] = saved.local
-    workstation.start_cluster(saved.local)
-    rebuilt = saved.local.cluster
-    assert rebuilt.run_until("deployment/web condition=Available", namespace="shop")
-    assert (
-        rebuilt.get("Service", "web", "shop")["spec"]
-        == local.cluster.get("Service", "web", "shop")["spec"]
-    )
-    assert rebuilt.get("node/node-2")["metadata"]["labels"]["tier"] == "front"
-    assert rebuilt.get("Job", "once", "shop")
-    assert rebuilt.get("pvc/data")
 
 
 def test_the_substitute_for_kubectl_forwards_real_ports(home):

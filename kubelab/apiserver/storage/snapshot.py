@@ -72,11 +72,13 @@ class Moment:
         kvs = self._read_range(etcd_keys.build_key(kind, space, name))
         return versioning.from_stored(kind, etcd_keys.decode(kvs[0]) or Obj()) if kvs else None
 
-    def list(self, kind: str, namespace: str | None = None, selector: Any = None) -> list[Obj]:
+    def list(
+        self, kind: str | Kind, namespace: str | None = None, selector: Any = None
+    ) -> list[Obj]:
         """Return the objects of a kind in key order, optionally filtered by namespace and
         labels.
         """
-        resolved_kind = self.row_of(kind)
+        resolved_kind = kind if isinstance(kind, Kind) else self.row_of(kind)
         start, end = etcd_keys.get_prefix_range(resolved_kind.prefix, namespace or "")
         kvs = self._read_range(start, end)
         VIEW_CACHE_LIMIT.grow_to_fit(len(kvs))

@@ -19,7 +19,8 @@ class Home:
         self.address_file = self.path / "process.json"
         self.log_file = self.path / "process.log"
         self.clusters = self.path / "clusters"
-        self.docker_file = self.path / "docker.pickle"
+        self.docker_file = self.path / "docker.kubelab"
+        self.old_docker_file = self.path / "docker.pickle"
         # Format 1 of the registry, which is only read in order to migrate it.
         self.contexts_file = self.path / "contexts.json"
         # The kubeconfig of `kubelab shell`, which never contains a real cluster.

@@ -92,7 +92,7 @@ class BackgroundProcess:
                 "the background process ended unexpectedly, so its clusters are stopped. Starting "
                 f"one restores the state that was saved last. The log is in {home.log_file}."
             )
-        workstation.load()
+        workstation.notices += workstation.state.load()
         server = ControlServer(self.handle_request)
         address = {
             "pid": os.getpid(),
@@ -110,9 +110,15 @@ class BackgroundProcess:
                 for local in workstation.list_running():
                     with self._log_errors():
                         workstation.stop_cluster(local)
+                unsaved = workstation.list_running()
+                for local in unsaved:
+                    with self._log_errors():
+                        workstation.detach(local)
             server.stop()
             workstation.close()
-        home.address_file.unlink(missing_ok=True)
+        # A leftover file makes the next process say that it restores an earlier state.
+        if not unsaved:
+            home.address_file.unlink(missing_ok=True)
 
     def _run_until_idle(self, stop_signals: list[int]) -> None:
         """Do the periodic work. The process also ends if its folder is deleted."""
@@ -148,7 +154,7 @@ class BackgroundProcess:
         began = time.thread_time()
         for local in self.workstation.list_running():
             with self._log_errors():
-                self.workstation.save_cluster(local)
+                self.workstation.state.save_cluster(local)
         return time.thread_time() - began
 
     def _is_idle(self) -> bool:

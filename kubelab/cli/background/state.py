@@ -1,136 +1,222 @@
-"""Saves local clusters and Docker's images, so that they survive the background process.
+"""Keeps local clusters and Docker's images in files, so that they survive the background process.
 
-Each cluster is a ZIP file with two members. `world.pickle` is the whole powered-off simulation,
-including the disks of its nodes, but only the same version of kubelab can read it. `cluster.json`
-describes the cluster and lists the learner's API objects, so that any later version can rebuild the
-cluster from it.
+`clusters/NAME.kubelab` is an ordinary cluster file, which can be handed to other people. The
+credentials and the port of its API server, and the consent to run its Python apps, are next to it
+in `NAME.private.json`.
 """
 
 from __future__ import annotations
 
-import hashlib
-import io
 import json
-import pickle
-import sys
-import zipfile
-from dataclasses import replace
-from functools import cache
+from collections.abc import Iterator
+from contextlib import contextmanager
 from pathlib import Path
-from typing import Any, NamedTuple
+from typing import NamedTuple
 
 from kubelab import storage
-from kubelab.cli.background import rebuild
+from kubelab.api import token_stamps
+from kubelab.api.objects import name_of
 from kubelab.cli.background.home import Home
-from kubelab.cluster.cluster import Cluster
-from kubelab.runtime.process import Program
-from kubelab.runtime.pyapp.program import PythonApp
+from kubelab.cluster.saving import file, workstation
+from kubelab.cluster.saving.capture import WorldReader
+from kubelab.cluster.saving.clusters import restore_cluster
+from kubelab.cluster.saving.schema import SavedCluster, SavedDocker, SavedProfile, SavedWorld
 from kubelab.serve.credentials import ServerSecrets
-from kubelab.sim.history import History
-from kubelab.standins.images import Docker
-from kubelab.standins.local_cluster import LocalCluster, PortMapping
+from kubelab.standins.invocation import CommandError
+from kubelab.standins.local_cluster import (
+    CONTROL_PLANE_COMPONENTS,
+    METRICS_SERVER,
+    LocalCluster,
+    get_context_name,
+)
+from kubelab.standins.workstation import KUBELAB, Workstation
 
-FORMAT = 1
-SETTINGS = ("tool", "name", "options", "addons", "tunneled_services", "has_tunnel")
-
-
-class SavedCluster(NamedTuple):
-    """A cluster that was read from its file, with the secrets and port of its API server."""
-
-    local: LocalCluster
-    secrets: ServerSecrets
-    port: int
-    # What the learner should know about it, such as that it had to be rebuilt.
-    notice: str = ""
+SUFFIX, PRIVATE_SUFFIX, PRIVATE_FORMAT = ".kubelab", ".private.json", 1
+# The suffixes of format 1, and of the backup that its migration leaves.
+OLD_SUFFIX, BACKUP_SUFFIX = ".zip", ".format-1"
 
 
-@cache
-def compute_code_fingerprint() -> str:
-    """Return a digest of kubelab's code and the Python version, on which a pickle depends."""
-    digest = hashlib.sha256(repr(sys.version_info[:2]).encode())
-    for file in sorted(Path(__file__).resolve().parents[2].rglob("*.py")):
-        digest.update(file.read_bytes())
-    return digest.hexdigest()
+class PrivateState(NamedTuple):
+    """What stays the same across a cluster's restarts, but must not be shared with its file."""
+
+    secrets: ServerSecrets | None = None
+    port: int = 0
+    allow_code: bool = True
 
 
-def get_cluster_file(home: Home, context: str) -> Path:
-    return home.clusters / f"{context}.zip"
+class StateFolder:
+    """Loads and saves the clusters and the Docker state of a workstation."""
 
+    def __init__(self, home: Home, owner: Workstation) -> None:
+        self.home, self.owner = home, owner
+        self.private: dict[str, PrivateState] = {}
+        # Why each file that could not be loaded must not be overwritten.
+        self._protected: dict[Path, str] = {}
+        self._saved_docker = workstation.capture_docker(owner)
+        self._notices: list[str] = []
 
-def save_cluster(home: Home, local: LocalCluster, secrets: ServerSecrets, port: int) -> None:
-    """Save a cluster as if it had just lost power. Raises OSError."""
-    with local.cluster.lock:
-        twin = local.cluster.fork()
-        assert isinstance(twin, Cluster)
-        copy = replace(local, cluster=twin)
-        if copy.is_running:
-            copy.power_off()
-        record = {
-            "format": FORMAT,
-            "fingerprint": compute_code_fingerprint(),
-            **{name: getattr(local, name) for name in SETTINGS},
-            "is_paused": local.is_paused,
-            "port_mappings": local.port_mappings,
-            "deleted_nodes": local.deleted_nodes,
-            "secrets": secrets._asdict(),
-            "port": port,
-            "nodes": rebuild.list_node_manifests(copy),
-            "objects": rebuild.list_portable_objects(twin),
-        }
+    def get_file(self, context: str, suffix: str = SUFFIX) -> Path:
+        return self.home.clusters / f"{context}{suffix}"
+
+    def check_writable(self, path: Path) -> None:
+        if path in self._protected:
+            raise CommandError(f"error: {self._protected[path]}")
+
+    # Loading.
+
+    def load(self) -> list[str]:
+        """Load everything, with all clusters stopped, and return the notices for the learner."""
+        home = self.home
+        if home.old_docker_file.exists():
+            with self._report_failure(home.old_docker_file):
+                self._migrate_docker()
+        for path in sorted(home.clusters.glob(f"*{OLD_SUFFIX}")):
+            with self._report_failure(path):
+                self._migrate_cluster(path)
+        if home.docker_file.exists():
+            with self._report_failure(home.docker_file):
+                document = file.read(home.docker_file)
+                saved, _ = file.parse(home.docker_file, document, SavedDocker, allow_code=True)
+                workstation.restore_docker(self.owner, saved)
+                self._saved_docker = saved
+        for path in sorted(home.clusters.glob(f"*{SUFFIX}")):
+            with self._report_failure(path):
+                self.owner.clusters[path.stem] = self._load_cluster(path)
+        return self._notices
+
+    @contextmanager
+    def _report_failure(self, path: Path) -> Iterator[None]:
+        """Set a damaged file aside. One that a later attempt may be able to load stays in place."""
         try:
-            world = _pickle_without_apps((twin.world, twin.new_token()))
-        except (pickle.PicklingError, TypeError, AttributeError, RecursionError) as error:
-            sys.stderr.write(f"only the API objects of {local.context} can be saved: {error}\n")
-            world = b""
-    buffer = io.BytesIO()
-    with zipfile.ZipFile(buffer, "w") as archive:
-        archive.writestr("cluster.json", json.dumps(record))
-        archive.writestr("world.pickle", world)
-    storage.write_file(get_cluster_file(home, local.context), buffer.getvalue(), storage.PRIVATE)
+            yield
+        except (storage.NewerVersionError, OSError) as error:
+            notice = f"{path.name} could not be loaded, and is left as it is: {error}"
+            self._protected[path.with_suffix(SUFFIX)] = notice
+            self._notices.append(notice)
+        except ValueError as error:
+            aside = _rename_safely(path, ".unreadable")
+            self._notices.append(f"{error}. The file is now {aside}.")
+
+    def _load_cluster(self, path: Path) -> LocalCluster:
+        document = file.read(path)
+        seed, private = self._read_private_file(path.stem)
+        if private.secrets is not None:
+            stamp_key = bytes.fromhex(private.secrets.stamp_key)
+            document = token_stamps.restore_stamps(document, stamp_key, seed)
+        saved, needs_consent = file.parse(path, document, SavedCluster, allow_code=False)
+        if str(saved.world.seed) != seed:
+            # The file was copied here, so nothing that was granted to an earlier one applies.
+            private = PrivateState(allow_code=not needs_consent)
+        if needs_consent and private.allow_code:
+            saved, _ = file.parse(path, document, SavedCluster, allow_code=True)
+        elif needs_consent:
+            self._notices.append(
+                f"stand-ins run in place of the Python apps in {path.stem}. If you trust its file, "
+                f'run `kubelab stop`, and set "allow_code" to true in '
+                f"{self.get_file(path.stem, PRIVATE_SUFFIX)}."
+            )
+        if saved.world.imported or saved.world.hollow_nodes is not None:
+            raise ValueError(f"{path} is a large or imported cluster, which only Cluster.open runs")
+        profile = saved.profile
+        if profile is None or get_context_name(profile.tool, profile.name) != path.stem:
+            profile = SavedProfile(KUBELAB, path.stem, has_tunnel=True)
+        with file.report_damage(path):
+            local = workstation.restore_profile(profile, restore_cluster(_cut_power(saved.world)))
+            local.is_running = False
+        self.private[path.stem] = private
+        return local
+
+    def _read_private_file(self, context: str) -> tuple[str, PrivateState]:
+        """Return the seed of the cluster that the private file belongs to, and its contents."""
+        path = self.get_file(context, PRIVATE_SUFFIX)
+        try:
+            data = json.loads(path.read_bytes())
+            storage.check_version(path, data["format"], PRIVATE_FORMAT)
+            secrets = ServerSecrets(**data["secrets"])
+            bytes.fromhex(secrets.stamp_key)
+            return data["seed"], PrivateState(
+                secrets, int(data["port"]), data["allow_code"] is True
+            )
+        except FileNotFoundError:
+            pass
+        except storage.NewerVersionError:
+            raise
+        except (ValueError, LookupError, TypeError):
+            self._notices.append(f"{path} is damaged, so {context} gets new credentials.")
+        return "", PrivateState(allow_code=False)
+
+    def _migrate_docker(self) -> None:
+        from kubelab.cli.background import migration
+
+        old, new = self.home.old_docker_file, self.home.docker_file
+        with file.report_damage(old):
+            document = file.dump(migration.read_docker(old))
+        if new.exists():
+            _rename_safely(new, ".replaced")
+        file.write(new, document, storage.PRIVATE)
+        _rename_safely(old, BACKUP_SUFFIX)
+
+    def _migrate_cluster(self, old: Path) -> None:
+        from kubelab.cli.background import migration
+
+        with file.report_damage(old):
+            contents, secrets, port, problems = migration.read_cluster(old)
+        if self.get_file(old.stem).exists():
+            _rename_safely(self.get_file(old.stem), ".replaced")
+        self._write_cluster(old.stem, contents, PrivateState(secrets, port))
+        backup = _rename_safely(old, BACKUP_SUFFIX)
+        notice = f"{old.stem} was converted to a new file format. The old file is now {backup}."
+        self._notices.append(" ".join([notice, *problems]))
+
+    # Saving.
+
+    def save_cluster(self, local: LocalCluster) -> None:
+        """Save a cluster. Raises OSError or ValueError, and then the previous file is intact."""
+        with local.cluster.lock:
+            world = WorldReader(local.cluster.world).capture()
+        contents = SavedCluster(world, profile=workstation.capture_profile(local))
+        self._write_cluster(local.context, contents, self.private[local.context])
+
+    def _write_cluster(self, context: str, contents: SavedCluster, private: PrivateState) -> None:
+        assert private.secrets is not None
+        seed, stamp_key = str(contents.world.seed), bytes.fromhex(private.secrets.stamp_key)
+        data = {"format": PRIVATE_FORMAT, "seed": seed, **private._asdict()}
+        data["secrets"] = private.secrets._asdict()
+        storage.write_file(
+            self.get_file(context, PRIVATE_SUFFIX), json.dumps(data, indent=1), storage.PRIVATE
+        )
+        document = token_stamps.remove_stamps(file.dump(contents), stamp_key, seed)
+        file.write(self.get_file(context), document, storage.PRIVATE)
+
+    def save_docker(self) -> None:
+        """Save Docker's state if it has changed."""
+        saved = workstation.capture_docker(self.owner)
+        if saved != self._saved_docker:
+            self.check_writable(self.home.docker_file)
+            file.write(self.home.docker_file, file.dump(saved), storage.PRIVATE)
+            self._saved_docker = saved
+
+    def delete_cluster(self, context: str) -> None:
+        self.private.pop(context, None)
+        for suffix in (SUFFIX, PRIVATE_SUFFIX, BACKUP_SUFFIX, ".old"):
+            self.get_file(context, suffix).unlink(missing_ok=True)
 
 
-class _PoweredOffPickler(pickle.Pickler):
-    """Leaves out the memory of Python apps, which cannot be pickled and is lost with the power."""
-
-    def reducer_override(self, obj: object) -> Any:
-        return (Program, ()) if type(obj) is PythonApp else NotImplemented
-
-
-def _pickle_without_apps(value: object) -> bytes:
-    buffer = io.BytesIO()
-    _PoweredOffPickler(buffer, pickle.HIGHEST_PROTOCOL).dump(value)
-    return buffer.getvalue()
+def _rename_safely(path: Path, suffix: str) -> Path:
+    """Give a file another suffix, without overwriting any file, and return its new path."""
+    target = path.with_suffix(suffix)
+    if target.exists():
+        target = storage.choose_free_name(target, "later", path.read_bytes())
+    return path.replace(target)
 
 
-def load_cluster(file: Path, docker: Docker) -> SavedCluster:
-    """Read a stopped cluster. If it has to be rebuilt, it pulls the images that `docker` pushed.
-
-    Raises ValueError or OSError if the file cannot be used.
-    """
-    try:
-        with zipfile.ZipFile(file) as archive:
-            record, world = json.loads(archive.read("cluster.json")), archive.read("world.pickle")
-        if record["format"] != FORMAT:
-            raise ValueError("a newer version of kubelab wrote it")
-        settings: dict[str, Any] = {name: record[name] for name in SETTINGS}
-        settings["port_mappings"] = [PortMapping(*row) for row in record["port_mappings"]]
-        secrets = ServerSecrets(**record["secrets"])
-    except (zipfile.BadZipFile, LookupError, TypeError) as error:
-        raise ValueError(f"it is damaged ({error})") from None
-    if world and record["fingerprint"] == compute_code_fingerprint():
-        cluster, (state, last_token) = Cluster.__new__(Cluster), pickle.loads(world)
-        cluster._adopt(History(state))
-        cluster._tokens = last_token
-        deleted = record["deleted_nodes"]
-        local = LocalCluster(cluster=cluster, is_running=False, deleted_nodes=deleted, **settings)
-        local.is_paused = record["is_paused"]
-        return SavedCluster(local, secrets, record["port"])
-    local, problems = rebuild.rebuild_cluster(settings, record["nodes"], record["objects"], docker)
-    backup = file.with_suffix(".old")
-    storage.write_file(backup, file.read_bytes(), storage.PRIVATE)
-    notice = (
-        f"{local.context} was saved by another version of kubelab, so it was rebuilt from its API "
-        "objects. Its volumes are empty, and images must be loaded into it again. The old state is "
-        f"in {backup}.{''.join(f' {problem}.' for problem in problems)}"
+def _cut_power(world: SavedWorld) -> SavedWorld:
+    """Return a world as `LocalCluster.power_off` would leave it."""
+    nodes = [name_of(machine.manifest) for machine in world.machines]
+    standalone = (*CONTROL_PLANE_COMPONENTS, METRICS_SERVER)
+    stopped = (*world.faults.stopped, *standalone, *(f"kernel/{node}" for node in nodes))
+    return world._replace(
+        machines=tuple(machine._replace(kubelet=None) for machine in world.machines),
+        faults=world.faults._replace(stopped=tuple(dict.fromkeys(stopped)), shutdowns={}),
+        loads=(),
     )
-    return SavedCluster(local, secrets, record["port"], notice)

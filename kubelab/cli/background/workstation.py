@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import os
-import pickle
 import re
 import secrets
 import socket
@@ -14,16 +13,15 @@ from datetime import timedelta
 
 from kubelab import storage
 from kubelab.api import yamltext
-from kubelab.cli.background import state
 from kubelab.cli.background.home import Home
 from kubelab.cli.background.overview import Overview
+from kubelab.cli.background.state import PrivateState, StateFolder
 from kubelab.client.kubeconfig import contexts, loader
 from kubelab.client.kubeconfig.registry import SERVED_NAME, Registry
 from kubelab.client.user import UserClient
 from kubelab.cluster.cluster import Cluster
 from kubelab.network.payloads import Exchange, HttpRequest
 from kubelab.serve import clock
-from kubelab.serve.credentials import ServerSecrets
 from kubelab.serve.gateway import Gateway
 from kubelab.serve.server import LOOPBACK, Server
 from kubelab.standins import Workstation
@@ -63,81 +61,38 @@ class HostWorkstation(Workstation):
         self.client_folder = str(home.path)
         self.notices: list[str] = []
         self.servers: dict[str, Server] = {}
-        # The secrets and port of each cluster's API server, which stay the same across restarts.
-        self._identities: dict[str, tuple[ServerSecrets, int]] = {}
+        self.state = StateFolder(home, self)
         self._overviews: dict[int, Overview] = {}
         self._ports_lock = threading.RLock()
         self._curl_config = ""
-        self._saved_docker = b""
         # A port that is reserved but not listening, so that connections to it are refused.
         self._closed_port = socket.socket()
         self._closed_port.bind((LOOPBACK, 0))
 
     # Saved state.
 
-    def load(self) -> None:
-        """Read the saved state. All clusters start out stopped."""
-        if self.home.docker_file.exists():
-            self._load_docker()
-        for file in sorted(self.home.clusters.glob("*.zip")):
-            try:
-                saved = state.load_cluster(file, self.docker)
-            except (ValueError, OSError) as error:
-                aside = file.replace(file.with_suffix(".unreadable"))
-                self.notices.append(
-                    f"the cluster {file.stem} cannot be opened, because {error}. Its file is now "
-                    f"{aside}."
-                )
-                continue
-            self.clusters[saved.local.context] = saved.local
-            self._identities[saved.local.context] = saved.secrets, saved.port
-            if saved.notice:
-                self.notices.append(saved.notice)
-                self.save_cluster(saved.local)
-
-    def _load_docker(self) -> None:
-        file = self.home.docker_file
-        try:
-            self._saved_docker = file.read_bytes()
-            docker, self.minikube_config, containers = pickle.loads(self._saved_docker)
-            vars(self.docker).update(vars(docker))
-        except Exception as error:
-            # Unpickling can raise almost anything if the classes have changed.
-            aside = file.replace(file.with_suffix(".unreadable"))
-            self.notices.append(
-                f"Docker's images cannot be read ({error}), so build them again. The old file is "
-                f"now {aside}."
-            )
-            return
-        if containers:
-            self.get_engine().containers = containers
-
-    def save_cluster(self, local: LocalCluster) -> None:
-        state.save_cluster(self.home, local, *self._identities[local.context])
-
     def save_after_command(self) -> None:
         """Save Docker's state, and the clusters that have never been saved."""
         for local in self.list_running():
-            if not state.get_cluster_file(self.home, local.context).exists():
-                self.save_cluster(local)
-        containers = self.engine.list_as_stopped() if self.engine else []
-        data = pickle.dumps((self.docker, self.minikube_config, containers))
-        if data != self._saved_docker:
-            storage.write_file(self.home.docker_file, data, storage.PRIVATE)
-            self._saved_docker = data
+            if not self.state.get_file(local.context).exists():
+                self.state.save_cluster(local)
+        self.state.save_docker()
 
     def stop_cluster(self, local: LocalCluster) -> None:
         if local.is_running:
+            try:
+                self.state.save_cluster(local)
+            except (OSError, ValueError) as error:
+                raise CommandError(
+                    f"error: {local.context} could not be saved, so it keeps running: {error}. Fix "
+                    f"that and stop it again, or discard it with `kubelab delete {local.context}`."
+                ) from None
             super().stop_cluster(local)
-            self.save_cluster(local)
 
     def delete_cluster(self, local: LocalCluster) -> None:
         super().delete_cluster(local)
         self.registry.forget(local.context)
-        self._identities.pop(local.context, None)
-        file = state.get_cluster_file(self.home, local.context)
-        for path in (file, file.with_suffix(".old")):
-            path.unlink(missing_ok=True)
+        self.state.delete_cluster(local.context)
 
     def close(self) -> None:
         self.gateway.stop()
@@ -170,6 +125,7 @@ class HostWorkstation(Workstation):
         return [self.client_kubeconfigs, [str(self.home.kubeconfig)]]
 
     def check_context(self, context: str) -> None:
+        self.state.check_writable(self.state.get_file(context))
         if context.startswith(SERVED_NAME):
             raise CommandError(f"error: names that start with {SERVED_NAME} are reserved")
         for files in self._list_kubeconfigs():
@@ -195,10 +151,13 @@ class HostWorkstation(Workstation):
             self.detach(local)
             local.power_off()
             raise
-        self._identities[local.context] = server.export_secrets(), server.port
+        private = self.state.private.get(local.context, PrivateState())
+        self.state.private[local.context] = private._replace(
+            secrets=server.export_secrets(), port=server.port
+        )
 
     def _start_server(self, local: LocalCluster) -> Server:
-        known_secrets, port = self._identities.get(local.context, (None, 0))
+        known_secrets, port, _ = self.state.private.get(local.context, PrivateState())
         clock.follow_wall_clock(local.cluster, 0)
 
         def serve(port: int) -> Server:

@@ -51,6 +51,8 @@ class NodeReporter:
         self.registered = False
         self.reported: Obj = EMPTY
         self.reported_ns = 0
+        # The last report before the cluster was saved. If there is one, the start goes unannounced.
+        self.saved_report_ns = 0
         # The inputs from which the reported status was computed.
         self.basis: tuple[Any, ...] = ()
         # The event that allowed an unreachable node to send heartbeats again.
@@ -98,7 +100,8 @@ class NodeReporter:
     def register(self) -> None:
         """Set up the node's network and create the Node."""
         kubelet = self.kubelet
-        self.recorder.event(self.reference, "Normal", *STARTING_EVENT)
+        if not self.saved_report_ns:
+            self.recorder.event(self.reference, "Normal", *STARTING_EVENT)
         pod_cidr = get(kubelet.manifest, "spec", "podCIDR", default="") or self._load_pod_cidr()
         self.set_pod_cidr(pod_cidr)
         kubelet.kernel.install_kubelet_chains()
@@ -159,7 +162,7 @@ class NodeReporter:
             return
         self.reported = get(response.body, "status", default=EMPTY)
         # Mark the status as stale so that it is sent again.
-        self.reported_ns = self.kubelet.now - REPORT_NS
+        self.reported_ns = self.saved_report_ns or self.kubelet.now - REPORT_NS
         self.begin()
 
     def begin(self) -> None:
@@ -167,7 +170,9 @@ class NodeReporter:
         kubelet = self.kubelet
         kubelet.promote()
         self.registered = True
-        self.record_registration_events()
+        if not self.saved_report_ns:
+            self.record_registration_events()
+        self.saved_report_ns = 0
         self.sync_node_status()
         self.renew_lease()
         kubelet.after(STATUS_SECONDS, "report_node", background=True)

@@ -179,6 +179,8 @@ class PodWorker:
     def on_pod_added(self) -> None:
         """Handle a pod that the kubelet sees for the first time since it started."""
         status = get(self.pod, "status", default=EMPTY)
+        status = self.kubelet.saved_statuses.pop(self.uid, status)
+        self.waiting.update(self.kubelet.saved_reasons.pop(self.uid, ()))
         self.started_at = status.get("startTime") or self.kubelet.timestamp
         self.writer.status = status
         if status.get("phase") in ("Succeeded", "Failed"):

@@ -42,13 +42,18 @@ class AdoptionMixin(Component):
 
     def adopt_sandbox(self, config: SandboxConfig, addresses: tuple[str, ...]) -> Sandbox:
         """Register a sandbox that already has its IP addresses."""
-        id_ = self.generate_id()
-        pod = f"{config.namespace}/{config.name}"
-        self.kernel.adopt(id_, config.host_network, pod, config.host_ports, addresses)
-        sandbox = Sandbox(id_, config, True, addresses[0], self.now, addresses[1:])
-        self.sandboxes[id_] = sandbox
-        self.sandboxes_by_pod.setdefault(config.uid, []).append(id_)
+        sandbox = Sandbox(self.generate_id(), config, True, addresses[0], self.now, addresses[1:])
+        self.register_sandbox(sandbox)
         return sandbox
+
+    def register_sandbox(self, sandbox: Sandbox) -> None:
+        """Record an existing sandbox and, if it is ready, connect it to the network."""
+        config = sandbox.config
+        if sandbox.ready:
+            pod = f"{config.namespace}/{config.name}"
+            self.kernel.adopt(sandbox.id, config.host_network, pod, config.host_ports, sandbox.ips)
+        self.sandboxes[sandbox.id] = sandbox
+        self.sandboxes_by_pod.setdefault(config.uid, []).append(sandbox.id)
 
     def adopt_container(
         self, sandbox: Sandbox, config: ContainerConfig, known: ContainerStatus, *, well: bool

@@ -206,7 +206,7 @@ class ExecutionMixin(PortsMixin, RuntimeErrors, Component):
         """Handle the exit of the main process, which ends the container."""
         container = self.containers[process.container_id]
         tail = process.tail()
-        self._release_process(container, process)
+        self.release_process(container, process)
         if container.runs_elsewhere:
             self._continue_as_unknown(container, process)
             return
@@ -236,7 +236,7 @@ class ExecutionMixin(PortsMixin, RuntimeErrors, Component):
         if not self.orphaned:
             self.send(f"kubelet/{self.node}", "changed", container.status.pod_uid)
 
-    def _release_process(self, container: Container, process: Process) -> None:
+    def release_process(self, container: Container, process: Process) -> None:
         """Release the timers, ports and hosted component of a process."""
         process.exited = True
         if process.partial:

@@ -33,6 +33,8 @@ class CustomImage(NamedTuple):
         description: The behavior of a described image. A built image has none.
         runs_python: Whether containers may run the image's Python files. Only a build sets this,
             and its report says so.
+        needs_consent: Whether `runs_python` was turned off, because the image comes from a cluster
+            file that was opened without `allow_code`.
     """
 
     base: str = "scratch"
@@ -49,6 +51,7 @@ class CustomImage(NamedTuple):
     description: ImageDescription | None = None
     runs_python: bool = False
     digest: str = ""
+    needs_consent: bool = False
 
     def __repr__(self) -> str:
         return f"CustomImage({self.digest[:19]})"
@@ -56,7 +59,7 @@ class CustomImage(NamedTuple):
     def with_digest(self) -> CustomImage:
         """Return the image with a digest of its contents."""
         permissions = [getattr(text, "__dict__", None) for _, text in self.files]
-        contents = ascii((self[:-1], permissions)).encode()
+        contents = ascii((self[: self._fields.index("digest")], permissions)).encode()
         return self._replace(digest=f"sha256:{hashlib.sha256(contents).hexdigest()}")
 
     def apply_defaults(self, config: ContainerConfig) -> ContainerConfig:

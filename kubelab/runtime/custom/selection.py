@@ -7,6 +7,7 @@ import re
 from collections.abc import Callable
 from contextlib import suppress
 
+from kubelab.network.payloads import HttpRequest, HttpResponse
 from kubelab.runtime import images
 from kubelab.runtime.custom.described import DescribedServer
 from kubelab.runtime.custom.image import CustomImage
@@ -41,6 +42,25 @@ class StandIn(GenericProgram):
         return f"kubelab cannot run {command}, so a stand-in answers on the container's ports"
 
 
+class WithheldApp(StandIn):
+    """Answers in place of a Python app that the user has not allowed to run."""
+
+    # A Job must not complete without having run.
+    stays = True
+
+    def describe(self, process: Process) -> str:
+        return (
+            f"kubelab: a stand-in runs in place of the Python app in {process.config.image}. To run "
+            "the app, open the cluster's file with allow_code=True."
+        )
+
+    def request(self, process: Process, port: int, protocol: str, payload: object) -> object:
+        text = f"{self.describe(process)}\n"
+        if not isinstance(payload, HttpRequest):
+            return text
+        return HttpResponse(200, text, (("Server", "kubelab-stand-in"),), tls=payload.tls)
+
+
 def program_for(
     process: Process, argv: tuple[str, ...], directory: str, env: dict[str, str]
 ) -> Program | None:
@@ -55,7 +75,7 @@ def program_for(
         return DescribedServer(image.description, tuple(port for port, _ in image.ports), tag)
     kind, command = _classify_command(image, argv, directory, process.files.text)
     if kind == "python" and not image.runs_python:
-        return StandIn()
+        return WithheldApp() if image.needs_consent else StandIn()
     if kind == "python":
         # Imported here because it loads many standard modules that most clusters never need.
         from kubelab.runtime.pyapp.program import PythonApp

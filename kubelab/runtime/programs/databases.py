@@ -234,16 +234,20 @@ class Redis(TcpServer):
 
     def start(self, process: Process) -> None:
         self._load_settings(process)
-        saved = process.files.text(f"{process.working_dir}/{DUMP_FILE}")
-        self.held = json.loads(saved) if saved else {}
-        self.deadlines = self.held.pop(DEADLINES, {})
+        self.load_keys(process.files.text(f"{process.working_dir}/{DUMP_FILE}") or "")
         super().start(process)
 
     def signal(self, process: Process, name: str) -> None:
         if name == "SIGTERM" and self.held and not process.config.read_only_root:
-            saved = {**self.held, DEADLINES: self.deadlines} if self.deadlines else self.held
-            process.files.write(f"{process.working_dir}/{DUMP_FILE}", json.dumps(saved))
+            process.files.write(f"{process.working_dir}/{DUMP_FILE}", self.dump_keys())
         super().signal(process, name)
+
+    def dump_keys(self) -> str:
+        return json.dumps({**self.held, DEADLINES: self.deadlines} if self.deadlines else self.held)
+
+    def load_keys(self, dump: str) -> None:
+        self.held = json.loads(dump) if dump else {}
+        self.deadlines = self.held.pop(DEADLINES, {})
 
     def _load_settings(self, process: Process) -> None:
         """Read the configuration file and the options on the server's command line."""

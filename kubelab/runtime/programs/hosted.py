@@ -24,6 +24,8 @@ class HostedProgram(Server):
     def __init__(self, begin: Callable[[Process], str]) -> None:
         self.begin_component = begin
         self.component = ""
+        # Whether the container comes from a saved cluster, in which it had completed its startup.
+        self.was_serving = False
 
     def start(self, process: Process) -> None:
         self.component = self.begin_component(process)

@@ -1,0 +1,58 @@
+"""Saves and restores what the components of the data plane last heard from the API server.
+
+kube-proxy's rules, CoreDNS's records and an Ingress controller's routes all follow from their
+informer caches. Filling those caches directly keeps traffic flowing in a cluster whose control
+plane is down, and keeps stale rules stale. Only the caches that differ from etcd are saved.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Mapping
+
+from kubelab.api.objects import Obj, key_of, name_of
+from kubelab.apiserver.storage.snapshot import Moment
+from kubelab.client.client import Client
+from kubelab.client.informer import Informer
+
+# The components that write a node's packet rules, which stay in the kernel when they stop.
+RULE_WRITERS = ("kube-proxy", "kube-network-policies")
+NAME_SELECTOR = "metadata.name="
+
+
+class StoredObjects:
+    """Answers informers' lists from the contents of etcd."""
+
+    def __init__(self, moment: Moment) -> None:
+        self._moment = moment
+        self._lists: dict[tuple[str, str], list[Obj]] = {}
+
+    def _list_for(self, informer: Informer) -> list[Obj]:
+        """Return the objects of an informer, or none if only the API server can select them."""
+        kind, selector = informer.kind, informer.selector
+        if selector and not selector.startswith(NAME_SELECTOR):
+            return []
+        key = (kind.prefix, informer.namespace)
+        if key not in self._lists:
+            head = {"apiVersion": kind.api_version, "kind": kind.kind}
+            objects = self._moment.list(kind, informer.namespace)
+            self._lists[key] = [Obj({**obj, **head}) for obj in objects]
+        name = selector.removeprefix(NAME_SELECTOR)
+        return [obj for obj in self._lists[key] if name in ("", name_of(obj))]
+
+    def find_stale_caches(self, client: Client) -> dict[str, tuple[Obj, ...]]:
+        return {
+            key: tuple(informer)
+            for key, informer in client.informers.items()
+            if informer.synced
+            and _get_versions(informer) != _get_versions(self._list_for(informer))
+        }
+
+    def fill_caches(self, client: Client, stale: Mapping[str, tuple[Obj, ...]]) -> None:
+        """Fill the informers of a component that has just started, including any that it adds."""
+        while waiting := [one for one in client.informers.values() if not one.synced]:
+            informer = waiting[0]
+            informer.preload(stale.get(informer.key, self._list_for(informer)))
+
+
+def _get_versions(objects: Iterable[Obj]) -> dict[str, str]:
+    return {key_of(obj): obj["metadata"].get("resourceVersion") for obj in objects}

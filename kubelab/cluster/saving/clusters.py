@@ -1,0 +1,168 @@
+"""Saves and opens a whole `Cluster`: its world, its loads, and its terminal with what that made."""
+
+from __future__ import annotations
+
+import os
+import sys
+from dataclasses import dataclass
+from pathlib import Path
+from typing import TYPE_CHECKING
+
+from kubelab import storage
+from kubelab.api import token_stamps
+from kubelab.api.errors import ApiError
+from kubelab.api.objects import EMPTY, freeze, thaw
+from kubelab.apiserver.schemas import strict
+from kubelab.cluster.cluster import Cluster
+from kubelab.cluster.saving import file, workstation
+from kubelab.cluster.saving.capture import WorldReader
+from kubelab.cluster.saving.restore import WorldRestorer
+from kubelab.cluster.saving.schema import SavedCluster, SavedFaults, SavedTerminal, SavedWorld
+from kubelab.imported.report import ImportReport
+from kubelab.runtime.cri import checkpoint
+from kubelab.sim import arguments
+from kubelab.sim.gc_pause import pause_gc
+from kubelab.sim.history import History
+from kubelab.sim.times import SECOND
+from kubelab.standins.workstation import MAX_CLUSTERS
+
+if TYPE_CHECKING:
+    from kubelab.terminal.computer import Computer
+
+# How long the components of an opened cluster get to connect to each other.
+STARTUP_SECONDS = 0.25
+
+
+@dataclass(frozen=True, repr=False)
+class SaveReport:
+    """The result of `Cluster.save`.
+
+    Attributes:
+        path: The file that was written.
+        not_saved: A description of each thing that the file cannot hold.
+    """
+
+    path: Path
+    not_saved: tuple[str, ...]
+
+    def __repr__(self) -> str:
+        lines = [f"Not saved: {text}." for text in self.not_saved]
+        return "\n".join([f"Saved the cluster to {self.path}.", *lines])
+
+
+def _to_path(path: storage.StrPath) -> Path:
+    if not isinstance(path, (str, os.PathLike)) or not os.fspath(path):
+        raise arguments.WrongType(f"path must be a file name such as 'lab.kubelab', got {path!r}")
+    return Path(path).expanduser()
+
+
+def save_cluster(cluster: Cluster, path: storage.StrPath) -> SaveReport:
+    target = _to_path(path)
+    if cluster.followed:
+        cluster = cluster.fork()
+    with cluster.lock:
+        world, reader = cluster.world, WorldReader(cluster.world)
+        losses, terminal = list(reader.iter_losses()), None
+        saved = reader.capture(cluster.imported.facts if cluster.imported else None)
+        if cluster._terminal is not None:
+            terminal = _capture_terminal(cluster._terminal._computer)
+            losses.append("the terminal's variables, aliases and running commands")
+        document = file.dump(SavedCluster(saved, freeze(cluster.kubeconfig), terminal))
+    if secret := token_stamps.SECRETS.get(world):
+        document = token_stamps.remove_stamps(document, secret, world.seed)
+    file.write(target, document)
+    return SaveReport(target, tuple(losses))
+
+
+def open_cluster(kind: type[Cluster], path: storage.StrPath, *, allow_code: bool) -> Cluster:
+    source = _to_path(path)
+    arguments.validate_flag(allow_code, "allow_code")
+    with pause_gc():
+        document = file.read(source)
+        saved, needs_consent = file.parse(source, document, SavedCluster, allow_code=allow_code)
+    with file.report_damage(source):
+        cluster = restore_cluster(saved.world, kind)
+        cluster.kubeconfig = thaw(saved.kubeconfig)
+        if saved.terminal is not None:
+            _restore_terminal(cluster, saved.terminal)
+    if needs_consent:
+        sys.stderr.write(
+            f"kubelab: {source} contains Python apps, and stand-ins run in their place. If you "
+            "trust the file, open it with allow_code=True.\n"
+        )
+    return cluster
+
+
+def restore_cluster(saved: SavedWorld, kind: type[Cluster] = Cluster) -> Cluster:
+    """Build a cluster from a saved world."""
+    with pause_gc():
+        restorer = WorldRestorer(saved)
+    cluster = kind.__new__(kind)
+    cluster._adopt(History(restorer.world))
+    if saved.imported:
+        cluster._report = ImportReport(saved.imported.summary, strict.decode_strict)
+    cluster._acts = cluster.act("you", "act", "open a saved cluster", EMPTY)
+    for verb, args in list(restorer.iter_faults()):
+        cluster.act("faults", verb, *args)
+    cluster.run(STARTUP_SECONDS, quick=False)
+    _restore_link_faults(cluster, saved.faults)
+    for load in saved.loads:
+        try:
+            cluster.load.start(**load._asdict())
+        except (ApiError, ValueError) as error:
+            # For example, its source pod was being deleted.
+            sys.stderr.write(f"kubelab: the load {load.name!r} could not be started: {error}\n")
+    cluster._acts = None
+    return cluster
+
+
+def _restore_link_faults(cluster: Cluster, faults: SavedFaults) -> None:
+    """Make links slow or lossy, now that the components have connected over them."""
+    for a, b, latency_ns in faults.latencies_ns:
+        if a in cluster.world.components and b in cluster.world.components:
+            cluster.faults.set_latency(a, b, latency_ns / SECOND)
+    for sender, target, (loss, duplication, jitter_ns) in faults.etcd_links:
+        cluster.faults.drop(sender, target, loss, duplicate=duplication, delay=jitter_ns / SECOND)
+    for member, rate in faults.etcd_clock_rates.items():
+        cluster.faults.set_clock(member, rate / 1000)
+    if faults.etcd_links or faults.etcd_clock_rates:
+        # These reach their members by message.
+        cluster.run(0.001)
+
+
+def _capture_terminal(computer: Computer) -> SavedTerminal:
+    tools = computer.workstation
+    clusters = tuple(
+        (
+            workstation.capture_profile(local),
+            None if local.cluster is computer.home else WorldReader(local.cluster.world).capture(),
+        )
+        for local in tools.clusters.values()
+    )
+    return SavedTerminal(
+        checkpoint.capture_files(computer.process),
+        computer.shell.directory,
+        tuple(computer.history),
+        freeze(computer.kubeconfig),
+        computer.synced_kubeconfig[0],
+        workstation.capture_docker(tools),
+        clusters,
+    )
+
+
+def _restore_terminal(cluster: Cluster, saved: SavedTerminal) -> None:
+    if len(saved.clusters) > MAX_CLUSTERS:
+        raise ValueError(f"its terminal has more than {MAX_CLUSTERS} clusters")
+    computer = cluster.terminal_session._computer
+    checkpoint.restore_files(computer.process, saved.files)
+    computer.shell.variables["PWD"] = saved.directory
+    computer.history, computer.kubeconfig = list(saved.history), thaw(saved.kubeconfig)
+    computer.synced_kubeconfig = (saved.synced_kubeconfig_text, None)
+    tools = computer.workstation
+    tools.clusters = {}
+    for profile, world in saved.clusters:
+        local = workstation.restore_profile(profile, restore_cluster(world) if world else cluster)
+        tools.clusters[local.context] = local
+    workstation.restore_docker(tools, saved.docker)
+    if tools.current is not None:
+        computer.switch_cluster(tools.current.cluster)

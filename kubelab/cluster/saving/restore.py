@@ -1,0 +1,240 @@
+"""Brings a saved world back to life.
+
+The programs in containers have lost their memory, and many need some time before they serve
+requests. They therefore get a head start: the clock is set back, and they run on their machines
+while the control plane and the kubelets are still stopped. When the clock reaches the time of
+saving, whatever they wrote is replaced with the saved files and logs. Then the other components
+start, find everything as the API describes it, and have nothing to repair.
+
+None of this is recorded. The first event of the trace is the user's opening of the file.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Iterator
+from typing import NamedTuple
+
+from kubelab.api.objects import name_of
+from kubelab.apiserver.storage.snapshot import Moment
+from kubelab.client.client import Client
+from kubelab.client.leaderelection import Candidate
+from kubelab.cluster.faults import NODE_ROLES, SHARED, get_static_pod_host
+from kubelab.cluster.saving.assembly import assemble_world, list_own_machines
+from kubelab.cluster.saving.caches import RULE_WRITERS, StoredObjects
+from kubelab.cluster.saving.schema import SavedMachine, SavedWorld
+from kubelab.kubeadm.processes import COMPONENTS as CONTROL_PLANE_PROGRAMS
+from kubelab.network.fabric import FABRIC
+from kubelab.runtime.cri import checkpoint
+from kubelab.runtime.cri.api import RUNNING
+from kubelab.runtime.cri.runtime_service import Runtime
+from kubelab.sim.kernel import World
+from kubelab.sim.links import get_role
+from kubelab.sim.times import SECOND
+from kubelab.sim.trace import Trace
+
+# The head start of a program, which is longer if it took longer to open its ports.
+HEAD_START_NS, MAX_HEAD_START_NS = 60 * SECOND, 3600 * SECOND
+# A program that exits during its head start, perhaps because its database is not up yet, is
+# started again after this long.
+RETRY_NS = 5 * SECOND
+# The components that a running program depends on.
+MACHINE_ROLES = ("network", "internet", "kernel", "runtime", "resolver", "tools", "door")
+
+
+class RunningContainer(NamedTuple):
+    runtime: Runtime
+    saved: checkpoint.SavedContainer
+
+    @property
+    def is_control_plane(self) -> bool:
+        slot, name = self.runtime.control_plane_slot, self.saved.config.name
+        return bool(slot) and name in CONTROL_PLANE_PROGRAMS
+
+
+class WorldRestorer:
+    """Builds the running `world` of a saved cluster. The caller then injects `iter_faults`."""
+
+    def __init__(self, saved: SavedWorld) -> None:
+        self.saved = saved
+        self.world: World = assemble_world(saved)
+        self._stopped = dict.fromkeys(saved.faults.stopped)
+        self._stored = StoredObjects(Moment(self.world.components["etcd-1"].store))
+        self._machines = {name_of(one.manifest): one for one in list_own_machines(saved)}
+        self._running = [
+            RunningContainer(self.world.components[f"runtime/{node}"], container)
+            for node, machine in self._machines.items()
+            if not self._is_off(node)
+            for container in machine.runtime.containers
+            if container.status.state == RUNNING
+        ]
+        apps = [one for one in self._running if not (one.saved.component or one.is_control_plane)]
+        self.world.now = min(map(self._get_start_ns, apps), default=saved.now_ns)
+        self._start_machines()
+        self._give_head_start(apps)
+        self._start_components()
+
+    def _is_off(self, node: str) -> bool:
+        return f"kernel/{node}" in self._stopped
+
+    def _get_start_ns(self, container: RunningContainer) -> int:
+        saved, now_ns = container.saved, self.saved.now_ns
+        head_start = min(max(HEAD_START_NS, saved.startup_ns + RETRY_NS), MAX_HEAD_START_NS)
+        return min(max(now_ns - head_start, saved.status.started_ns, self.world.epoch), now_ns)
+
+    def _advance(self, until_ns: int = 0) -> None:
+        """Handle the events up to a time, or those that are due now, without recording them.
+
+        Each one gets the ID 1, so that whatever follows from it is attributed to the first event.
+        """
+        world = self.world
+        until_ns = max(until_ns, world.now)
+        while world.is_due(until_ns):
+            world.step()
+            world.trace = Trace()
+        world.now = until_ns
+
+    def _start(self, names: Iterable[str]) -> None:
+        for name in list(names):
+            self.world.begin(name)
+        self._advance()
+
+    def _start_machines(self) -> None:
+        """Boot the machines with their disks, addresses, packet rules and DNS servers."""
+        parts = self.world.components
+        self._start(name for name in parts if get_role(name) in MACHINE_ROLES)
+        self._restore_disks()
+        for node, machine in self._machines.items():
+            kernel = parts[f"kernel/{node}"]
+            kernel.booted_ns = min(machine.booted_ns or self.world.now, self.saved.now_ns)
+            for address, cidr in zip(machine.addresses, (*machine.pod_cidrs, "", ""), strict=False):
+                kernel.configure(address, cidr)
+            checkpoint.restore_containers(parts[f"runtime/{node}"], machine.runtime)
+            if self._is_off(node):
+                for name in self._list_node_components(node):
+                    self.world.stop_component(name)
+                continue
+            kernel.install_kubelet_chains()
+            for name in (f"{role}/{node}" for role in RULE_WRITERS):
+                self._start([name])
+                self._fill_caches(name)
+                self.world.stop_component(name)
+        self._resume_components(
+            one
+            for one in self._running
+            if one.saved.component
+            and not (one.is_control_plane or get_role(one.saved.component) in RULE_WRITERS)
+        )
+
+    def _list_node_components(self, node: str) -> tuple[str, ...]:
+        names = (f"{role}/{node}" for role in NODE_ROLES)
+        return tuple(name for name in names if name in self.world.components)
+
+    def _restore_disks(self) -> None:
+        self.world.components[FABRIC].storage = checkpoint.copy_volumes(self.saved.network_volumes)
+        for node, machine in self._machines.items():
+            checkpoint.restore_disk(self.world.components[f"runtime/{node}"], machine.runtime)
+
+    def _fill_caches(self, name: str) -> None:
+        part, stale = self.world.components.get(name), self.saved.stale_caches.get(name, {})
+        if isinstance(part, Client) and not part.stopped and stale is not None:
+            self._stored.fill_caches(part, stale)
+            self._advance()
+
+    def _resume_components(self, containers: Iterable[RunningContainer]) -> None:
+        """Start, or start again, the components that run in containers."""
+        for container in containers:
+            checkpoint.resume_program(*container)
+            self._advance()
+            if not container.is_control_plane:
+                self._fill_caches(container.saved.component)
+
+    def _give_head_start(self, apps: list[RunningContainer]) -> None:
+        starts: dict[int, list[RunningContainer]] = {}
+        for app in apps:
+            starts.setdefault(self._get_start_ns(app), []).append(app)
+        while starts:
+            self._advance(due_ns := min(starts))
+            for app in starts.pop(due_ns):
+                process = app.runtime.containers[app.saved.status.id].process
+                if process is None or process.exited:
+                    checkpoint.resume_program(*app)
+                if due_ns < self.saved.now_ns:
+                    starts.setdefault(min(due_ns + RETRY_NS, self.saved.now_ns), []).append(app)
+        self._advance(self.saved.now_ns)
+
+    def _start_components(self) -> None:
+        world, saved, parts = self.world, self.saved, self.world.components
+        world.links.partition(*saved.faults.partition)
+        self._restore_disks()
+        self._resume_components(
+            one for one in self._running if one.saved.component or one.is_control_plane
+        )
+        for node, machine in self._machines.items():
+            for container in machine.runtime.containers:
+                checkpoint.restore_contents(parts[f"runtime/{node}"], container)
+        if SHARED in parts:
+            self._start_fleet()
+        names = [
+            name
+            for name, part in parts.items()
+            if part.stopped
+            and not (name in self._stopped or self._is_off(name.partition("/")[2]))
+            and not (get_role(name) == "systemd" or get_static_pod_host(world, name))
+        ]
+        self._start(names)
+        for name in names:
+            if get_role(name) in RULE_WRITERS:
+                self._fill_caches(name)
+        for node, machine in self._machines.items():
+            self._start_systemd(node, machine)
+        for name, identity in saved.identities.items():
+            if isinstance(part := parts.get(name), Candidate):
+                part.identity = identity
+        if saved.etcd.leader and not parts[saved.etcd.leader].stopped:
+            world.inject(saved.etcd.leader, "campaign_now", ())
+        self._advance()
+
+    def _start_fleet(self) -> None:
+        """Start the stand-in for the kubelets of a large or an imported cluster."""
+        self._start([SHARED])
+        fleet = self.world.components[SHARED]
+        for node in self.saved.hollow_nodes or ():
+            if node.host is not None:
+                fleet.hosts[name_of(node.manifest)] = node.host
+        self._fill_caches(SHARED)
+        for machine in self.saved.machines:
+            if (name := name_of(machine.manifest)) not in self._machines:
+                fleet.make(name)
+                if runtime := self.world.components.get(f"runtime/{name}"):
+                    checkpoint.restore_disk(runtime, machine.runtime)
+
+    def _start_systemd(self, node: str, machine: SavedMachine) -> None:
+        """Start systemd without the boot at which it would start a kubelet that was stopped."""
+        if machine.unit is not None and not self._is_off(node):
+            systemd = self.world.components[f"systemd/{node}"]
+            systemd.enabled = False
+            self._start([systemd.name])
+            systemd.enabled = machine.unit.is_enabled
+            systemd.unit = machine.unit.loaded_text or systemd.unit
+            if systemd.running:
+                systemd.load_certificates()
+
+    def iter_faults(self) -> Iterator[tuple[str, tuple[object, ...]]]:
+        """Yield the fault injector's messages that put the saved faults into effect and the trace."""
+        faults, parts = self.saved.faults, self.world.components
+        for machine in self.saved.machines:
+            if self._is_off(node := name_of(machine.manifest)):
+                yield "halt", (self._list_node_components(node), node)
+        for name in faults.stopped:
+            if name not in parts or self._is_off(name.partition("/")[2]):
+                continue
+            if name in faults.restarting:
+                yield "begin", ((name,),)
+            # Halting the component of a static pod would also remove its manifest.
+            elif not (parts[name].stopped and get_static_pod_host(self.world, name)):
+                yield "halt", ((name,),)
+        for node, seconds in faults.shutdowns.items():
+            yield "shut_down", (self._list_node_components(node), node, max(seconds, 0), 0)
+        if faults.partition:
+            groups = (tuple(name for name in group if name in parts) for group in faults.partition)
+            yield "partition", (tuple(groups),)

@@ -45,8 +45,13 @@ class TemporaryContext:
             writer.set_entry(data, "users", {"name": name, "user": user})
 
         self.path, self.name, owner = path, name, contexts.Owner("", name)
-        self.end = lambda: writer.edit(path, lambda data: contexts.remove(data, name, owner))
         writer.edit(path, add)
+
+    def end(self) -> None:
+        from kubelab.client.kubeconfig import contexts, writer
+
+        owner = contexts.Owner("", self.name)
+        writer.edit(self.path, lambda data: contexts.remove(data, self.name, owner))
 
 
 def add_kubeconfig_context(

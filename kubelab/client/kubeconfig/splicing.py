@@ -37,7 +37,7 @@ class _CannotSplice(Exception):
     """A value has to be replaced as a whole."""
 
 
-class _PositionLoader(yaml.SafeLoader):
+class _PositionLoader(yaml.SafeLoader):  # type: ignore[misc]
     """Gives an alias its own position in the text, instead of that of its anchor."""
 
     def compose_node(self, parent: yaml.Node | None, index: int) -> yaml.Node | None:

@@ -35,6 +35,8 @@ MAX_INPUT_LENGTH = 1_000_000
 MAX_OUTPUT_LENGTH = 1_000_000
 MAX_HISTORY = 1_000
 MAX_REPLAY_INPUTS, MAX_REPLAY_SECONDS = 10_000, 7 * 86_400
+# The longest time that a typed line waits for a remote program to react to the previous one.
+REMOTE_REPLY_NS = SECOND // 4
 # The limits of one command in a script, besides its timeout: how long it may run if it never ends
 # by itself, and how often it may wait.
 FOLLOW_SECONDS = 30
@@ -155,7 +157,25 @@ class TerminalSession:
     def feed(self, text: str) -> None:
         """Type one or more lines. Raises ValueError if the text is too long."""
         _split_lines(text)
+        self._await_remote_reply()
         self._handle_input("line", text)
+
+    def _await_remote_reply(self) -> None:
+        """Give a remote program a moment to react to the last line before the next is typed.
+
+        Two lines can arrive with no simulated time between them. If the first one is `exit`, the
+        second would be sent to a shell that no longer exists.
+        """
+        computer = self._computer
+
+        def has_replied() -> bool:
+            self._read_typed_lines()
+            remote = computer.remote
+            return remote is None or not remote.accepts_typeahead or remote.prompt is not None
+
+        with self._use_cluster():
+            if not has_replied():
+                computer.run_to(self.elapsed_ns + REMOTE_REPLY_NS, has_replied)
 
     def interrupt(self) -> None:
         """Press Ctrl-C."""

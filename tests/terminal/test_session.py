@@ -45,6 +45,24 @@ def test_exec_shows_the_pods_prompt_and_passes_on_ctrl_c(c):
     assert session.poll().prompt == PROMPT
 
 
+@pytest.mark.parametrize("leave", ["exit", "Ctrl-D"])
+@pytest.mark.parametrize(
+    "shell", ["k exec -it box -- sh", "k run -it --rm once --image=busybox -- sh", "ssh node-1"]
+)
+def test_a_line_typed_right_after_leaving_a_remote_shell_is_not_lost(c, shell, leave):
+    session = c.terminal_session
+    session.feed(shell)
+    session.advance(15)
+    assert session.poll().prompt not in (None, PROMPT)
+    if leave == "exit":
+        session.feed("exit")
+    else:
+        session.end_input()
+    session.feed("k edit deploy web")
+    session.advance(60)
+    assert "name: web" in session.poll().editor.text
+
+
 def test_kubectl_edit_reopens_the_editor_after_a_mistake(c):
     session = c.terminal_session
     text = type_line(session, "k edit deploy web").editor.text

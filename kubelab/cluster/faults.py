@@ -82,6 +82,9 @@ class FaultInjector(LinkFaultInjector):
         # The IDs of all events that stopped or started components, for the views.
         self.stops_and_starts: list[int] = []
 
+    def list_lasting_events(self) -> list[int]:
+        return self.stops_and_starts
+
     def partition(self, groups: tuple[tuple[str, ...], ...]) -> None:
         for group in groups:
             if SHARED in self.world.components and SHARED not in group:

@@ -11,6 +11,7 @@ real time as a suspend, because simulating a whole night would block all clients
 
 from __future__ import annotations
 
+import gc
 import math
 import sys
 import time
@@ -89,7 +90,7 @@ class Clock:
                 # At a speed that the computer cannot reach, each tick would outlast the last.
                 cluster.run(min(_skip_gap(cluster, passed) * speed, max(MAX_GAP_SECONDS, speed)))
             if self.server.keep_events is not None and not cluster.history.followed:
-                cluster.history.trim(self.server.keep_events)
+                _trim_history(cluster, self.server.keep_events)
 
     def _is_stuck(self) -> bool:
         """Count an error, and check whether errors keep occurring without time advancing."""
@@ -120,7 +121,13 @@ def follow_wall_clock(cluster: ClusterLike, passed: float) -> None:
         behind = time.time() - cluster.now.timestamp()
         speed = CATCH_UP_SPEED if behind > -MAX_LEAD_SECONDS else 1
         cluster.run(_skip_gap(cluster, max(behind, min(passed, WAKE_SECONDS) * speed)))
-        cluster.history.trim(KEEP_EVENTS)
+        _trim_history(cluster, KEEP_EVENTS)
+
+
+def _trim_history(cluster: ClusterLike, keep: int) -> None:
+    if cluster.history.trim(keep):
+        # Snapshots contain cycles, and the collector rarely runs by itself (`sim/gc_pause.py`).
+        gc.collect()
 
 
 def _skip_gap(cluster: ClusterLike, seconds: float) -> float:

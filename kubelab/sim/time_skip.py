@@ -277,10 +277,11 @@ class Clock(Component):
         """Let the components free their records up to an event that the history has discarded."""
         world = self.world
         world.trace.horizon, world.trace.firsts = event, {}
-        # A timer that was canceled after it had fired would otherwise be remembered forever.
-        queued = (entry[SEQ] for entry in (*world.work, *world.periodic))
-        for timer in world.cancelled.keys() - queued:
-            del world.cancelled[timer]
+        # A canceled timer stays queued until it is due, and is never forgotten if it had fired.
+        for heap in (world.work, world.periodic):
+            heap[:] = [entry for entry in heap if entry[SEQ] not in world.cancelled]
+            heapify(heap)
+        world.cancelled.clear()
         for component in self._list_started_components():
             component.discard_past(event, ns)
         world.background = True

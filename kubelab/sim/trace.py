@@ -151,7 +151,7 @@ class Trace(AppendOnlyLog[Event]):
     """All events so far."""
 
     CHUNK = 512
-    __slots__ = ("begins", "firsts", "freed", "horizon", "read", "start_ns")
+    __slots__ = ("begins", "firsts", "freed", "horizon", "lasting", "read", "start_ns")
 
     def __init__(self) -> None:
         super().__init__()
@@ -167,15 +167,18 @@ class Trace(AppendOnlyLog[Event]):
         # The number of chunks that were removed from the front, and the time of the first event.
         self.freed = 0
         self.start_ns = 0
+        # The events that can still be read after they have been discarded, by ID.
+        self.lasting: dict[int, Event] = {}
 
     def fork(self) -> Trace:
         twin = super().fork()
         twin.begins, twin.horizon = self.begins, self.horizon
-        twin.freed, twin.start_ns = self.freed, self.start_ns
+        twin.freed, twin.start_ns, twin.lasting = self.freed, self.start_ns, self.lasting
         return twin
 
-    def discard(self, count: int, unneeded: int) -> None:
-        """Discard the first `count` events, and free the first `unneeded`, which no replay reads."""
+    def discard(self, count: int, unneeded: int, lasting: Iterable[int]) -> None:
+        """Discard the first `count` events, and free the `unneeded` ones that no replay reads."""
+        self.lasting = {number: self[number - 1] for number in lasting if number}
         self.start_ns, self.begins = self[0].ns, count
         del self.chunks[: unneeded // self.CHUNK - self.freed]
         self.freed, self.read = unneeded // self.CHUNK, {}
@@ -192,7 +195,8 @@ class Trace(AppendOnlyLog[Event]):
         if isinstance(index, slice):
             return Events(self[at] for at in range(self.size)[index] if at >= self.begins)
         if self.begins and -self.size <= index < self.size and index % self.size < self.begins:
-            return self.build_placeholder(index % self.size + 1)
+            number = index % self.size + 1
+            return self.lasting.get(number) or self.build_placeholder(number)
         return AppendOnlyLog.__getitem__(self, index)
 
     def iter_from(self, start: int) -> Iterator[Event]:

@@ -299,7 +299,7 @@ def series(
         title += f" ({state} only)"
     if not len(cluster.trace):
         return Series(title, unit, [], {})
-    only, start = PodFilter(namespace, system, state), cluster.trace[0].ns
+    only, start = PodFilter(namespace, system, state), cluster.trace[cluster.trace.begins].ns
     seconds, lines = sample_history(cluster, partial(count, by=by, only=only), 0, start, moments)
     if by:
         return Series(title, unit, seconds, dict(sorted(lines.items())))
@@ -334,7 +334,7 @@ def sample_history(
     size, span = len(trace), span or max(cluster.world.now - start, 1)
     seconds: list[float] = []
     lines: dict[str, list[float]] = {}
-    at, counted_at = event, -1
+    at, counted_at = max(event, trace.begins), -1
     counts: dict[str, float] = {}
     for number in range(moments + 1):
         ns = start + span * number // moments

@@ -36,13 +36,15 @@ def story(cluster: ClusterLike, *, lines: int = 8, since_event: int = 0, about: 
     """
     trace = cluster.trace
     paragraphs: list[list[Any]] = []
-    events_since = (trace[index] for index in range(since_event, len(trace)))
+    events_since = (trace[index] for index in range(max(since_event, trace.begins), len(trace)))
     for event in cluster.why(about) if about is not None else events_since:
         if is_user_action(event):
             paragraphs.append([event])
         elif paragraphs and is_decision(event):
             paragraphs[-1].append(event)
     if not paragraphs:
+        if trace.begins:
+            return "Your earlier actions were discarded from the history to save memory."
         return "You have done nothing yet."
     start = trace[0].ns
     return "\n\n".join(

@@ -106,7 +106,9 @@ def _advance_to_time(cluster: ClusterLike, ns: int) -> tuple[ClusterLike, int]:
         cluster = _COPIES[cluster][1]
         cluster.run(max(ns - cluster.world.now, 0) / SECOND)
     trace = cluster.trace
-    return cluster, max(bisect_right(range(len(trace)), ns, key=lambda at: trace[at].ns), 1)
+    return cluster, max(
+        bisect_right(range(len(trace)), ns, key=lambda at: trace[at].ns), trace.begins + 1
+    )
 
 
 def _read_cells(cluster: ClusterLike, event: int, side: str) -> dict[tuple[str, str], Cell]:

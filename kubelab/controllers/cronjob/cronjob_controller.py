@@ -163,6 +163,8 @@ class CronJobController(Controller):
                 break
             moment = due = next_time
             missed += 1
+            if missed == MAX_MISSED_SCHEDULES + 1 and isinstance(schedule, cron.Schedule):
+                moment = _skip_missed_times(schedule, moment, now)
         if missed > MAX_MISSED_SCHEDULES:
             self.recorder.event(owner, "Warning", "TooManyMissedTimes", TOO_MANY_TEXT)
         return due
@@ -258,6 +260,17 @@ class CronJobController(Controller):
 def _schedule_fields(owner: Obj) -> tuple[str, str | None]:
     """Return the schedule and time zone of a CronJob."""
     return owner["spec"]["schedule"], owner["spec"].get("timeZone")
+
+
+def _skip_missed_times(schedule: cron.Schedule, since: datetime, now: datetime) -> datetime:
+    """Return a time shortly before the last missed run, without visiting all the earlier ones."""
+    span_ns = 60 * SECOND
+    while to_ns(now) - span_ns > to_ns(since):
+        start = to_datetime(to_ns(now) - span_ns).astimezone(now.tzinfo)
+        if (next_time := schedule.next_after(start)) is not None and next_time <= now:
+            return start
+        span_ns *= 2
+    return since
 
 
 def _parse_schedule(

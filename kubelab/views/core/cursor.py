@@ -67,6 +67,11 @@ class Stops:
             self.matters = self.make()
         if size - self.seen > MAX_SCANNED_EVENTS:
             self.seen = self.begins = size - MAX_SCANNED_EVENTS
+        if self.ids and self.ids[0] <= trace.begins:
+            count = bisect_right(self.ids, trace.begins)
+            del self.ids[:count], self.actors[:count]
+            self.landings.clear()
+        del self.marks[: bisect_left(self.marks, trace.begins)]
         matters = self.matters
         with pause_gc() if size - self.seen > GC_PAUSE_THRESHOLD else nullcontext():
             for event in trace.iter_from(self.seen):
@@ -115,12 +120,15 @@ class Index:
     def __init__(self, about: Callable[[Event], str]) -> None:
         self.about = about
         self.ids: dict[str, list[int]] = {}
+        self.begins = 0
         self.seen = 0
         self.newest: Event | None = None
 
     def update(self, trace: Any) -> Index:
         """Index the events that were added since the last call, or start over after a rewind."""
         size, about = len(trace), self.about
+        if self.begins != trace.begins:
+            self.ids, self.seen, self.begins = {}, 0, trace.begins
         if self.seen > size or (self.seen and trace[self.seen - 1] != self.newest):
             self.ids, self.seen = {}, 0
         for event in trace.iter_from(max(self.seen, size - MAX_SCANNED_EVENTS)):

@@ -379,7 +379,9 @@ class Navigation:
         previous = self.before()
         if previous is None:
             self.alert = "This is the first step in this view."
-            if self.stops.begins:
+            if self.cluster.trace.begins > self.stops.begins:
+                self.alert = "Earlier steps were discarded to save memory."
+            elif self.stops.begins:
                 self.alert = (
                     f"Views cover only the last {MAX_SCANNED_EVENTS:,} events. "
                     f"Use c.at(event=…) to inspect an earlier state."
@@ -435,7 +437,7 @@ class Navigation:
     def _find_previous_step(self, focus: int) -> tuple[int, int]:
         """Return the moment before a stop's step, and the stop that was shown at that moment."""
         if not focus:
-            return 0, 0
+            return self.cluster.trace.begins, 0
         last = self.stops.find_last_stop(focus - 1)
         return (self.moment(last), last) if last else (focus - 1, 0)
 
@@ -450,7 +452,9 @@ class Navigation:
         latest = min(self.cursor.event, len(self.cluster.trace))
         # An action may be the very last event. It counts unless the view has just gone to it.
         includes_latest = latest == len(self.cluster.trace) and latest != self._last_action_shown
-        for event in range(latest if includes_latest else latest - 1, 0, -1):
+        for event in range(
+            latest if includes_latest else latest - 1, self.cluster.trace.begins, -1
+        ):
             if self._is_own_action(event):
                 self._last_action_shown = event
                 self._jump(event)
@@ -470,6 +474,8 @@ class Navigation:
     def _jump(self, event: int) -> None:
         if not 1 <= require_integer(event) <= len(self.cluster.trace):
             raise Misuse(f"there is no event {event}; the last one is {len(self.cluster.trace)}")
+        if event <= (begins := self.cluster.trace.begins):
+            raise Misuse(f"event {event} was discarded to save memory; the oldest is {begins + 1}")
         if self._waits_for_effects() and self.stops.find_last_stop(event) == event:
             self._move_to_stop(event)
             return
@@ -518,7 +524,8 @@ class Navigation:
     def follow(self, event: int | None) -> None:
         """Show the same moment as another view. None means the present."""
         size = len(self.cluster.trace)
-        self.cursor = self.get_cursor_at(size if event is None or event > size else event)
+        event = size if event is None or event > size else event
+        self.cursor = self.get_cursor_at(max(event, self.cluster.trace.begins))
 
     def beside(self, mover: Navigation) -> None:
         """Show the moment to which another view of the cluster has just moved."""
@@ -544,6 +551,12 @@ class Navigation:
             self.desk.event is None and not self.pinned and not self.is_present
         ):
             self.follow(None)
+        begins, cursor = self.cluster.trace.begins, self.cursor
+        if cursor.since < begins or 0 < (cursor.told or cursor.focus) <= begins:
+            # A served cluster has discarded the step that the view was showing.
+            self.follow(cursor.event)
+        if self.desk.since is not None:
+            self.desk.since = max(self.desk.since, begins)
 
     @property
     def stops(self) -> Stops:

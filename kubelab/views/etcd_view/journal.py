@@ -111,6 +111,8 @@ class Journal:
         self._open: dict[tuple[str, Any, bool], Watch] = {}
         self._applied: set[tuple[Any, ...]] = set()
         self._revision = self._compacted = 0
+        # The number of events that the trace had discarded when this journal was built.
+        self.begins = 0
 
     def update(self, trace: Any) -> None:
         """Index the events that were added since the last call."""
@@ -255,9 +257,11 @@ def get_journal(cluster: ClusterLike) -> Journal:
     if (
         journal is None
         or journal.seen > len(trace)
+        or journal.begins != trace.begins
         or (journal.seen and trace[journal.seen - 1] != journal.newest)
     ):
         journal = _JOURNALS[cluster] = Journal()
+        journal.begins = trace.begins
     if journal.seen < len(trace):
         journal.update(trace)
     return journal

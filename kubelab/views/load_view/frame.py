@@ -55,7 +55,7 @@ def build_frame(cluster: ClusterLike, cursor: Cursor, options: dict[str, Any]) -
         "varies": load.is_running and callable(load.spec.rps),
         "columns": [],
     }
-    if not seconds:
+    if not seconds or seconds[-1].event <= cluster.trace.begins:
         return data
     index = index_of(cluster, "load", _get_event_topic)
     start = seconds[0].time - 1

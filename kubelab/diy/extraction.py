@@ -18,6 +18,7 @@ import sys
 from collections.abc import Iterator
 from contextlib import suppress
 from types import FunctionType, ModuleType
+from typing import cast
 
 from kubelab.cluster.cluster import Cluster
 from kubelab.diy.mistakes import is_student_file
@@ -50,7 +51,7 @@ def _iter_own_functions(value: object) -> Iterator[FunctionType]:
         if isinstance(member, property):
             member = member.fget
         if inspect.getattr_static(member, "__wrapped__", None):
-            member = inspect.unwrap(member)
+            member = inspect.unwrap(cast(FunctionType, member))
         if isinstance(member, FunctionType):
             file = member.__code__.co_filename
             is_own = is_student_file(file) and "-packages" not in file and file != "<string>"
@@ -116,7 +117,7 @@ class _Collector:
         self.namespace = _find_namespace(root)
         self.open_namespaces = (*importers, self.namespace)
         cells = _list_cells(root, self.namespace)
-        split = {cell: split_cell(cell) for cell in set(cells)}
+        split = {cell: split_cell(cell) for cell in dict.fromkeys(cells)}
         self.statements = [statement for cell in cells for statement in split[cell]]
         self.end = len(self.statements)
         self.futures = {s.text for s in self.statements if s.text.startswith("from __future__ ")}
@@ -131,7 +132,7 @@ class _Collector:
         self._helpers: dict[tuple[int, bool], list[Statement]] = {}
 
     def render(self) -> str:
-        parts = {(at, ""): self.statements[at].text for at in self.selected} | self.generated
+        parts = {(at, ""): self.statements[at].text for at in sorted(self.selected)} | self.generated
         source, was_long = "".join(other.render() for other in self.others), True
         for _, text in sorted(parts.items()):
             is_long = "\n" in text

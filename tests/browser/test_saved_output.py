@@ -49,6 +49,9 @@ def position(lab):
         page.keyboard.press("Enter")
         page.locator(".kubelab-still", has_text=PRINTED).wait_for(state="attached")
         assert page.locator(".kubelab-still:visible").count() == 0
+        # Each kind of widget keeps its own style sheet.
+        for bar in (".kl-bar", ".kt-bar"):
+            assert page.locator(bar).first.evaluate("e => getComputedStyle(e).display") == "flex"
         lab.save(page)
         assert lab.failures(page) == []
     return last

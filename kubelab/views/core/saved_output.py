@@ -14,6 +14,7 @@ import uuid
 from collections import deque
 from collections.abc import Callable, Mapping
 from typing import Any
+from zlib import crc32
 
 from kubelab.views.core import page
 
@@ -58,6 +59,8 @@ def define_widget(module: str, css: str) -> Any:
             self.unobserve_all("pauses")
             super().close()
 
+    # anywidget keeps one style sheet per class name, so each kind of widget needs its own name.
+    Widget.__name__ = f"Widget{crc32(css.encode()):08x}"
     return Widget
 
 
@@ -94,7 +97,7 @@ class Still:
             # The outputs now differ from each other, so the next update cannot be skipped.
             self._published = {}
         self._display_ids.append(uuid.uuid4().hex)
-        display(still, raw=True, display_id=self._display_ids[-1])
+        display(still, raw=True, display_id=self._display_ids[-1])  # type: ignore[no-untyped-call]
         # A front end that skips the widget must not repeat what the still shows.
         return {"text/plain": "", "text/html": "<span></span>", **live}
 
@@ -106,7 +109,7 @@ class Still:
             return
         self._published = still
         for display_id in list(self._display_ids):
-            update_display(still, raw=True, display_id=display_id)
+            update_display(still, raw=True, display_id=display_id)  # type: ignore[no-untyped-call]
         self.widget.still = still
 
     def _build_bundle(self) -> Bundle:

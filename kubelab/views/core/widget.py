@@ -47,7 +47,7 @@ def show(view: View) -> dict[str, str]:
         view.live = LiveView(view, widget_type())
     _track_view(view.live)
     _install_cell_hook()
-    live = view.live
+    live: LiveView = view.live
     if live.still is None:
         live.still = Still(live.widget, lambda: still.render_bundle(live.state))
     else:

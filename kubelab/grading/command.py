@@ -203,7 +203,7 @@ def _build_outputs(
 def _write_outputs(outputs: dict[str, bytes], arguments: argparse.Namespace) -> None:
     inputs = [path.resolve() for path in (arguments.roster, arguments.gradebook) if path]
     for name, data in outputs.items():
-        path = arguments.output / name
+        path = arguments.output / submissions.encode_file_name(name)
         # The teacher may have entered the flagged marks into the last run's gradebook.
         is_precious = name == GRADEBOOK or path.resolve() in inputs
         if is_precious and path.is_file() and path.read_bytes() != data:

@@ -13,7 +13,7 @@ from collections.abc import Mapping
 
 from kubelab.grading.assignment import Assignment, GradingError
 from kubelab.grading.reports import format_points
-from kubelab.grading.roster import CANVAS_POINTS_ROW, Member, Roster, find_maximum_column
+from kubelab.grading.roster import Member, Roster, find_maximum_column, is_points_row
 from kubelab.grading.sheets import get_cell, normalize_heading
 
 # Canvas writes `Week 3 (55)`, and Moodle's course gradebook writes `Assignment: Week 3 (Real)`.
@@ -28,6 +28,8 @@ class Gradebook:
 
     def __init__(self, roster: Roster, assignment: Assignment, heading: str | None) -> None:
         self.sheet, self.lms = roster.sheet, roster.lms
+        if not roster.members:
+            raise GradingError(f"{self.sheet.path} lists no students; export the gradebook again")
         self.column = self._choose_column(heading, assignment.title)
         self.possible = sum(item.points for item in assignment.items)
         text = self._find_maximum()
@@ -38,13 +40,15 @@ class Gradebook:
         if match is None:
             raise GradingError(f"{self.sheet.path}: the maximum grade {text!r} is not a number")
         whole = re.sub(r"\D", "", match[1])
-        self.maximum = float(f"{whole}.{match[3] or 0}") or self.possible
+        self.maximum = float(f"{whole}.{match[3] or 0}")
         self.decimal_separator = match[2] or "."
 
     def describe(self) -> str:
         """Say where the marks go, and on which scale."""
-        heading, maximum = self.sheet.header[self.column].strip(), format_points(self.maximum)
-        return f"Marks go into the gradebook's column {heading!r}, out of {maximum}."
+        where = f"Marks go into the gradebook's column {self.sheet.header[self.column].strip()!r}"
+        if self.maximum:
+            return f"{where}, scaled to its maximum of {format_points(self.maximum)}."
+        return f"{where}. It states no maximum, so they are out of {format_points(self.possible)}."
 
     def fill_in(self, points: Mapping[Member, float]) -> bytes:
         """Return the file with these students' marks. All other cells stay as they are."""
@@ -53,7 +57,7 @@ class Gradebook:
             row = rows[member.line]
             row += [""] * (len(self.sheet.header) - len(row))
             if get_cell(row, self.column).upper() not in EXEMPT:
-                mark = format_points(earned / self.possible * self.maximum)
+                mark = format_points(earned / self.possible * (self.maximum or self.possible))
                 row[self.column] = mark.replace(".", self.decimal_separator)
         text = io.StringIO()
         # Canvas accepts only commas and semicolons.
@@ -95,8 +99,5 @@ class Gradebook:
             column = sheet.find_column("maximum grade")
             if column is None and sheet.find_column("grade") is None:
                 column = find_maximum_column(sheet)
-            return next((get_cell(row, column) for row in sheet.rows.values()), "")
-        for row in sheet.rows.values():
-            if any(cell.strip().lower() == CANVAS_POINTS_ROW for cell in row):
-                return get_cell(row, self.column)
-        return ""
+            return max(get_cell(row, column) for row in sheet.rows.values())
+        return get_cell(next(filter(is_points_row, sheet.rows.values()), []), self.column)

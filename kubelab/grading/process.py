@@ -17,7 +17,7 @@ from kubelab.grading.handins import COURSE, HandIn, plan_hand_ins
 from kubelab.grading.job import Job
 from kubelab.grading.results import Outcome, StudentResult, choose_best_marks, flag_item
 from kubelab.grading.students import Student
-from kubelab.grading.submissions import Files, add_without_replacing
+from kubelab.grading.submissions import Files, add_without_replacing, encode_file_name
 from kubelab.learn.student import SEED_VARIABLE
 
 PACKAGE = Path(__file__).resolve().parents[1]
@@ -46,7 +46,7 @@ class Grader:
         files: Files = {}
         for submission in student.submissions:
             for name, path in submission.files.items():
-                add_without_replacing(files, name, path)
+                add_without_replacing(files, encode_file_name(name), path)
         hand_ins, (marks, notes, _) = plan_hand_ins(files, self.items)
         problems = [problem for one in student.submissions for problem in one.problems]
         if not files and not problems:

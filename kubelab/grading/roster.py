@@ -27,7 +27,6 @@ SEEDS = ("seed", "seeds", "student seed")
 HEADINGS = set(map(normalize_heading, NAMES + FIRST_NAMES + LAST_NAMES + ACCOUNTS + NUMBERS))
 # A spreadsheet may show 17 as 17.0 or 17,00. It is unclear whether 17.000 means 17 or 17000.
 SEED = re.compile(r"['+]?(\d{1,18})(?:[.,]00?)?")
-CANVAS_POINTS_ROW = "points possible"
 MOODLE_PARTICIPANT = re.compile(r"\D+(\d+)")
 MOODLE_NUMBER = re.compile(r"\d+[.,]\d+")
 MIN_MOODLE_COLUMNS = 6
@@ -92,7 +91,7 @@ class Roster:
             others = [n for n, heading in enumerate(sheet.header) if heading.strip() and n != seed]
         for line, row in sheet.rows.items():
             lms_id = re.sub(r"^\D+|[.,]0{1,2}$|\D", "", get_cell(row, id_column))
-            if (self.lms and not lms_id) or get_cell(row, full).lower() == CANVAS_POINTS_ROW:
+            if self.lms and not lms_id:
                 continue
             names = [get_cell(row, full), f"{get_cell(row, first)} {get_cell(row, last)}".strip()]
             names += [get_cell(row, column) for column in others]
@@ -111,6 +110,11 @@ class Roster:
             if aliases:
                 number = int(match[1]) if match else None
                 yield Member(line, aliases[0], aliases, number, lms_id, get_cell(row, group))
+
+
+def is_points_row(row: list[str]) -> bool:
+    """Recognize the row in which Canvas lists the maximum of each assignment."""
+    return "pointspossible" in map(normalize_heading, row)
 
 
 def _score_header(row: list[str]) -> int:
@@ -134,15 +138,14 @@ def _identify_lms(sheet: Sheet) -> Literal["Canvas", "Moodle", ""]:
     def has(*headings: str) -> bool:
         return sheet.find_column(*headings) is not None
 
-    cells = (cell.strip().lower() for row in sheet.rows.values() for cell in row)
-    if has("id") and (has("sis login id") or CANVAS_POINTS_ROW in cells):
+    if has("id") and (has("sis login id") or any(map(is_points_row, sheet.rows.values()))):
         return "Canvas"
     if has("identifier") and has("grade"):
         return "Moodle"
     # Moodle translates the headings, but the order of the columns stays the same.
     is_translated = (
         len(sheet.header) >= MIN_MOODLE_COLUMNS
-        and normalize_heading(sheet.header[0]) not in HEADINGS - {"id"}
+        and not has(*NAMES, *FIRST_NAMES, *LAST_NAMES)
         and all(MOODLE_PARTICIPANT.fullmatch(row[0]) for row in sheet.rows.values())
         and find_maximum_column(sheet) is not None
     )

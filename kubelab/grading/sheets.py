@@ -47,7 +47,7 @@ def normalize_heading(text: str) -> str:
 
 def get_cell(row: list[str], column: int | None) -> str:
     """Return a cell's text, without the `="…"` that protects text from a spreadsheet."""
-    text = row[column].strip() if column is not None and column < len(row) else ""
+    text = " ".join(row[column].split()) if column is not None and column < len(row) else ""
     return text[2:-1] if text.startswith('="') and text.endswith('"') else text
 
 

@@ -41,9 +41,9 @@ def match_students(
     students = sorted([*listed.values(), *unlisted], key=lambda one: fold_name(one.name))
     for student in students:
         student.may_be_unmatched = bool(unlisted) and not student.submissions
-        if seeds is not None and student.member is not None:
+        if roster and seeds and student.member:
             member = student.member
-            student.seed = member.seed if seeds is roster else _find_seed(member, seeds)
+            student.seed = member.seed if seeds is roster else _find_seed(member, roster, seeds)
             if student.seed is None and student.submissions:
                 student.warnings.append(f"{seeds.sheet.path.name} has no seed for this name.")
         if student.seed is None:
@@ -81,10 +81,12 @@ def _explain_mismatch(submission: Submission, roster: Roster) -> str:
     return "This name is not in the roster."
 
 
-def _find_seed(member: Member, seeds: Roster) -> int | None:
-    """Look up a gradebook's student in a separate roster, by any of their names."""
-    matches = [seeds.find(alias) for alias in member.aliases if alias != member.lms_id]
-    matches.append(seeds.find(member.name, member.lms_id))
+def _find_seed(member: Member, gradebook: Roster, seeds: Roster) -> int | None:
+    """Look up a gradebook's student in a separate roster, by the names that only they have."""
+    names = [name for name in member.aliases if gradebook.find_exactly(name) == [member]]
+    matches = [seeds.find(name) for name in names if name != member.lms_id]
+    numbered = seeds.find(member.name, member.lms_id)
+    matches.append([one for one in numbered if member.lms_id in one.aliases])
     candidates = {match[0].seed for match in matches if len(match) == 1}
     return candidates.pop() if len(candidates) == 1 else None
 

@@ -50,7 +50,8 @@ def list_files(source: Path, scratch: Path, excluded: Sequence[Path]) -> Files:
     """
     try:
         if not (source.is_file() and archives.is_archive(source.name)):
-            return dict(_walk(source, {os.path.realpath(path) for path in excluded}))
+            entries = _walk(source, {os.path.realpath(path) for path in excluded})
+            return {os.fsencode(name).decode(errors="surrogateescape"): p for name, p in entries}
         files = _unpack(source.name, source, scratch, (MAX_EXPORT_BYTES, MAX_EXPORT_FILES))
     except OSError as error:
         raise GradingError(
@@ -152,6 +153,11 @@ def _add_file(submission: Submission, name: str, path: Path, scratch: Path, dept
     except (DownloadError, ValueError) as error:
         if f"{error}." not in submission.problems:
             submission.problems.append(f"{error}.")
+
+
+def encode_file_name(name: str) -> str:
+    """Return a name that is stored as UTF-8, even if the locale has another encoding."""
+    return os.fsdecode(name.encode(errors="surrogateescape"))
 
 
 def add_without_replacing(files: Files, name: str, path: Path) -> None:

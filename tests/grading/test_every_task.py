@@ -5,14 +5,17 @@ By default, only a few tasks are graded. Set KUBELAB_EVERY=1 to grade all of the
 
 from __future__ import annotations
 
+import gc
+import itertools
 import os
 import re
 from pathlib import Path
+from types import SimpleNamespace
 
 import pytest
 
 from kubelab import learn
-from kubelab.practice import attempts, helm, packs
+from kubelab.practice import attempts, checks, helm, packs
 from kubelab.practice.items import QUESTION
 from kubelab.practice.runner import Runner
 from kubelab.practice.stage import Stage
@@ -51,6 +54,28 @@ def reuse_setups(monkeypatch):
         return Runner(cluster.fork(), stage.item)
 
     monkeypatch.setattr(Stage, "_set_up", fork_setup)
+
+
+@pytest.fixture(autouse=True)
+def reuse_checks(monkeypatch):
+    """Check identical clusters once. A cluster is determined by its inputs and its time."""
+    runs = {}
+
+    def iter_checks(runner, before):
+        cluster = runner.cluster
+        inputs = runner.item, runner.answer, runner.cause, list(cluster.history.inputs)
+        key = repr(inputs), cluster.world.seed, cluster.world.now, len(cluster.trace)
+        runs[key], results = itertools.tee(runs.get(key) or original(runner, before))
+        return results
+
+    original = checks.iter_checks
+    monkeypatch.setattr("kubelab.grading.checks.iter_checks", iter_checks)
+    monkeypatch.setattr("kubelab.learn.pack_items.checks", SimpleNamespace(iter_checks=iter_checks))
+    # The default threshold makes the collector scan the forks of a cluster again and again.
+    thresholds = gc.get_threshold()
+    gc.set_threshold(200_000, 2, 5)
+    yield
+    gc.set_threshold(*thresholds)
 
 
 def make_manifest(item, seed, script):
@@ -98,8 +123,8 @@ def make_hand_ins(item, seed, script, folder):
     return files
 
 
-@pytest.mark.parametrize("seed", SEEDS)
 @pytest.mark.parametrize("task", TASKS)
+@pytest.mark.parametrize("seed", SEEDS)
 def test_only_the_solution_earns_marks(tmp_path, task, seed):
     item = packs.load_item(*packs.resolve_location(task), seed)
     if item.needs_helm and (reason := helm.explain_unavailable()):

@@ -127,6 +127,14 @@ def test_other_moodle_tables(book, mark):
     assert read_gradebook() == book.format(mark)
 
 
+def test_namesakes_do_not_share_a_seed(capsys):
+    export = {"Sam Lee_502_assignsubmission_file/a.yaml": make_config_map(17)}
+    tables = {"book.csv": MOODLE.format("", "", ""), "seeds.csv": "Sam Lee,42"}
+    assert run(export, tables, "--gradebook", "book.csv", "--roster", "seeds.csv") == 0
+    assert read_gradebook() == tables["book.csv"]
+    assert "Sam Lee (502): seeds.csv has no seed" in capsys.readouterr().err
+
+
 def test_second_run_keeps_marks_that_were_entered_by_hand():
     edited = MOODLE.format(55, "", "")
     tables = {"book.csv": MOODLE.format("", "", ""), "grades/gradebook.csv": edited}

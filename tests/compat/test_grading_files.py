@@ -1,0 +1,27 @@
+"""An assignment, a roster, a pack and links from release 9db6b6d, with the grades that it gave."""
+
+from pathlib import Path
+
+import pytest
+
+from kubelab.cli.main import main
+from kubelab.practice import packs, selftest
+from tests.grading.hand_ins import read_grades
+
+FOLDER = Path(__file__).parent / "9db6b6d" / "grading"
+
+
+@pytest.mark.native
+@pytest.mark.slow
+def test_the_class_gets_the_same_grades(tmp_path):
+    """One link types a generated pod name. The wrong one is flagged if it replays differently."""
+    arguments = FOLDER / "assignment.yaml", FOLDER / "hand-ins", "--output", tmp_path
+    assert main(["grade", *map(str, arguments)]) == 0
+    recorded = read_grades(FOLDER)
+    assert read_grades(tmp_path) == {name: row | {"review": ""} for name, row in recorded.items()}
+
+
+def test_the_pack_passes_its_self_test():
+    pack = packs.read_pack(FOLDER / "week3")
+    assert (pack.title, pack.order, pack.domains["basics"].weight) == ("Week 3", ("label",), 2)
+    assert selftest.check_item(pack, "label", [17]).problems == []

@@ -24,7 +24,7 @@ def describe_files(files):
 
 
 def stored_state(cluster):
-    """Describe etcd, the disks, the images and the containers, without using the code that saves."""
+    """Describe etcd, the disks, the images and the containers, independently of `save`."""
     parts = dict(cluster.world.components.peek_items())
     stores = [part.store for name, part in parts.items() if name.startswith("etcd-")]
     state = dict(max(stores, key=lambda store: store.revision).latest)

@@ -12,7 +12,7 @@ from collections.abc import Iterable
 from typing import TYPE_CHECKING, Any
 
 from kubelab.api.objects import Arr, Obj
-from kubelab.etcd.records import KeyValue
+from kubelab.cluster.saving.schema import SavedKey
 from kubelab.network.fabric import LoadBalancer
 from kubelab.network.interfaces import HostPort
 from kubelab.runtime.cri import api
@@ -25,7 +25,7 @@ from kubelab.standins.local_cluster import PortMapping
 VALUE_CLASSES: dict[str, type] = {
     "sim.tree.Obj": Obj,
     "sim.tree.Arr": Arr,
-    "etcd.records.KeyValue": KeyValue,
+    "etcd.records.KeyValue": SavedKey,
     "network.fabric.LoadBalancer": LoadBalancer,
     "network.interfaces.HostPort": HostPort,
     "runtime.cri.api.ContainerConfig": api.ContainerConfig,

@@ -265,7 +265,7 @@ class WorldReader:
                     yield f"the rate function of the load {load.name}; it keeps its current rate"
         if sorted(self.member.raft.members) != sorted(one.name for one in self._list(Member)):
             yield "the changes to etcd's membership"
-        if self._list(ImportedNodes) and self._list(Kubelet):
+        if isinstance(self.parts.get(SHARED), ImportedNodes) and self._list(Kubelet):
             yield "the logs of containers on imported nodes, and their files outside volumes"
         pods = {
             container.pod: None

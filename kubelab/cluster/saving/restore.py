@@ -220,7 +220,7 @@ class WorldRestorer:
                 systemd.load_certificates()
 
     def iter_faults(self) -> Iterator[tuple[str, tuple[object, ...]]]:
-        """Yield the fault injector's messages that put the saved faults into effect and the trace."""
+        """Yield the fault injector's messages that apply and record the saved faults."""
         faults, parts = self.saved.faults, self.world.components
         for machine in self.saved.machines:
             if self._is_off(node := name_of(machine.manifest)):

@@ -1,4 +1,4 @@
-"""The contents of a cluster file: what would survive on real machines, and the simulator's settings.
+"""The contents of a cluster file: what would survive on real machines, and the settings.
 
 The field names of these records, and of the records that they contain, are the file format. A test
 pins them. Changing one requires a new `file.FORMAT` and a migration, which for an added field is
@@ -21,6 +21,8 @@ from kubelab.runtime.cri.api import ImageStatus
 from kubelab.runtime.cri.checkpoint import SavedFiles, SavedRuntime
 from kubelab.runtime.custom.image import CustomImage
 from kubelab.standins.local_cluster import PortMapping
+
+SavedKey = KeyValue
 
 
 class SavedOptions(NamedTuple):
@@ -45,7 +47,7 @@ class SavedEtcd(NamedTuple):
     """
 
     revision: int
-    keys: tuple[KeyValue, ...]
+    keys: tuple[SavedKey, ...]
     lease_ttls: tuple[tuple[int, int], ...]
     term: int
     data_file: str

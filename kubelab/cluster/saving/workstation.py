@@ -25,12 +25,10 @@ def capture_profile(local: LocalCluster) -> SavedProfile:
 
 
 def restore_profile(saved: SavedProfile, cluster: ManagedCluster) -> LocalCluster:
-    lists = {
-        "addons": list(saved.addons),
-        "tunneled_services": list(saved.tunneled_services),
-        "deleted_nodes": list(saved.deleted_nodes),
-    }
-    return LocalCluster(cluster=cluster, **(saved._asdict() | lists))
+    fields = saved._asdict()
+    for name in ("addons", "tunneled_services", "deleted_nodes"):
+        fields[name] = list(fields[name])
+    return LocalCluster(cluster=cluster, **fields)
 
 
 def capture_docker(workstation: Workstation) -> SavedDocker:

@@ -50,8 +50,8 @@ class WithheldApp(StandIn):
 
     def describe(self, process: Process) -> str:
         return (
-            f"kubelab: a stand-in runs in place of the Python app in {process.config.image}. To run "
-            "the app, open the cluster's file with allow_code=True."
+            f"kubelab: a stand-in runs in place of the Python app in {process.config.image}. To "
+            "run the app, open the cluster's file with allow_code=True."
         )
 
     def request(self, process: Process, port: int, protocol: str, payload: object) -> object:

@@ -4,10 +4,11 @@ from __future__ import annotations
 
 import os
 import tempfile
+from collections.abc import Sequence
 
-from kubelab.client.kubeconfig import home_folder, loader
+from kubelab.client.kubeconfig import contexts, home_folder, loader
 from kubelab.client.kubeconfig.contexts import Endpoint
-from kubelab.client.kubeconfig.registry import Registry, describe_change, read_current_context
+from kubelab.client.kubeconfig.registry import Registry, describe_change
 from kubelab.serve.clock import print_notice
 from kubelab.serve.credentials import CONTEXT
 
@@ -21,6 +22,16 @@ def choose_kubeconfig(path: str | None) -> str:
     path = path or os.environ.get("KUBELAB_KUBECONFIG")
     path = path or os.path.join(tempfile.mkdtemp(prefix="kubelab-"), "kubeconfig")
     return os.path.abspath(os.path.expanduser(path))
+
+
+def _find_working_context(files: Sequence[str]) -> str:
+    """Return kubectl's current context, or "" if it is known to lead nowhere."""
+    try:
+        data = loader.merge([file for file in files if os.path.isfile(file)]).data
+    except (loader.ConfigError, OSError):
+        return ""
+    name = str(data[contexts.CURRENT])
+    return "" if contexts.is_left_over(data, name) else name
 
 
 class Registration:
@@ -78,7 +89,7 @@ class Registration:
         else:
             os.environ[VARIABLE] = value
         new_files = loader.get_loading_precedence()
-        before, after = map(read_current_context, (files, new_files))
+        before, after = map(_find_working_context, (files, new_files))
         if self._served_by == SERVED_BY_PYTHON and files != new_files and before and after:
             place = f"this Python process ({os.pathsep.join(new_files)})"
             print_notice(describe_change(place, before, after))

@@ -135,11 +135,14 @@ def test_servers_share_a_file_and_stop_in_any_order(config, registry, capsys):
     assert registry.list_served() == {}
 
 
-def test_a_notebook_is_told_when_its_own_kubectl_switches(config, capsys):
+def test_a_notebook_is_told_when_its_own_kubectl_switches(config, capsys, monkeypatch):
     with serve() as server:
         assert server.context == get_current() == "kubelab"
         assert "is now kubelab. It was prod." in capsys.readouterr().err
     assert "is now prod. It was kubelab." in capsys.readouterr().err
+    monkeypatch.setenv("KUBECONFIG", server.kubeconfig)
+    serve().stop()
+    assert capsys.readouterr().err == ""
 
 
 def test_a_server_that_cannot_switch_the_context_fails(config, registry, monkeypatch):

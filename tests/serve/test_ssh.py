@@ -14,12 +14,11 @@ pytestmark = pytest.mark.native
 
 
 @pytest.fixture
-def served(tmp_path, monkeypatch):
+def served(tmp_path):
     """Serve a cluster and point the kubeconfig at it."""
     c = Cluster(nodes=1, dns=False)
     c.settle()
     server = c.serve(kubeconfig=str(tmp_path / "kubeconfig"), speed=0)
-    monkeypatch.setenv("KUBECONFIG", server.kubeconfig)
     c.server = server
     yield c
     server.stop()

@@ -92,6 +92,12 @@ def falls_back_to_simulated(data: Config, name: str) -> bool:
     return bool(find_owner(data, get_settings(data, "contexts", previous).get("cluster", "")))
 
 
+def is_left_over(data: Config, name: str) -> bool:
+    """Check whether an entry belongs to a simulated cluster that has stopped."""
+    server = str(get_settings(data, "clusters", name).get("server"))
+    return find_owner(data, name) is not None and not _is_listening(server)
+
+
 def check_name(data: Config, path: str, name: str, owner: Owner, url: str) -> None:
     """Raise NameTakenError unless the owner, which listens at `url`, may use a name in a file."""
     if _is_foreign(data, name):

@@ -43,7 +43,7 @@ from kubelab.runtime.shell import (
     variablecommands,
 )
 from kubelab.runtime.shell.instructions import Instruction
-from kubelab.runtime.shell.options import parse_options
+from kubelab.runtime.shell.options import REFUSED, NotSimulated, UnknownOption, parse_options
 from kubelab.runtime.shell.parser import compile_command
 from kubelab.runtime.shell.variables import ExpansionError
 from kubelab.sim.kernel import SECOND
@@ -175,9 +175,21 @@ def run_program(script: Script, argv: list[str]) -> Any:
         script.error(f"{name}: {problem}: {reason.get(type(problem), textcommands.NO_SUCH_FILE)}")
     except MatchLimitError:
         raise
+    except NotSimulated as problem:
+        return report_refusal(script, name, problem)
     except (ValueError, re.error) as problem:
         script.error(f"{name}: {problem}")
     return 1
+
+
+def report_refusal(script: Script, name: str, problem: NotSimulated) -> int:
+    """Report what a command does not simulate. For `--help`, list the options that it accepts."""
+    if isinstance(problem, UnknownOption) and problem.option == "--help":
+        accepted = " ".join(problem.syntax.list_accepted()) or "none"
+        script.write(f"kubelab simulates {name} with these options: {accepted}\n")
+        return 0
+    script.error(problem.describe(name))
+    return REFUSED
 
 
 def find_file(script: Script, word: str) -> str:

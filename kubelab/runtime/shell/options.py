@@ -1,15 +1,276 @@
-"""Command-line parsing for the shell's commands.
+"""The option parser that all simulated commands share.
 
-`parse_arguments` splits a command line and accepts any option. `parse_options` builds on it for
-commands that list their options: it rejects all others, and maps long names to letters.
+A command declares its options in a `Syntax`. Each option is implemented, or is harmless because it
+would change nothing in the simulation. Any other option is refused, so none is silently ignored.
 
-Upstream: getopt_long(3), which accepts `-sSo FILE`, `-oFILE`, `--output FILE` and `--output=FILE`.
+Upstream: getopt_long(3), spf13/pflag and Go's flag package.
 """
 
 from __future__ import annotations
 
-from collections.abc import Container, Mapping, Sequence
-from typing import NamedTuple
+import re
+from collections import deque
+from collections.abc import Collection, Container, Mapping, Sequence
+from dataclasses import dataclass, field, replace
+from functools import cached_property
+from typing import Literal, NamedTuple
+
+# The exit status after a refusal. For grep, diff and test, a status of 1 would be an answer.
+REFUSED = 2
+GO_BOOLEANS = {"true": True, "t": True, "1": True, "false": False, "f": False, "0": False}
+
+
+class NotSimulated(ValueError):
+    """Raised for a feature of a real command that kubelab lacks."""
+
+    def __init__(self, feature: str, advice: str = "", *, verdict: str = "not simulated") -> None:
+        super().__init__(f"{feature} is {verdict}" + (f". {advice}" if advice else ""))
+
+    def describe(self, command: str) -> str:
+        """Return the message for the user, in kubelab's own voice."""
+        return f"kubelab: {command}: {self}"
+
+
+class UnknownOption(NotSimulated):
+    """Raised for an option that a command has not declared."""
+
+    def __init__(self, option: str, syntax: Syntax) -> None:
+        super().__init__(f"option {option}", verdict="unknown or not simulated")
+        self.option, self.syntax = option, syntax
+
+
+class MissingValue(ValueError):
+    """Raised when the command line ends before the value of an option."""
+
+    def __init__(self, option: str) -> None:
+        super().__init__(f"option {option} requires an argument")
+        self.option = option
+
+
+class Options:
+    """A parsed command line. Each option is stored under the first name in its declaration."""
+
+    def __init__(self) -> None:
+        self.values: dict[str, list[str]] = {}
+        # The names and values in the order of the command line.
+        self.sequence: list[tuple[str, str]] = []
+        self.operands: list[str] = []
+
+    def __contains__(self, name: str) -> bool:
+        return name in self.values
+
+    def add(self, name: str, value: str = "") -> None:
+        self.values.setdefault(name, []).append(value)
+        self.sequence.append((name, value))
+
+    def has(self, *names: str) -> bool:
+        """Check whether any of these options was given."""
+        return any(name in self.values for name in names)
+
+    def get(self, name: str, default: str = "") -> str:
+        """Return the last value of an option."""
+        return self.values[name][-1] if name in self.values else default
+
+    def get_all(self, name: str) -> list[str]:
+        """Return all values of an option that can be repeated."""
+        return self.values.get(name, [])
+
+    def get_list(self, name: str) -> list[str]:
+        """Return all values of an option that can be repeated or separated by commas."""
+        return [item for value in self.get_all(name) for item in value.split(",") if item]
+
+    def get_number(self, name: str, default: int) -> int:
+        """Return the value of an option as an integer. Raises ValueError."""
+        try:
+            return int(self.get(name, str(default)))
+        except ValueError:
+            raise ValueError(f"invalid number '{self.get(name)}'") from None
+
+    def get_choice(self, name: str, choices: Collection[str], default: str = "") -> str:
+        """Return the value of an option, and refuse any value that is not among the choices."""
+        if name in self and self.get(name) not in choices:
+            advice = f"Use one of: {', '.join(filter(None, choices))}"
+            raise NotSimulated(f"the value '{self.get(name)}' of {_spell(name)}", advice)
+        return self.get(name, default)
+
+    def find_last(self, *names: str) -> str:
+        """Return the last of several options that override each other, or an empty string."""
+        return next((name for name, _ in reversed(self.sequence) if name in names), "")
+
+    def is_off(self, name: str) -> bool:
+        """Check whether a Go flag was turned off, as in `--wait=false`."""
+        return name not in self and (name, "false") in self.sequence
+
+
+class Declaration(NamedTuple):
+    """An option's first name, the suffix that describes its value, and why it is refused."""
+
+    name: str
+    suffix: str
+    advice: str | None
+
+
+@dataclass(frozen=True)
+class Syntax:
+    """The options of a command, such as `Syntax("r|R|recursive t|target-directory=")`.
+
+    Spaces separate the options, and `|` separates the names of one option. The suffix `=` means
+    that it takes a value, `==` that it takes two, and `=?` that a value may be attached.
+
+    Attributes:
+        implemented: The options that the command acts on.
+        harmless: The options that would make no difference in the simulation.
+        refused: Advice for options that are not simulated, by their declarations.
+        style: `gnu` for getopt_long. `pflag` adds `-o=json` and `--flag=false`. `go` also lets long
+            names have a single dash, so letters cannot be combined.
+        stops_after: The number of operands after which all words are operands, if not 0.
+        number: The option that a word such as `-5` stands for.
+        operand: A regular expression for the operands that start with a dash.
+        max_operands: The number of operands beyond which the command line is an error.
+    """
+
+    implemented: str = ""
+    harmless: str = ""
+    refused: Mapping[str, str] = field(default_factory=dict)
+    style: Literal["gnu", "pflag", "go"] = "gnu"
+    stops_after: int = 0
+    number: str = ""
+    operand: str = ""
+    max_operands: int | None = None
+
+    @cached_property
+    def declarations(self) -> dict[str, Declaration]:
+        """The declaration for each name of each option."""
+        table = {}
+        for text, advice in (
+            *self.refused.items(),
+            (self.harmless, None),
+            (self.implemented, None),
+        ):
+            for word in text.split():
+                head, equals, tail = word.partition("=")
+                names = head.split("|")
+                table.update(dict.fromkeys(names, Declaration(names[0], equals + tail, advice)))
+        return table
+
+    def extend(
+        self, implemented: str = "", harmless: str = "", refused: Mapping[str, str] | None = None
+    ) -> Syntax:
+        """Return the syntax of a subcommand, which has these options as well."""
+        return replace(
+            self,
+            implemented=f"{self.implemented} {implemented}",
+            harmless=f"{self.harmless} {harmless}",
+            refused={**self.refused, **(refused or {})},
+        )
+
+    def list_accepted(self) -> list[str]:
+        """Return the accepted options with their dashes."""
+        return sorted(
+            (_spell(name) for name, each in self.declarations.items() if each.advice is None),
+            key=lambda option: (len(option) > 2, option),
+        )
+
+    def parse(self, args: Sequence[str]) -> Options:
+        """Parse the words after a command's name.
+
+        Raises:
+            NotSimulated: An option is refused or has not been declared.
+            ValueError: An option lacks its value, or the command line is invalid in another way.
+        """
+        options, words = Options(), deque(args)
+        while words and not 0 < self.stops_after <= len(options.operands):
+            word = words.popleft()
+            if word == "--":
+                break
+            if self._is_operand(word):
+                options.operands.append(word)
+            else:
+                self._parse_word(word, words, options)
+        options.operands += words
+        if self.max_operands is not None and len(options.operands) > self.max_operands:
+            raise ValueError(f"extra operand '{options.operands[self.max_operands]}'")
+        return options
+
+    def find_subcommand(self, args: Sequence[str], names: Collection[str]) -> tuple[str, list[str]]:
+        """Return the longest subcommand or group of subcommands, and all other words.
+
+        A name can have several words, such as `snapshot save`. The options of this syntax may come
+        before or between them. The name is empty if the first operand starts no subcommand.
+        """
+        name, words = "", deque(args)
+        skipped: list[str] = []
+        while words and any(each.startswith(f"{name} ".lstrip()) for each in names):
+            start, word = len(args) - len(words), words.popleft()
+            longer = f"{name} {word}".lstrip()
+            if any(f"{each} ".startswith(f"{longer} ") for each in names):
+                name = longer
+                continue
+            if self._is_operand(word):
+                return name, [*skipped, *args[start:]]
+            try:
+                self._parse_word(word, words, Options())
+            except ValueError:
+                # The caller reports this when it parses the remaining words.
+                return name, [*skipped, *args[start:]]
+            skipped += args[start : len(args) - len(words)]
+        return name, [*skipped, *words]
+
+    def _is_operand(self, word: str) -> bool:
+        if word == "-" or not word.startswith("-"):
+            return True
+        return bool(self.operand and re.fullmatch(self.operand, word))
+
+    def _parse_word(self, word: str, words: deque[str], options: Options) -> None:
+        if self.number and word[1:].isdecimal():
+            options.add(self.number, word[1:])
+        elif word.startswith("--") or self.style == "go":
+            option, equals, value = word.partition("=")
+            self._store(option, value if equals else None, words, options)
+        else:
+            for position, letter in enumerate(word[1:], 2):
+                option, rest = f"-{letter}", word[position:]
+                if self.style == "pflag" and rest.startswith("="):
+                    self._store(option, rest[1:], words, options)
+                    return
+                if self._look_up(option).suffix:
+                    self._store(option, rest or None, words, options)
+                    return
+                options.add(self._look_up(option).name)
+
+    def _look_up(self, option: str) -> Declaration:
+        name = option[1:].removeprefix("-")
+        declaration = self.declarations.get(name)
+        if declaration is None or (self.style == "gnu" and option != _spell(name)):
+            raise UnknownOption(option, self)
+        if declaration.advice is not None:
+            raise NotSimulated(f"option {option}", declaration.advice)
+        return declaration
+
+    def _store(self, option: str, value: str | None, words: deque[str], options: Options) -> None:
+        name, suffix, _ = self._look_up(option)
+        if suffix in ("=", "=="):
+            if value is not None:
+                words.appendleft(value)
+            if len(words) < len(suffix):
+                raise MissingValue(option)
+            for _ in suffix:
+                options.add(name, words.popleft())
+        elif suffix or value is None:
+            options.add(name, value or "")
+        elif self.style == "gnu":
+            raise ValueError(f"option '{option}' doesn't allow an argument")
+        elif value.lower() not in GO_BOOLEANS:
+            raise ValueError(f'invalid argument "{value}" for "{option}" flag: use true or false')
+        elif GO_BOOLEANS[value.lower()]:
+            options.add(name)
+        else:
+            options.values.pop(name, None)
+            options.sequence.append((name, "false"))
+
+
+def _spell(name: str) -> str:
+    return f"-{name}" if len(name) == 1 else f"--{name}"
 
 
 class Arguments(NamedTuple):
@@ -79,32 +340,6 @@ def parse_arguments(
                 return Arguments(tuple(options), tuple(operands), name)
             options[-1] = (name, following)
     return Arguments(tuple(options), tuple(operands))
-
-
-class Options:
-    """The options of a command by letter, and its operands."""
-
-    def __init__(self) -> None:
-        self.values: dict[str, list[str]] = {}
-        self.operands: list[str] = []
-
-    def __contains__(self, letter: str) -> bool:
-        return letter in self.values
-
-    def get(self, letter: str, default: str = "") -> str:
-        """Return the last value of an option."""
-        return self.values[letter][-1] if letter in self.values else default
-
-    def get_all(self, letter: str) -> list[str]:
-        """Return all values of an option that can be repeated."""
-        return self.values.get(letter, [])
-
-    def get_number(self, letter: str, default: int) -> int:
-        """Return the value of an option as an integer. Raises ValueError."""
-        try:
-            return int(self.get(letter, str(default)))
-        except ValueError:
-            raise ValueError(f"invalid number '{self.get(letter)}'") from None
 
 
 def parse_options(

@@ -14,11 +14,14 @@ from typing import Any, NamedTuple
 
 from kubelab.sim.gc_pause import pause_gc
 from kubelab.sim.kernel import Event
+from kubelab.sim.trace import Trace
 
 # The maximum number of past events that a view scans. A longer history would take too long.
 MAX_SCANNED_EVENTS = 200_000
 # The garbage collector is paused while scanning more than this many events.
 GC_PAUSE_THRESHOLD = 10_000
+# What a frame presents: one step, the end of a chapter, or the state without any step.
+STEP, CHAPTER, STATE = range(3)
 
 
 class Cursor(NamedTuple):
@@ -26,7 +29,7 @@ class Cursor(NamedTuple):
 
     A `focus` of 0 means that nothing has happened yet. `since` and `find_last_stop` are the
     previous step's `event` and `focus`. Anything that changed after them is the result of this
-    step.
+    step. `ns` is the time on the clock, if it is later than that of `event`.
     """
 
     event: int
@@ -34,6 +37,13 @@ class Cursor(NamedTuple):
     part: int = 0
     since: int = 0
     told: int = 0
+    shows: int = STEP
+    ns: int = 0
+
+
+def get_time_ns(trace: Trace, cursor: Cursor) -> int:
+    """Return the simulated time that a cursor shows."""
+    return cursor.ns or (trace[cursor.event - 1].ns if cursor.event else 0)
 
 
 class Stops:

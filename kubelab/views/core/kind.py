@@ -73,6 +73,11 @@ class Kind:
     related: Callable[[View, str, str], tuple[str, Callable[[], View]] | None] | None = None
     # Returns the event to describe when Step finds no further stop, or 0 to keep the last stop.
     conclusion: Callable[[Any, Cursor], int] | None = None
+    # Whether the view always opens on a summary of the present, for which `frame` gets no focus.
+    summarizes: bool = False
+    # Returns how many simulated seconds Play covers per second, for a frame. Play then does not
+    # pause at each step, so the picture should show what is in flight at the cursor's time.
+    pace: Callable[[dict[str, Any]], float] | None = None
 
 
 def draw_frame(kind: Kind, frame: dict[str, Any], width: float = WIDTH) -> Picture:

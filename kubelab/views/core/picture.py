@@ -12,7 +12,7 @@ import re
 from dataclasses import dataclass, field, replace
 from functools import lru_cache
 from html import escape as marked_up
-from typing import Any
+from typing import Any, NamedTuple
 
 from kubelab.views.core.evidence import Fact, describe_source
 from kubelab.views.core.fonts import MONO
@@ -54,6 +54,19 @@ FONT = "DejaVu Sans, Verdana, Arial, sans-serif"
 GROUND, LINES, THINGS, LABELS = range(4)
 
 
+class Scroll(NamedTuple):
+    """A list that shows `size` rows from `first`, and can scroll from `start` to `end`."""
+
+    first: int
+    size: int
+    start: int
+    end: int
+    total: int
+    pitch: float
+    width: float
+    height: float
+
+
 @dataclass(frozen=True)
 class Piece:
     """One keyed part of a picture. `body` is drawn relative to (0, 0) and placed at (x, y).
@@ -62,8 +75,9 @@ class Piece:
     path that it travels, `beat` is its position in the animation (starting at 1), and `rest` is the
     distance from the end of the path at which its label stops.
 
-    A `passing` piece is visible only while it travels. A piece that `glides` is animated to its new
-    position, because that move is the point of the step. Other pieces are simply repositioned.
+    A `passing` piece is visible only while it travels, or once its row is scrolled into view. A
+    piece that `glides` is animated to its new position, because that move is the point of the step.
+    Other pieces are simply repositioned.
     """
 
     key: str
@@ -93,6 +107,9 @@ class Piece:
     acts: Fact | None = None
     # For an arrow, the keys of the pieces at its start and its end.
     ends: tuple[str, str] | None = None
+    # A scrolling list has `scroll`. Its rows have its key and their index (see `scrolling.py`).
+    scroll: Scroll | None = None
+    row: tuple[str, int] | None = None
 
     @property
     def source(self) -> str:
@@ -128,6 +145,8 @@ class Piece:
             "passing": self.passing,
             "glides": self.glides,
             "source": self.source,
+            "scroll": self.scroll and self.scroll._asdict(),
+            "row": self.row,
         }
         if self.layer != THINGS:
             fields["layer"] = self.layer
@@ -202,7 +221,8 @@ class Picture:
             self.keys.add(key)
             ends = piece.ends and (prefix + piece.ends[0], prefix + piece.ends[1])
             way = shift_path(piece.way, dy)
-            self.pieces.append(replace(piece, key=key, y=piece.y + dy, way=way, ends=ends))
+            row = piece.row and (prefix + piece.row[0], piece.row[1])
+            self.pieces.append(replace(piece, key=key, y=piece.y + dy, way=way, ends=ends, row=row))
         return dy + other.height
 
     def svg(self, theme: dict[str, str] = LIGHT) -> str:

@@ -20,7 +20,9 @@ from kubelab.runtime.filesystem.disk import Disk
 from kubelab.runtime.process import Process
 from kubelab.runtime.shell import jobs, netcommands
 from kubelab.runtime.shell.control import WAIT
-from kubelab.runtime.shell.shell import INTERACTIVE, Script
+from kubelab.runtime.shell.instructions import INTERACTIVE
+from kubelab.runtime.shell.sessioncommands import CLEAR_SCREEN
+from kubelab.runtime.shell.shell import Script
 from kubelab.sim.kernel import SECOND, World
 from kubelab.sim.rng import Rng
 
@@ -33,6 +35,7 @@ USER, HOSTNAME = "learner", "kubelab"
 HOME = f"/home/{USER}"
 UID = 1000
 MAIN = "main"
+MAX_FILES, MAX_FILE_BYTES = 5_000, 50_000_000
 # Even the shortest sleep takes this long, so that a loop of sleeps lets time pass.
 MIN_SLEEP_NS = SECOND // 1000
 # The step by which a cluster other than the current one advances while a command waits for it.
@@ -113,6 +116,7 @@ class TerminalScript(Script):
 
     max_instructions = 200_000
     streams_pipelines = True
+    allows_busy_loops = False
     # Set when the shell has been told to exit. It keeps running, because it is the whole terminal.
     has_exited = False
 
@@ -139,6 +143,7 @@ class TerminalProcess(Process):
         self.computer = computer
         self.last_number = 1000
         self.files.is_privileged, self.files.user_name = True, USER
+        self.files.quota = (MAX_FILES, MAX_FILE_BYTES)
         self.files.own["/etc/passwd"] += f"{USER}:x:{UID}:{UID}::{HOME}:/bin/bash\n"
         self.files.own["/etc/group"] += f"{USER}:x:{UID}:\n"
         self.files.make_directory(HOME)
@@ -196,6 +201,14 @@ class Computer:
         self.clears_screen = False
         self.history: list[str] = []
         self.extra_commands: dict[str, ExtraCommand] = {}
+
+    def apply_clear(self, text: str) -> str:
+        """Clear the screen if a remote program's output says so, and return the text to show."""
+        if CLEAR_SCREEN not in text or not self.is_interactive:
+            return text.replace(CLEAR_SCREEN, "")
+        self.output.clear()
+        self.clears_screen = True
+        return text.rpartition(CLEAR_SCREEN)[2]
 
     # Clusters and time.
 

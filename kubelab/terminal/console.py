@@ -321,6 +321,10 @@ class TerminalConsole:
             text, progress.echo = text[len(progress.echo) :], progress.echo[len(text) :]
         elif progress.echo in text:
             text, progress.echo = text.replace(progress.echo, "", 1), ""
+        text = self.computer.apply_clear(text)
+        if "\n" not in text and PROMPT.search(text):
+            self.script.write(progress.partial)
+            progress.partial = ""
         lines, newline, progress.partial = (progress.partial + text).rpartition("\n")
         self.script.write(lines + newline)
 

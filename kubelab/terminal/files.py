@@ -111,13 +111,15 @@ class TerminalFiles:
         root, self.export_root = self.export_root, ""
         if not root:
             return
-        for path in sorted(Path(root).rglob("*")):
-            name = f"/{path.relative_to(root).as_posix()}"
-            if path.is_file():
-                text = path.read_bytes().decode("utf-8", "surrogateescape")
-                if self._exported.get(name) != text:
-                    archives.write_entry(self.script.files, name, text)
-        shutil.rmtree(root, ignore_errors=True)
+        try:
+            for path in sorted(Path(root).rglob("*")):
+                name = f"/{path.relative_to(root).as_posix()}"
+                if path.is_file():
+                    text = path.read_bytes().decode("utf-8", "surrogateescape")
+                    if self._exported.get(name) != text:
+                        archives.write_entry(self.script.files, name, text)
+        finally:
+            shutil.rmtree(root, ignore_errors=True)
 
     @contextmanager
     def open_folder(self, path: str) -> Iterator[Path]:

@@ -24,6 +24,7 @@ from kubelab.kubectl.cmd import config as config_command
 from kubelab.kubectl.errors import CommandError
 from kubelab.kubectl.printers import output
 from kubelab.nodetools.api_client import parse_kubeconfig
+from kubelab.runtime.filesystem.files import DiskFull
 from kubelab.runtime.shell.shell import Script
 from kubelab.terminal.computer import HOME, Computer, get_computer
 from kubelab.terminal.files import TerminalFiles
@@ -70,7 +71,7 @@ def update_file(computer: Computer) -> None:
     if text is None or (text == synced_text and config != synced_config):
         text = output.to_yaml(config)
         # The learner may have put a directory in its place.
-        with contextlib.suppress(OSError):
+        with contextlib.suppress(OSError, DiskFull):
             files.create_file(DEFAULT_PATH, text)
             computer.synced_kubeconfig = (text, config)
 

@@ -16,10 +16,9 @@ from pathlib import Path
 from typing import NamedTuple
 
 from kubelab.api.clusterlike import ClusterLike
+from kubelab.runtime.filesystem.files import DiskFull
 from kubelab.runtime.shell import jobs
-from kubelab.runtime.shell.instructions import is_endless_command
 from kubelab.runtime.shell.parser import CommandBuffer
-from kubelab.runtime.shell.shell import Script
 from kubelab.sim import arguments, fork
 from kubelab.sim.kernel import SECOND
 from kubelab.sim.tables import Printer
@@ -218,7 +217,11 @@ class TerminalSession:
                 self._close_editor(text)
             elif kind == "file":
                 path, _, content = (text or "").partition("\0")
-                TerminalFiles(self._computer.shell).create_file(path, content)
+                try:
+                    TerminalFiles(self._computer.shell).create_file(path, content)
+                except DiskFull as error:
+                    self.inputs.pop()
+                    raise OSError(str(error)) from None
             else:
                 self._computer.page = preview.load_page(self._computer, text or "")
             self._read_typed_lines()
@@ -230,14 +233,6 @@ class TerminalSession:
         else:
             self._typed += lines
 
-    def _list_foreground(self) -> list[Script]:
-        """Return the shell and the jobs that belong to its current command."""
-        scripts: list[Script] = [self._computer.shell]
-        for job in self._computer.process.jobs.values():
-            if job.parent in scripts and (not job.job_number or job.key in job.parent.awaited):
-                scripts.append(job)
-        return scripts
-
     def _is_reading(self) -> bool:
         """Check whether the shell or its current command is waiting for a line."""
         if self.prompt is not None:
@@ -246,7 +241,7 @@ class TerminalSession:
         return self._computer.remote is None and any(
             (script.reading or (script.key in waits and waits[script.key].reads_input))
             and script.reads_terminal
-            for script in self._list_foreground()
+            for script in jobs.list_foreground(self._computer.shell)
         )
 
     def _read_typed_lines(self) -> bool:
@@ -304,10 +299,7 @@ class TerminalSession:
         self._abort_command()
 
     def _abort_command(self) -> None:
-        shell, *others = self._list_foreground()
-        shell.abort(INTERRUPTED)
-        for job in others:
-            jobs.stop_pipeline_stage(shell.process, job.key)
+        jobs.abort_foreground(self._computer.shell, INTERRUPTED)
 
     def _end_input(self) -> None:
         computer, shell = self._computer, self._computer.shell
@@ -319,6 +311,8 @@ class TerminalSession:
         elif not shell.paused:
             shell.live = False
             shell.supplied()
+        elif shell.shells:
+            shell.end_input()
 
     def _close_editor(self, text: str | None) -> None:
         computer = self._computer
@@ -551,10 +545,7 @@ class TerminalSession:
         """Check whether the current command would run until it is interrupted."""
         waits = self._computer.waits
         return any(
-            (script.key in waits and waits[script.key].is_endless)
-            or script.followed
-            or (script.waiting and not script.paused and is_endless_command(script.foreground))
-            or (script.endless and not any(step[0] == "unwind" for step in script.code))
-            for script in self._list_foreground()
+            (script.key in waits and waits[script.key].is_endless) or script.runs_forever
+            for script in jobs.list_foreground(self._computer.shell)
             if script.deadline is None
         )

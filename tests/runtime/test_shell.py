@@ -151,13 +151,16 @@ def test_script_output_and_exit_code(script: str, lines: list[str], code: int) -
     assert output(script, X="1 2") == (lines, code)
 
 
-def test_counting_loop_without_a_pause_is_stopped() -> None:
-    """A counting loop that never waits is stopped. `while true` uses CPU instead (tests/load)."""
-    lines, code = output("i=1; while [ $i -gt 0 ]; do i=$((i+1)); done")
-    assert (lines, code) == (
-        ["sh: the script never sleeps or exits; check for an infinite loop"],
-        137,
-    )
+def test_a_loop_without_a_pause_uses_a_core_until_its_condition_changes() -> None:
+    machine = Machine()
+    loop = "while [ ! -f /tmp/stop ]; do i=$((i+2)); done"
+    id_ = machine.start("busybox", command=("sh", "-c", loop))
+    container = machine.runtime.containers[id_]
+    machine.run(30)
+    assert container.running and container.process.busy == {"main": 1}
+    machine.answer("exec_sync", id_, ("touch", "/tmp/stop"))
+    machine.run(2)
+    assert container.status.reason == "Completed"
 
 
 def test_sleeping_loop_is_background_work() -> None:

@@ -80,7 +80,6 @@ class StreamingMixin(ExecutionMixin):
         session.script.live = stdin
         session.ended = not stdin
         session.begin()
-        session.advance()
         self._poll_session(container, key)
 
     def exec_input(self, caller: str, call_id: int, text: str, end: bool) -> None:
@@ -138,11 +137,11 @@ class StreamingMixin(ExecutionMixin):
         if not isinstance(session, InteractiveSession):
             super()._poll_session(container, key)
             return
+        session.advance()
         caller, call_id = session.caller, session.call_id
         for stdout, stderr in session.take_output():
             self.send(caller, "exec_output", call_id, stdout, stderr)
-        if session.script.done:
-            del container.sessions[key]
+        if session.script.done and container.sessions.pop(key, None):
             self.note(exit_code=session.script.status)
             self.answer(caller, call_id, CallResult(True, ExecResult(session.script.status, "")))
 

@@ -14,9 +14,10 @@ from __future__ import annotations
 
 from kubelab.runtime.cri.exec_session import ExecSession
 from kubelab.runtime.process import Process
-from kubelab.runtime.shell import commands
+from kubelab.runtime.shell import commands, jobs
+from kubelab.runtime.shell.instructions import INTERACTIVE
 from kubelab.runtime.shell.parser import CommandBuffer
-from kubelab.runtime.shell.shell import INTERACTIVE, Script
+from kubelab.runtime.shell.shell import Script
 
 INTERRUPT, END_OF_INPUT, ERASE = "\x03", "\x04", ("\x7f", "\b")
 INTERRUPTED = 130
@@ -29,24 +30,23 @@ class InteractiveSession(ExecSession):
         self, process: Process, argv: tuple[str, ...], key: str, tty: bool, *, logged: bool = False
     ) -> None:
         inner = commands.parse_shell_invocation(argv)
-        self.shell = inner is not None and inner.reads_stdin
         super().__init__(process, argv, key)
-        if self.shell:
+        if inner is not None and inner.reads_stdin:
             self.script = Script(INTERACTIVE, key)
             self.script.process = process
             self.script.output = []
-            self.script.argv, self.script.shell = argv, commands.basename(argv[0])
-            self.script.typed = True
+            self.script.argv, self.script.typed = argv, True
+            commands.configure_shell(self.script, argv[0], inner)
         if logged:
             self.script.output = None
         self.script.lenient = False
-        self.name = commands.basename(argv[0])
         self.tty = self.script.tty = tty
         self.script.live = True
         # The line being typed. Complete lines move to the script's input.
         self.line = ""
         self.buffer = CommandBuffer()
         self.ended = False
+        self.has_prompted = False
         self.taken = 0
         self.taken_errors = 0
 
@@ -64,16 +64,17 @@ class InteractiveSession(ExecSession):
 
     def show_prompt(self) -> None:
         """Show the prompt if the shell has a terminal and is ready for input."""
-        if self.tty and self.shell and self.script.paused and not self.script.done:
+        if self.tty and self.script.paused and not self.script.done and not self.has_prompted:
+            self.has_prompted = True
             self.show(self._format_prompt())
 
     def _format_prompt(self) -> str:
         if self.buffer.lines:
             return "> "
         where = self.script.directory
-        if not self.process.system.gnu or self.name == "ash":
+        if not self.process.system.gnu or self.script.shell == "ash":
             return f"{where} # "
-        return f"root@{self.process.pod_name}:{where}# " if self.name == "bash" else "# "
+        return f"root@{self.process.pod_name}:{where}# " if self.script.shell == "bash" else "# "
 
     def feed_input(self, text: str, end: bool) -> None:
         """Add input, and close stdin if `end` is true."""
@@ -94,30 +95,29 @@ class InteractiveSession(ExecSession):
     def advance(self) -> None:
         """Let the command, or the shell, consume the available input until it blocks."""
         script = self.script
-        if script.reading or script.has_new_input():
+        if script.has_new_input():
             script.supplied()
+        while script.paused and not script.done:
             self.show_prompt()
-        while self.shell and script.paused and not script.done:
-            line = script.take_line()
-            if not line:
-                if self.ended and self.buffer.lines:
-                    script.run_typed(self.buffer.take())
-                    continue
-                if self.ended:
-                    script.paused = script.waiting = False
-                    script.finish(script.status)
+            if line := script.take_line():
+                self.has_prompted = False
+                if (command := self.buffer.add_line(line.rstrip("\n"))) is not None:
+                    script.run_typed(command)
+            elif self.ended:
+                self._end_shell_input()
+            else:
                 return
-            self._run_line(line.rstrip("\n"))
 
-    def _run_line(self, line: str) -> None:
-        command = self.buffer.add_line(line)
-        if command is not None:
-            self.script.run_typed(command)
-        self.show_prompt()
+    def _end_shell_input(self) -> None:
+        """Run the unfinished command at the end of the input, or else exit the innermost shell."""
+        self.has_prompted = False
+        if self.buffer.lines:
+            self.script.run_typed(self.buffer.take())
+        else:
+            self.script.end_input()
 
     def resume(self, status: int) -> None:
         super().resume(status)
-        self.show_prompt()
         self.advance()
 
     def _handle_keys(self, keys: str) -> None:
@@ -148,7 +148,9 @@ class InteractiveSession(ExecSession):
         if self.line:
             script.inputs[0] += self.line
             self.line = ""
-        elif not script.paused and self.shell:
+        elif script.paused:
+            self._end_shell_input()
+        elif script.is_interactive:
             script.live = False
             script.supplied()
             script.live = True
@@ -158,13 +160,14 @@ class InteractiveSession(ExecSession):
 
     def _interrupt(self) -> None:
         script = self.script
-        if not self.shell:
+        if not script.is_interactive:
             script.finish(INTERRUPTED)
             return
         script.inputs[0] = ""
         self.buffer.take()
         if not script.paused and not script.done:
-            script.abort(INTERRUPTED)
+            jobs.abort_foreground(script, INTERRUPTED)
+        self.has_prompted = False
         self.show_prompt()
 
     def take_output(self) -> list[tuple[str, str]]:
@@ -172,8 +175,14 @@ class InteractiveSession(ExecSession):
         pieces = (self.script.output or [])[self.taken :]
         self.taken += len(pieces)
         if self.tty:
-            text = "".join(pieces).replace("\n", "\r\n")
-            return [(text, "")] if text else []
+            texts = ["".join(pieces)]
+            if self.has_prompted and not "".join(pieces[:-1]).endswith("\n"):
+                # A client can then tell the prompt from the unfinished line before it.
+                texts = ["".join(pieces[:-1]), *pieces[-1:]]
+            return [(text.replace("\n", "\r\n"), "") for text in texts if text]
+        return self._separate_streams(pieces)
+
+    def _separate_streams(self, pieces: list[str]) -> list[tuple[str, str]]:
         chunks: list[tuple[str, str]] = []
         errors = self.script.errors
         for piece in pieces:

@@ -43,11 +43,19 @@ IMAGE_DIRECTORIES = (
 )
 
 
+DEFAULT_UMASK = 0o022
 RANDOM_DEVICES = ("/dev/urandom", "/dev/random")
 
 
 class ReadOnly(OSError):
     """Raised on a write to a read-only filesystem."""
+
+
+class DiskFull(Exception):
+    """Raised when a write would exceed a quota.
+
+    It is not an OSError, because it has to end the whole command line, not only one command.
+    """
 
 
 class FileSystem:
@@ -57,6 +65,9 @@ class FileSystem:
     is_privileged = False
     # The name of the user and of the user's group, if they have one.
     user_name = ""
+    umask = DEFAULT_UMASK
+    # The largest number of entries and of characters in the container's own files, if limited.
+    quota: tuple[int, int] | None = None
 
     def __init__(
         self,
@@ -257,7 +268,22 @@ class FileSystem:
         uid, gid, _ = self.user
         if modes.get_mode(above) & modes.SET_GROUP:
             gid = modes.get_owner(above)[1]
-        return with_permissions(text, mode, (uid, gid)) if uid or gid else text
+        masked = (mode | DEFAULT_UMASK) & ~self.umask
+        return with_permissions(text, masked, (uid, gid)) if uid or gid or masked != mode else text
+
+    def _check_quota(self, key: str, text: str) -> None:
+        """Raise DiskFull if storing an entry would exceed the quota."""
+        if self.quota is None:
+            return
+        count, size = self.quota
+        growth = len(text) - len(self.own.get(key, ""))
+        if (key not in self.own and len(self.own) >= count) or (
+            growth > 0 and sum(map(len, self.own.values())) + growth > size
+        ):
+            raise DiskFull(
+                f"{key}: No space left on device. The limit is {count:,} files and "
+                f"{size // 10**6} MB in total, so remove some files first."
+            )
 
     def write(self, path: str, text: str, *, append: bool = False) -> None:
         """Write a file. Raises ReadOnly, or FileNotFoundError if the directory does not exist."""
@@ -271,6 +297,7 @@ class FileSystem:
         self._check_access(path, parent if old is None else old, modes.WRITE, directory=old is None)
         padding = modes.get_padding(text) + (modes.get_padding(old or "") if append else 0)
         text = (old or "" if append else "") + text
+        self._check_quota(key, text)
         if isinstance(old, FileContents):
             files[key] = with_permissions(text, old.mode, old.owner)
         else:
@@ -294,6 +321,7 @@ class FileSystem:
             above = self._get_parent_entry(path)
             self._check_access(path, above, modes.WRITE, directory=True)
             mode = modes.DIRECTORY | modes.get_mode(above) & modes.SET_GROUP
+            self._check_quota(f"{key}/", "")
             files[f"{key}/"] = self._create_entry("", above, mode)
 
     def change(self, path: str, mode: int, owner: tuple[int, int]) -> None:

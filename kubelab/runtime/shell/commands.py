@@ -36,16 +36,17 @@ from kubelab.runtime.shell import (
     nodecommands,
     ownercommands,
     sed,
+    sessioncommands,
     stress,
     systemcommands,
     textcommands,
     utilities,
     variablecommands,
 )
-from kubelab.runtime.shell.instructions import Instruction
+from kubelab.runtime.shell.instructions import INTERACTIVE, Instruction
 from kubelab.runtime.shell.options import REFUSED, NotSimulated, UnknownOption, parse_options
 from kubelab.runtime.shell.parser import compile_command
-from kubelab.runtime.shell.variables import ExpansionError
+from kubelab.runtime.shell.variables import BASH_VERSION, ExpansionError
 from kubelab.sim.kernel import SECOND
 
 if TYPE_CHECKING:
@@ -90,21 +91,29 @@ def parse_shell_invocation(argv: tuple[str, ...]) -> ShellInvocation | None:
     """Parse a shell's command line, or return None if the command is not a shell."""
     if basename(argv[0]) not in SHELLS:
         return None
-    options: list[str] = []
-    letters, words = "", list(argv[1:])
-    while words and words[0].startswith(("-", "+")):
-        word = words.pop(0)
-        if word in ("-", "--"):
-            break
-        if not word.startswith(("--", "+")):
-            letters += word
-            options += [words.pop(0)] if "o" in word and words else []
-    options += [name for letter, name in variablecommands.OPTIONS.items() if letter in letters]
-    if "c" in letters:
-        return ShellInvocation((words or [""])[0] or ":", tuple(options), "", tuple(words[1:]))
-    if "s" in letters or not words:
-        return ShellInvocation("", tuple(options), "", (argv[0], *words))
-    return ShellInvocation("", tuple(options), words[0], tuple(words))
+    words = list(argv[1:])
+    if words[:1] == ["--version"] and basename(argv[0]) == "bash":
+        return ShellInvocation(f"echo 'GNU bash, version {BASH_VERSION} (x86_64-pc-linux-gnu)'")
+    while words and words[0] in ("--login", "--noprofile"):
+        del words[0]
+    try:
+        settings = variablecommands.take_shell_options(words, "cilns")
+    except NotSimulated as problem:
+        message = shlex.quote(problem.describe(basename(argv[0])))
+        return ShellInvocation(f"echo {message} >&2; exit {REFUSED}")
+    words = words[words[:1] in (["-"], ["--"]) :]
+    options = tuple(name for name, is_on in settings.items() if is_on and len(name) > 1)
+    if "c" in settings:
+        invocation = ShellInvocation((words or [""])[0] or ":", options, "", tuple(words[1:]))
+    elif "s" in settings or not words:
+        invocation = ShellInvocation("", options, "", (argv[0], *words))
+    else:
+        invocation = ShellInvocation("", options, words[0], tuple(words))
+    if not settings.get("n"):
+        return invocation
+    # With `noexec`, a file or the text of `eval` is compiled but not run.
+    text = ". /dev/stdin" if invocation.reads_stdin else f"eval {shlex.quote(invocation.text)}"
+    return invocation._replace(text=text, options=("noexec",))
 
 
 def configure_shell(script: Script, program: str, invocation: ShellInvocation) -> None:
@@ -238,7 +247,7 @@ def return_(script: Script, args: list[str]) -> int:
     status = int(args[0]) & 255 if args else script.status
     if script.shells and script.shells[-1].kind != "shell":
         script.back(status)
-    elif not script.is_interactive and any(call.kind != "shell" for call in script.shells):
+    elif any(call.kind != "shell" for call in script.shells):
         script.leave(status)
     return status
 
@@ -246,12 +255,16 @@ def return_(script: Script, args: list[str]) -> int:
 def _run_subshell(script: Script, argv: tuple[str, ...]) -> Any:
     """Start a new shell by splicing in its instructions. It inherits only the environment."""
     inner = parse_shell_invocation(argv) or ShellInvocation()
+    # A shell reads one command at a time if its input comes straight from the session's client.
+    has_client = script.is_session and (script.live or script.is_interactive)
+    is_interactive = inner.reads_stdin and has_client and len(script.inputs) == 1
     if inner.file:
         script.splice((("source", inner.file),), "shell")
-    elif inner.reads_stdin and script.is_interactive and len(script.inputs) == 1:
-        # In an interactive session, input goes to the inner shell until that shell exits.
-        script.enter(0)
-        return 0
+    elif is_interactive:
+        startup = f"{script.variable('HOME')}/.bashrc"
+        has_startup = basename(argv[0]) == "bash" and script.files.is_file(startup)
+        code = compile_command((".", startup)) if has_startup else ()
+        script.splice((*code, *INTERACTIVE), "shell")
     else:
         text = script.take_all() if inner.reads_stdin else inner.text
         if text is None:
@@ -262,7 +275,7 @@ def _run_subshell(script: Script, argv: tuple[str, ...]) -> Any:
     script.functions = {
         name: each for name, each in script.functions.items() if name in script.exported
     }
-    script.arrays, script.attributes, script.aliases, script.typed = {}, {}, {}, False
+    script.arrays, script.attributes, script.aliases, script.typed = {}, {}, {}, is_interactive
     configure_shell(script, argv[0], inner)
     return 0
 
@@ -396,6 +409,7 @@ COMMANDS: dict[str, Any] = {
     **netcommands.COMMANDS,
     **nodecommands.COMMANDS,
     **ownercommands.COMMANDS,
+    **sessioncommands.COMMANDS,
     **stress.COMMANDS,
     **systemcommands.COMMANDS,
     **utilities.COMMANDS,

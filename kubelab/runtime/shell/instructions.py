@@ -10,7 +10,9 @@ from kubelab.runtime.shell.lexer import Word
 Instruction = tuple[Any, ...]
 Code = tuple[Instruction, ...]
 # Instructions whose first operand is a jump target.
-JUMPS = ("jump", "fail", "ok", "next", "match", "subshell", "redirect", "skip_operand")
+JUMPS = ("jump", "fail", "ok", "next", "match", "subshell", "redirect", "skip_operand", "repeat")
+# The code of an interactive shell, into which each typed command is spliced.
+INTERACTIVE: Code = (("pause",),)
 
 
 def relocate(code: Code, offset: int) -> Code:

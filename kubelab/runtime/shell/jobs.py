@@ -67,6 +67,23 @@ def list_background_jobs(script: Script) -> list[Script]:
     return [job for job in script.process.jobs.values() if job.parent is script and job.job_number]
 
 
+def list_foreground(shell: Script) -> list[Script]:
+    """Return a shell and the jobs that belong to its current command."""
+    scripts = [shell]
+    for job in shell.process.jobs.values():
+        if job.parent in scripts and (not job.job_number or job.key in job.parent.awaited):
+            scripts.append(job)
+    return scripts
+
+
+def abort_foreground(shell: Script, status: int) -> None:
+    """End the current command of an interactive shell, together with its jobs."""
+    others = list_foreground(shell)[1:]
+    shell.abort(status)
+    for job in others:
+        stop_pipeline_stage(shell.process, job.key)
+
+
 def start_pipeline_stage(script: Script, code: Code, further: bool) -> None:
     """Run a pipeline stage as a job that streams its output to the next stage.
 

@@ -11,7 +11,7 @@ from typing import NamedTuple
 _OPERATOR = re.compile(r"&&|\|\||;;&|;;|;&|\|&|[;&|()\n]")
 _NAME = re.compile(r"[A-Za-z_][A-Za-z0-9_]*")
 # The start of `${…}`: an optional `#` or `!`, and the name of the parameter.
-_PARAMETER = re.compile(r"([#!](?=[\w@*]))?([A-Za-z_]\w*|\d+|[?#@*$!-])", re.ASCII)
+_PARAMETER = re.compile(r"([#!](?=[\w@*])|!(?=#))?([A-Za-z_]\w*|\d+|[?#@*$!-])", re.ASCII)
 _PARAMETER_OPERATOR = re.compile(r":?[-=+?]|%%?|##?|/[/#%]?|\^\^?|,,?|[:@*]")
 _REDIRECT = re.compile(r"(\d?|&)(>>|>\||>|<<<|<<-?|<>|<)(?!\()&?")
 _ARRAY_START = re.compile(r"[A-Za-z_]\w*\+?=")

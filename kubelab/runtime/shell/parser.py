@@ -98,12 +98,15 @@ class Compiler(InstructionWriter):
             further, start = True, len(self.code)
             self.compile_any_command()
         if further:
+            # Like the other stages, the last one cannot change the shell that runs the pipeline.
+            last = self.split_off(start)
+            self.code += [("subshell", start + len(last) + 2), *relocate(last, start + 1), ("end",)]
             self.emit("end_pipeline")
         if negated:
             self.mark_as_tested(first)
             self.emit("not")
         elif (can_fail or further) and not self.condition_depth:
-            self.emit("errexit")
+            self.emit("errexit", self.line)
 
     def compile_any_command(self) -> None:
         """Compile a simple or compound command."""
@@ -129,6 +132,8 @@ class Compiler(InstructionWriter):
             self.take("}")
         elif word == "(":
             self.subshell()
+        elif word in ("select", "coproc"):
+            raise ShellSyntaxError(f"syntax error: kubelab does not simulate {word}")
         elif word in ("break", "continue"):
             self.take()
             count = int(self.take().text[:4]) if self.peek().isdecimal() else 1
@@ -237,7 +242,7 @@ class Compiler(InstructionWriter):
         self.compile_block()
         self.loops.pop()
         self.take("done")
-        self.emit("jump", top)
+        self.emit("repeat", top, name)
         self.patch_jump(exit_jump)
         for place in range(top, len(self.code)):
             if self.code[place][:2] == ("break", name):
@@ -419,6 +424,8 @@ class Compiler(InstructionWriter):
             self.patch_jump(jump)
             self.emit("captured", slot, part.kind == "file")
             return part._replace(text=slot)
+        if part[:2] == ("variable", "LINENO") and not self.prefix.startswith("trap:"):
+            return WordPart("text", str(self.line), True)
         if part.subscript:
             part = part._replace(subscript=self.compile_substitutions(part.subscript))
         if not part.operands:

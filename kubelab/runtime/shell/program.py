@@ -56,6 +56,8 @@ class ShellProgram(Program):
 
     def look(self, process: Process) -> None:
         """Exit the container if the script has finished."""
+        if self.session is not None:
+            self.session.advance()
         if self.script is not None and self.script.done:
             process.exit(self.script.status)
 

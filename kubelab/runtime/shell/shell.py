@@ -10,17 +10,18 @@ from __future__ import annotations
 
 import shlex
 from dataclasses import dataclass, field
-from typing import Any
+from typing import Any, NamedTuple
 
 from kubelab.api.regexp.backtracking import MatchLimitError
 from kubelab.runtime.filesystem.disk import normalize_path
+from kubelab.runtime.filesystem.files import DEFAULT_UMASK, DiskFull
 from kubelab.runtime.process import Process
 from kubelab.runtime.shell import commands, control, filters, jobs, stress
-from kubelab.runtime.shell.instructions import Code, relocate
+from kubelab.runtime.shell.instructions import Code, is_endless_command, relocate
 from kubelab.runtime.shell.lexer import ShellSyntaxError, Word
 from kubelab.runtime.shell.parser import Assignment, compile_command, compile_script
 from kubelab.runtime.shell.steps import InstructionsMixin
-from kubelab.runtime.shell.streams import OutOfMemory
+from kubelab.runtime.shell.streams import ERR, OutOfMemory
 from kubelab.runtime.shell.variables import ExpansionError, SavedVariable
 
 # A script that runs this many instructions without waiting is treated as an infinite loop.
@@ -51,12 +52,20 @@ SCOPE_TABLES = (
     "aliases",
     "traps",
 )
-# The code of an interactive shell, into which each typed command is spliced.
-INTERACTIVE: Code = (("pause",),)
 
 
 class StackOverflow(Exception):
     """Raised when calls are nested more deeply than MAX_CALL_DEPTH."""
+
+
+class PromptState(NamedTuple):
+    """Where an interactive shell waits for a command, and the sizes of its stacks at that point."""
+
+    at: int
+    size: int
+    depth: int
+    frames: int
+    shells: int
 
 
 @dataclass
@@ -90,6 +99,8 @@ class Script(InstructionsMixin):
     max_instructions = MAX_INSTRUCTIONS
     # Whether the stages of every pipeline run concurrently. Otherwise, only endless ones do.
     streams_pipelines = False
+    # Whether any loop may keep the CPU busy. Otherwise, only one such as `while true` may.
+    allows_busy_loops = True
 
     def __init__(self, code: Code, key: str) -> None:
         super().__init__()
@@ -102,6 +113,9 @@ class Script(InstructionsMixin):
         self.waiting = False
         # Whether the script is waiting for an interactive line of input.
         self.paused = False
+        # The prompt of the innermost interactive shell, if there is one.
+        self.prompt_state: PromptState | None = None
+        self.umask = DEFAULT_UMASK
         self.aliases: dict[str, str] = {}
         # The aliases that are being expanded, with the depth at which each was found.
         self.expanding: dict[str, int] = {}
@@ -157,7 +171,7 @@ class Script(InstructionsMixin):
         self.traps, self.status, self.is_session = {}, parent.status, False
         self.view, self.shell, self.lenient = parent.view, parent.shell, parent.lenient
         self.output, self.errors, self.captures = parent.output, parent.errors, parent.captures
-        self.typed, self.tty = parent.typed, parent.tty
+        self.typed, self.tty, self.umask = parent.typed, parent.tty, parent.umask
         self.frames = [parent.frames[-1]._replace(inputs=1, source="")]
         self.tested_depth = None if parent.tested_depth is None else -1
         self.expanding = {name: -1 for name, at in parent.expanding.items() if at < parent.depth}
@@ -178,7 +192,8 @@ class Script(InstructionsMixin):
             self._execute(getattr(self, f"do_{name}"), *operands)
         if self.done or self.waiting or self.process.exited:
             return
-        if self.endless and self.process.container_id != "host":
+        is_busy = self.periodic if self.allows_busy_loops else self.endless
+        if is_busy and self.process.container_id != "host":
             self.waiting = self.spinning = True
             stress.keep_busy(self, seconds=1)
             return
@@ -187,8 +202,15 @@ class Script(InstructionsMixin):
 
     def _execute(self, action: Any, *operands: Any) -> None:
         """Carry out one step, and handle the errors that end a script."""
+        # Scripts share their files, so a mask applies only while its own script runs.
+        files = self.files
+        outer_umask, files.umask = files.umask, self.umask
         try:
             action(*operands)
+        except DiskFull as error:
+            # Stderr may be redirected to a file, which cannot grow either.
+            self._emit(ERR, f"kubelab: {error}\n")
+            self.crash(1)
         except ExpansionError as error:
             self.fail(f"sh: {error}")
         except ZeroDivisionError:
@@ -202,19 +224,20 @@ class Script(InstructionsMixin):
         except (OutOfMemory, RecursionError):
             self.error("sh: out of memory")
             self.crash(137)
+        finally:
+            files.umask = outer_umask
 
     @property
     def is_interactive(self) -> bool:
         """Whether the script is a shell that reads its commands one at a time."""
-        return self.code[:1] == INTERACTIVE
+        return self.prompt_state is not None
 
     def fail(self, message: str) -> None:
         """Report an error that exits the innermost shell, unless that shell is interactive."""
         self.error(message)
         status = 1 if self.shell == "bash" else 2
-        if self.is_interactive and not any(
-            call.kind == "shell" and call.at for call in self.shells
-        ):
+        prompt = self.prompt_state
+        if prompt and not any(call.kind == "shell" for call in self.shells[prompt.shells :]):
             self.abort(status)
         else:
             self.leave(status)
@@ -235,20 +258,27 @@ class Script(InstructionsMixin):
             self.status = 2
             return
         self.paused = self.waiting = self.endless = False
-        self.at, self.passes = 0, {}
+        self.passes = {}
         self.splice(code)
+        self.run()
+
+    def end_input(self) -> None:
+        """Exit the interactive shell that is waiting for a command, because its input has ended."""
+        self.paused = self.waiting = False
+        self._execute(self.leave, self.status)
         self.run()
 
     def abort(self, status: int) -> None:
         """Abandon the current command of an interactive shell, and wait for the next one."""
         self._stop_waiting()
         self._complete(status)
-        # A nested interactive shell returns to instruction 0, and keeps running.
-        while self.shells and self.shells[-1].at:
+        prompt = self.prompt_state
+        assert prompt is not None
+        while len(self.shells) > prompt.shells:
             self.back(status)
-        while len(self.frames) > (self.shells[-1].frames + 1 if self.shells else 1):
+        while len(self.frames) > prompt.frames:
             self.restore()
-        self.code, self.at, self.depth = INTERACTIVE, 0, 0
+        self.code, self.at, self.depth = self.code[: prompt.size], prompt.at, prompt.depth
         self.deadline, self.endless = None, False
         self.paused = self.waiting = True
 
@@ -295,7 +325,6 @@ class Script(InstructionsMixin):
         self.caught.append(trap)
         if self.paused:
             self.paused = self.waiting = False
-            self.at = 0
         elif self.waiting and (self.awaited or self.reading[:1] == ("read",)):
             self.waiting, self.awaited, self.reading = False, (), ()
             self._complete(jobs.TERMINATED)
@@ -331,10 +360,13 @@ class Script(InstructionsMixin):
         frames = len(self.frames) - self.framed
         if kind == "shell":
             saved.update(view=self.view, shell=self.shell, typed=self.typed)
+            saved.update(prompt_state=self.prompt_state, umask=self.umask)
             for name in SCOPE_TABLES:
                 saved[name] = getattr(self, name)
                 setattr(self, name, dict(saved[name]))
             self.traps.pop("EXIT", None)
+            if "errtrace" not in self.options:
+                self.traps.pop("ERR", None)
             self.push_frame()
         call = CallFrame(kind, at, len(self.code), frames, self.depth, saved, self.before)
         self.shells.append(call)
@@ -365,6 +397,8 @@ class Script(InstructionsMixin):
             self.restore_variable(variable)
         if call.parameters is not None:
             self.set_parameters(call.parameters)
+        if self.deadline is not None and len(self.shells) <= self.deadline[1]:
+            self.deadline = None
 
     def finish(self, status: int) -> None:
         """End the script with the given status."""
@@ -386,6 +420,15 @@ class Script(InstructionsMixin):
             count > PERIODIC_LOOP_ITERATIONS for count in self.passes.values()
         )
 
+    @property
+    def runs_forever(self) -> bool:
+        """Whether the current command would run until it is interrupted."""
+        return self.deadline is None and bool(
+            self.followed
+            or (self.waiting and not self.paused and is_endless_command(self.foreground))
+            or (self.endless and not any(step[0] == "unwind" for step in self.code))
+        )
+
     # Instructions.
 
     def do_run(
@@ -396,8 +439,6 @@ class Script(InstructionsMixin):
         is_tested: bool = False,
     ) -> None:
         """Run a simple command."""
-        if self.deadline is not None and len(self.shells) <= self.deadline[1]:
-            self.deadline = None
         self._track_tested(is_tested)
         argv = [text for word in words for text in self.expand_word(word)]
         values = {self.expand_text(name): self.expand_text(value) for name, value in assigned}
@@ -413,6 +454,7 @@ class Script(InstructionsMixin):
                 self.write(self.take_some())
             self._complete(0)
             return
+        self.variables["_"] = argv[-1]
         self.set_temporary_variables(values)
         if not (self.aliases and self._expand_alias(words[0], argv)):
             self.foreground = tuple(argv)
@@ -449,12 +491,12 @@ class Script(InstructionsMixin):
             self.error(f"{name}: {problem}")
             self._complete(2)
             return False
-        self.splice(code or (("status", 0),), kind)
+        self.splice(code if code and "noexec" not in self.options else (("status", 0),), kind)
         return True
 
     def _redirect(self, redirects: tuple[tuple[str, Word], ...]) -> bool:
         targets = [(kind, self.expand_text(word)) for kind, word in redirects]
-        problem = self.redirect(targets, self.directory)
+        problem = self.redirect(targets, self.directory, keeps_files="noclobber" in self.options)
         if problem:
             self.error(problem)
         return not problem
@@ -539,6 +581,10 @@ class Script(InstructionsMixin):
 
     def do_pause(self) -> None:
         """Wait for the next line in an interactive shell."""
+        self.at -= 1
+        self.prompt_state = PromptState(
+            self.at, len(self.code), self.depth, len(self.frames), len(self.shells)
+        )
         self.paused = self.waiting = True
 
     def do_end(self) -> None:
@@ -591,14 +637,16 @@ class Script(InstructionsMixin):
         if "pipefail" in self.options:
             self.status = next((status for status in reversed(statuses) if status), 0)
 
-    def do_errexit(self) -> None:
+    def do_errexit(self, line: int) -> None:
         """Run the ERR trap if the last command failed, and exit if `set -e` is in effect."""
         if not self.status or (self.tested_depth is not None and self.depth > self.tested_depth):
             return
         ending = (("end",),) if "errexit" in self.options else ()
-        if "ERR" in self.traps and not any(call.kind == "function" for call in self.shells):
+        is_in_function = any(call.kind == "function" for call in self.shells)
+        if "ERR" in self.traps and (not is_in_function or "errtrace" in self.options):
+            self.variables.update(LINENO=str(line), BASH_COMMAND=shlex.join(self.foreground))
             trap = tuple(
-                ("nothing",) if step == ("errexit",) else step for step in self.traps["ERR"]
+                ("nothing",) if step[0] == "errexit" else step for step in self.traps["ERR"]
             )
             self.splice((*trap, ("status", self.status), *ending))
         elif ending:

@@ -109,9 +109,12 @@ class InstructionsMixin(ExpansionMixin):
         self.substitution_count += 1
         files = self.files
         user, files.user = files.user, modes.ROOT
-        files.make_directory("/dev/fd")
-        files.write(f"/dev/fd/{number}", text)
-        files.user, self.slots[slot] = user, f"/dev/fd/{number}"
+        try:
+            files.make_directory("/dev/fd")
+            files.write(f"/dev/fd/{number}", text)
+        finally:
+            files.user = user
+        self.slots[slot] = f"/dev/fd/{number}"
 
     def do_nothing(self) -> None:
         """Stand in for an instruction that the compiler has removed."""
@@ -147,24 +150,28 @@ class InstructionsMixin(ExpansionMixin):
 
     def do_begin_loop(self, loop: str) -> None:
         """Record how many redirections are in effect outside a loop."""
-        self.slots[loop] = str(len(self.frames))
+        self.slots[loop], self.slots[f"{loop} status"] = str(len(self.frames)), "0"
 
     def do_loop(self, loop: str, endless: bool) -> None:
         """Count one iteration of a loop."""
         count = self.passes[loop] = self.passes.get(loop, 0) + 1
         self.endless = self.endless or (endless and count > 1)
 
+    def do_repeat(self, place: int, loop: str) -> None:
+        """Start the next iteration. The status of a loop is that of its last iteration."""
+        self.at, self.slots[f"{loop} status"] = place, str(self.status)
+
     def do_unwind(self, loop: str, distance: int) -> None:
         """Run `break` or `continue`, undoing the redirections inside the loop."""
         while len(self.frames) > int(self.slots[loop]):
             self.restore()
         self.at += distance - 1
-        self.status = 0
+        self.status, self.slots[f"{loop} status"] = 0, "0"
 
     def do_end_loop(self, loop: str) -> None:
         """Finish a loop."""
         self.lists.pop(loop, None)
-        self.status = 0
+        self.status = int(self.slots[f"{loop} status"])
 
     def do_for(self, loop: str, words: tuple[Word, ...]) -> None:
         """Start a `for` loop."""

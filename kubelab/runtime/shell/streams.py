@@ -168,7 +168,9 @@ class Streams:
 
     # Frames.
 
-    def redirect(self, redirects: Sequence[tuple[str, str]], directory: str) -> str:
+    def redirect(
+        self, redirects: Sequence[tuple[str, str]], directory: str, *, keeps_files: bool = False
+    ) -> str:
         """Push a frame with redirections. Return an error message if a file cannot be opened."""
         top = self.frames[-1]
         routes = {"1": top.out, "2": top.err, **dict(top.others)}
@@ -201,6 +203,9 @@ class Streams:
             else:
                 number = "&" if duplicates else number
                 path = normalize_path(target, directory)
+                is_protected = keeps_files and operator == ">" and "|" not in text
+                if is_protected and not path.startswith("/dev/") and self.files.is_file(path):
+                    return f"sh: can't create {target}: cannot overwrite existing file"
                 route = self._opened(path, operator == ">>", routes["1"], routes["2"])
             if isinstance(route, str):
                 return f"sh: can't create {target}: {route}"

@@ -11,7 +11,7 @@ import shlex
 from typing import TYPE_CHECKING, Any
 
 from kubelab.runtime.shell.arithmetic import evaluate_arithmetic
-from kubelab.runtime.shell.options import parse_options
+from kubelab.runtime.shell.options import NotSimulated, parse_options
 from kubelab.runtime.shell.variables import ExpansionError
 
 if TYPE_CHECKING:
@@ -19,7 +19,11 @@ if TYPE_CHECKING:
 
 HASH_BUCKETS = 39
 # The options of `set` by letter.
-OPTIONS = {"a": "allexport", "e": "errexit", "f": "noglob", "u": "nounset", "x": "xtrace"}
+OPTIONS = {
+    "a": "allexport", "C": "noclobber", "e": "errexit", "E": "errtrace", "f": "noglob",
+    "u": "nounset", "x": "xtrace", "h": "hashall", "H": "histexpand", "m": "monitor",
+}  # fmt: skip
+OPTION_NAMES = (*OPTIONS.values(), "pipefail", "emacs", "history")
 _NAME = re.compile(r"[A-Za-z_]\w*")
 
 
@@ -181,20 +185,39 @@ def unset(script: Script, args: list[str]) -> int:
     return 0
 
 
+def take_shell_options(words: list[str], other_letters: str = "") -> dict[str, bool]:
+    """Remove the leading options of `set` or `sh`, and return whether each is turned on or off.
+
+    Unlike those of other commands, they can start with a plus sign. Raises NotSimulated.
+    """
+    settings = {}
+    while words and words[0] not in ("-", "--") and words[0].startswith(("-", "+")):
+        word = words.pop(0)
+        for letter in [word[1:]] if word.startswith("--") else word[1:]:
+            name = words.pop(0) if letter == "o" and words else OPTIONS.get(letter, letter)
+            if name not in (*OPTION_NAMES, *other_letters):
+                option = f"{word[0]}o {name}" if letter == "o" else f"{word[0]}{letter}"
+                raise NotSimulated(f"option {option}", verdict="unknown or not simulated")
+            settings[name] = word[0] == "-"
+    return settings
+
+
 def set_(script: Script, args: list[str]) -> int:
-    """Run `set [-aefux] [-o OPTION] [-- WORDS]`. Without arguments, list the variables."""
+    """Run `set [-aCeEfux] [-o OPTION] [-- WORDS]`. Without arguments, list the variables."""
     if not args:
         variables = {**script.get_environment(), **script.variables}
         for name in sorted(filter(_NAME.fullmatch, variables)):
             script.write(f"{name}={shlex.quote(variables[name])}\n")
+    if args in (["-o"], ["+o"]):
+        for name in sorted(OPTION_NAMES):
+            sign, state = ("-", "on") if name in script.options else ("+", "off")
+            script.write(f"{name:15}\t{state}\n" if args == ["-o"] else f"set {sign}o {name}\n")
+        return 0
     words = list(args)
-    while words and words[0] != "--" and words[0][:1] in ("-", "+"):
-        word = words.pop(0)
-        names = [name for letter, name in OPTIONS.items() if letter in word]
-        for name in [*names, words.pop(0)] if "o" in word and words else names:
-            set_option(script, name, is_on=word[0] == "-")
+    for name, is_on in take_shell_options(words).items():
+        set_option(script, name, is_on=is_on)
     if words:
-        set_positional_parameters(script, words[words[0] == "--" :])
+        set_positional_parameters(script, words[words[0] in ("-", "--") :])
     return 0
 
 

@@ -14,6 +14,7 @@ from kubelab.runtime.shell.arithmetic import evaluate_arithmetic
 from kubelab.runtime.shell.streams import MAX_TEXT_LENGTH, OutOfMemory, Streams
 from kubelab.sim.kernel import SECOND
 
+BASH_VERSION = "5.2.37(1)-release"
 _ELEMENT = re.compile(r"(\w+)\[(.*)\]", re.DOTALL)
 
 
@@ -91,7 +92,7 @@ class VariablesMixin(Streams):
         if name in ("UID", "EUID") and self.shell == "bash":
             return str(self.process.config.user[0])
         if name == "BASH_VERSION" and self.shell == "bash":
-            return "5.2.37(1)-release"
+            return BASH_VERSION
         if name == "-":
             letters = {"errexit": "e", "nounset": "u", "xtrace": "x"}
             return "".join(letters.get(option, "") for option in self.options) + "i" * self.typed

@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import re
+from bisect import bisect_left
 from typing import Any
 
 from kubelab.runtime.shell.instructions import Code, Instruction, relocate
@@ -14,6 +16,7 @@ class InstructionWriter:
     def __init__(self, text: str, code: list[Instruction] | None = None, prefix: str = "") -> None:
         self.text = text
         self.tokens = Lexer(text).tokenize()
+        self.line_ends = [match.start() for match in re.finditer("\n", text)]
         # The prefix of slot names, which keeps a nested script's slots separate.
         self.prefix = prefix
         self.at = 0
@@ -24,6 +27,11 @@ class InstructionWriter:
         self.condition_depth = 0
 
     # Tokens.
+
+    @property
+    def line(self) -> int:
+        """The number of the line on which the last consumed token starts."""
+        return bisect_left(self.line_ends, self.tokens[self.at - 1].start) + 1
 
     def peek(self) -> str:
         """Return the text of the next token, or an empty string at the end."""

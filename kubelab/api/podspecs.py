@@ -14,7 +14,7 @@ import re
 from collections.abc import Callable, Iterable
 from typing import Any
 
-from kubelab.sim.cache import clear_if_full
+from kubelab.sim.cache import clear_if_full, create_memo
 from kubelab.sim.tree import Obj, memoize_by_identity
 
 # Admission names the service account token volume with this prefix and five characters.
@@ -22,9 +22,9 @@ TOKEN_VOLUME_PREFIX = "kube-api-access-"
 _TOKEN_VOLUME_NAME = re.compile(f"{TOKEN_VOLUME_PREFIX}[a-z0-9]{{5}}")
 MAX_CACHED_SPECS = 1024
 # The first spec seen for each key. Referencing it keeps the ids in the key from being reused.
-_REPRESENTATIVES: dict[tuple[Any, ...], Obj] = {}
+_REPRESENTATIVES: dict[tuple[Any, ...], Obj] = create_memo()
 # The representative for specs that differ only in the node, such as before and after binding.
-_BOUND: dict[tuple[Any, ...], tuple[Obj, Any]] = {}
+_BOUND: dict[tuple[Any, ...], tuple[Obj, Any]] = create_memo()
 
 
 @memoize_by_identity

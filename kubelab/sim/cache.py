@@ -6,12 +6,42 @@ them. Call one of these functions when you add an entry.
 
 from __future__ import annotations
 
+import sys
+from collections.abc import Callable
+from functools import _lru_cache_wrapper, partial
 from typing import TypeVar
 
 K = TypeVar("K")
 V = TypeVar("V")
 
 MAX_ENTRIES = 4096
+# `clear_memos` leaves smaller caches alone, because they hold what a cluster keeps using.
+SMALL_ENTRIES = 256
+
+_clear_functions: list[Callable[[], None]] = []
+
+
+def create_memo() -> dict[K, V]:
+    """Return a dictionary for a module's memoized results, which `clear_memos` may empty."""
+    memo: dict[K, V] = {}
+    _clear_functions.append(partial(clear_if_full, memo, SMALL_ENTRIES))
+    return memo
+
+
+def clear_memos() -> None:
+    """Empty the package's large memos and bounded `lru_cache` functions.
+
+    Their limits suit thousands of pods. In a small cluster that runs for days, they would slowly
+    fill up with the names and timestamps of objects that no longer exist.
+    """
+    for clear in _clear_functions:
+        clear()
+    for name, module in sys.modules.copy().items():
+        for value in list(vars(module).values()) if name.startswith("kubelab.") else ():
+            if isinstance(value, _lru_cache_wrapper):
+                info = value.cache_info()
+                if info.maxsize and info.currsize >= SMALL_ENTRIES:
+                    value.cache_clear()
 
 
 def clear_if_full(cache: dict[K, V], max_entries: int = MAX_ENTRIES) -> None:

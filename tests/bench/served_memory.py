@@ -35,7 +35,7 @@ WORKLOADS = {
         "create deployment php --image=registry.k8s.io/hpa-example",
         "set resources deployment php --requests=cpu=200m --limits=cpu=500m",
         "expose deployment php --port=80",
-        "autoscale deployment php --cpu-percent=50 --min=1 --max=10",
+        "autoscale deployment php --cpu=50% --min=1 --max=10",
         "run load --image=busybox -- sh -c 'while sleep 0.01; do wget -q -O- http://php; done'",
     ),
 }

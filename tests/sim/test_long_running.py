@@ -13,6 +13,7 @@ from kubelab.api import cron
 from kubelab.load import statistics
 from kubelab.runtime import process
 from kubelab.sim import memory
+from kubelab.sim.cache import clear_memos
 from kubelab.sim.history import History
 from kubelab.sim.kernel import Component, World
 from kubelab.views.cluster_view.frame import list_stopped_components
@@ -102,6 +103,7 @@ def test_a_limit_that_spans_more_than_all_recent_snapshots_is_enforced():
 def test_the_retained_past_replays_exactly(c):
     c.history.suspend(NIGHT)
     c.run(5)
+    clear_memos()
     history = c.history.fork()
     history.snapshots = history.snapshots[:1]
     events = list(c.trace)

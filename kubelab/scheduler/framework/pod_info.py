@@ -35,7 +35,7 @@ from kubelab.scheduler.framework.selectors import (
     parse_label_selector,
     parse_weighted_terms,
 )
-from kubelab.sim.cache import clear_if_full
+from kubelab.sim.cache import clear_if_full, create_memo
 
 # A host IP, protocol and port.
 HostPort = tuple[str, str, int]
@@ -108,7 +108,7 @@ NODE = PodInfo._fields.index("node")
 
 # The most recently parsed pod and its inputs, by controller UID or else by namespace. This cache
 # depends only on the pods, so it is not part of any simulation's state.
-_SIBLINGS: dict[str, tuple[tuple[Any, ...], PodInfo]] = {}
+_SIBLINGS: dict[str, tuple[tuple[Any, ...], PodInfo]] = create_memo()
 DISKS = ("gcePersistentDisk", "awsElasticBlockStore", "iscsi", "rbd")
 # The volume types that can restrict which nodes a pod runs on.
 PLACEMENT_VOLUME_TYPES = frozenset((*DISKS, "persistentVolumeClaim", "ephemeral"))

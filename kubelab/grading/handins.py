@@ -46,7 +46,8 @@ def plan_hand_ins(files: Files, items: Sequence[GradedItem]) -> tuple[list[HandI
     """Return what to grade, and the flags and notes for the files that cannot be graded."""
     tasks = tuple(item for item in items if item.kind == "task")
     manifest_items = [item for item in items if item.takes_manifest]
-    hand_ins, rest = [], Outcome([], [])
+    hand_ins: list[HandIn] = []
+    rest = Outcome([], [])
     unplanned: defaultdict[str, list[str]] = defaultdict(list)
     for name, path in files.items():
         data = path.read_bytes()

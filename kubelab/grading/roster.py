@@ -54,7 +54,7 @@ class Roster:
         self.has_seeds = sheet.find_column(*SEEDS) is not None
         self._index: defaultdict[tuple[str, str], list[Member]] = defaultdict(list)
         for member in self.members:
-            for key in set(_list_keys(member)):
+            for key in dict.fromkeys(_list_keys(member)):
                 self._index[key].append(member)
 
     def find(self, name: str, lms_id: str = "") -> list[Member]:
@@ -156,7 +156,7 @@ def find_maximum_column(sheet: Sheet) -> int | None:
     """Find Moodle's maximum grade: the last column with the same decimal number in every row."""
     for column in reversed(range(len(sheet.header))):
         values = {get_cell(row, column) for row in sheet.rows.values()}
-        if len(values) == 1 and MOODLE_NUMBER.fullmatch(values.pop()):
+        if len(values) == 1 and MOODLE_NUMBER.fullmatch(min(values)):
             return column
     return None
 

@@ -87,8 +87,8 @@ def _find_seed(member: Member, gradebook: Roster, seeds: Roster) -> int | None:
     matches = [seeds.find(name) for name in names if name != member.lms_id]
     numbered = seeds.find(member.name, member.lms_id)
     matches.append([one for one in numbered if member.lms_id in one.aliases])
-    candidates = {match[0].seed for match in matches if len(match) == 1}
-    return candidates.pop() if len(candidates) == 1 else None
+    candidates = [match[0].seed for match in matches if len(match) == 1]
+    return candidates[0] if len(set(candidates)) == 1 else None
 
 
 def _distinguish_namesakes(students: Sequence[Student]) -> None:

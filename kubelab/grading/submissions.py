@@ -62,7 +62,7 @@ def list_files(source: Path, scratch: Path, excluded: Sequence[Path]) -> Files:
     if work_file.MANIFEST in files:
         return {source.name: source.resolve()}
     tops = {name.partition("/")[0] for name in files}
-    if len(tops) == 1 and tops.isdisjoint(files) and not lms.parse_name(tops.pop(), True):
+    if len(tops) == 1 and tops.isdisjoint(files) and not lms.parse_name(min(tops), True):
         return {name.partition("/")[2]: path for name, path in files.items()}
     return files
 

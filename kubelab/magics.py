@@ -1,7 +1,7 @@
 """IPython magics for working with a cluster in a notebook.
 
     %load_ext kubelab
-    %kubectl get pods           Run kubectl.
+    %kubectl get pods | wc -l   Run kubectl, with pipes and redirections as in a shell.
     %%kubectl apply -f -        Run kubectl with the cell as its standard input.
     %%terminal                  Type the cell into a simulated bash. See `Cluster.terminal`.
     %step 10                    Handle the next ten events and describe each one.
@@ -15,8 +15,10 @@ defined variable that contains a Cluster.
 from __future__ import annotations
 
 import html
+import re
 import shlex
 import sys
+from itertools import takewhile
 from typing import Any
 
 from kubelab import storage
@@ -27,11 +29,14 @@ from kubelab.kubectl import commands, completion
 from kubelab.kubectl.errors import KubectlError
 from kubelab.kubectl.printers import output
 from kubelab.learn import errors
-from kubelab.runtime.shell.options import parse_options
+from kubelab.runtime.shell.lexer import Lexer, ShellSyntaxError
+from kubelab.runtime.shell.options import Syntax
 from kubelab.sim.tables import Printer, format_printable
 
 NO_CLUSTER = "there is no cluster yet; create one with: c = Cluster(nodes=3)"
 TERMINAL_USAGE = "%%terminal [--echo] [--pause SECONDS] [--timeout SECONDS] [--files PATH]"
+# The notebook variable that keeps the shell of `%kubectl` between lines.
+SHELL_VARIABLE = "_kubelab_shell"
 NEW_CLUSTER = (
     "kubelab: the terminal now uses another cluster. In Python, that cluster is "
     "c.terminal_session.cluster.\n"
@@ -60,8 +65,11 @@ def run_kubectl(variables: dict[str, Any], line: str, cell: str | None = None) -
     except LookupError as error:
         sys.stderr.write(f"{error}\n")
         return 1
+    arguments = _find_plain_arguments(variables, line)
+    if arguments is None:
+        return _run_in_shell(variables, cluster, line, cell or "")
     try:
-        sys.stdout.write(commands.run(cluster, line, cell or ""))
+        sys.stdout.write(commands.run(cluster, arguments, cell or ""))
     except KubectlError as error:
         sys.stdout.write(error.stdout)
         sys.stderr.write(error.stderr)
@@ -69,12 +77,49 @@ def run_kubectl(variables: dict[str, Any], line: str, cell: str | None = None) -
     return 0
 
 
+def _find_plain_arguments(variables: dict[str, Any], line: str) -> str | None:
+    """Return a `%kubectl` line without its comment, or None if it needs a shell.
+
+    A dollar sign is often meant for a Go template, for the kubelet (`$(NAME)`) or for the command
+    after `--`. Those alone do not call for a shell, and neither do the parentheses of a JSONPath.
+    """
+    try:
+        tokens = Lexer(line).tokenize()
+    except (ShellSyntaxError, RecursionError):
+        return line
+    if any(token.kind != "word" and token.text not in ("(", ")", "\n") for token in tokens):
+        return None
+    shell = variables.get(SHELL_VARIABLE)
+    for token in takewhile(lambda token: token.text != "--", tokens):
+        for part in token.word:
+            if part.kind in ("output", "sum", "file") and not re.fullmatch(r"\w+", part.text):
+                return None
+            if part.kind == "variable" and shell is not None and shell.is_set(part.text):
+                return None
+    return line[: tokens[-1].start + len(tokens[-1].text)] if tokens else ""
+
+
+def _run_in_shell(variables: dict[str, Any], cluster: Cluster, line: str, cell: str) -> int:
+    from kubelab.terminal.notebook import NotebookShell
+
+    shell = variables[SHELL_VARIABLE] = variables.get(SHELL_VARIABLE) or NotebookShell(cluster)
+    if shell.cluster is not cluster:
+        shell.set_cluster(cluster)
+    try:
+        result = shell.run_line(f"kubectl {line}", cell)
+    except (OSError, ValueError) as error:
+        sys.stderr.write(f"%kubectl: {error}\n")
+        return 1
+    sys.stdout.write(result)
+    return int(result.status)
+
+
 def run_terminal(variables: dict[str, Any], line: str, cell: str | None = None) -> None:
     """Type a cell into the terminal, with options from `line`. Without a cell, type the line."""
     try:
         cluster = find_current_cluster(variables)
-        names = {"echo": "e", "pause": "p", "timeout": "t", "files": "f"}
-        options = parse_options([] if cell is None else shlex.split(line), "ptf", names, flags="e")
+        syntax = Syntax("e|echo p|pause= t|timeout= f|files=")
+        options = syntax.parse([] if cell is None else shlex.split(line))
         if options.operands:
             raise ValueError(f"put the commands below the first line, which is {TERMINAL_USAGE}")
         before = cluster.terminal_session.cluster

@@ -1,39 +1,38 @@
 """`kubelab ssh NODE`: open a shell on a node of a cluster run by `kubelab serve`.
 
-Each line runs as a separate command, but the working directory, variables and aliases carry over.
-`vi FILE` opens the node's file in your local editor. If a command follows the node name, only that
-command runs, and its exit code is returned. Other programs that need a terminal are not supported.
+Each line goes to a shell that stays open on the node, and `vi FILE` opens the node's file in your
+local editor. If a command follows the node name, only that command runs, and its exit code is
+returned.
 """
 
 from __future__ import annotations
 
 import argparse
-import base64
 import contextlib
+import importlib
 import json
 import os
-import re
 import shlex
 import shutil
 import subprocess
 import sys
 import tempfile
 import threading
+import time
 from pathlib import Path
 from typing import Any
 
 from kubelab.cli.snapshot import report_error
 from kubelab.client.kubeconfig.loader import ConfigError
 from kubelab.kubectl import remote
+from kubelab.runtime.cri.interactive_session import END_OF_INPUT, INTERRUPT
+from kubelab.serve import logins
 from kubelab.serve.server import SHELL
 
-# Marks the working directory, which is printed after each command.
-MARK = "kubelab-directory "
-EDITORS = re.compile(r"(?:sudo )?(vi|vim|nvim|nano|emacs) ([^;|&<>]+)")
-ALIAS = re.compile(r"alias (\w+)=(.+)")
-# Match lines that affect later commands, and the start of a here-document.
-STATEFUL_LINE = re.compile(r"(?:export|unset)\s|[A-Za-z_]\w*=\S*$|\w+\(\)")
-HEREDOC = re.compile(r"(?<!<)<<-?\s*['\"]?(\w+)['\"]?")
+# How often to ask for the output of a command that is still running.
+POLL_SECONDS = 0.05
+# The local programs that a node may ask for by name.
+EDITORS = ("vi", "vim", "nvim", "nano", "emacs")
 # How long to wait for the first byte of a pipe, which may have been inherited and never close.
 STDIN_WAIT_SECONDS = 10
 MAX_STDIN_BYTES = 500_000
@@ -62,13 +61,17 @@ def run_on_node(
 
     Raises OSError or ValueError if the request fails.
     """
-    response = server.request("POST", SHELL, {"node": node, "command": command, "stdin": stdin})
+    body = _post(server, SHELL, {"node": node, "command": command, "stdin": stdin})
+    return body["text"], body["status"]
+
+
+def _post(server: remote.RemoteClient, path: str, fields: dict[str, object]) -> dict[str, Any]:
+    response = server.request("POST", path, fields)
     if response.status != 200:
         raise ValueError(
             response.message or "ssh only works with a cluster started by `kubelab serve`"
         )
-    body = response.body if isinstance(response.body, dict) else json.loads(str(response.body))
-    return body["text"], body["status"]
+    return response.body if isinstance(response.body, dict) else json.loads(str(response.body))
 
 
 def _run(arguments: argparse.Namespace) -> int:
@@ -125,46 +128,43 @@ def _read_stdin() -> str:
 
 
 def _run_shell(server: remote.RemoteClient, node: str) -> int:
-    """Read and run commands until `exit` or the end of the input."""
-    directory, status = "/root", 0
-    is_interactive = sys.stdin.isatty()
-    # Variables and aliases (as functions), which are replayed before each command.
-    kept: list[str] = []
-    run_on_node(server, node, "true")
-    while True:
-        try:
-            shown = "~" if directory == "/root" else directory
-            line = _read_command(
-                f"root@{node}:{shown}# " if is_interactive else "", "> " if is_interactive else ""
-            )
-        except EOFError:
-            sys.stdout.write("\n" if is_interactive else "")
-            return status
-        except KeyboardInterrupt:
-            sys.stdout.write("\n")
-            continue
-        if line.strip() in ("exit", "logout"):
-            return status
-        if line.startswith(("complete ", "source <(")):
-            # Shell completion is not supported.
-            continue
-        edited = EDITORS.fullmatch(line.strip())
-        here = f"cd {shlex.quote(directory)}"
-        if edited is not None:
-            status = _edit_node_file(server, node, here, edited)
-            continue
-        aliases = ALIAS.fullmatch(line.strip())
-        if aliases is not None:
-            (command,) = shlex.split(aliases[2]) or [""]
-            line = f'{aliases[1]}() {{ {command} "$@"; }}'
-        after = f'kubelab_status=$?; echo "{MARK}$PWD"; exit $kubelab_status'
-        text, status = run_on_node(server, node, "\n".join([*kept, here, line, after]))
-        if status == 0 and (aliases is not None or STATEFUL_LINE.match(line)):
-            kept.append(line)
-        text, mark, rest = text.rpartition(MARK)
-        directory = rest.strip() if mark else directory
-        sys.stdout.write(text if mark else rest)
-        sys.stdout.flush()
+    """Pass lines to a shell on the node until it exits, and return its exit code."""
+    tty = sys.stdin.isatty()
+    if tty:
+        with contextlib.suppress(ImportError):
+            # Importing it gives `input` line editing and a history.
+            importlib.import_module("readline")
+    update = _post(server, logins.PATH, {"node": node, "tty": tty})
+    login = {"id": update["id"]}
+    try:
+        while True:
+            try:
+                sys.stdout.write("".join(stdout + stderr for stdout, stderr in update["output"]))
+                sys.stdout.flush()
+                if update["status"] is not None:
+                    return int(update["status"])
+                update = _post(server, logins.PATH, login | _respond(update, tty))
+            except KeyboardInterrupt:
+                sys.stdout.write("\n")
+                update = _post(server, logins.PATH, login | {"keys": INTERRUPT})
+    finally:
+        if update["status"] is None:
+            with contextlib.suppress(OSError, ValueError):
+                _post(server, logins.PATH, login | {"close": True})
+
+
+def _respond(update: dict[str, Any], tty: bool) -> dict[str, object]:
+    """Provide what the node's shell is waiting for, as the fields of the next request."""
+    if update["request"]:
+        return {"reply": _edit_locally(*update["request"][1:])}
+    if update["prompt"] is None:
+        time.sleep(POLL_SECONDS)
+        return {}
+    try:
+        return {"keys": _read_line(update["prompt"] if tty else "") + "\n"}
+    except EOFError:
+        sys.stdout.write("\n" if tty and update["prompt"] else "")
+        return {"keys": END_OF_INPUT}
 
 
 def _read_line(prompt: str) -> str:
@@ -187,35 +187,16 @@ def _read_line(prompt: str) -> str:
     return line.decode("utf-8", "replace").rstrip("\r\n")
 
 
-def _read_command(prompt: str, more: str) -> str:
-    """Read one command, including continuation lines and any here-document."""
-    text = _read_line(prompt)
-    while text.endswith("\\"):
-        text += f"\n{_read_line(more)}"
-    match = HEREDOC.search(text)
-    while match is not None and text.rpartition("\n")[2].strip() != match[1]:
-        text += f"\n{_read_line(more)}"
-    return text
-
-
-def _edit_node_file(server: remote.RemoteClient, node: str, here: str, match: re.Match[str]) -> int:
-    """Open a file from the node in a local editor, and write it back if it changed."""
-    editor = shutil.which(match[1]) if sys.stdin.isatty() else None
-    editor = editor or os.environ.get("EDITOR")
-    if not editor:
-        sys.stdout.write(f"{match[1]}: editor not found; set EDITOR to one that is installed\n")
-        return 127
-    (name,) = shlex.split(match[2])[:1] or [""]
-    path = shlex.quote(name)
-    text, missing = run_on_node(server, node, f"{here}\ncat {path}")
+def _edit_locally(path: str, text: str, name: str) -> str | None:
+    """Open a node's file in a local editor, and return its text if it was changed."""
+    program = shutil.which(name) if sys.stdin.isatty() and name in EDITORS else None
+    command = [program] if program else shlex.split(os.environ.get("EDITOR", ""))
+    if not command or not shutil.which(command[0]):
+        sys.stdout.write(f"{name}: editor not found; set EDITOR to one that is installed\n")
+        return None
     with tempfile.TemporaryDirectory(prefix="kubelab-") as folder:
-        copy = Path(folder, Path(name).name)
-        copy.write_text("" if missing else text, encoding="utf-8")
-        subprocess.run([*shlex.split(editor), str(copy)], check=False)
-        changed = copy.read_text(encoding="utf-8") if copy.exists() else ""
-    if changed == ("" if missing else text):
-        return 0
-    packed = base64.b64encode(changed.encode()).decode()
-    output, status = run_on_node(server, node, f"{here}\necho {packed} | base64 -d > {path}")
-    sys.stdout.write(output)
-    return status
+        copy = Path(folder, Path(path).name)
+        copy.write_text(text, "utf-8", "surrogateescape")
+        subprocess.run([*command, str(copy)], check=False)
+        changed = copy.read_text("utf-8", "surrogateescape") if copy.exists() else text
+    return None if changed == text else changed

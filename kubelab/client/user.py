@@ -186,6 +186,10 @@ class UserClient(Client):
         """Store the result of a command that the user ran on a node."""
         self.answers[token] = answer
 
+    def login_updated(self, token: int, update: object) -> None:
+        """Store the progress of the user's login to a node."""
+        self.answers.setdefault(token, []).append(update)
+
     def undelivered(self, target: str, verb: str, args: tuple[Any, ...], reason: str) -> None:
         super().undelivered(target, verb, args, reason)
         if verb not in ("request", "cancel_request"):

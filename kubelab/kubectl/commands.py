@@ -10,6 +10,7 @@ Upstream: the cobra command tree in k8s.io/kubectl/pkg/cmd.
 from __future__ import annotations
 
 import difflib
+import re
 import shlex
 import sys
 from collections.abc import Callable, Sequence
@@ -82,6 +83,8 @@ UNSUPPORTED = {
     ),
     "kuberc": "it does not store preferences",
 }
+_WORD = re.compile(r"""#[^\n]*|(?:[^\s'"\\]|\\.|'[^']*'|"(?:[^"\\]|\\.)*")+""", re.DOTALL)
+_OPERATORS = ("|", "||", "&", "&&", ";", "<", ">", ">>")
 RECORD = "Flag --record has been deprecated, --record will be removed in the future"
 # Commands that only group subcommands.
 GROUPS = (
@@ -112,12 +115,29 @@ def run(cluster: Any, args: str | Sequence[str], stdin: str = "", namespace: str
     return out
 
 
+def split_line(line: str) -> list[str]:
+    """Split a command line into words without expanding them. Raises ValueError.
+
+    Before `--`, a comment is dropped and a shell operator is refused, because kubectl would take
+    the words after either for the names of more objects.
+    """
+    kept, start = "", 0
+    for word in _WORD.finditer(line):
+        if word[0] == "--":
+            break
+        if word[0] in _OPERATORS:
+            raise ValueError(f"kubelab: `{word[0]}` needs a shell; use %kubectl or c.terminal")
+        if word[0].startswith("#"):
+            kept, start = kept + line[start : word.start()], word.end()
+    return shlex.split(kept + line[start:])
+
+
 def execute(
     cluster: Any, args: str | Sequence[str], stdin: str = "", namespace: str = ""
 ) -> tuple[int, str, str]:
     """Run a command and return its exit code, stdout and stderr."""
     try:
-        words = shlex.split(args) if isinstance(args, str) else [str(arg) for arg in args]
+        words = split_line(args) if isinstance(args, str) else [str(arg) for arg in args]
     except ValueError as error:
         return 1, "", f"error: {error}\n"
     if words[:1] == ["kubectl"]:

@@ -85,7 +85,12 @@ def is_directory(path: str) -> bool:
 def is_file(path: str) -> bool:
     """Check whether a path is a file. Raises Failed if it is outside the sandbox."""
     machine = _MACHINE.get()
-    return machine.read_text(path) is not None if machine else os.path.isfile(resolve_path(path))
+    if machine is None:
+        return os.path.isfile(resolve_path(path))
+    try:
+        return machine.read_text(path) is not None
+    except FileNotFoundError:
+        return False
 
 
 def exists(path: str) -> bool:

@@ -61,7 +61,15 @@ CHANGES_PATHS: dict[str, tuple[str, ...] | None] = {
     "kube-network-policies": None,
     "kube-proxy": ("start", "sync", "drain"),
     "kernel": ("start",),
-    "runtime": ("start", "run_pod_sandbox", "stop_pod_sandbox", "remove_pod_sandbox", "shell"),
+    "runtime": (
+        "start",
+        "run_pod_sandbox",
+        "stop_pod_sandbox",
+        "remove_pod_sandbox",
+        "shell",
+        "login",
+        "login_input",
+    ),
 }
 # The roles whose events can change what happens at the end of a path.
 CHANGES_TARGETS = ("runtime", "ingress-nginx", "traefik", "nginx-gateway-proxy")

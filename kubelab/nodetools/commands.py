@@ -8,7 +8,7 @@ from __future__ import annotations
 import re
 from typing import Any
 
-from kubelab.nodetools import apt, crictl, etcdctl, kubectl, openssl, ssh, systemd
+from kubelab.nodetools import apt, crictl, etcdctl, kubectl, login_commands, openssl, ssh, systemd
 from kubelab.nodetools.kubeadm import command as kubeadm
 from kubelab.runtime.host_shell import Command
 from kubelab.runtime.shell import commands
@@ -21,6 +21,8 @@ def sudo(script: Any, args: list[str]) -> Any:
     words = [*args]
     while words and (words[0].startswith("-") or ASSIGNMENT.match(words[0])):
         del words[: 2 if words[0] in ("-u", "-g") else 1]
+    if not words and args in (["-i"], ["-s"]):
+        return login_commands.su(script, ["-"] * (args == ["-i"]))
     return commands.run_command(script, words) if words else 0
 
 
@@ -32,12 +34,6 @@ def pager(script: Any, args: list[str]) -> Any:
 def do_nothing(script: Any, args: list[str]) -> int:
     """Succeed without doing anything. A simulated node has no swap and needs no kernel modules."""
     return 0
-
-
-def report_editor_unavailable(script: Any, args: list[str]) -> int:
-    """Explain that editors are unavailable without a terminal."""
-    script.error("editors need a terminal; use `kubelab ssh`, which opens files in your own editor")
-    return 1
 
 
 COMMANDS: dict[str, Command] = {
@@ -58,7 +54,5 @@ COMMANDS: dict[str, Command] = {
     "more": pager,
     "swapoff": do_nothing,
     "modprobe": do_nothing,
-    "vi": report_editor_unavailable,
-    "vim": report_editor_unavailable,
-    "nano": report_editor_unavailable,
+    **login_commands.COMMANDS,
 }

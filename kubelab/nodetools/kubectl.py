@@ -12,11 +12,11 @@ from typing import Any
 from kubelab.client.kubeconfig import access
 from kubelab.client.kubeconfig.loader import ConfigError, Kubeconfig
 from kubelab.kubeadm import packages
-from kubelab.kubectl import commands, filesystem, options, remote
+from kubelab.kubectl import commands, filesystem, remote
 from kubelab.nodetools import api_client
-from kubelab.nodetools.requests import ProgramRun, run_program
+from kubelab.nodetools.kubectl_host import KubectlCall, run_kubectl
+from kubelab.nodetools.requests import ProgramRun
 from kubelab.runtime.process import TOKEN_PATH
-from kubelab.runtime.shell import control
 
 # The server that kubectl tries if no kubeconfig specifies one.
 DEFAULT_CLUSTER = access.Cluster("http://localhost:8080")
@@ -25,19 +25,12 @@ FILE_FLAGS = ("certificate-authority", "client-certificate", "client-key")
 
 def kubectl(script: Any, args: list[str]) -> Any:
     """Run `kubectl COMMAND …`."""
-    words = args[: args.index("--")] if "--" in args else args
-    if remote.reads_stdin(words) and not script.heard:
-        stdin = script.take_all()
-        if stdin is None:
-            return control.READ
-        script.heard.append(stdin)
-    return run_program(script, lambda run: _run(run, args, words))
+    return run_kubectl(script, args, _run)
 
 
-def _run(run: ProgramRun, args: list[str], words: list[str]) -> int:
-    script, machine = run.script, api_client.NodeEnvironment(run.script)
-    stdin = run.call_once(str) if remote.reads_stdin(words) else ""
-    command, namespace = options.find_command(args)[0].partition(" ")[0], ""
+def _run(run: ProgramRun, call: KubectlCall) -> int:
+    script, machine, namespace = run.script, api_client.NodeEnvironment(run.script), ""
+    args, words, command, stdin = call
     try:
         config = api_client.load_kubeconfig(machine, remote.get_flag_value(words, "--kubeconfig"))
         server = api_client.Server(run, DEFAULT_CLUSTER, access.User(), config)

@@ -1,22 +1,23 @@
-"""Run node programs that make requests as sequential code, by replaying them.
+"""Run the shell's programs that make requests as sequential code, by replaying them.
 
 A command cannot block (see `sim/kernel.py`). When a program needs a response, it stops, and it is
 run again from the beginning once the response arrives. Results from earlier runs are replayed
 immediately.
 
 Invariants: anything that could differ between runs or has side effects, including the clock,
-randomness and files, must go through `call_once`. A program prints its output only at the end.
+randomness and files, must go through `call_once`. That includes output before the program's end.
 """
 
 from __future__ import annotations
 
 from collections.abc import Callable
-from typing import Any, NamedTuple
+from typing import Any, NamedTuple, TypeVar, cast
 
 from kubelab.network.payloads import Exchange
 from kubelab.runtime.shell import control
 from kubelab.sim.kernel import SECOND
 
+T = TypeVar("T")
 # The default timeout for a request.
 TIMEOUT_SECONDS = 30.0
 
@@ -45,19 +46,28 @@ class ProgramRun:
     def __init__(self, script: Any) -> None:
         self.script = script
         self.place = 0
+        self.is_suspended = False
 
     @property
     def now(self) -> int:
         """The current time, in nanoseconds since 1970."""
         return int(self.call_once(lambda: self.script.process.now))
 
-    def call_once(self, act: Callable[..., Any], *args: Any) -> Any:
+    def call_once(self, act: Callable[..., T], *args: Any) -> T:
         """Call a function on the first run, and replay its result on later runs."""
+        if self.is_suspended:
+            # A `finally` clause is running, but the program has not really ended.
+            raise Suspended
         recorded = self.script.heard
         if self.place == len(recorded):
             recorded.append(act(*args))
         self.place += 1
-        return recorded[self.place - 1]
+        return cast(T, recorded[self.place - 1])
+
+    def suspend(self) -> Suspended:
+        """Return the exception that ends this run. The caller has arranged for the next one."""
+        self.is_suspended = True
+        return Suspended()
 
     def fetch(
         self,
@@ -84,7 +94,7 @@ class ProgramRun:
                 "",
                 certificate,
             )
-            raise Suspended
+            raise self.suspend()
         self.place += 1
         answer: Exchange = self.script.heard[self.place - 1]
         return answer
@@ -99,7 +109,7 @@ class ProgramRun:
             )
             if answer is None:
                 script.pending = ("again", "again")
-                raise Suspended
+                raise self.suspend()
             recorded.append(answer)
         self.place += 1
         return recorded[self.place - 1]
@@ -110,7 +120,7 @@ class ProgramRun:
         nap = self.call_once(lambda: Sleep(now + round(seconds * SECOND)))
         if now < nap.due_ns:
             self.script.process.after((nap.due_ns - now) / SECOND, self.script.key)
-            raise Suspended
+            raise self.suspend()
 
     def poll_until(self, look: Callable[[], Any], seconds: float, every: float = 1.0) -> Any:
         """Poll `look` until it returns a true value or the timeout expires, and return its last

@@ -1,7 +1,6 @@
-"""`ssh NODE COMMAND`, which runs a command on another node of the cluster.
+"""`ssh NODE [COMMAND]`, which opens a shell or runs a command on another node of the cluster.
 
-Upstream: OpenSSH, with keys that are already in place as they are in the exams. Interactive logins
-are not simulated.
+Upstream: OpenSSH, with keys that are already in place as they are in the exams.
 """
 
 from __future__ import annotations
@@ -10,37 +9,44 @@ from typing import Any
 
 from kubelab.runtime.cri.api import CallResult
 from kubelab.runtime.host_shell import HOST
+from kubelab.runtime.login import CONNECTION_FAILED
 from kubelab.runtime.shell import commands, control
-from kubelab.runtime.shell.options import parse_arguments
+from kubelab.runtime.shell.options import Syntax
 
-CONNECTION_FAILED = 255
+# The options for keys, users and ports are harmless, because every login is root's and succeeds.
+SSH = Syntax("n t", harmless="i= o= p= l= F= J= q T A C 4", stops_after=1)
+MAX_SESSIONS = 50
 
 
 def ssh(script: Any, args: list[str]) -> Any:
     """Run `ssh [USER@]NODE [COMMAND…]`. Without a command, stdin is the script to run."""
     runtime = script.process.runtime
-    operands = parse_arguments(args, ("-i", "-o", "-p", "-l", "-F"), stops_at_operand=True).operands
+    options = SSH.parse(args)
+    operands = options.operands
     if not operands:
         script.error("usage: ssh [user@]destination [command [argument ...]]")
         return CONNECTION_FAILED
     node, command = operands[0].rpartition("@")[2], " ".join(operands[1:])
+    command, target = command.removeprefix("-- "), f"runtime/{node}"
     if script.heard:
-        return _print_result(script, node, script.heard[0])
-    stdin = script.take_some()
-    if not command and not stdin:
-        script.error(
-            f"kubelab: ssh cannot log in from a node; give it a command: ssh {node} hostname"
-        )
-        return CONNECTION_FAILED
-    command, stdin = (command, stdin) if command else (stdin, "")
-    if node in (runtime.node, "localhost"):
-        return commands.run_command(script, ["bash", "-c", command])
-    target = f"runtime/{node}"
-    if HOST in getattr(runtime.world.components.get(target), "containers", ()):
-        script.error(f"kubelab: {node} runs one login at a time, and another one is in progress")
-        return CONNECTION_FAILED
+        result = script.heard[0]
+        return int(result) if isinstance(result, str) else _print_result(script, node, result)
     if runtime.world.links.is_partitioned(runtime.name, target):
         return _print_result(script, node, CallResult(False))
+    stdin = "" if "n" in options else script.take_some()
+    host = runtime.node if node == "localhost" else node
+    if not command and not stdin and runtime.ask_client(script, "ssh", host):
+        return control.AGAIN
+    if not command and not stdin:
+        script.error(f"kubelab: a login needs a terminal; give ssh a command: ssh {node} hostname")
+        return CONNECTION_FAILED
+    command, stdin = (command, stdin) if command else (stdin, "")
+    if host == runtime.node:
+        return commands.run_command(script, ["bash", "-c", command])
+    container = getattr(runtime.world.components.get(target), "containers", {}).get(HOST)
+    if container is not None and len(container.sessions) >= MAX_SESSIONS:
+        script.error(f"kubelab: {node} is limited to {MAX_SESSIONS} logins at a time")
+        return CONNECTION_FAILED
     script.pending = ("again", "again")
     runtime.send(target, "shell", runtime.name, script.key, command, stdin)
     return control.AGAIN

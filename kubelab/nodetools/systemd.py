@@ -189,7 +189,7 @@ def _format_status(script: Any, unit: str, component: Any) -> str:
 
 def _get_last_transition_ns(script: Any, component: Any) -> int:
     """Return when a service was last started or stopped."""
-    verbs = ("halt", "begin", "shell") if component.stopped else ("start",)
+    verbs = ("halt", "begin", "shell", "login", "login_input") if component.stopped else ("start",)
     trace = script.process.runtime.world.trace
     for event in trace.iter_recent(MAX_JOURNAL_EVENTS):
         if event.verb in verbs and (event.target == component.name or component.stopped):

@@ -1,8 +1,8 @@
 """A root shell on the node itself, similar to logging in with `ssh`.
 
 Commands run in a temporary container that uses the node's disk and network and exists only while a
-command is running. Node-only commands such as `systemctl` and `crictl` are supplied by the code
-that builds the machine.
+command is running or a user is logged in. Node-only commands such as `systemctl` and `crictl` are
+supplied by the code that builds the machine.
 """
 
 from __future__ import annotations
@@ -21,10 +21,12 @@ from kubelab.runtime.cri.api import (
     SandboxConfig,
 )
 from kubelab.runtime.cri.container import Container
+from kubelab.runtime.cri.login_session import LoginSession
 from kubelab.runtime.filesystem import pod_logs
 from kubelab.runtime.filesystem.disk import Disk
 from kubelab.runtime.process import Process, Server
-from kubelab.runtime.shell import netcommands
+from kubelab.runtime.shell import jobs, netcommands
+from kubelab.runtime.shell.shell import Script
 from kubelab.sim.kernel import Component
 
 if TYPE_CHECKING:
@@ -73,14 +75,88 @@ class HostShellMixin(Component):
     def shell(self, caller: str, call_id: int, command: str, stdin: str = "") -> None:
         """Run a command line as root, and respond with `cri_answered`."""
         self.note(command=command, node=self.node)
-        self.manifests = dict(self.disk.volumes.get(MANIFESTS, {}))
-        if "log" in command:
-            self.disk.volumes |= pod_logs.build_log_volumes(self.containers.values())
-        container = self.containers[HOST] = self._create_host_container()
+        container = self._enter_host(command)
         result = self.execute_command(container, ("bash", "-c", command), caller, call_id, stdin)
         if result is not None:
             self.leave()
             self.answer(caller, call_id, result)
+
+    def _enter_host(self, command: str) -> Container:
+        """Prepare the machine for a command, and return its container."""
+        if "log" in command:
+            self.disk.volumes |= pod_logs.build_log_volumes(self.containers.values())
+        if HOST not in self.containers:
+            self.manifests = dict(self.disk.volumes.get(MANIFESTS, {}))
+            self.containers[HOST] = self._create_host_container()
+        return self.containers[HOST]
+
+    def login(self, caller: str, call_id: int, command: str, tty: bool, stdin: str | None) -> None:
+        """Open a session that lasts until `logout`, and report on it with `login_updated`.
+
+        `stdin` is the whole input, or None if the client sends it with `login_input`.
+        """
+        self.note(command=command, node=self.node)
+        container = self._enter_host(command)
+        assert container.process is not None
+        container.last_session += 1
+        session = LoginSession(container.process, command, f"exec-{container.last_session}", tty)
+        session.caller, session.call_id = caller, call_id
+        container.sessions[session.key] = session
+        if stdin is not None:
+            session.feed_input(stdin, end=True)
+        session.begin()
+        self.report_login(session)
+
+    def find_login(self, caller: str, call_id: int) -> LoginSession | None:
+        """Return the session that a call has opened, if it still exists."""
+        for session in self.containers[HOST].sessions.values() if HOST in self.containers else ():
+            if isinstance(session, LoginSession) and session.belongs_to(caller, call_id):
+                return session
+        return None
+
+    def login_input(self, caller: str, call_id: int, text: str) -> None:
+        """Pass input to a login."""
+        self.note(command=text.strip()[:200], node=self.node)
+        if session := self.find_login(caller, call_id):
+            self._enter_host(f"{session.script.directory} {text}")
+            session.feed_input(text, end=False)
+            self.report_login(session)
+
+    def login_reply(self, caller: str, call_id: int, result: str | None) -> None:
+        """Pass the client's result to the command that has asked for it."""
+        self.note(node=self.node)
+        if session := self.find_login(caller, call_id):
+            session.reply(result)
+            self.report_login(session)
+
+    def logout(self, caller: str, call_id: int) -> None:
+        """End a login and its current command."""
+        self.note(node=self.node)
+        if session := self.find_login(caller, call_id):
+            for job in jobs.list_foreground(session.script)[1:]:
+                jobs.stop_pipeline_stage(session.process, job.key)
+            self.containers[HOST].close_session(session.key)
+            self.leave()
+
+    def report_login(self, session: LoginSession) -> None:
+        """Send a login's progress to its client. Like a response, this crosses any partition."""
+        session.advance()
+        self.leave()
+        if update := session.take_update():
+            due = self.now + self.world.links.get_latency_ns(self.name, session.caller)
+            message = (session.call_id, update)
+            self.world.push(due, self.name, session.caller, "login_updated", message, None)
+
+    def ask_client(self, script: Script, *request: str) -> bool:
+        """Make a request of the user's client, or return False if the script is not a login's.
+
+        The command is called again with the result in `script.heard`.
+        """
+        session = self.containers[script.process.container_id].sessions.get(script.key)
+        if isinstance(session, LoginSession) and not session.ended:
+            session.request = request
+            return True
+        return False
 
     def cri_answered(self, key: str, answer: CallResult) -> None:
         """Resume a node command after the command that it ran in a container has finished."""
@@ -90,8 +166,10 @@ class HostShellMixin(Component):
         """Clean up after a command, and notify the components that watch files it may have
         changed.
         """
-        self.containers.pop(HOST, None)
+        if HOST in self.containers and not self.containers[HOST].sessions:
+            del self.containers[HOST]
         if self.manifests != self.disk.volumes.get(MANIFESTS, {}):
+            self.manifests = dict(self.disk.volumes.get(MANIFESTS, {}))
             self.send(f"kubelet/{self.node}", "file_changed", MANIFESTS)
         self.reload_certificates()
 

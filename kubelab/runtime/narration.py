@@ -64,6 +64,13 @@ RUNTIME: Table = {
     "exec_size": {
         "": "{who} resizes a command's terminal to {columns} columns and {lines} rows.",
     },
+    "login": {"command": "You run `{command:…}` on {node}.", "": "You log in to {node}."},
+    "login_input": {
+        "command": "You type `{command:…}` on {node}.",
+        "": "You send input to {node}.",
+    },
+    "login_reply": {"": "You return to your shell on {node}."},
+    "logout": {"": "You log out of {node}."},
     "exec_left": {"": "{who} stops a command because its client disconnected."},
     "attach": {"": "{who} attaches a client to container {container} in pod {pod}."},
     "close_registry": {"": "{who} now needs credentials to pull from {registry}."},

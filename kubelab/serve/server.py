@@ -33,7 +33,7 @@ from kubelab.api.rest import ADMIN, Response
 from kubelab.api.users import EXPIRED_CERTIFICATE_USER
 from kubelab.client.kubeconfig.contexts import Endpoint
 from kubelab.network import podclient
-from kubelab.serve import credentials, registration
+from kubelab.serve import credentials, logins, registration
 from kubelab.serve.clock import KEEP_EVENTS_IN_NOTEBOOK, Clock, validate_speed
 from kubelab.serve.handler import Handler
 from kubelab.sim import arguments
@@ -82,7 +82,10 @@ class Server:
         self.speed = validate_speed(speed)
         self.clock = Clock(self)
         # Handlers for additional endpoints, by path. Only the administrator can call them.
-        self.services: dict[str, Callable[[bytes], Response]] = {SHELL: self._handle_shell}
+        self.services: dict[str, Callable[[bytes], Response]] = {
+            SHELL: self._handle_shell,
+            logins.PATH: logins.LoginEndpoint(lambda: self.cluster),
+        }
         self.authority = None if http else credentials.CertificateAuthority(authority_key)
         self.token = "" if http else token or credentials.new_token()
         self.trust = self._create_ssl_context(host)

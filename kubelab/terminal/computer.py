@@ -17,6 +17,7 @@ from kubelab.api.objects import Obj
 from kubelab.client.user import UserClient
 from kubelab.runtime.cri.api import ContainerConfig, Sandbox, SandboxConfig
 from kubelab.runtime.filesystem.disk import Disk
+from kubelab.runtime.login import NodeLogin
 from kubelab.runtime.process import Process
 from kubelab.runtime.shell import jobs, netcommands
 from kubelab.runtime.shell.control import WAIT
@@ -190,6 +191,7 @@ class Computer:
         self.waits: dict[str, Wait] = {}
         self.results: dict[str, object] = {}
         self.open_streams: dict[str, list[Wait]] = {}
+        self.logins: dict[str, NodeLogin] = {}
         self.forwarded_ports: dict[int, ForwardedPort] = {}
         self.wake_count = 0
         # What the commands exchange with the front end.
@@ -268,6 +270,8 @@ class Computer:
             for token in connection.streams:
                 if token in get_user_client(connection.cluster).streams:
                     connection.cluster.act("you", "close", token)
+        if key in self.logins:
+            self.logins.pop(key).close()
         ports = self.forwarded_ports
         self.forwarded_ports = {port: each for port, each in ports.items() if each.key != key}
         if self.remote is not None and self.remote.key == key:

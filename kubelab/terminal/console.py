@@ -1,9 +1,8 @@
-"""Runs the built-in kubectl, which is sequential code, in a terminal that cannot block.
+"""The terminal as kubectl sees it: it can wait, follow streams, read keys and open an editor.
 
-When kubectl has to wait, the console suspends it with an exception, and later runs it again from
-the beginning. Responses are recorded and replayed, so no request is sent twice and no output is
-printed
-twice. A stream remembers how much of it has been shown, so following one does not get slower.
+kubectl runs again from the beginning after each wait (see `nodetools/requests.py`). The console
+remembers how much it has shown, so nothing is printed twice and following a stream does not get
+slower.
 """
 
 from __future__ import annotations
@@ -13,7 +12,7 @@ import shlex
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass, field
 from datetime import datetime
-from typing import Any, TypeVar, cast
+from typing import Any, cast
 
 from kubelab.api.clusterlike import ClusterLike
 from kubelab.api.errors import ApiError
@@ -24,7 +23,7 @@ from kubelab.client.user import Stream
 from kubelab.kubectl.cmd.get_watch import WatchPrinter
 from kubelab.kubectl.errors import make_command_error
 from kubelab.kubectl.session import Session
-from kubelab.nodetools.requests import Suspended
+from kubelab.nodetools.requests import ProgramRun, Suspended
 from kubelab.runtime.shell import jobs
 from kubelab.runtime.shell.lexer import ShellSyntaxError
 from kubelab.runtime.shell.parser import compile_script
@@ -35,7 +34,6 @@ from kubelab.terminal.computer import RemoteShell, Wait, get_computer, get_user_
 from kubelab.terminal.files import TerminalFiles
 from kubelab.terminal.kubeconfig import Kubeconfig, User
 
-T = TypeVar("T")
 # The end of a program's output that shows that it waits for a line, such as `/ # ` or `mysql> `.
 PROMPT = re.compile(r"[#$>:?\]] $")
 # A command that has printed this many times is assumed to keep printing.
@@ -43,15 +41,11 @@ ENDLESS_CHUNKS = 20
 
 
 @dataclass
-class Recording:
-    """What a kubectl command has done so far."""
+class _Printed:
+    """How many items of the session's stdout and stderr have been printed."""
 
-    cluster: ClusterLike
-    stdin: str
-    results: list[Any] = field(default_factory=list)
-    # How many items of the session's stdout and stderr have been printed.
-    printed_out: int = 0
-    printed_err: int = 0
+    out: int = 0
+    err: int = 0
 
 
 @dataclass
@@ -88,31 +82,20 @@ class TerminalConsole:
     """One run of kubectl. It serves as both the cluster and the console of kubectl's session."""
 
     def __init__(
-        self, script: Script, recording: Recording, config: Kubeconfig, user: User
+        self, run: ProgramRun, cluster: ClusterLike, config: Kubeconfig, user: User
     ) -> None:
         self.console = self
-        self.script, self.recording, self.user = script, recording, user
-        self.computer, self.cluster = get_computer(script), recording.cluster
+        self.script: Script = run.script
+        self.run, self.user, self.printed = run, user, run.call_once(_Printed)
+        self.computer, self.cluster = get_computer(run.script), cluster
         self.kubeconfig, self.keep_config = config.data, config.save
-        self.files = TerminalFiles(script)
+        self.files = TerminalFiles(run.script)
         self.session: Session | None = None
-        self._place, self._is_suspended = 0, False
-
-    def _call_once(self, action: Callable[[], T]) -> T:
-        """Call a function on the first run, and replay its result on later runs."""
-        if self._is_suspended:
-            # A `finally` clause is running, but the command has not really ended.
-            raise Suspended
-        results = self.recording.results
-        if self._place == len(results):
-            results.append(action())
-        self._place += 1
-        return cast(T, results[self._place - 1])
 
     def _begin(self, timeout_seconds: float = 0) -> _Progress:
         self.flush()
         deadline_ns = self.cluster.world.now + round(timeout_seconds * SECOND)
-        return self._call_once(lambda: _Progress(deadline_ns))
+        return self.run.call_once(lambda: _Progress(deadline_ns))
 
     def _suspend(self, wait: Wait, deadline_ns: int | None = None) -> Suspended:
         """Register what wakes the command, and return the exception that suspends it."""
@@ -121,17 +104,16 @@ class TerminalConsole:
             seconds = (deadline_ns - self.cluster.world.now) / SECOND
             self.script.process.after(seconds, self.script.key)
         self.computer.add_wait(self.script, wait)
-        self._is_suspended = True
-        return Suspended()
+        return self.run.suspend()
 
     # The cluster.
 
     @property
     def now(self) -> datetime:
-        return self._call_once(lambda: self.cluster.now)
+        return self.run.call_once(lambda: self.cluster.now)
 
     def request(self, method: str, path: str, body: Any = None, headers: Any = None) -> Response:
-        response, token = self._call_once(lambda: self._send(method, path, body, headers))
+        response, token = self.run.call_once(lambda: self._send(method, path, body, headers))
         return response._replace(body=Stream(self.cluster, token)) if token else response
 
     def _send(self, method: str, path: str, body: Any, headers: Any) -> tuple[Response, int]:
@@ -153,18 +135,18 @@ class TerminalConsole:
         """Print the output that no earlier run has printed."""
         if self.session is None:
             return
-        recording, errors = self.recording, cast(_ErrorList, self.session.err)
-        for place in range(recording.printed_err, len(errors)):
+        errors = cast(_ErrorList, self.session.err)
+        for place in range(self.printed.err, len(errors)):
             self._flush_stdout(errors.positions.get(place, 0))
             root = self.files.export_root
             self.script.write_error(errors[place].replace(root, "") if root else errors[place])
-            recording.printed_err += 1
+            self.printed.err += 1
         self._flush_stdout(len(self.session.out))
 
     def _flush_stdout(self, end: int) -> None:
         assert self.session is not None
-        self.script.write("".join(self.session.out[self.recording.printed_out : end]))
-        self.recording.printed_out = max(end, self.recording.printed_out)
+        self.script.write("".join(self.session.out[self.printed.out : end]))
+        self.printed.out = max(end, self.printed.out)
 
     def _print_directly(self, print_: Callable[..., None], *args: Any) -> None:
         """Show the output of a call that later runs will not repeat."""
@@ -244,19 +226,19 @@ class TerminalConsole:
         computer, key = self.computer, self.script.key
         if key in computer.results:
             raise make_command_error(str(computer.results[key]))
-        self._call_once(lambda: network.forward_ports(self.script, self.cluster, pod, ports))
+        self.run.call_once(lambda: network.forward_ports(self.script, self.cluster, pod, ports))
         raise self._suspend(Wait(self.cluster, is_endless=True))
 
     # The keyboard.
 
     @property
     def has_tty(self) -> bool:
-        return self._call_once(lambda: self.script.reads_terminal)
+        return self.run.call_once(lambda: self.script.reads_terminal)
 
     def read_line(self) -> str:
         progress = self._begin()
         if not progress.is_over:
-            line = self.recording.stdin or self.script.take_line()
+            line = self.script.take_line()
             if line is None:
                 raise self._suspend(Wait(self.cluster, reads_input=True))
             progress.partial, progress.is_over = line, True
@@ -332,12 +314,12 @@ class TerminalConsole:
 
     def edit(self, text: str, form: str) -> tuple[str, str]:
         self.flush()
-        path, job, editor = self._call_once(lambda: self._start_editor(text, form))
+        path, job, editor = self.run.call_once(lambda: self._start_editor(text, form))
         if job in self.script.process.jobs:
             raise self._suspend(Wait(self.cluster, job=job))
-        if self._call_once(lambda: self.script.ended.pop(job, 0)):
+        if self.run.call_once(lambda: self.script.ended.pop(job, 0)):
             raise make_command_error(f'there was a problem with the editor "{editor}"')
-        return self._call_once(lambda: self.files.text(path) or ""), path
+        return self.run.call_once(lambda: self.files.text(path) or ""), path
 
     def _start_editor(self, text: str, form: str) -> tuple[str, str, str]:
         """Run the editor on a new file, and return the path, the editor's job and its command."""

@@ -151,10 +151,10 @@ def read_host_files(source: str | os.PathLike[str]) -> dict[str, str]:
     if sum(path.stat().st_size for path in paths) > MAX_COPIED_BYTES:
         raise ValueError(f"{source} is larger than the limit of {MAX_COPIED_BYTES // 10**6} MB")
     base = root.parent if root.is_file() else root
-    return {path.relative_to(base).as_posix(): _decode(path.read_bytes()) for path in paths}
+    return {path.relative_to(base).as_posix(): decode_file(path.read_bytes()) for path in paths}
 
 
-def _decode(data: bytes) -> str:
+def decode_file(data: bytes) -> str:
     """Decode a file. Text with a byte order mark is converted, and anything else is kept
     exactly.
     """

@@ -16,6 +16,7 @@ from urllib.parse import urlsplit
 from kubelab.api.clusterlike import ClusterLike
 from kubelab.api.objects import EMPTY, Obj, name_of, namespace_of
 from kubelab.kubectl import streaming
+from kubelab.kubectl.cmd.config import ADMIN_TOKEN, SERVER
 from kubelab.kubectl.errors import CommandError
 from kubelab.network.addresses import is_address, join_host_port
 from kubelab.network.payloads import Exchange, HttpRequest, HttpResponse, Resolution
@@ -161,6 +162,9 @@ def _send_http_request(
     if not any(name.lower() == "host" for name, _ in headers):
         headers = (("Host", parts.netloc.rpartition("@")[2]), *headers)
     path = (parts.path or "/") + (f"?{parts.query}" if parts.query else "")
+    if f"{parts.scheme}://{target.address}:{port}" == f"{SERVER}:443":
+        request = HttpRequest(method, host, path, headers, body)
+        return target, _call_api_server(computer, request, "".join(rest[3:4]))
     if target.address == LOOPBACK and port in computer.forwarded_ports:
         if parts.scheme == "https":
             return target, _fail(
@@ -233,7 +237,7 @@ def _forward_request(computer: Computer, local_port: int, request: HttpRequest) 
     response: HttpResponse | None
     try:
         if forward.pod is None:
-            response = _ask_api_server(forward, request)
+            response = _ask_api_server(forward.cluster, forward.user, request)
         else:
             response = _ask_pod(computer, local_port, request)
     except TimeoutError:
@@ -246,11 +250,21 @@ def _forward_request(computer: Computer, local_port: int, request: HttpRequest) 
     )
 
 
-def _ask_api_server(forward: ForwardedPort, request: HttpRequest) -> HttpResponse:
+def _call_api_server(computer: Computer, request: HttpRequest, certificate: str) -> Exchange:
+    """Send a request to the server in the kubeconfig, with the caller's own credentials."""
+    admin = ("authorization", f"Bearer {ADMIN_TOKEN}")
+    headers = tuple(each for each in request.headers if (each[0].lower(), each[1]) != admin)
+    user = User(len(headers) < len(request.headers), certificate=certificate)
+    try:
+        response = _ask_api_server(computer.cluster, user, request._replace(headers=headers))
+    except TimeoutError:
+        return _fail("curl: (28) Operation timed out")
+    return Exchange(response.status, response.body, None, (), "", response)
+
+
+def _ask_api_server(cluster: ClusterLike, user: User, request: HttpRequest) -> HttpResponse:
     headers = {name: value for name, value in request.headers if name.lower() != "host"}
-    response = forward.user.send(
-        forward.cluster, request.method, request.path, request.body or None, headers
-    )
+    response = user.send(cluster, request.method, request.path, request.body or None, headers)
     body = response.body
     if hasattr(body, "cancel"):
         body.cancel()

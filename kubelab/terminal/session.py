@@ -252,7 +252,7 @@ class TerminalSession:
     def _echo(self, text: str) -> None:
         if self._echoes:
             prompt = self.prompt
-            if prompt is not None:
+            if prompt:
                 self._finish_line()
             self._computer.output.append(f"{prompt or ''}{text}\n")
 
@@ -395,7 +395,7 @@ class TerminalSession:
     def poll(self) -> Update:
         """Return what has happened since the last call."""
         computer, prompt = self._computer, self.prompt
-        if prompt is not None:
+        if prompt:
             self._finish_line()
         update = Update(
             self._take_output(),
@@ -493,7 +493,7 @@ class TerminalSession:
         computer = self._computer
         while lines and not computer.shell.has_exited:
             line = lines.popleft()
-            if self.prompt not in (None, "> "):
+            if self.prompt not in (None, "", "> "):
                 if not line.strip() or line.lstrip().startswith("#"):
                     continue
                 computer.run_to(self.elapsed_ns + pause_ns, bool)

@@ -307,7 +307,7 @@ class ExecutionMixin(PortsMixin, RuntimeErrors, Component):
     def signal(self, container_id: str, name: str) -> None:
         """Send a signal to the main process of a container."""
         container = self.containers.get(container_id)
-        if container is None or not container.running:
+        if container is None or not container.running or container_id == HOST:
             return
         if name == "SIGKILL":
             self.force_kill_container(container)

@@ -18,6 +18,7 @@ from kubelab.runtime.cri.container import Container
 from kubelab.runtime.cri.errors import CannotStart
 from kubelab.runtime.cri.execution import EXEC_ERROR_PREFIX, ExecutionMixin, resolve_command
 from kubelab.runtime.cri.interactive_session import InteractiveSession
+from kubelab.runtime.cri.login_session import LoginSession
 from kubelab.runtime.process import Process
 from kubelab.runtime.shell import availability
 from kubelab.runtime.shell.lexer import ShellSyntaxError
@@ -30,6 +31,8 @@ class StreamingMixin(ExecutionMixin):
     if TYPE_CHECKING:
 
         def _id(self) -> str: ...
+
+        def report_login(self, session: LoginSession) -> None: ...
 
     # Exec.
 
@@ -134,6 +137,9 @@ class StreamingMixin(ExecutionMixin):
     def _poll_session(self, container: Any, key: str) -> None:
         """Send a session's new output, followed by its result if it has finished."""
         session = container.sessions.get(key)
+        if isinstance(session, LoginSession):
+            self.report_login(session)
+            return
         if not isinstance(session, InteractiveSession):
             super()._poll_session(container, key)
             return

@@ -18,6 +18,7 @@ from typing import TYPE_CHECKING, Any
 
 from kubelab.runtime.cri.api import EXITED, ContainerStatus, Sandbox
 from kubelab.runtime.cri.container import Container
+from kubelab.runtime.host_shell import HOST
 from kubelab.sim.kernel import Component
 
 SHUTDOWN_SECONDS = 15.0
@@ -42,6 +43,11 @@ class LifecycleMixin(Component):
             "write_file",
             "end_containers",
             "shell",
+            "login",
+            "login_input",
+            "login_reply",
+            "logout",
+            "cri_answered",
         )
     )
     # Whether containers keep running when the daemon stops.
@@ -68,6 +74,7 @@ class LifecycleMixin(Component):
         if self.orphaned:
             self.recover_containers()
             return
+        self.containers.pop(HOST, None)
         self.end_hosted_programs()
         for sandbox in list(self.sandboxes.values()):
             self.sandboxes[sandbox.id] = sandbox._replace(ready=False)
@@ -90,7 +97,8 @@ class LifecycleMixin(Component):
         self.known = {id_: container.status for id_, container in self.containers.items()}
         self.send(f"kubelet/{self.node}", "runtime_gone")
         for container in self.containers.values():
-            container.drop_clients()
+            if container.id != HOST:
+                container.drop_clients()
         if not self.keeps_containers:
             self.shutdown_timer = self.after(SHUTDOWN_SECONDS, "end_containers")
             for container in list(self.containers.values()):

@@ -291,10 +291,15 @@ class Streams:
         return holder.feeds.get(place, "") in self.process.jobs or (holder.live and not place)
 
     @property
+    def reads_client(self) -> bool:
+        """Whether stdin currently comes from the session's client, and not from a file or pipe."""
+        holder, place = self._find_stdin()
+        return not place and holder.is_session
+
+    @property
     def reads_terminal(self) -> bool:
         """Whether stdin currently comes from a terminal."""
-        holder, place = self._find_stdin()
-        return holder.tty and not place and holder.is_session
+        return self.tty and self.reads_client
 
     def peek_input(self) -> str:
         """Return the input that is available now, without consuming it."""

@@ -37,10 +37,10 @@ def generate_service(session: Session, args: list[str]) -> Any:
         spec["externalName"] = flags.get_string("external-name")
         if names.validate_dns1123_subdomain(spec["externalName"]):
             raise make_command_error(f"invalid service external name {spec['externalName']}")
-    elif flags.get_string("clusterip") == "None":
-        spec["clusterIP"] = "None"
-    elif not ports:
+    elif not ports and flags.get_string("clusterip") != "None":
         raise make_command_error("at least one tcp port specifier must be provided")
+    if address := flags.get_string("clusterip"):
+        spec["clusterIP"] = address
     return {
         **new_object("v1", "Service", name, labels={"app": name}),
         "spec": spec,

@@ -29,7 +29,7 @@ def find_breakage(c: Cluster) -> int:
     event_id = traces.find_last(
         c,
         lambda e: (
-            e.verb == "shell"
+            e.verb in ("shell", "login", "login_input")
             and any(edit in str(e.detail.get("command")) for edit in BREAKS.values())
         ),
     )

@@ -192,6 +192,9 @@ def try_lock(lock_file: Path) -> BinaryIO | None:
             import fcntl
 
             fcntl.flock(file, fcntl.LOCK_EX | fcntl.LOCK_NB)
+    except ImportError:
+        # This platform has no file locks.
+        return file
     except (BlockingIOError, PermissionError):
         file.close()
         return None

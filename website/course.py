@@ -19,8 +19,8 @@ import zipfile
 from pathlib import Path
 from typing import Any
 
-from kubelab import course_files
 from kubelab._compat.course import RENAMED_NOTEBOOKS
+from kubelab.learn.work_file import WEBSITE_FILE_TIME
 from website import downloads, memory
 
 # The kernel's packages, in addition to kubelab and its dependencies.
@@ -153,13 +153,10 @@ def build(site: Path, work: Path, root: Path) -> None:
         notebook = json.loads(path.read_text("utf-8"))
         notebook["metadata"]["kernelspec"]["name"] = "python"
         path.write_text(json.dumps(notebook, ensure_ascii=False, indent=1), "utf-8")
-    # `learn.save_work` uses this hidden file to tell a student's files from the originals.
-    course_files.write_record(contents)
+    for path in contents.rglob("*"):
+        os.utime(path, (WEBSITE_FILE_TIME, WEBSITE_FILE_TIME))
     # By default, JupyterLite leaves out any folder named `build`, which is where the labs are.
-    config = {
-        "LiteBuildConfig": {"ignore_contents": [r"/\.ipynb_checkpoints"]},
-        "ContentsManager": {"allow_hidden": True},
-    }
+    config = {"LiteBuildConfig": {"ignore_contents": [r"/\.ipynb_checkpoints"]}}
     (here / "jupyter_lite_config.json").write_text(json.dumps(config), "utf-8")
     command = [sys.executable, "-m", "jupyterlite_core", "build", "--lite-dir", str(here)]
     command += ["--output-dir", str(course), "--contents", str(contents), "--no-libarchive"]
@@ -173,6 +170,9 @@ def build(site: Path, work: Path, root: Path) -> None:
     )
     if result.returncode:
         raise RuntimeError(f"the JupyterLite build failed: {result.stderr[-2000:]}")
+    # JupyterLite has indexed the times above. A web server needs real ones to expire its caches.
+    for path in (course / "files").rglob("*"):
+        os.utime(path)
     file = course / "jupyter-lite.json"
     config = json.loads(file.read_text("utf-8"))
     data = config["jupyter-config-data"]

@@ -92,7 +92,7 @@ function keepCopy(model, el, signal, showProblem) {
     );
   };
   const schedule = () => {
-    timer ??= setTimeout(update, COPY_DELAY_MS);
+    if (timer === null) timer = setTimeout(update, COPY_DELAY_MS);
   };
   const onInput = (event) => {
     const notebook = event.target.closest?.(".jp-NotebookPanel");

@@ -125,6 +125,8 @@ def _restore(data: bytes, name: str) -> WorkReport:
     if work.seed:
         unused = f"The file's seed, {work.seed}, was not restored, because you have set another."
         lines.append(f"Your seed is {work.seed}." if has_seed else unused)
+    if work.entries:
+        lines.append("Run the cell of a question or task again to see your earlier answers.")
     if any(file.endswith(".ipynb") and file not in copies for file in work.files):
         lines.append("If a restored notebook is open, choose File > Reload Notebook from Disk.")
     if not work.left_out:

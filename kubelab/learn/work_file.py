@@ -10,6 +10,8 @@ from __future__ import annotations
 import io
 import json
 import os
+import stat
+import sys
 import zipfile
 from contextlib import suppress
 from dataclasses import dataclass, field
@@ -32,6 +34,9 @@ SIZE_LIMIT = f"a work file is limited to {MAX_BYTES // 10**6} MB"
 GENERATED_FOLDERS = ("__pycache__", "__MACOSX", "node_modules")
 # Other hidden files can hold credentials, or configure programs that would run what they contain.
 HARMLESS_HIDDEN_FILES = (".dockerignore", ".gitignore", ".helmignore")
+# The modification time of the originals on the website. Every file access is a slow request there,
+# so they are recognized by this time instead of their contents.
+WEBSITE_FILE_TIME = 1_767_225_600
 
 
 @dataclass
@@ -78,32 +83,41 @@ def _list_edited_files(folder: Path, left_out: dict[str, str]) -> dict[str, Path
     if (folder / "kubelab").resolve() == course.PACKAGE:
         raise ValueError("this is kubelab's source folder; work in its `notebooks` folder instead")
 
-    def on_error(error: OSError) -> None:
-        left_out[os.path.relpath(error.filename, folder)] = str(error.strerror)
-
     files: dict[str, Path] = {}
-    for parent, folders, names in os.walk(folder, onerror=on_error):
-        folders[:] = [
-            name
-            for name in folders
-            if not (_is_ignored(name) or os.path.exists(Path(parent, name, "pyvenv.cfg")))
-        ]
-        links = [name for name in folders if Path(parent, name).is_symlink()]
-        for path in (Path(parent, name) for name in names + links if not _is_ignored(name)):
-            name = path.relative_to(folder).as_posix()
-            if path.is_symlink() or not path.is_file():
+    pending = [folder]
+    while pending:
+        path = pending.pop()
+        name = path.relative_to(folder).as_posix()
+        try:
+            status = path.lstat()
+            if stat.S_ISDIR(status.st_mode):
+                children = os.listdir(path)
+                if path == folder or "pyvenv.cfg" not in children:
+                    pending += [path / child for child in children if not _is_ignored(child)]
+            elif not stat.S_ISREG(status.st_mode):
                 left_out[name] = "it is a link or a special file"
             elif not paths.is_plain_name(name):
                 left_out[name] = "its name is not valid on every system"
-            else:
+            elif not _is_original(status):
                 files[name] = path
+        except OSError as error:
+            left_out[name] = str(error.strerror)
         if len(files) > MAX_FILES:
             raise ValueError(
                 f"{folder.absolute()} has too many files, since a work file is limited to "
                 f"{archives.MAX_FILES:,}; keep the course in a folder of its own"
             )
-    unedited = course_files.find_unedited(folder)
+    unedited = _find_unedited(folder)
     return {name: path for name, path in files.items() if name not in unedited}
+
+
+def _find_unedited(folder: Path) -> set[str]:
+    is_website = sys.platform == "emscripten" and not (folder / course_files.RECORD_NAME).exists()
+    return set() if is_website else course_files.find_unedited(folder)
+
+
+def _is_original(status: os.stat_result) -> bool:
+    return sys.platform == "emscripten" and status.st_mtime == WEBSITE_FILE_TIME
 
 
 def _is_ignored(name: str) -> bool:
@@ -178,7 +192,7 @@ def restore_files(work: Work, folder: Path) -> dict[str, str]:
 
     Returns the name of the second copy for each file that the student has changed in the meantime.
     """
-    unedited = course_files.find_unedited(folder)
+    unedited = _find_unedited(folder)
     copies = {}
     # Second copies from an earlier restore have longer names, and must get those names back first.
     for name in sorted(work.files, key=len, reverse=True):
@@ -187,7 +201,7 @@ def restore_files(work: Work, folder: Path) -> dict[str, str]:
             target = paths.resolve_inside(folder, name)
             if target.is_file() and target.read_bytes() == data:
                 continue
-            is_taken = target.exists() and name not in unedited
+            is_taken = target.exists() and not (name in unedited or _is_original(target.stat()))
             if is_taken:
                 target = storage.choose_free_name(target, "restored", data)
             target.parent.mkdir(parents=True, exist_ok=True)

@@ -9,6 +9,8 @@ from pathlib import Path
 PACKAGE = Path(__file__).resolve().parent.parent
 # These identify a copy of the course, even if the learner has renamed one of them.
 LANDMARKS = ("00-tour.ipynb", "glossary.md", "manifests/web.yaml")
+# The copies that have been found, because looking for files is slow in JupyterLite.
+_COPIES: set[Path] = set()
 
 
 @cache
@@ -31,6 +33,7 @@ def find_work_folder() -> Path:
     with suppress(OSError):
         here = Path.cwd()
         for folder in (here, *here.parents):
-            if sum((folder / name).exists() for name in LANDMARKS) >= len(LANDMARKS) - 1:
+            if folder in _COPIES or sum(not (folder / one).exists() for one in LANDMARKS) <= 1:
+                _COPIES.add(folder)
                 return Path() if folder == here else folder
     return Path()

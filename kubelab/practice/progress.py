@@ -12,7 +12,6 @@ import json
 import os
 import sys
 from contextlib import suppress
-from copy import deepcopy
 from pathlib import Path
 
 from kubelab import storage
@@ -112,7 +111,8 @@ class ProgressStore:
             self._record_error(error)
             sys.stderr.write(f"Warning: {self.error}.\n")
         else:
-            self._base, self._contents, self.error = deepcopy(self.entries), None, ""
+            self._base = {name: clean_entry(entry) for name, entry in self.entries.items()}
+            self._contents, self.error = None, ""
 
     def _merge(self, contents: bytes | None) -> bool:
         """Merge the file, and return whether it was replaced by one that lacks saved progress."""

@@ -8,7 +8,6 @@ from __future__ import annotations
 
 import json
 import zlib
-from copy import deepcopy
 from typing import Any
 
 Entry = dict[str, Any]
@@ -28,7 +27,8 @@ FIELD_TYPES: dict[str, type | tuple[type, ...]] = {
 def clean_entry(entry: Entry) -> Entry:
     """Return a copy of an entry without the fields that have the wrong type."""
     fields = {k: v for k, v in entry.items() if isinstance(v, FIELD_TYPES.get(k, object))}
-    return deepcopy(fields)
+    # Attempts are added to their table and replaced in it, but never changed themselves.
+    return fields | {"attempts": dict(fields["attempts"])} if "attempts" in fields else fields
 
 
 def merge(base: Entry, mine: Entry, theirs: Entry) -> Entry:
@@ -46,7 +46,7 @@ def merge(base: Entry, mine: Entry, theirs: Entry) -> Entry:
         merged["tries"] = max(before, saved) + now - before
     if "attempts" in merged:
         merged["attempts"] = _merge_fields(*(e.get("attempts", {}) for e in (base, mine, theirs)))
-    return deepcopy(merged)
+    return merged
 
 
 def combine(current: Entry, other: Entry) -> Entry:
@@ -59,7 +59,7 @@ def combine(current: Entry, other: Entry) -> Entry:
         shorter, longer = sorted(
             (attempt, combined["attempts"][key]), key=lambda one: len(_get_commands(one))
         )
-        combined["attempts"][key] = deepcopy(longer)
+        combined["attempts"][key] = longer
         set_aside(combined["attempts"], key, shorter)
     return combined
 
@@ -68,7 +68,7 @@ def set_aside(attempts: dict[str, object], key: str, replaced: object) -> None:
     """Keep a replaced attempt under another key, unless its replacement continues it."""
     commands = _get_commands(replaced)
     if commands != _get_commands(attempts[key])[: len(commands)]:
-        attempts[f"{key}, {zlib.crc32(json.dumps(commands).encode()):08x}"] = deepcopy(replaced)
+        attempts[f"{key}, {zlib.crc32(json.dumps(commands).encode()):08x}"] = replaced
 
 
 def _merge_fields(base: Entry, mine: Entry, theirs: Entry) -> Entry:

@@ -1,4 +1,4 @@
-"""Progress, typed commands and work files survive other kernels, failures and a change of folder."""
+"""Progress, typed commands and work files survive other kernels, failures and a new folder."""
 
 import errno
 import io

@@ -6,6 +6,7 @@ from typing import Any
 
 import pytest
 
+from kubelab.learn import work_file
 from tests.browser.lab import POLL_MS
 from tests.site.conftest import built
 from tests.tidy import ROOT
@@ -24,6 +25,12 @@ ASK = """async code => {
   future.onIOPub = message => { said += message.content.text ?? message.content.evalue ?? ''; };
   await future.done;
   return said;
+}"""
+OPEN = """async path => {
+  const options = {path, kernelPreference: {shouldStart: false}};
+  const {context} = await jupyterapp.commands.execute('docmanager:open', options);
+  await Promise.race([context.ready, new Promise(done => setTimeout(done, 60_000))]);
+  return context.model.toString();
 }"""
 # Matches a live view, but not a stored image.
 VIEW = ".jp-OutputArea-output .kl[data-focus]"
@@ -61,6 +68,36 @@ def test_a_notebook_runs_and_keeps_what_was_done(visit: Any, site: Any, fetched:
     )
     page.wait_for_selector(".jp-OutputArea-output img[alt]")
     assert page.locator("text=Loading widget").count() == 0
+
+
+def test_work_moves_to_another_browser(visit: Any, site: Any, fetched: Any) -> None:
+    if not (site / "some/where/course").exists():
+        fetched(built, site / "some/where", "course")
+
+    def show_buttons(code: str) -> Any:
+        visitor = visit(reduced_motion="reduce")
+        page = visitor.page
+        page.goto(visitor.served + "course/lab/index.html?path=00-tour.ipynb", wait_until="commit")
+        page.wait_for_function(READY, arg="00-tour.ipynb", polling=POLL_MS)
+        cell = page.locator(".jp-Notebook .jp-CodeCell .cm-content").first
+        cell.click()
+        cell.fill(f"from kubelab import learn; import pathlib; {code}; learn.save_work()")
+        page.keyboard.press("Control+Enter")
+        return page
+
+    notes = "pathlib.Path('README.md')"
+    page = show_buttons(f"learn.hint('01.1'); learn.hint('01.1'); {notes}.write_text('mine')")
+    with page.expect_download() as download:
+        page.get_by_role("button", name="Save my work").click()
+    work = work_file.read_work(download.value.path().read_bytes(), "the download")
+    assert set(work.files) == {"00-tour.ipynb", "README.md"}
+    page = show_buttons("pass")
+    page.set_input_files("[data-work] input", download.value.path())
+    page.locator("[data-work]", has_text="Restored 2 files").wait_for()
+    restored = page.evaluate(ASK, f"print({notes}.read_text(), learn.report().entries)")
+    assert restored.strip() == "mine {'01.1': {'hints': 2}}"
+    assert page.evaluate(ASK, "print(bool(learn.restore_work()))").strip() == "True"
+    assert "write_text('mine')" in page.evaluate(OPEN, "00-tour.restored.ipynb")
 
 
 def test_an_old_address_opens_the_renamed_lesson(visit: Any, site: Any, fetched: Any) -> None:

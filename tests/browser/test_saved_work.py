@@ -1,0 +1,84 @@
+"""A student on Binder leaves and comes back, with the downloaded file and without it."""
+
+from __future__ import annotations
+
+import random
+
+import nbformat
+import pytest
+
+from kubelab.learn import work_file
+from kubelab.practice import attempts
+from tests.browser.lab import POLL_MS
+
+pytestmark = [pytest.mark.browser, pytest.mark.slow]
+
+CELLS = (
+    "import os; os.environ['BINDER_REPO_URL'] = 'course'\nfrom kubelab import learn",
+    "learn.predict('01.b')",
+    "learn.practice('cka/refused', 2)",
+)
+COMMAND = "kubectl create configmap mine --from-literal=a='<b>$1</b>'"
+COPIES = """() => new Promise(done => {
+  indexedDB.open('kubelab-work').onsuccess = ({target}) => {
+    const all = target.result.transaction('copies').objectStore('copies').getAll();
+    all.onsuccess = () => done(all.result.map(copy => copy.summary).join());
+  };
+})"""
+
+
+def launch(lab, name):
+    """Run the lesson in a new folder, which stands for a new Binder session."""
+    (lab.folder / name).mkdir()
+    notebook = nbformat.v4.new_notebook(cells=[nbformat.v4.new_code_cell(one) for one in CELLS])
+    notebook.metadata["kernelspec"] = {"name": "python3", "display_name": "Python 3"}
+    nbformat.write(notebook, lab.folder / name / "lesson.ipynb")
+    return lab.open(f"{name}/lesson.ipynb")
+
+
+def wait_for_text(page, selector, text):
+    page.locator(selector, has_text=text).wait_for()
+
+
+def test_work_comes_back_from_the_browser_and_from_the_download(lab, tmp_path):
+    page = launch(lab, "monday")
+    wait_for_text(page, ".jp-Cell:first-child [data-work]", "This Binder session is temporary")
+    page.locator("[data-question] input[value=kubelet]").check()
+    page.get_by_role("button", name="Submit").click()
+    page.get_by_label("Command line").fill(COMMAND)
+    page.get_by_label("Command line").press("Enter")
+    wait_for_text(page, ".klq-screen", "configmap/mine created")
+    with page.expect_download() as download:
+        page.get_by_role("button", name="Save my work").click()
+    work = work_file.read_work(download.value.path().read_bytes(), "the download")
+    saved = [attempts.Attempt("cka/refused", 2, (COMMAND,))]
+    assert attempts.read_progress(work.entries) == saved
+    assert attempts.read_notebook(work.files["lesson.ipynb"].decode()) == saved
+    for _ in range(120_000 // POLL_MS):
+        if "2 items" in page.evaluate(COPIES):
+            break
+        page.wait_for_timeout(POLL_MS)
+    page.close()
+
+    page = launch(lab, "tuesday")
+    page.get_by_role("button", name="Restore this copy").click()
+    wait_for_text(page, "[data-work]", "your saved version is lesson.restored.ipynb")
+    lab.run_all(page)
+    wait_for_text(page, ".klq-screen", "configmap/mine created")
+    assert page.locator("[data-question] input[value=kubelet]").is_checked()
+
+    # This is more than one WebSocket message can hold.
+    work.files["large.bin"] = random.Random(0).randbytes(11_000_000)
+    for data, reply in ((b"?", "not a readable zip"), (work_file.format_work(work), "2 files")):
+        (tmp_path / "upload.zip").write_bytes(data)
+        with page.expect_file_chooser() as chooser:
+            page.get_by_role("button", name="Restore my work").click()
+        chooser.value.set_files(tmp_path / "upload.zip")
+        wait_for_text(page, "[data-work] [role=status]", reply)
+    assert (lab.folder / "tuesday/large.bin").read_bytes() == work.files["large.bin"]
+    assert not lab.failures(page)
+    page.close()
+
+    page = lab.open("tuesday/lesson.restored.ipynb", run=False)
+    wait_for_text(page, ".kubelab-still", COMMAND)
+    wait_for_text(page, ".kubelab-still", "✎ your answer")

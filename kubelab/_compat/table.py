@@ -485,7 +485,25 @@ MOVED: dict[str, str] = {
 SPLIT: dict[str, tuple[str, ...]] = {
     "kubelab.runtime.programs.samples": ("kubelab._compat.samples",),
     "kubelab.runtime.shell.clients": ("kubelab.runtime.shell.dbclients",),
-    "kubelab.runtime.shell.utilities": ("kubelab.runtime.shell.largefiles",),
+    "kubelab.runtime.shell.utilities": (
+        "kubelab.runtime.shell.largefiles",
+        "kubelab.runtime.shell.copying",
+        "kubelab.runtime.shell.filecommands",
+        "kubelab.runtime.shell.filters",
+    ),
+    "kubelab.runtime.shell.filecommands": (
+        "kubelab.runtime.shell.copying",
+        "kubelab.runtime.shell.find",
+        "kubelab.runtime.shell.tar",
+    ),
+    "kubelab.runtime.shell.filters": ("kubelab.runtime.shell.sort",),
+    "kubelab.runtime.shell.textcommands": (
+        "kubelab.runtime.shell.date",
+        "kubelab.runtime.shell.expr",
+    ),
+    "kubelab.runtime.shell.systemcommands": ("kubelab.runtime.shell.processes",),
+    "kubelab.runtime.shell.ownercommands": ("kubelab.runtime.shell.sessioncommands",),
+    "kubelab.runtime.filesystem.tar": ("kubelab.runtime.shell.tar",),
     "kubelab.runtime.shell.netcommands": ("kubelab.runtime.shell.ping",),
     "kubelab.__main__": ("kubelab.cli.main",),
     "kubelab.addons": ("kubelab.addons.defaults",),
@@ -6310,7 +6328,7 @@ RENAMED: dict[str, dict[str, str]] = {
         "volumes": "build_log_volumes",
     },
     "kubelab.runtime.filesystem.tar": {
-        "Asked": "TarOptions",
+        "Asked": "kubelab.runtime.shell.options:Options",
         "NoArchive": "InvalidArchive",
         "VALUES": "OPTIONS_WITH_VALUE",
         "asked": "parse_args",

@@ -13,7 +13,7 @@ from typing import Any
 from kubelab.narration import describe_event
 from kubelab.nodetools import kubelet_startup
 from kubelab.runtime.host_shell import HOST
-from kubelab.runtime.shell.systemcommands import get_process_title
+from kubelab.runtime.shell.processes import get_process_title
 from kubelab.sim.kernel import Event, to_datetime
 
 UNITS = {

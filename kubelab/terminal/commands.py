@@ -8,10 +8,9 @@ from collections.abc import Callable, Iterator, Mapping
 from functools import partial
 from typing import Any
 
-from kubelab.api.regexp.backtracking import compile_pattern
 from kubelab.nodetools import commands as node_commands
-from kubelab.runtime.shell import commands, control, jobs, nodecommands
-from kubelab.runtime.shell.options import parse_options
+from kubelab.runtime.shell import commands, control, jobs, nodecommands, processes
+from kubelab.runtime.shell.options import Syntax
 from kubelab.runtime.shell.shell import Script
 from kubelab.terminal import editor, kubectl, preview, ssh
 from kubelab.terminal.computer import USER, Computer, get_computer
@@ -49,6 +48,8 @@ UNAVAILABLE = {
     ),
 }
 ADVICE = {name: advice for names, advice in UNAVAILABLE.items() for name in names.split()}
+WATCH = Syntax("n|interval= t|no-title x|exec", "c|color d differences=? p|precise", stops_after=1)
+SUDO = Syntax(harmless="u|user= g|group= E preserve-env=? H i|login s|shell n k v", stops_after=1)
 
 
 def report_unavailable(name: str, script: Script, args: list[str]) -> int:
@@ -76,6 +77,7 @@ def run_extra_command(name: str, script: Script, args: list[str]) -> Any:
 
 def show_help(script: Script, args: list[str]) -> int:
     """Run `help`."""
+    Syntax().parse(args)
     extra = ", ".join(name for name in get_computer(script).extra_commands)
     script.write(HELP + (f"More commands: {extra}\n" if extra else ""))
     return 0
@@ -83,6 +85,7 @@ def show_help(script: Script, args: list[str]) -> int:
 
 def clear(script: Script, args: list[str]) -> int:
     """Run `clear`. A script's output is kept."""
+    Syntax(harmless="x").parse(args)
     computer = get_computer(script)
     if computer.is_interactive and script.terminal:
         computer.output.clear()
@@ -92,7 +95,7 @@ def clear(script: Script, args: list[str]) -> int:
 
 def history(script: Script, args: list[str]) -> int:
     """Run `history [-c] [N]`."""
-    lines, options = get_computer(script).history, parse_options(args, flags="c")
+    lines, options = get_computer(script).history, Syntax("c").parse(args)
     if "c" in options:
         lines.clear()
     count = int(options.operands[0]) if options.operands else len(lines)
@@ -103,8 +106,7 @@ def history(script: Script, args: list[str]) -> int:
 
 def watch(script: Script, args: list[str]) -> int:
     """Run `watch [-n SECONDS] COMMAND`. In a script, print the output only when it has changed."""
-    long_names = {"interval": "n", "differences": "d", "no-title": "t", "color": "c", "exec": "x"}
-    options = parse_options(args, "n", long_names, stops_at_operand=True)
+    options = WATCH.parse(args)
     seconds = control.parse_seconds(options.get("n", "2"))
     if not options.operands or seconds is None:
         raise ValueError("usage: watch [-n SECONDS] COMMAND")
@@ -123,6 +125,7 @@ def watch(script: Script, args: list[str]) -> int:
 
 def open_url(script: Script, args: list[str]) -> int:
     """Run `open URL`, which shows a page in the preview."""
+    args = Syntax().parse(args).operands
     if len(args) != 1:
         raise ValueError("usage: open URL")
     computer = get_computer(script)
@@ -134,54 +137,43 @@ def open_url(script: Script, args: list[str]) -> int:
 
 def sudo(script: Script, args: list[str]) -> int:
     """Run `sudo COMMAND`. The learner may already do everything."""
-    words = parse_options(args, "ug", stops_at_operand=True).operands
+    words = SUDO.parse(args).operands
     return commands.splice_command(script, ["env", *words]) if words else 0
 
 
-def _find_jobs(script: Script, args: list[str]) -> dict[str, Script]:
-    """Return the background jobs whose command line matches a pattern, by PID."""
-    pattern = " ".join(word for word in args if not word.startswith("-"))
-    return {
-        job.key.rpartition("-")[2]: job
-        for job in script.process.jobs.values()
-        if job.job_number
-        and job is not script
-        and compile_pattern(pattern).search(_get_command_line(job))
-    }
+class JobTable(processes.ProcessTable):
+    """The terminal's only processes: its shell and the background jobs."""
+
+    def list_rows(self, script: Script) -> list[processes.ProcessRow]:
+        shell = processes.ProcessRow(int(script.variable("$")), USER, "bash", is_target=False)
+        return [shell] + [
+            processes.ProcessRow(int(job.key.rpartition("-")[2]), USER, _get_command_line(job))
+            for job in script.process.jobs.values()
+            if job.job_number and job is not script
+        ]
+
+    def format_rows(self, rows: list[processes.ProcessRow], *, is_full: bool) -> list[str]:
+        # With `aux` or `-ef`, the PID is in the second column, as usual.
+        cells = [("PID", "USER", "CMD"), *((str(row.pid), row.user, row.line) for row in rows)]
+        return [f"{user:8}" * is_full + f"{pid:>7} {line}" for pid, user, line in cells]
+
+    def send_signal(self, script: Script, signal: str, word: str) -> int:
+        return jobs.kill(script, [f"-{signal}", word])
+
+
+def accept_completion_setup(script: Script, args: list[str]) -> int:
+    """Run `complete` or one of its zsh counterparts. Completion for kubectl is always on."""
+    Syntax(harmless="o= F= i u U z").parse(args)
+    return 0
 
 
 def _get_command_line(job: Script) -> str:
     return re.sub(r"^k ", "kubectl ", " ".join(job.foreground) or job.source)
 
 
-def pgrep(script: Script, args: list[str]) -> int:
-    """Run `pgrep [-f] PATTERN`."""
-    pids = _find_jobs(script, args)
-    script.write("".join(f"{pid}\n" for pid in pids))
-    return int(not pids)
-
-
-def pkill(script: Script, args: list[str]) -> int:
-    """Run `pkill [-f] PATTERN` or `killall NAME`, which end this shell's simulated jobs."""
-    pids = _find_jobs(script, args)
-    for pid in pids:
-        jobs.terminate_job(script.process, pid)
-    return int(not pids)
-
-
-def ps(script: Script, args: list[str]) -> int:
-    """Run `ps`. With `aux` or `-ef`, the PID is in the second column, as usual."""
-    rows = [("PID", "CMD"), (script.variable("$"), "bash")]
-    rows += [(pid, _get_command_line(job)) for pid, job in _find_jobs(script, []).items()]
-    for place, (pid, command) in enumerate(rows):
-        user = f"{USER if place else 'USER':8}" if args else ""
-        script.write(f"{user}{pid:>7} {command}\n")
-    return 0
-
-
 def kustomize(script: Script, args: list[str]) -> int:
     """Run `kustomize build` with the kustomize that is part of kubectl."""
-    if args[:1] != ["build"]:
+    if Syntax(stops_after=1).parse(args).operands[:1] != ["build"]:
         script.error(
             "kubelab: only `kustomize build` is simulated. Edit kustomization.yaml by hand."
         )
@@ -195,8 +187,7 @@ COMMANDS: dict[str, Command] = {
     **dict.fromkeys(editor.NAMES, editor.edit),
     **dict.fromkeys(("open", "xdg-open", "firefox", "chrome"), open_url),
     **{name: node_commands.COMMANDS[name] for name in ("less", "more", "openssl")},
-    # Completion for kubectl is always on.
-    **dict.fromkeys(("complete", "compdef", "compinit", "autoload"), control.true),
+    **dict.fromkeys(("complete", "compdef", "compinit", "autoload"), accept_completion_setup),
     "kubectl": kubectl.kubectl,
     "k": kubectl.kubectl,
     "kustomize": kustomize,
@@ -208,12 +199,7 @@ COMMANDS: dict[str, Command] = {
     "history": history,
     "watch": watch,
     "sudo": sudo,
-    "kill": jobs.kill,
-    "ps": ps,
-    "pgrep": pgrep,
-    "pidof": pgrep,
-    "pkill": pkill,
-    "killall": pkill,
+    **{name: partial(command, table=JobTable()) for name, command in processes.COMMANDS.items()},
 }
 
 

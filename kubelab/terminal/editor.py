@@ -5,6 +5,7 @@ from __future__ import annotations
 from typing import Any
 
 from kubelab.runtime.shell import control
+from kubelab.runtime.shell.options import Syntax
 from kubelab.runtime.shell.shell import Script
 from kubelab.terminal.computer import EditorRequest, get_computer
 from kubelab.terminal.files import TerminalFiles
@@ -18,8 +19,8 @@ UNAVAILABLE = (
 
 def find_operand(args: list[str]) -> str:
     """Return the file that an editor's arguments name. Raises ValueError if there is none."""
-    for word in args:
-        if not word.startswith(("-", "+")):
+    for word in Syntax(harmless="w|wait l n").parse(args).operands:
+        if not word.startswith("+"):
             return word
     raise ValueError("name the file to edit")
 

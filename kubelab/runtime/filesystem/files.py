@@ -207,7 +207,23 @@ class FileSystem:
 
     def make_link(self, path: str, target: str) -> None:
         """Create a symbolic link that is private to the container."""
-        self.links[normalize_path(path)] = target
+        self.links[self.resolve_parent(path)] = target
+
+    def resolve_parent(self, path: str) -> str:
+        """Return the absolute path after following the links in all but its last part."""
+        folder, _, name = normalize_path(path).rpartition("/")
+        return f"{self.resolve_links(folder).rstrip('/')}/{name}"
+
+    def get_write_order(self, path: str) -> int:
+        """Return a number that is higher for the files of a volume that were written later."""
+        files, key, _ = self._locate(self.resolve_links(path))
+        matches = (at for at, name in enumerate(files) if f"{name}/".startswith(f"{key}/"))
+        return max(matches, default=-1)
+
+    def share_volume(self, path: str, other: str) -> bool:
+        """Check whether two paths are in the same volume, or are both outside any."""
+        first, second = (self._locate(self.resolve_links(each))[0] for each in (path, other))
+        return first is second
 
     def read(self, path: str) -> str | None:
         """Return the contents of a file, or None. Raises PermissionError."""
@@ -298,6 +314,8 @@ class FileSystem:
         padding = modes.get_padding(text) + (modes.get_padding(old or "") if append else 0)
         text = (old or "" if append else "") + text
         self._check_quota(key, text)
+        # Files have no timestamps, but the mapping keeps them in the order of their last writes.
+        files.pop(key, None)
         if isinstance(old, FileContents):
             files[key] = with_permissions(text, old.mode, old.owner)
         else:
@@ -342,8 +360,8 @@ class FileSystem:
 
     def link(self, path: str) -> str:
         """Return a link's target. A ConfigMap's files are links so that updates are atomic."""
-        if normalize_path(path) in self.links:
-            return self.links[normalize_path(path)]
+        if target := self.links.get(self.resolve_parent(path)):
+            return target
         mount = self._find_mount(normalize_path(path))
         if mount is None or not mount.replaced or mount.sub_path:
             return ""
@@ -378,7 +396,7 @@ class FileSystem:
 
     def remove(self, path: str) -> bool:
         """Remove a path recursively, and return False if it does not exist. Raises ReadOnly."""
-        path = normalize_path(path)
+        path = self.resolve_parent(path)
         if self.links.pop(path, None) is not None:
             return True
         files, key, read_only = self._locate(path)
@@ -392,6 +410,8 @@ class FileSystem:
         self._check_access(path, self._get_parent_entry(path), modes.WRITE, directory=True)
         for name in matches:
             del files[name]
+        for link in [link for link in self.links if link.startswith(with_trailing_slash(path))]:
+            del self.links[link]
         folder = key.rpartition("/")[0]
         if folder and not any(name.startswith(f"{folder}/") for name in files):
             # The directory existed only implicitly, so keep it now that it is empty.

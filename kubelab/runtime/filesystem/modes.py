@@ -11,7 +11,7 @@ from __future__ import annotations
 import re
 
 READ, WRITE, EXECUTE = 4, 2, 1
-STICKY, SET_GROUP = 0o1000, 0o2000
+STICKY, SET_GROUP, SET_USER = 0o1000, 0o2000, 0o4000
 FILE, DIRECTORY = 0o644, 0o755
 # The UID, GID and supplemental groups.
 User = tuple[int, int, tuple[int, ...]]
@@ -74,24 +74,28 @@ def get_owner_name(number: int) -> str:
 def format_mode(mode: int, kind: str) -> str:
     """Format a mode as `ls -l` does, such as `-rw-r--r--` or `drwxrwsrwt`."""
     letters = [c if mode >> 8 - n & 1 else "-" for n, c in enumerate("rwxrwxrwx")]
-    for flag, place, letter in ((SET_GROUP, 5, "s"), (STICKY, 8, "t")):
+    for flag, place, letter in ((SET_USER, 2, "s"), (SET_GROUP, 5, "s"), (STICKY, 8, "t")):
         if mode & flag:
             letters[place] = letter if letters[place] == "x" else letter.upper()
     return kind + "".join(letters)
 
 
-def apply_chmod(mode: int, requested: str) -> int:
+def apply_chmod(mode: int, requested: str, *, directory: bool = False, umask: int = 0o022) -> int:
     """Apply a chmod expression such as 755, +x or go-w to a mode. Raises ValueError."""
-    if re.fullmatch(r"[0-7]{3,4}", requested):
+    if re.fullmatch(r"0*[0-7]{1,4}", requested):
         return int(requested, 8)
     for part in requested.split(","):
-        match = re.fullmatch(r"([ugoa]*)([-+=])([rwxX]*)", part)
+        match = re.fullmatch(r"([ugoa]*)((?:[-+=](?:[ugo]|[rwxXst]*))+)", part)
         if match is None:
             raise ValueError(f"invalid mode '{requested}'")
         who = match[1].replace("a", "ugo") or "ugo"
-        bits = sum({"r": READ, "w": WRITE}.get(letter, EXECUTE) for letter in set(match[3]))
-        for shift in {6 if w == "u" else 3 if w == "g" else 0: None for w in who}:
-            if match[2] == "=":
-                mode &= ~(7 << shift)
-            mode = mode & ~(bits << shift) if match[2] == "-" else mode | bits << shift
+        scope = 0o4700 * ("u" in who) | 0o2070 * ("g" in who) | 0o1007 * ("o" in who)
+        for sign, letters in re.findall(r"([-+=])(\w*)", match[2]):
+            values = {"r": 0o444, "w": 0o222, "x": 0o111, "s": SET_USER | SET_GROUP, "t": STICKY}
+            values["X"] = 0o111 if directory or mode & 0o111 else 0
+            values.update({name: (mode >> 3 * at & 7) * 0o111 for at, name in enumerate("ogu")})
+            bits = 0
+            for letter in letters:
+                bits |= values[letter] & (scope if match[1] else ~umask)
+            mode = mode & ~bits if sign == "-" else (mode & ~scope if sign == "=" else mode) | bits
     return mode

@@ -1,6 +1,6 @@
 """awk, with patterns, arrays, loops, functions and the usual string functions.
 
-Upstream: BusyBox awk and mawk. Not simulated: `system`, pipes, `getline` from a file, RS, and
+Upstream: BusyBox awk and mawk. Not simulated: `system`, pipes, `getline` from a file, and
 random numbers.
 """
 
@@ -10,20 +10,26 @@ import math
 import operator
 import re
 from collections import deque
+from functools import partial
 from typing import TYPE_CHECKING, Any
 
 from kubelab.api.regexp.backtracking import BoundedPattern
 from kubelab.runtime.shell.awk_parser import AwkParser, Node
 from kubelab.runtime.shell.control import READ
-from kubelab.runtime.shell.inputs import is_waiting, read_files, split_lines
-from kubelab.runtime.shell.options import parse_options
+from kubelab.runtime.shell.inputs import is_waiting, read_files
+from kubelab.runtime.shell.operands import (
+    Status,
+    write_file,
+)
+from kubelab.runtime.shell.options import NotSimulated, Options, Syntax
 from kubelab.runtime.shell.patterns import compile_regex
 from kubelab.runtime.shell.streams import MAX_TEXT_LENGTH, OutOfMemory
-from kubelab.runtime.shell.textcommands import format_values, resolve_path, unescape
+from kubelab.runtime.shell.textcommands import format_values, unescape
 
 if TYPE_CHECKING:
     from kubelab.runtime.shell.shell import Script
 
+AWK = Syntax("F|field-separator= f|file= v|assign=", stops_after=1)
 MAX_STEPS, MAX_FIELDS = 200_000, 32_767
 Value = str | float
 _NUMBER = re.compile(r"\s*[-+]?(?:\d+\.?\d*|\.\d+)(?:[eE][-+]?\d+)?\s*")
@@ -67,10 +73,14 @@ def to_number(value: Value) -> float:
     return value
 
 
-def to_string(value: Value) -> str:
+def to_string(value: Value, form: str = "%.6g") -> str:
     if isinstance(value, str):
         return value
-    return str(int(value)) if abs(value) < 1e16 and value == int(value) else f"{value:.6g}"
+    return (
+        str(int(value))
+        if abs(value) < 1e16 and value == int(value)
+        else format_values(form, lambda _: value)
+    )
 
 
 def _is_numeric(value: Value) -> bool:
@@ -83,13 +93,23 @@ def _is_true(value: Value) -> bool:
     return bool(to_number(value) if _is_numeric(value) else value)
 
 
+def _take_argument(values: deque[Value], kind: str) -> Value:
+    """Return the next value for a conversion of printf."""
+    if not values:
+        raise ValueError("not enough arguments passed to printf")
+    value = values.popleft()
+    if kind == "c" and _is_numeric(value):
+        return chr(int(to_number(value)) & 255)
+    return to_string(value) if kind in "sbqc" else to_number(value)
+
+
 class AwkInterpreter:
     """A running awk program. Its input can arrive in parts."""
 
     def __init__(self, program: str, separator: str = "") -> None:
         self.program = AwkParser(program)
         self.variables: dict[str, Any] = {"FS": separator or " ", "OFS": " ", "ORS": "\n"}
-        self.variables.update(NR=0.0, FNR=0.0, SUBSEP="\x1c")
+        self.variables.update(NR=0.0, FNR=0.0, SUBSEP="\x1c", RS="\n", OFMT="%.6g", CONVFMT="%.6g")
         self.locals: dict[str, Any] = {}
         self.record: list[str] = [""]
         self.lines: deque[str] = deque()
@@ -130,7 +150,9 @@ class AwkInterpreter:
             for action in actions:
                 self.run_statement(action)
         except Jump as jump:
-            if jump.word == "exit":
+            if jump.word == "nextfile":
+                self.lines.clear()
+            elif jump.word == "exit":
                 self.has_exited = True
                 self.status = (
                     self.status if jump.value is None else int(to_number(jump.value)) & 255
@@ -142,22 +164,32 @@ class AwkInterpreter:
         self.open_ranges[place] = last is not None and not _is_true(self.evaluate(last))
         return True
 
-    def _read_record(self) -> bool:
+    def _read_record(self, target: Node = ("field", ("primary", 0.0))) -> bool:
         if not self.lines:
             return False
-        self._set_field(0, self.lines.popleft())
+        self._assign(target, InputText(self.lines.popleft()))
         for name in ("NR", "FNR"):
             self.variables[name] = to_number(self.variables[name]) + 1
         return True
 
+    def split_records(self, text: str) -> list[str]:
+        """Split the input as RS does. An empty RS separates paragraphs."""
+        separator = to_string(self.variables["RS"])
+        if not separator:
+            text, separator = text.strip("\n"), "\n\n+"
+        records = self.split_fields(text, "[ ]" if separator == " " else separator)
+        return records[:-1] if records[-1:] == [""] else records
+
     def split_fields(self, text: str, separator: str) -> list[str]:
         """Split a record or a string as FS does."""
         if separator == " " or not text:
-            return text.split()
+            return re.findall(r"[^ \t\n]+", text)
         if len(separator) <= 1:
             return text.split(separator) if separator else list(text)
         matches = [
-            match for match in compile_regex(separator, extended=True).finditer(text) if match[0]
+            match
+            for match in compile_regex(separator, extended=True, dialect="awk").finditer(text)
+            if match[0]
         ]
         bounds = [0, *(place for match in matches for place in match.span()), len(text)]
         return [text[start:end] for start, end in zip(bounds[::2], bounds[1::2], strict=True)]
@@ -232,7 +264,7 @@ class AwkInterpreter:
             self._get_array(node[1]).clear()
 
     def run_print(self, arguments: tuple[Node, ...], mode: str, target: Node | None) -> None:
-        texts = [self._evaluate_text(node) for node in arguments] or self.record[:1]
+        texts = [self._evaluate_text(node, "OFMT") for node in arguments] or self.record[:1]
         line = to_string(self.variables["OFS"]).join(texts)
         self._write(line + to_string(self.variables["ORS"]), mode, target)
 
@@ -251,12 +283,14 @@ class AwkInterpreter:
         value: Value = getattr(self, f"evaluate_{node[0]}")(*node[1:])
         return value
 
-    def _evaluate_text(self, node: Node) -> str:
-        return to_string(self.evaluate(node))
+    def _evaluate_text(self, node: Node, form: str = "CONVFMT") -> str:
+        return to_string(self.evaluate(node), str(self.variables[form]))
 
     def _compile(self, node: Node) -> BoundedPattern:
         return compile_regex(
-            node[1] if node[0] == "regex" else self._evaluate_text(node), extended=True
+            node[1] if node[0] == "regex" else self._evaluate_text(node),
+            extended=True,
+            dialect="awk",
         )
 
     def _get_scope(self, name: str) -> dict[str, Any]:
@@ -278,9 +312,11 @@ class AwkInterpreter:
         elif target[0] == "element":
             self._get_array(target[1])[self._build_key(target[2])] = value
         elif target[1] == "NF":
-            count = min(max(1, int(to_number(value))), MAX_FIELDS)
+            count = min(max(0, int(to_number(value))), MAX_FIELDS)
             self.record = (self.record + [""] * count)[: count + 1]
-            self._set_field(count, self.record[count])
+            self._set_field(count, self.record[count] if count else "")
+        elif target[1] == "RS" and self.lines and value != self.variables["RS"]:
+            raise NotSimulated("changing RS while a file is being read", "Set it in BEGIN.")
         else:
             self._get_scope(target[1])[target[1]] = value
         return value
@@ -292,7 +328,9 @@ class AwkInterpreter:
         return self.evaluate(nodes[0]) if len(nodes) == 1 else self._build_key(nodes)
 
     def evaluate_regex(self, text: str) -> Value:
-        return float(compile_regex(text, extended=True).search(self.record[0]) is not None)
+        return float(
+            compile_regex(text, extended=True, dialect="awk").search(self.record[0]) is not None
+        )
 
     def evaluate_name(self, name: str) -> Value:
         value = len(self.record) - 1.0 if name == "NF" else self._get_scope(name).get(name, UNSET)
@@ -351,6 +389,10 @@ class AwkInterpreter:
     def evaluate_call(self, name: str, nodes: tuple[Node, ...]) -> Value:
         if name in self.program.functions:
             return self._call_function(name, nodes)
+        if name == "getline":
+            if "FILENAME" not in self.variables:
+                raise NotSimulated("getline in BEGIN")
+            return float(self._read_record(*nodes))
         if name == "length" and nodes and nodes[0][0] == "name":
             array = self._get_scope(nodes[0][1]).get(nodes[0][1])
             if isinstance(array, dict):
@@ -368,7 +410,7 @@ class AwkInterpreter:
             array.update({str(number): InputText(text) for number, text in enumerate(fields, 1)})
             return float(len(fields))
         if name == "match" and len(nodes) == 2:
-            match = self._compile(nodes[1]).search(self._evaluate_text(nodes[0]))
+            match = next(self._compile(nodes[1]).finditer(self._evaluate_text(nodes[0])), None)
             start, size = (match.start() + 1.0, float(len(match[0]))) if match else (0.0, -1.0)
             self.variables.update(RSTART=start, RLENGTH=size)
             return start
@@ -387,13 +429,12 @@ class AwkInterpreter:
             end = start + int(to_number(values[2])) if len(rest) > 1 else len(text) + 1
             return text[max(start, 1) - 1 : max(end, 1) - 1]
         if name == "sprintf":
-            arguments = deque(zip(rest, map(to_number, values[1:]), strict=True))
-            return format_values(text, arguments)
+            return format_values(text, partial(_take_argument, deque(values[1:])))
         if name in MATH_FUNCTIONS and values:
             return float(MATH_FUNCTIONS[name](to_number(values[0])))
-        if name in ("fflush", "close", "getline"):
-            return float(name == "getline" and self._read_record())
-        raise ValueError(f"the function {name} is undefined, misused or not simulated by kubelab")
+        if name in ("fflush", "close"):
+            return 0.0
+        raise NotSimulated(f"the function {name}", verdict="undefined, misused or not simulated")
 
     def _substitute(
         self, regex: Node, node: Node, target: Node = ("field", ("primary", 0.0)), *, count: int
@@ -403,7 +444,7 @@ class AwkInterpreter:
         def replace(match: re.Match[str]) -> str:
             matches.append(match)
             self._count_step(len(template) * 20)
-            return re.sub(r"\\?&", lambda mark: "&" if len(mark[0]) > 1 else match[0], template)
+            return re.sub(r"\\[\\&]|&", lambda mark: mark[0][1:] or match[0], template)
 
         text = self._compile(regex).sub(replace, self._evaluate_text(target), count)
         if matches and target[0] in ("name", "field", "element"):
@@ -426,6 +467,10 @@ class AwkInterpreter:
             return UNSET if jump.value is None else jump.value
         finally:
             self.locals = outer
+            # A variable that had no value becomes the array that the function has made of it.
+            for parameter, node in zip(parameters, nodes, strict=False):
+                if node[0] == "name" and isinstance(scope[parameter], dict):
+                    self._get_scope(node[1])[node[1]] = scope[parameter]
         return UNSET
 
 
@@ -435,53 +480,80 @@ UNSET = InputText("")
 
 def awk(script: Script, args: list[str]) -> Any:
     """Run `awk [-F SEPARATOR] [-v NAME=VALUE] ['PROGRAM' | -f FILE] [FILE…]`."""
-    options = parse_options(args, "Ffv", flags="", stops_at_operand=True)
+    options = AWK.parse(args)
     words = options.operands
     if "f" in options:
-        words[:0] = [
-            "\n".join(text for _, text in read_files(script, "awk", options.get_all("f"))[0])
-        ]
+        texts, missing = read_files(script, "awk", options.get_all("f"))
+        if missing:
+            return 2
+        words.insert(0, "\n".join(text for _, text in texts))
     if not words:
         script.error("usage: awk [-F fs][-v var=value] 'prog' [file ...]")
         return 2
-    names = [word for word in words[1:] if not re.match(r"\w+=", word)]
-    if not script.heard:
-        script.heard.append(AwkInterpreter(words[0], unescape(options.get("F"))))
-        variables = script.heard[0].variables
-        variables["ENVIRON"] = {
-            name: InputText(text) for name, text in script.get_environment().items()
-        }
-        for word in [*options.get_all("v"), *(word for word in words[1:] if word not in names)]:
-            name, _, value = word.partition("=")
-            variables[name] = InputText(unescape(value))
-    program: AwkInterpreter = script.heard[0]
     try:
-        program.feed([])
-        texts, missing = ([], 0) if program.has_exited else read_files(script, "awk", names)
-        for name, text in texts:
-            if name != "-":
-                program.variables.update(FILENAME=name, FNR=0.0)
-            program.feed(split_lines(text))
-        if is_waiting(script, names) and not program.has_exited:
-            return READ
-        program.finish()
-    except ArithmeticError as error:
-        raise ValueError(str(error).removeprefix("float ")) from None
-    finally:
-        _write_outputs(script, program)
-    return 2 if missing else program.status
+        script.heard[:] = script.heard or [_start_program(script, options)]
+        try:
+            return _process_operands(script, script.heard[0], words[0], words[1:])
+        finally:
+            _write_outputs(script, script.heard[0])
+    except NotSimulated:
+        raise
+    except (ArithmeticError, ValueError) as error:
+        script.error(f"awk: {str(error).removeprefix('float ')}")
+        return 2
+
+
+def _set_variable(program: AwkInterpreter, word: str) -> None:
+    name, _, value = word.partition("=")
+    program.variables[name] = InputText(unescape(value))
+
+
+def _start_program(script: Script, options: Options) -> AwkInterpreter:
+    source, *words = options.operands
+    program = AwkInterpreter(source)
+    program.variables.update(
+        FS=unescape(options.get("F", " ")),
+        ENVIRON={name: InputText(text) for name, text in script.get_environment().items()},
+        ARGV={str(at): InputText(word) for at, word in enumerate(["awk", *words])},
+        ARGC=len(words) + 1.0,
+    )
+    for word in options.get_all("v"):
+        _set_variable(program, word)
+    return program
+
+
+def _process_operands(
+    script: Script, program: AwkInterpreter, source: str, words: list[str]
+) -> Status:
+    """Read the files and carry out the assignments between them."""
+    names = [word for word in words if not re.match(r"\w+=", word)]
+    program.feed([])
+    # Only a program that takes stdin line by line can start before its input has ended.
+    is_streaming = not words and "getline" not in source and program.variables["RS"] == "\n"
+    if is_waiting(script, names) and not is_streaming and not program.has_exited:
+        return READ
+    for word in words if names else [*words, "-"]:
+        if program.has_exited:
+            break
+        if word != "-" and word not in names:
+            _set_variable(program, word)
+            continue
+        texts, missing = read_files(script, "awk", [word])
+        if missing:
+            return 2
+        program.variables.update(FILENAME=word, FNR=0.0 if names else program.variables["FNR"])
+        program.feed(program.split_records(texts[0][1]))
+    if is_waiting(script, names) and not program.has_exited:
+        return READ
+    program.finish()
+    return program.status
 
 
 def _write_outputs(script: Script, program: AwkInterpreter) -> None:
     outputs, program.outputs = program.outputs, {}
     for name, texts in outputs.items():
-        if name in ("", "/dev/stdout"):
-            script.write("".join(texts))
-        elif name == "/dev/stderr":
-            script.write_error("".join(texts))
-        else:
-            append, program.modes[name] = program.modes[name] == ">>", ">>"
-            script.files.write(resolve_path(script, name), "".join(texts), append=append)
+        append, program.modes[name] = program.modes[name] == ">>", ">>"
+        write_file(script, name or "/dev/stdout", "".join(texts), append=append)
 
 
 COMMANDS = {"awk": awk, "gawk": awk}

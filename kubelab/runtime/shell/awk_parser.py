@@ -6,6 +6,7 @@ import re
 from typing import Any
 
 from kubelab.runtime.shell.lexer import expand_escapes
+from kubelab.runtime.shell.options import NotSimulated
 
 Node = tuple[Any, ...]
 _TOKEN = re.compile(
@@ -17,6 +18,7 @@ _REGEX = re.compile(r"/((?:\\.|\[[^\]\n]*\]|[^/\\\n])*)/")
 COMPARISONS = ("==", "!=", "<", ">", "<=", ">=")
 ASSIGNMENTS = ("=", "+=", "-=", "*=", "/=", "%=", "^=")
 KEYWORDS = ("if", "else", "while", "for", "do", "in", "print", "printf", "return", "exit", "delete")
+GAWK_NAMES = ("BEGINFILE", "ENDFILE", "FIELDWIDTHS", "FPAT", "IGNORECASE", "PROCINFO", "RT")
 # Tokens after which a slash starts a regular expression. Elsewhere it means division.
 BEFORE_PATTERN = ("", "(", "~", "!~", "!", "&&", "||", "{", "}", ";", "\n", ",", "=", "print")
 # The binary operators from the lowest precedence to the highest. None stands for concatenation.
@@ -74,6 +76,8 @@ class AwkParser:
         return self.peek() == token and bool(self.take())
 
     def build_error(self) -> ValueError:
+        if self.tokens[-2:] == ["getline", "|"]:
+            return NotSimulated("getline from a command")
         place = f"or near {self.peek()!r}" if self.tokens else "end of program"
         return ValueError(f"syntax error at {place}")
 
@@ -123,7 +127,7 @@ class AwkParser:
         word = self.peek()
         if word == "{":
             return self.parse_block()
-        if word not in (*KEYWORDS, "next", "break", "continue"):
+        if word not in (*KEYWORDS, "next", "nextfile", "break", "continue"):
             return ("expression", self.parse_expression())
         self.take()
         if word == "if":
@@ -165,7 +169,7 @@ class AwkParser:
             self.accept(",")
         self.is_printing = False
         if self.peek() == "|":
-            raise ValueError("kubelab does not simulate printing to a command")
+            raise NotSimulated("printing to a command")
         if len(arguments) == 1 and arguments[0][0] == "group":
             arguments = list(arguments[0][1])
         mode = self.take() if self.peek() in (">", ">>") else ""
@@ -245,5 +249,11 @@ class AwkParser:
             has_arguments = token.endswith("(") or self.accept("(")
             return ("call", token.rstrip("("), self.parse_list(")") if has_arguments else ())
         if token == "getline":
-            return ("call", token, ())
+            has_target = re.match(r"[A-Za-z_$]", self.peek()) and self.peek() not in KEYWORDS
+            targets = (self.check_target(self.parse_primary()),) if has_target else ()
+            if self.peek() == "<":
+                raise NotSimulated("getline from a file")
+            return ("call", token, targets)
+        if token in GAWK_NAMES:
+            raise NotSimulated(token)
         return ("element", token, self.parse_list("]")) if self.accept("[") else ("name", token)

@@ -6,7 +6,8 @@ import re
 from typing import TYPE_CHECKING, Any
 
 from kubelab.runtime.shell import control, jobs, variablecommands
-from kubelab.runtime.shell.options import parse_options
+from kubelab.runtime.shell.inputs import split_after_newlines, split_lines
+from kubelab.runtime.shell.options import NotSimulated, Syntax
 
 if TYPE_CHECKING:
     from kubelab.runtime.shell.shell import Script
@@ -16,23 +17,42 @@ BUILTINS = re.compile(
     r"[.:[]|alias|cd|command|complete|declare|echo|eval|exec|exit|export|false|fg|getopts|jobs|kill"
     r"|let|local|printf|pwd|read|readonly|return|set|shift|shopt|source|test|trap|true|type|unset|wait"
 )
+READ = Syntax("a= d= n= N= p= r t= u=", harmless="e s")
+# The first three are implemented. The others are always on, or only concern a real terminal.
+SHELL_OPTIONS = (
+    "nullglob",
+    "dotglob",
+    "inherit_errexit",
+    "extglob",
+    "expand_aliases",
+    "histappend",
+    "checkwinsize",
+)
 
 
 def read(script: Script, args: list[str]) -> Any:
     """Run `read [-r] [-a ARRAY] [-d C] [-n N] [-p PROMPT] [-u FD] NAME…`."""
-    options = parse_options(args, "adnNptu")
+    options = READ.parse(args)
     if script.reads_terminal and not script.reading:
         script.write_error(options.get("p"))
     delimiter = options.get("d", "\n")[:1] or "\0"
+    if "N" in options:
+        options.add("n", options.get("N"))
+        delimiter = "\0"
     line: str | None
     if options.get("u", "0") != "0":
         head, end, rest = script.descriptors.get(options.get("u"), "").partition(delimiter)
         line, script.descriptors[options.get("u")] = head + end, rest
     elif "n" in options and script.peek_input() and not script.reads_terminal:
-        line = script.take_some(options.get_number("n", 1)).partition(delimiter)[0] + delimiter
+        line = script.peek_input()[: options.get_number("n", 1)].partition(delimiter)[0] + delimiter
+        script.take_some(min(len(line), options.get_number("n", 1)))
     else:
         line = script.take_line(delimiter)
+        while line and "r" not in options and line.replace("\\\\", "").endswith("\\\n"):
+            line = line[:-2] + (script.take_line(delimiter) or "")
     if line is None:
+        if "t" in options and not script.reading:
+            script.error("kubelab: read: the timeout of -t is not simulated")
         return control.READ
     text = line.removesuffix(delimiter)[: options.get_number("n", len(line))]
     text = text if "r" in options else re.sub(r"\\(.)", r"\1", text)
@@ -45,23 +65,27 @@ def read(script: Script, args: list[str]) -> Any:
     elif not names:
         script.assign("REPLY", text)
     for place, name in enumerate(names):
-        stop = None if place == len(names) - 1 else 2 * place + 1
+        # The last name takes the rest, unless that is only one field and its separator.
+        stop = (
+            None if place == len(names) - 1 and chunks[2 * place + 2 :] != [""] else 2 * place + 1
+        )
         script.assign(name, "".join(chunks[2 * place : stop]))
     return int(not line.endswith(delimiter))
 
 
 def mapfile(script: Script, args: list[str]) -> Any:
     """Run `mapfile [-t] [ARRAY]`, which reads lines into an array."""
-    options, text = parse_options(args, flags="t"), script.take_all()
+    options, text = Syntax("t").parse(args), script.take_all()
     if text is None:
         return control.READ
-    lines = text.splitlines(keepends="t" not in options)
+    lines = split_lines(text) if "t" in options else split_after_newlines(text)
     script.assign_array((options.operands or ["MAPFILE"])[0], [(None, line) for line in lines])
     return 0
 
 
 def getopts(script: Script, args: list[str]) -> int:
     """Run `getopts LETTERS NAME [ARGUMENT…]`, which parses one option on each call."""
+    args = Syntax(stops_after=1).parse(args).operands
     if len(args) < 2:
         raise ValueError("usage: getopts optstring name [arg ...]")
     letters, name, words = args[0], args[1], args[2:] or script.get_elements("@")
@@ -95,7 +119,7 @@ def getopts(script: Script, args: list[str]) -> int:
 def alias(script: Script, args: list[str]) -> int:
     """Run `alias [NAME[=TEXT]…]`."""
     status = 0
-    for word in [word for word in args if word != "-p"] or sorted(script.aliases):
+    for word in Syntax(harmless="p").parse(args).operands or sorted(script.aliases):
         name, equals, text = word.partition("=")
         if equals:
             script.aliases[name] = text
@@ -114,7 +138,8 @@ def _format_alias(script: Script, name: str) -> str:
 
 def unalias(script: Script, args: list[str]) -> int:
     """Run `unalias [-a] NAME…`."""
-    names = list(script.aliases) if args == ["-a"] else args
+    options = Syntax("a").parse(args)
+    names = list(script.aliases) if "a" in options else options.operands
     missing = [name for name in names if script.aliases.pop(name, None) is None]
     for name in missing:
         script.error(f"sh: unalias: {name}: not found")
@@ -122,9 +147,14 @@ def unalias(script: Script, args: list[str]) -> int:
 
 
 def shopt(script: Script, args: list[str]) -> int:
-    """Run `shopt -s|-u NAME…`. Only `nullglob` and `dotglob` have an effect."""
-    options = parse_options(args)
+    """Run `shopt -s|-u NAME…`."""
+    options = Syntax("s u q").parse(args)
+    for name in options.operands:
+        if name not in SHELL_OPTIONS and "s" in options:
+            raise NotSimulated(f"the shell option {name}")
     if "s" not in options and "u" not in options:
+        for name in () if "q" in options else options.operands or SHELL_OPTIONS:
+            script.write(f"{name:15}\t{'on' if name in script.options else 'off'}\n")
         return int(any(name not in script.options for name in options.operands))
     for name in options.operands:
         variablecommands.set_option(script, name, is_on="s" in options)
@@ -143,6 +173,8 @@ def _find_command(script: Script, name: str) -> tuple[str, str]:
 
     if name in script.aliases:
         return "alias", _format_alias(script, name)
+    if re.fullmatch(r"if|then|else|elif|fi|for|while|until|do|done|case|esac|function|\[\[", name):
+        return "keyword", name
     if name in script.functions:
         return "function", name
     if BUILTINS.fullmatch(name):
@@ -156,8 +188,10 @@ def command(script: Script, args: list[str]) -> Any:
     """Run `command -v NAME` to look up a command, or `command NAME …` to bypass functions."""
     from kubelab.runtime.shell import commands
 
-    options = parse_options(args, stops_at_operand=True)
-    if "v" not in options and "V" not in options:
+    options = Syntax("v V", harmless="p", stops_after=1).parse(args)
+    if "V" in options:
+        return type_(script, options.operands)
+    if "v" not in options:
         return commands.run_program(script, options.operands) if options.operands else 0
     paths = [_find_command(script, name)[1] for name in options.operands]
     script.write("".join(f"{path}\n" for path in paths if path))
@@ -166,7 +200,7 @@ def command(script: Script, args: list[str]) -> Any:
 
 def type_(script: Script, args: list[str]) -> int:
     """Run `type [-t|-p] NAME…`."""
-    options, status = parse_options(args), 0
+    options, status = Syntax("t p P", harmless="a").parse(args), 0
     is_brief = any(letter in options for letter in "tpP")
     for name in options.operands:
         kind, path = _find_command(script, name)
@@ -177,6 +211,7 @@ def type_(script: Script, args: list[str]) -> int:
             continue
         descriptions = {
             "alias": f"aliased to `{script.aliases.get(name)}'",
+            "keyword": "a shell keyword",
             "function": "a function",
             "builtin": "a shell builtin",
         }
@@ -187,16 +222,28 @@ def type_(script: Script, args: list[str]) -> int:
 
 def hash_(script: Script, args: list[str]) -> int:
     """Run `hash NAME…`, which scripts use to check that commands exist."""
-    return int(not all(_find_command(script, name)[0] for name in parse_options(args).operands))
+    return int(
+        not all(
+            _find_command(script, name)[0] for name in Syntax(harmless="r").parse(args).operands
+        )
+    )
 
 
 def list_jobs(script: Script, args: list[str]) -> int:
     """Run `jobs [-p]`, which lists the shell's background jobs."""
+    options = Syntax("p l", harmless="r").parse(args)
     running = jobs.list_background_jobs(script)
     for job in running:
         mark = "+" if job is running[-1] else "-" if job is running[-2] else " "
-        line = f"[{job.job_number}]{mark}  Running                 {job.source} &"
-        script.write(f"{job.key.rpartition('-')[2] if '-p' in args else line}\n")
+        pid = job.key.rpartition("-")[2]
+        line = f"[{job.job_number}]{mark} {pid * ('l' in options)} {'Running':24}{job.source} &"
+        script.write(f"{pid if 'p' in options else line}\n")
+    return 0
+
+
+def disown(script: Script, args: list[str]) -> int:
+    """Run `disown`, which has nothing to do because every job outlives its shell."""
+    Syntax(harmless="a h r").parse(args)
     return 0
 
 
@@ -214,5 +261,5 @@ COMMANDS: dict[str, Any] = {
     "type": type_,
     "hash": hash_,
     "jobs": list_jobs,
-    "disown": control.true,
+    "disown": disown,
 }

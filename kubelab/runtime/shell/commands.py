@@ -15,7 +15,6 @@ from typing import TYPE_CHECKING, Any, NamedTuple
 
 from kubelab.api.regexp.backtracking import MatchLimitError
 from kubelab.runtime.filesystem.disk import normalize_path
-from kubelab.runtime.filesystem.files import ReadOnly
 from kubelab.runtime.filesystem.modes import EXECUTE
 from kubelab.runtime.programs import generic
 from kubelab.runtime.shell import (
@@ -26,25 +25,36 @@ from kubelab.runtime.shell import (
     clients,
     conditions,
     control,
+    copying,
+    date,
     diff,
+    expr,
     filecommands,
     filters,
+    find,
     grep,
     jobs,
+    largefiles,
     ls,
     netcommands,
     nodecommands,
     ownercommands,
+    processes,
     sed,
     sessioncommands,
+    sort,
     stress,
     systemcommands,
+    tar,
     textcommands,
     utilities,
     variablecommands,
 )
 from kubelab.runtime.shell.instructions import INTERACTIVE, Instruction
-from kubelab.runtime.shell.options import REFUSED, NotSimulated, UnknownOption, parse_options
+from kubelab.runtime.shell.operands import (
+    describe_error,
+)
+from kubelab.runtime.shell.options import REFUSED, NotSimulated, Syntax, UnknownOption
 from kubelab.runtime.shell.parser import compile_command
 from kubelab.runtime.shell.variables import BASH_VERSION, ExpansionError
 from kubelab.sim.kernel import SECOND
@@ -73,13 +83,12 @@ class ShellInvocation(NamedTuple):
 
 SHELLS = ("sh", "bash", "ash", "dash")
 DENIED, CANNOT_EXECUTE = "Permission denied", 126
-XARGS_OPTIONS = {
-    "no-run-if-empty": "r",
-    "null": "0",
-    "delimiter": "d",
-    "max-args": "n",
-    "max-procs": "P",
-}
+XARGS = Syntax(
+    "0|null r|no-run-if-empty t|verbose d|delimiter= n|max-args= L= I= i|replace=?",
+    harmless="P|max-procs=",
+    stops_after=1,
+)
+TIMEOUT = Syntax("s|signal= preserve-status", "k|kill-after= foreground", stops_after=1)
 
 
 def basename(word: str) -> str:
@@ -180,13 +189,12 @@ def run_program(script: Script, argv: list[str]) -> Any:
     try:
         return command(script, argv[1:])
     except OSError as problem:
-        reason = {ReadOnly: "Read-only file system", PermissionError: "Permission denied"}
-        script.error(f"{name}: {problem}: {reason.get(type(problem), textcommands.NO_SUCH_FILE)}")
+        script.error(f"{name}: {problem}: {describe_error(problem)}")
     except MatchLimitError:
         raise
     except NotSimulated as problem:
         return report_refusal(script, name, problem)
-    except (ValueError, re.error) as problem:
+    except (ValueError, OverflowError, re.error) as problem:
         script.error(f"{name}: {problem}")
     return 1
 
@@ -228,8 +236,10 @@ def _run_script_file(script: Script, argv: list[str]) -> Any:
     interpreter = interpreter or [script.shell or "sh"]
     if basename(interpreter[0]) not in SHELLS:
         return None
-    # A build does not record which of the files that it copies are executable.
-    if not script.files.can_access(path, EXECUTE) and script.process.custom is None:
+    # A build can only tell by its `#!` line that a copied file is executable.
+    custom = script.process.custom
+    has_mode = custom is None or (custom.description is None and text.startswith("#!"))
+    if has_mode and not script.files.can_access(path, EXECUTE):
         script.error(f"sh: {word}: {DENIED}")
         return CANNOT_EXECUTE
     if first_line.startswith("#!") and first_line.endswith("\r"):
@@ -288,6 +298,7 @@ def splice_command(script: Script, argv: list[str], kind: str = "") -> int:
 
 def chroot(script: Script, args: list[str]) -> Any:
     """Run `chroot DIRECTORY [COMMAND…]`. The command defaults to a shell."""
+    args = Syntax(stops_after=1).parse(args).operands
     if not args:
         script.error("BusyBox v1.38.0 multi-call binary.\n\nUsage: chroot NEWROOT [PROG ARGS]")
         return 1
@@ -332,7 +343,7 @@ def source(script: Script, args: list[str]) -> Any:
 
 def exec_(script: Script, args: list[str]) -> Any:
     """Run `exec COMMAND`, which replaces the shell, or `exec >FILE`, which redirects it."""
-    args = args[1:] if args[:1] == ["--"] else args
+    args = Syntax(stops_after=1).parse(args).operands
     if not args:
         if script.framed:
             script.framed = False
@@ -346,17 +357,21 @@ def exec_(script: Script, args: list[str]) -> Any:
 
 def xargs(script: Script, args: list[str]) -> Any:
     """Run `xargs [-0rt] [-d C] [-n N] [-L N] [-I MARK] COMMAND`, with more arguments from stdin."""
-    options = parse_options(args, "nILdP", XARGS_OPTIONS, stops_at_operand=True)
+    options = XARGS.parse(args)
     text = script.take_all()
     if text is None:
         return control.READ
-    command, mark = options.operands or ["echo"], options.get("I", "{}" * ("i" in options))
+    command = options.operands or ["echo"]
+    mark = options.get("I") or options.get("i") or "{}" * ("i" in options)
     delimiter = "\0" if "0" in options else textcommands.unescape(options.get("d"))
-    lines = [line.strip() for line in text.splitlines() if line.strip()]
+    lines = [line.lstrip() for line in text.split("\n") if line.strip()]
     if delimiter:
         groups = [[item] for item in text.removesuffix(delimiter).split(delimiter) if text]
     elif mark or "L" in options:
-        groups = [[line] if mark else shlex.split(line) for line in lines]
+        quoted = r"""'([^']*)'|"([^"]*)"|\\(.)"""
+        groups = [
+            [re.sub(quoted, r"\1\2\3", line)] if mark else shlex.split(line) for line in lines
+        ]
     else:
         groups = [[item] for item in shlex.split(text)]
     size = 1 if mark else options.get_number("n", options.get_number("L", len(groups)))
@@ -367,6 +382,8 @@ def xargs(script: Script, args: list[str]) -> Any:
         runs = [[*command, *run] for run in runs or ([] if "r" in options else [[]])]
     code: list[Instruction] = [("collect_status", "start")]
     for run in runs:
+        if "t" in options:
+            code += compile_command(("eval", f"printf '%s\\n' {shlex.quote(shlex.join(run))} >&2"))
         code += [*compile_command(tuple(run)), ("collect_status", "add")]
     script.splice((*code, ("collect_status", "finish")), "shell")
     return 0
@@ -374,8 +391,13 @@ def xargs(script: Script, args: list[str]) -> Any:
 
 def timeout(script: Script, args: list[str]) -> Any:
     """Run `timeout SECONDS COMMAND`. A network request that is in progress is allowed to finish."""
-    long_names = {"signal": "s", "kill-after": "k", "foreground": "f", "preserve-status": "p"}
-    words = parse_options(args, "sk", long_names, stops_at_operand=True).operands
+    options = TIMEOUT.parse(args)
+    words, signal = options.operands, options.get("s", "TERM").removeprefix("SIG")
+    if signal in ("9", "KILL") or "preserve-status" in options:
+        status = {"9": 137, "KILL": 137, "2": 130, "INT": 130}.get(signal, 143)
+        text = f"timeout {shlex.join(words)} || exit $(($? == 124 ? {status} : $?))"
+        script.splice_text(text, "shell")
+        return script.status
     seconds = control.parse_seconds(words[0]) if len(words) > 1 else None
     if seconds is None:
         script.error("timeout: usage: timeout SECONDS COMMAND")
@@ -410,6 +432,14 @@ COMMANDS: dict[str, Any] = {
     **nodecommands.COMMANDS,
     **ownercommands.COMMANDS,
     **sessioncommands.COMMANDS,
+    **copying.COMMANDS,
+    **date.COMMANDS,
+    **expr.COMMANDS,
+    **find.COMMANDS,
+    **largefiles.COMMANDS,
+    **processes.COMMANDS,
+    **sort.COMMANDS,
+    **tar.COMMANDS,
     **stress.COMMANDS,
     **systemcommands.COMMANDS,
     **utilities.COMMANDS,

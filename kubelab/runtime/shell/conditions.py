@@ -8,9 +8,16 @@ from typing import TYPE_CHECKING, Any
 
 from kubelab.runtime.filesystem import modes
 from kubelab.runtime.shell.arithmetic import evaluate_arithmetic
+from kubelab.runtime.shell.largefiles import ENDLESS_DEVICES
 from kubelab.runtime.shell.lexer import Word
+from kubelab.runtime.shell.operands import (
+    exists,
+    get_mode,
+    is_newer,
+    resolve_path,
+)
+from kubelab.runtime.shell.options import NotSimulated
 from kubelab.runtime.shell.patterns import compile_regex, matches_glob
-from kubelab.runtime.shell.textcommands import resolve_path
 
 if TYPE_CHECKING:
     from kubelab.runtime.shell.shell import Script
@@ -47,6 +54,12 @@ def _is_true(script: Script, operator: str, word: str) -> bool:
         return bool(files.link(path))
     if operator == "-s":
         return is_directory or bool(files.text(path))
+    if path in ("/dev/null", *ENDLESS_DEVICES) or operator in ("-b", "-c", "-p", "-S"):
+        return operator in ("-c", "-e") and path in ("/dev/null", *ENDLESS_DEVICES)
+    if bit := {"-u": modes.SET_USER, "-g": modes.SET_GROUP, "-k": modes.STICKY}.get(operator):
+        return bool(get_mode(files, path) & bit)
+    if operator == "-O":
+        return exists(files, path) and modes.get_owner(files.get_entry(path))[0] == files.user[0]
     return is_directory if operator == "-d" else is_file or (operator == "-e" and is_directory)
 
 
@@ -61,21 +74,34 @@ def test(script: Script, args: list[str]) -> int:
             if argument == word and index and not depth:
                 return combine(test(script, args[:index]), test(script, args[index + 1 :]))
     if len(args) > 1 and args[0] == "!":
-        return int(not test(script, args[1:]))
+        return (1, 0, 2)[test(script, args[1:])]
     if len(args) > 2 and (args[0], args[-1]) == ("(", ")"):
         return test(script, args[1:-1])
     if len(args) == 2 and args[0] in UNARY:
         return int(not _is_true(script, *args))
     if len(args) == 3:
         left, comparison, right = args
+        if comparison in ("-nt", "-ot", "-ef"):
+            files = script.files
+            one, other = (files.resolve_links(resolve_path(script, word)) for word in (left, right))
+            if comparison == "-ef":
+                return int(one != other or not exists(files, one))
+            try:
+                return int(
+                    not is_newer(files, *((one, other) if comparison == "-nt" else (other, one)))
+                )
+            except NotSimulated as problem:
+                script.error(problem.describe("test"))
+                return 2
+        if comparison not in NUMBER_COMPARISONS:
+            script.error(f"sh: {comparison}: unknown operand")
+            return 2
         try:
             numbers = int(left), int(right)
         except ValueError:
             script.error(f"sh: {left if not left.lstrip('-').isdigit() else right}: bad number")
             return 2
-        return int(
-            not (comparison in NUMBER_COMPARISONS and NUMBER_COMPARISONS[comparison](*numbers))
-        )
+        return int(not NUMBER_COMPARISONS[comparison](*numbers))
     if len(args) == 1:
         return int(not args[0])
     if args:
@@ -103,7 +129,7 @@ def double_bracket(script: Script, words: tuple[Word, ...]) -> int:
             pattern = compile_regex(script.expand_regex(words[2]), extended=True)
         except re.error:
             return 2
-        match = pattern.search(script.expand_text(words[0]))
+        match = next(pattern.finditer(script.expand_text(words[0])), None)
         groups = [match[0], *match.groups("")] if match else []
         script.assign_array("BASH_REMATCH", [(None, text) for text in groups])
         return int(match is None)

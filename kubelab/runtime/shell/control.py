@@ -10,6 +10,7 @@ import re
 from typing import TYPE_CHECKING, Any
 
 from kubelab.runtime.shell.lexer import ShellSyntaxError
+from kubelab.runtime.shell.options import NotSimulated, Syntax
 from kubelab.runtime.shell.parser import compile_script
 from kubelab.sim.kernel import SECOND
 
@@ -91,9 +92,11 @@ def false(script: Script, args: list[str]) -> int:
 
 def trap(script: Script, args: list[str]) -> int:
     """Run `trap 'COMMANDS' SIGNAL…`."""
-    args = args[1:] if args[:1] == ["--"] else args
+    args = Syntax(stops_after=1).parse(args).operands
+    if not args and script.traps:
+        raise NotSimulated("listing the traps")
     if len(args) < 2:
-        return 0
+        args = ["-", *args]
     try:
         code = compile_script(args[0], "trap:")
     except ShellSyntaxError as problem:

@@ -3,19 +3,29 @@
 from __future__ import annotations
 
 import difflib
+import re
 from collections.abc import Iterator
 from typing import TYPE_CHECKING, Any
 
 from kubelab.runtime.shell import control
-from kubelab.runtime.shell.inputs import is_waiting, read_files
-from kubelab.runtime.shell.options import parse_options
+from kubelab.runtime.shell.inputs import STDIN_NAMES, is_waiting, read_files, split_after_newlines
+from kubelab.runtime.shell.operands import (
+    exists,
+    resolve_path,
+)
+from kubelab.runtime.shell.options import NotSimulated, Syntax
 
 if TYPE_CHECKING:
     from kubelab.runtime.shell.shell import Script
 
 # Finding the differences takes quadratic time.
 MAX_LINES = 10_000
-LONG_NAMES = {"brief": "q", "color": "a", "silent": "s", "unified": "u"}
+DIFF = Syntax(
+    "q|brief s|report-identical-files u U= unified=? N|new-file b|ignore-space-change "
+    "w|ignore-all-space i|ignore-case",
+    harmless="a|text color=?",
+)
+CMP = Syntax("s|silent|quiet")
 
 
 def _read_pair(script: Script, command: str, names: list[str]) -> list[str]:
@@ -28,31 +38,64 @@ def _read_pair(script: Script, command: str, names: list[str]) -> list[str]:
 
 def diff(script: Script, args: list[str]) -> Any:
     """Run `diff [-qsuw] [-U N] FILE FILE`. Like the real one, BusyBox's prints unified diffs."""
-    options = parse_options(args, "U", LONG_NAMES, flags="Nabqsuw")
+    options = DIFF.parse(args)
     names = options.operands
     if names and is_waiting(script, names):
         return control.READ
-    texts = _read_pair(script, "diff", names)
+    if any(script.files.is_directory(resolve_path(script, name)) for name in names):
+        raise NotSimulated("comparing directories")
+    absent = [
+        name
+        for name in names
+        if "N" in options
+        and name not in STDIN_NAMES
+        and not exists(script.files, resolve_path(script, name))
+    ]
+    texts = _read_pair(script, "diff", ["/dev/null" if name in absent else name for name in names])
     if len(texts) < 2:
         return 2
-    old, new = (text.splitlines(keepends=True) for text in texts)
-    gap = "" if "w" in options else " " if "b" in options else None
-    keys = [
-        lines if gap is None else [gap.join(line.split()) for line in lines] for lines in (old, new)
-    ]
+    old, new = map(split_after_newlines, texts)
+
+    def get_key(line: str) -> str:
+        if options.has("b", "w"):
+            line = re.sub(r"\s+", "" if "w" in options else " ", line.rstrip())
+        return line.lower() if "i" in options else line
+
+    keys = [list(map(get_key, lines)) for lines in (old, new)]
     if keys[0] == keys[1]:
         script.write(f"Files {names[0]} and {names[1]} are identical\n" * ("s" in options))
         return 0
     if "q" in options or max(len(old), len(new)) > MAX_LINES:
         script.write(f"Files {names[0]} and {names[1]} differ\n")
         return 1
-    if "u" in options or "U" in options or not script.process.system.gnu:
-        lines = difflib.unified_diff(old, new, names[0], names[1], n=options.get_number("U", 3))
+    matcher = difflib.SequenceMatcher(None, keys[0], keys[1])
+    if options.has("u", "U", "unified") or not script.process.system.gnu:
+        script.write(f"--- {names[0]}\n+++ {names[1]}\n")
+        context = options.get_number("unified" if options.get("unified") else "U", 3)
+        lines = _format_unified(old, new, matcher, context)
     else:
-        lines = _format_changes(old, new, difflib.SequenceMatcher(None, keys[0], keys[1]))
+        lines = _format_changes(old, new, matcher)
     missing = "\n\\ No newline at end of file\n"
     script.write("".join(line if line.endswith("\n") else line + missing for line in lines))
     return 1
+
+
+def _format_unified(
+    old: list[str], new: list[str], matcher: difflib.SequenceMatcher[str], context: int
+) -> Iterator[str]:
+    """Yield the hunks of a unified diff. Unlike difflib's own, these respect -b, -w and -i."""
+
+    def format_range(start: int, end: int) -> str:
+        return str(end) if end == start + 1 else f"{min(start + 1, end)},{end - start}"
+
+    for hunk in matcher.get_grouped_opcodes(context):
+        first, last = hunk[0], hunk[-1]
+        yield f"@@ -{format_range(first[1], last[2])} +{format_range(first[3], last[4])} @@\n"
+        for change, old_start, old_end, new_start, new_end in hunk:
+            yield from (
+                f"{' ' if change == 'equal' else '-'}{line}" for line in old[old_start:old_end]
+            )
+            yield from (f"+{line}" for line in new[new_start:new_end] if change != "equal")
 
 
 def _format_changes(
@@ -74,7 +117,7 @@ def _format_changes(
 
 def cmp(script: Script, args: list[str]) -> Any:
     """Run `cmp [-s] FILE FILE`."""
-    options = parse_options(args, "", LONG_NAMES, flags="s")
+    options = CMP.parse(args)
     names = options.operands
     if names and is_waiting(script, names):
         return control.READ

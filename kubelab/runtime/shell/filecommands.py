@@ -1,99 +1,178 @@
-"""Shell commands for files and directories: cp, mv, rm, mkdir, rmdir, touch, find and tar.
-
-Each takes the script and its arguments and returns an exit code. Error messages match those of
-BusyBox.
-"""
+"""Shell commands that create and remove files: touch, mkdir, mktemp, rm and rmdir."""
 
 from __future__ import annotations
 
-from itertools import pairwise, takewhile
-from typing import TYPE_CHECKING, Any
+import posixpath
+import re
+import string
+from functools import partial
+from typing import TYPE_CHECKING
 
 from kubelab.runtime.filesystem import modes
-from kubelab.runtime.filesystem import tar as archives
 from kubelab.runtime.filesystem.files import ReadOnly
-from kubelab.runtime.programs import generic
-from kubelab.runtime.shell import control, largefiles
-from kubelab.runtime.shell.options import parse_options
-from kubelab.runtime.shell.textcommands import NO_SUCH_FILE, resolve_path
+from kubelab.runtime.shell.operands import (
+    NO_SUCH_FILE,
+    Status,
+    confirm,
+    exists,
+    for_each_operand,
+    is_link,
+    is_real_directory,
+    resolve_path,
+    set_mode,
+    walk,
+    write_file,
+)
+from kubelab.runtime.shell.options import NotSimulated, Options, Syntax
 
 if TYPE_CHECKING:
     from kubelab.runtime.shell.shell import Script
 
-# The directories that contain an image's executables.
-BIN_DIRECTORIES = ("/bin", "/sbin", "/usr/bin", "/usr/sbin", "/usr/local/bin", "/usr/local/sbin")
+
+TOUCH = Syntax("c|no-create", "a m f", {"d|date t r|reference": "Files have no timestamps."})
+MKDIR = Syntax("p|parents m|mode= v|verbose")
+MKTEMP = Syntax("d|directory u|dry-run p= tmpdir=? t suffix=", "q|quiet", max_operands=1)
+RM = Syntax("r|R|recursive f|force i|interactive d|dir v|verbose no-preserve-root", "preserve-root")
+RMDIR = Syntax("p|parents v|verbose ignore-fail-on-non-empty")
 
 
-def touch(script: Script, args: list[str]) -> int:
+def touch(script: Script, args: list[str]) -> Status:
     """Run `touch PATH…`."""
-    for word in args:
-        if word.startswith("-"):
+    options, files = TOUCH.parse(args), script.files
+
+    def touch_file(word: str) -> None:
+        path = resolve_path(script, word)
+        if files.is_file(path) or not ("c" in options or files.is_directory(path)):
+            write_file(script, word, "", append=True)
+
+    return for_each_operand(script, "touch", options.operands, touch_file)
+
+
+def make_directories(script: Script, word: str) -> list[str]:
+    """Create a directory and its missing parents, and return their names. Raises OSError."""
+    if not word:
+        raise FileNotFoundError(word)
+    created = []
+    for part in re.finditer(r"[^/]+", word):
+        name = word[: part.end()]
+        path = resolve_path(script, name)
+        if script.files.is_directory(path):
             continue
-        try:
-            script.files.write(resolve_path(script, word), "", append=True)
-        except (ReadOnly, FileNotFoundError) as error:
-            reason = "Read-only file system" if isinstance(error, ReadOnly) else NO_SUCH_FILE
-            script.error(f"touch: {word}: {reason}")
-            return 1
+        if exists(script.files, path):
+            raise FileExistsError(word) if name == word.rstrip("/") else NotADirectoryError(word)
+        script.files.make_directory(path)
+        created.append(name)
+    return created
+
+
+def mkdir(script: Script, args: list[str]) -> Status:
+    """Run `mkdir DIRECTORY…`."""
+    options, files = MKDIR.parse(args), script.files
+    mode = modes.apply_chmod(0o777, options.get("m", "755"))
+
+    def create(word: str) -> None:
+        path = resolve_path(script, word)
+        if "p" not in options and exists(files, path):
+            raise FileExistsError(word)
+        if "p" not in options and not exists(files, posixpath.dirname(path)):
+            raise FileNotFoundError(word)
+        created = make_directories(script, word)
+        if created and "m" in options:
+            set_mode(files, path, mode)
+        for name in created if "v" in options else ():
+            script.write(f"mkdir: created directory '{name}'\n")
+
+    return for_each_operand(
+        script, "mkdir", options.operands, create, "can't create directory '{}'"
+    )
+
+
+def mktemp(script: Script, args: list[str]) -> int:
+    """Run `mktemp [TEMPLATE]`."""
+    options, files = MKTEMP.parse(args), script.files
+    template = (options.operands or ["tmp." + "X" * (10 if script.process.system.gnu else 6)])[0]
+    head, marks, tail = template.rpartition("XXX")
+    if not marks:
+        raise ValueError(f"too few X's in template '{template}'")
+    prefix, alphabet = head.rstrip("X"), string.ascii_letters + string.digits
+    count, chance = len(head + marks) - len(prefix), script.process.runtime.chance
+    if not options.operands or options.has("p", "tmpdir", "t"):
+        folder = options.get("p") or options.get("tmpdir") or script.variable("TMPDIR") or "/tmp"
+        prefix = posixpath.join(folder, prefix)
+    path = name = "/"
+    while exists(files, path):
+        letters = "".join(alphabet[chance.randbelow(len(alphabet))] for _ in range(count))
+        name = prefix + letters + tail + options.get("suffix")
+        path = resolve_path(script, name)
+        if not files.is_directory(posixpath.dirname(path)):
+            raise FileNotFoundError(template)
+    if "u" not in options:
+        if "d" in options:
+            files.make_directory(path)
+        else:
+            files.write(path, "")
+        set_mode(files, path, 0o700 if "d" in options else 0o600)
+    script.write(f"{name}\n")
     return 0
 
 
-def rm(script: Script, args: list[str]) -> int:
-    """Run `rm [-f] [-r] PATH…`."""
-    flags = "".join(word for word in args if word.startswith("-"))
-    status = 0
-    for word in [word for word in args if not word.startswith("-")]:
-        path = resolve_path(script, word)
-        folder = script.files.is_directory(path) and not script.files.link(path)
-        if folder and not set("rR") & set(flags):
-            script.error(f"rm: '{word}' is a directory")
-            status = 1
-            continue
-        try:
-            if not script.files.remove(path) and "f" not in flags:
-                script.error(f"rm: can't remove '{word}': {NO_SUCH_FILE}")
-                status = 1
-        except ReadOnly:
-            script.error(f"rm: can't remove '{word}': Read-only file system")
-            status = 1
-    return status
+def rm(script: Script, args: list[str]) -> Status:
+    """Run `rm PATH…`."""
+    options = RM.parse(args)
+    if "f" in options and not options.operands:
+        return 0
+    action = partial(_remove, script, options)
+    return for_each_operand(script, "rm", options.operands, action, "can't remove '{}'")
 
 
-def mkdir(script: Script, args: list[str]) -> int:
-    """Run `mkdir [-p] PATH…`."""
-    files, flags = script.files, "".join(word for word in args if word.startswith("-"))
-    for word in [word for word in args if not word.startswith("-")]:
-        path = resolve_path(script, word)
-        reason = ""
-        if (files.is_file(path) or files.is_directory(path)) and "p" not in flags:
-            reason = "File exists"
-        elif "p" not in flags and not files.is_directory(path.rpartition("/")[0] or "/"):
-            reason = NO_SUCH_FILE
-        try:
-            if not reason:
-                files.make_directory(path)
-        except ReadOnly:
-            reason = "Read-only file system"
-        if reason:
-            script.error(f"mkdir: can't create directory '{word}': {reason}")
-            return 1
-    return 0
+def _remove(script: Script, options: Options, word: str) -> None:
+    files, path = script.files, resolve_path(script, word)
+    if not exists(files, path):
+        if "f" in options:
+            return
+        raise FileNotFoundError(word)
+    if is_link(files, path) and word.endswith("/"):
+        raise NotADirectoryError(word)
+    is_directory = files.is_directory(path) and not files.link(path)
+    if is_directory and not options.has("r", "d"):
+        raise ValueError(f"'{word}' is a directory")
+    if posixpath.basename(word.rstrip("/")) in (".", ".."):
+        raise ValueError(f"refusing to remove '.' or '..' directory: skipping '{word}'")
+    if path == "/" and "no-preserve-root" not in options:
+        raise ValueError("it is dangerous to operate recursively on '/'")
+    if is_directory and files.names(path) and "r" not in options:
+        raise ValueError(f"can't remove '{word}': Directory not empty")
+    if options.find_last("f", "i") == "i":
+        if is_directory and files.names(path):
+            raise NotSimulated("asking about each file in a directory (-i)")
+        kind = "regular file" if files.text(path) else "regular empty file"
+        if not confirm(script, f"rm: remove {'directory' if is_directory else kind} '{word}'"):
+            return
+    report = [
+        f"removed {'directory ' * is_real_directory(files, each)}'{name}'\n"
+        for name, each in (walk(script, word, children_first=True) if "v" in options else ())
+    ]
+    files.remove(path)
+    for line in report:
+        script.write(line)
 
 
-def rmdir(script: Script, args: list[str]) -> int:
-    """Run `rmdir [-p] DIRECTORY…`."""
-    options = parse_options(args, long_names={"parents": "p"}, flags="p")
-    if not options.operands:
-        raise ValueError("missing operand")
-    status = 0
-    for word in options.operands:
-        while word:
-            if reason := _remove_empty_directory(script, resolve_path(script, word)):
-                script.error(f"rmdir: '{word}': {reason}")
-                status = 1
-                break
-            word = word.rstrip("/").rpartition("/")[0] if "p" in options else ""
-    return status
+def rmdir(script: Script, args: list[str]) -> Status:
+    """Run `rmdir DIRECTORY…`."""
+    options = RMDIR.parse(args)
+
+    def remove(word: str) -> None:
+        if "v" in options:
+            script.write(f"rmdir: removing directory, '{word}'\n")
+        if word.rstrip("/") == ".":
+            raise ValueError(f"'{word}': Invalid argument")
+        if reason := _remove_empty_directory(script, resolve_path(script, word)):
+            if reason != "Directory not empty" or "ignore-fail-on-non-empty" not in options:
+                raise ValueError(f"'{word}': {reason}")
+        elif "p" in options and (parent := word.rstrip("/").rpartition("/")[0]):
+            remove(parent)
+
+    return for_each_operand(script, "rmdir", options.operands, remove)
 
 
 def _remove_empty_directory(script: Script, path: str) -> str:
@@ -116,151 +195,4 @@ def _remove_empty_directory(script: Script, path: str) -> str:
     return ""
 
 
-def cp(script: Script, args: list[str]) -> int:
-    """Run `cp [-r] SOURCE… DEST`."""
-    return _copy_or_move(script, "cp", args, keep=True)
-
-
-def mv(script: Script, args: list[str]) -> int:
-    """Run `mv SOURCE… DEST`."""
-    return _copy_or_move(script, "mv", args, keep=False)
-
-
-def install(script: Script, args: list[str]) -> int:
-    """Run `install [-D] [-m MODE] SOURCE… DEST`."""
-    words = [word for before, word in pairwise(["", *args]) if before not in ("-m", "-o", "-g")]
-    return _copy_or_move(script, "install", words, keep=True)
-
-
-def _copy_or_move(script: Script, name: str, args: list[str], *, keep: bool) -> int:
-    files = script.files
-    flags = "".join(word for word in args if word.startswith("-"))
-    words = [word for word in args if not word.startswith("-")]
-    if len(words) < 2:
-        script.error(f"{name}: missing file operand")
-        return 1
-    *sources, last = words
-    target = resolve_path(script, last)
-    into = files.is_directory(target)
-    for word in sources:
-        path = resolve_path(script, word)
-        if not files.is_file(path) and not files.is_directory(path):
-            filename = path.rpartition("/")[2]
-            if _copy_executable(script, path, f"{target}/{filename}" if into else target):
-                continue
-            script.error(f"{name}: can't stat '{word}': {NO_SUCH_FILE}")
-            return 1
-        if files.is_directory(path) and keep and not set("raR") & set(flags):
-            script.error(f"{name}: omitting directory '{word}'")
-            return 1
-        base = "" if word.endswith("/.") or word == "." else path.rpartition("/")[2]
-        if f"{target}/".startswith(f"{path.rstrip('/')}/") and files.is_directory(path):
-            script.error(f"{name}: can't copy '{word}' into itself, '{last}'")
-            return 1
-        try:
-            for entry_path, text in list(archives.walk_tree(files, path)):
-                destination = f"{target}/{base}".rstrip("/") if into else target
-                archives.write_entry(files, destination + entry_path[len(path) :], text)
-            if not keep:
-                files.remove(path)
-        except ReadOnly:
-            script.error(f"{name}: can't create '{last}': Read-only file system")
-            return 1
-    return 0
-
-
-def _copy_executable(script: Script, path: str, target: str) -> bool:
-    """Copy one of the image's executables. Return False if the path cannot be one."""
-    folder, _, name = path.rpartition("/")
-    if not script.lenient and folder not in BIN_DIRECTORIES:
-        return False
-    if name and "*" not in name:
-        archives.write_entry(script.files, target, generic.make_executable(script.process.image))
-        script.files.change(target, 0o755, modes.get_owner(script.files.get_entry(target)))
-    return True
-
-
-def find(script: Script, args: list[str]) -> int:
-    """Run `find [PATH…] [-name PATTERN] [-type f|d] [-maxdepth N]`."""
-    from fnmatch import fnmatchcase
-
-    starts = list(takewhile(lambda word: not word.startswith(("-", "!", "(")), args))
-    words = [word for word in args[len(starts) :] if word != "-print"]
-    options = dict(zip(words[::2], words[1::2], strict=False))
-    depth = options.get("-maxdepth", "1000")
-    is_known = options.keys() <= {"-name", "-type", "-maxdepth"} and 2 * len(options) == len(words)
-    if not is_known or not depth.isdecimal():
-        script.error("kubelab: only the options -name, -type and -maxdepth of find are simulated")
-        return 1
-    files, status = script.files, 0
-    for start in starts or ["."]:
-        path = resolve_path(script, start)
-        if not files.is_file(path) and not files.is_directory(path):
-            script.error(f"find: {start}: {NO_SUCH_FILE}")
-            status = 1
-            continue
-        for entry_path, text in archives.walk_tree(files, path):
-            name, kind = entry_path.rpartition("/")[2], "d" if text is None else "f"
-            relative = entry_path[len(path.rstrip("/")) :]
-            if (
-                fnmatchcase(name, options.get("-name", "*"))
-                and options.get("-type", kind) == kind
-                and relative.rstrip("/").count("/") <= int(depth[:9])
-            ):
-                script.write(start.rstrip("/") + relative + "\n")
-    return status
-
-
-def tar(script: Script, args: list[str]) -> Any:
-    """Run `tar cf|xf|tf FILE [-C DIR] [PATH…]`. The file `-` means stdin or stdout."""
-    options = archives.parse_args(args)
-    files = script.files
-    folder = resolve_path(script, options.folder or ".")
-    if not files.is_directory(folder):
-        script.error(f"tar: can't change directory to '{options.folder}': {NO_SUCH_FILE}")
-        return 1
-    if "c" in options.letters:
-        text, problems = archives.pack(files, folder, options.paths, script.process.now)
-        for problem in problems:
-            script.error(f"tar: {problem}")
-        if options.file == "-":
-            script.write(text)
-        else:
-            archives.write_entry(files, resolve_path(script, options.file), text)
-        return int(bool(problems))
-    if not set("xt") & set(options.letters):
-        script.error("tar: must specify one of -c, -x or -t")
-        return 1
-    content: str | None = files.read(resolve_path(script, options.file))
-    if options.file == "-":
-        content = script.take_all()
-        if content is None:
-            return control.READ
-    if content is None:
-        script.error(f"tar: can't open '{options.file}': {NO_SUCH_FILE}")
-        return 1
-    try:
-        names = archives.unpack(files, folder, content, keep="x" in options.letters)
-    except archives.InvalidArchive:
-        script.error("tar: invalid tar magic" if content else "tar: short read")
-        return 1
-    except ReadOnly as problem:
-        script.error(f"tar: can't open '{problem}': Read-only file system")
-        return 1
-    if "v" in options.letters or "t" in options.letters:
-        script.write("".join(f"{name}\n" for name in names))
-    return 0
-
-
-COMMANDS: dict[str, Any] = {
-    "touch": touch,
-    "rm": rm,
-    "mkdir": mkdir,
-    "rmdir": rmdir,
-    "cp": cp,
-    "mv": mv,
-    "find": find,
-    "tar": tar,
-    "install": install,
-    **largefiles.COMMANDS,
-}
+COMMANDS = {"touch": touch, "mkdir": mkdir, "mktemp": mktemp, "rm": rm, "rmdir": rmdir}

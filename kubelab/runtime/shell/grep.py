@@ -10,37 +10,26 @@ from typing import TYPE_CHECKING, Any
 from kubelab.api.regexp.backtracking import BoundedPattern, compile_pattern
 from kubelab.runtime.shell import control
 from kubelab.runtime.shell.inputs import is_waiting, read_files, read_lines, split_lines
-from kubelab.runtime.shell.options import Options, parse_options
-from kubelab.runtime.shell.patterns import matches_glob, translate_regex
-from kubelab.runtime.shell.textcommands import resolve_path
+from kubelab.runtime.shell.operands import (
+    is_link,
+    resolve_path,
+    silence_errors,
+)
+from kubelab.runtime.shell.options import NotSimulated, Options, Syntax
+from kubelab.runtime.shell.patterns import compile_posix, matches_glob, translate_regex
 
 if TYPE_CHECKING:
     from kubelab.runtime.shell.shell import Script
 
-# Options that have no letter get a character that cannot be typed as one.
-LONG_NAMES = {
-    "after-context": "A",
-    "before-context": "B",
-    "color": "a",
-    "colour": "a",
-    "context": "C",
-    "count": "c",
-    "extended-regexp": "E",
-    "files-with-matches": "l",
-    "fixed-strings": "F",
-    "ignore-case": "i",
-    "include": "\0",
-    "invert-match": "v",
-    "line-buffered": "a",
-    "line-number": "n",
-    "max-count": "m",
-    "only-matching": "o",
-    "quiet": "q",
-    "recursive": "r",
-    "regexp": "e",
-    "silent": "q",
-    "word-regexp": "w",
-}
+GREP = Syntax(
+    "A|after-context= B|before-context= C|context= c|count e|regexp= f|file= E|extended-regexp "
+    "F|fixed-strings G|basic-regexp P|perl-regexp H|with-filename h|no-filename i|ignore-case I "
+    "l|files-with-matches L|files-without-match m|max-count= n|line-number o|only-matching "
+    "q|quiet|silent r|recursive R s|no-messages v|invert-match w|word-regexp x|line-regexp "
+    "include= exclude= exclude-dir= no-group-separator",
+    harmless="a|text color|colour=? line-buffered",
+    number="C",
+)
 
 
 @dataclass
@@ -57,39 +46,47 @@ class _Search:
 
 def grep(script: Script, args: list[str]) -> Any:
     """Run `grep [-EFPHLchilnoqrsvwx] [-A N] [-B N] [-C N] [-m N] [-e] PATTERN [FILE…]`."""
-    options = parse_options(args, "efmABC\0", LONG_NAMES, flags="EFGPHILRachilnoqrsvwx", number="C")
-    words, patterns = options.operands, list(options.get_all("e"))
+    options = GREP.parse(args)
+    words, patterns = (
+        options.operands,
+        [line for text in options.get_all("e") for line in text.split("\n")],
+    )
     if "f" in options:
-        patterns += read_lines(script, "grep", options.get_all("f"))[0]
+        if is_waiting(script, options.get_all("f")):
+            return control.READ
+        lines, missing = read_lines(script, "grep", options.get_all("f"))
+        if missing:
+            return 2
+        patterns += lines
     elif not patterns and not words:
         script.error("Usage: grep [OPTION]... PATTERNS [FILE]...")
         return 2
     elif not patterns:
         patterns = words.pop(0).split("\n")
     try:
-        pattern = _compile(patterns, options)
+        pattern = _compile(patterns, options, "grep" if script.process.system.gnu else "busybox")
     except re.error as error:
         script.error(f"grep: bad regex '{patterns[0]}': {error}")
         return 2
     is_recursive = "r" in options or "R" in options
     shows_names = len(words) > 1 or "H" in options
-    if is_recursive:
-        paths = list(_walk_files(script, words or ["."], options.get("\0", "*")))
+    if is_recursive or words:
+        paths = list(_walk_files(script, words or ["."], options))
         shows_names = shows_names or paths != words
         words = paths if words else [path.removeprefix("./") for path in paths]
         if not words:
             return 1
-    if "s" in options and words:
-        words = [word for word in words if script.files.is_file(resolve_path(script, word))]
-        if not words:
-            return 2
-    texts, missing = read_files(script, "grep", words)
+    with silence_errors(script, "s" in options):
+        texts, missing = read_files(script, "grep", words)
     total = 0
     for name, text in texts:
         script.heard[:] = script.heard if name == "-" and script.heard else [_Search()]
         search, label = script.heard[0], "(standard input)" if name == "-" else name
         prefix = label if shows_names and "h" not in options else ""
-        for line in split_lines(text):
+        if total and not search.last_printed:
+            # The first group of lines is separated from that of the previous file.
+            search.last_printed = -1
+        for line in split_lines("" if "I" in options and "\0" in text else text):
             _search_line(script, search, pattern, options, prefix, line)
         if search.matches and "q" in options:
             return 0
@@ -104,17 +101,22 @@ def grep(script: Script, args: list[str]) -> Any:
     return 2 if missing else int(not total)
 
 
-def _compile(patterns: list[str], options: Options) -> BoundedPattern:
+def _compile(patterns: list[str], options: Options, dialect: str) -> BoundedPattern:
     if "F" in options:
         parts = [re.escape(text) for text in patterns]
     elif "P" in options:
+        if any("[[:" in text for text in patterns):
+            raise NotSimulated("a named character class with -P", "Use -E.")
         # Python has no \K, so the text after it becomes a group.
         parts = [re.sub(r"\\K(.*)", r"(?P<kept>\1)", text) for text in patterns]
     else:
-        parts = [translate_regex(text, extended="E" in options) for text in patterns]
+        parts = [
+            translate_regex(text, extended="E" in options, dialect=dialect) for text in patterns
+        ]
     regex = "|".join(parts) if parts else "(?!)"
     template = "^(?:{})$" if "x" in options else r"(?<!\w)(?:{})(?!\w)" if "w" in options else "{}"
-    return compile_pattern(template.format(regex), re.IGNORECASE if "i" in options else 0)
+    compile_regex = compile_pattern if "P" in options else compile_posix
+    return compile_regex(template.format(regex), re.IGNORECASE if "i" in options else 0)
 
 
 def _search_line(
@@ -130,7 +132,8 @@ def _search_line(
         return
 
     def print_line(number: int, mark: str, text: str) -> None:
-        if (before or after) and search.last_printed and number > search.last_printed + 1:
+        has_groups = options.has("A", "B", "C") and "no-group-separator" not in options
+        if has_groups and search.last_printed and number > search.last_printed + 1:
             script.write("--\n")
         labels = [name] * bool(name) + [str(number)] * ("n" in options)
         script.write(mark.join([*labels, text]) + "\n")
@@ -152,14 +155,28 @@ def _search_line(
         search.recent = [*search.recent, line][-before:]
 
 
-def _walk_files(script: Script, names: list[str], glob: str) -> Iterator[str]:
-    """Yield the files at or below the given paths whose names match a glob."""
+def _walk_files(script: Script, names: list[str], options: Options) -> Iterator[str]:
+    """Yield the files to search."""
+
+    def matches(name: str, option: str) -> bool:
+        return any(
+            matches_glob(name.rpartition("/")[2], glob.rstrip("/"))
+            for glob in options.get_all(option)
+        )
+
     for name in names:
         path = resolve_path(script, name)
-        if script.files.is_directory(path):
-            inside = [f"{name.rstrip('/')}/{child}" for child in script.files.names(path)]
-            yield from _walk_files(script, inside, glob)
-        elif matches_glob(name.rpartition("/")[2], glob):
+        if options.has("r", "R") and script.files.is_directory(path):
+            inside = [
+                f"{name.rstrip('/')}/{child}"
+                for child in script.files.names(path)
+                if "R" in options or not is_link(script.files, f"{path}/{child}")
+            ]
+            if name == "." or not matches(name, "exclude-dir"):
+                yield from _walk_files(script, inside, options)
+        elif ("include" not in options or matches(name, "include")) and not matches(
+            name, "exclude"
+        ):
             yield name
 
 

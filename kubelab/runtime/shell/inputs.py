@@ -2,9 +2,13 @@
 
 from __future__ import annotations
 
+import re
 from typing import TYPE_CHECKING
 
-from kubelab.runtime.shell.textcommands import NO_SUCH_FILE, resolve_path
+from kubelab.runtime.shell.operands import (
+    NO_SUCH_FILE,
+    resolve_path,
+)
 
 if TYPE_CHECKING:
     from kubelab.runtime.shell.shell import Script
@@ -15,6 +19,11 @@ STDIN_NAMES = ("-", "/dev/stdin")
 def split_lines(text: str) -> list[str]:
     """Split text at newlines only. Unlike `str.splitlines`, this keeps carriage returns."""
     return text.removesuffix("\n").split("\n") if text else []
+
+
+def split_after_newlines(text: str) -> list[str]:
+    """Split text into lines that keep their newlines."""
+    return re.findall(r"[^\n]*\n|[^\n]+", text)
 
 
 def join_lines(lines: list[str]) -> str:

@@ -11,6 +11,7 @@ from typing import TYPE_CHECKING, Any
 
 from kubelab.runtime.shell.control import WAIT
 from kubelab.runtime.shell.instructions import Code, get_literal_words
+from kubelab.runtime.shell.options import Syntax
 from kubelab.runtime.shell.streams import PIPE
 
 if TYPE_CHECKING:
@@ -21,6 +22,8 @@ if TYPE_CHECKING:
 TERMINATED, UNKNOWN = 143, 127
 # The maximum nesting depth of jobs that start other jobs.
 MAX_JOB_DEPTH = 50
+# Among the awaited jobs, this means that the first one to finish ends the wait (`wait -n`).
+ANY_JOB = "any"
 
 
 def key_of(number: str) -> str:
@@ -153,6 +156,8 @@ def propagate_progress(process: Process, key: str) -> str:
             reader.supplied()
             if reader is not parent:
                 propagate_progress(process, reader.key)
+        if job.done and ANY_JOB in parent.awaited and key in parent.awaited:
+            parent.awaited = (key,)
         if job.done and parent.awaited and not any(each in process.jobs for each in parent.awaited):
             status, parent.awaited = parent.ended.get(parent.awaited[-1], 0), ()
             parent.resume(status)
@@ -183,10 +188,11 @@ def fg(script: Script, args: list[str]) -> Any:
 
 def wait(script: Script, args: list[str]) -> Any:
     """Run `wait [PID…]`, which waits for the given jobs or for all of them."""
-    jobs = script.process.jobs
+    options, jobs = Syntax("n", harmless="f").parse(args), script.process.jobs
     own = [key for key, job in jobs.items() if job.parent is script]
     # Without arguments, wait does not return the status of the last job.
-    keys = [key_of(_resolve_job(script, word)) for word in args if word[:1] != "-"] or [*own, ""]
+    keys = [key_of(_resolve_job(script, word)) for word in options.operands] or [*own, ""]
+    keys = [ANY_JOB] * ("n" in options) + keys
     if any(key in own for key in keys):
         script.awaited = tuple(keys)
         return WAIT

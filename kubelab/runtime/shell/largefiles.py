@@ -13,8 +13,17 @@ from typing import TYPE_CHECKING, Any
 
 from kubelab.runtime.filesystem import modes
 from kubelab.runtime.shell import control, stress
-from kubelab.runtime.shell.options import parse_arguments
-from kubelab.runtime.shell.textcommands import NO_SUCH_FILE, resolve_path
+from kubelab.runtime.shell.operands import (
+    NO_SUCH_FILE,
+    Status,
+    for_each_operand,
+    from_bytes,
+    get_file_size,
+    resolve_path,
+    to_bytes,
+    write_file,
+)
+from kubelab.runtime.shell.options import NotSimulated, Options, Syntax
 
 if TYPE_CHECKING:
     from kubelab.runtime.shell.shell import Script
@@ -23,6 +32,15 @@ MAX_DD_BYTES = 10_000_000
 # The size of a node's disk, which no file can exceed.
 DISK_BYTES = 100 << 30
 ENDLESS_DEVICES = ("/dev/zero", "/dev/urandom", "/dev/random")
+DD_OPERANDS = ("if", "of", "bs", "count", "skip", "seek", "status")
+# Apart from notrunc, these only affect caching.
+DD_FLAGS = {
+    "conv": ("notrunc", "fsync", "fdatasync", "noerror"),
+    "iflag": ("direct", "fullblock", "nocache"),
+    "oflag": ("direct", "dsync", "sync", "nocache"),
+}
+TRUNCATE = Syntax("size|s= c|no-create")
+FALLOCATE = Syntax("length|l=", harmless="x|posix")
 
 
 def parse_size(text: str) -> int:
@@ -34,7 +52,7 @@ def parse_size(text: str) -> int:
     return int(int(match[1]) * (1000 if match[3] == "B" else 1024) ** power)
 
 
-def _build_contents(size: int, pattern: str = "\0") -> str:
+def build_contents(size: int, pattern: str = "\0") -> str:
     """Return the contents of a file that repeats a pattern."""
     if size <= MAX_DD_BYTES:
         return (pattern * -(-size // len(pattern)))[:size]
@@ -46,7 +64,10 @@ def _build_contents(size: int, pattern: str = "\0") -> str:
 
 def dd(script: Script, args: list[str]) -> int | type[control.WAIT] | type[control.READ]:
     """Run `dd [if=FILE] [of=FILE] [bs=SIZE] [count=N] [skip=N] [seek=N] [status=none]`."""
-    operands = dict(word.partition("=")[::2] for word in args)
+    operands = dict(word.partition("=")[::2] for word in Syntax().parse(args).operands)
+    for name, value in operands.items():
+        if name not in DD_OPERANDS and not set(value.split(",")) <= set(DD_FLAGS.get(name, ())):
+            raise NotSimulated(f"the operand {name}={value}")
     block = parse_size(operands.get("bs", "512"))
     if not block:
         raise ValueError("invalid number '0'")
@@ -60,7 +81,7 @@ def dd(script: Script, args: list[str]) -> int | type[control.WAIT] | type[contr
         size = DISK_BYTES if limit is None else limit
         is_full = target not in ("", "/dev/null") and size >= DISK_BYTES
         size = DISK_BYTES if is_full else size
-        contents = _build_contents(seek + size, script.files.text(source) or "\0")
+        contents = build_contents(seek + size, script.files.text(source) or "\0")
     else:
         text = script.files.read(resolve_path(script, source)) if source else script.take_all()
         if text is None and not source:
@@ -68,11 +89,13 @@ def dd(script: Script, args: list[str]) -> int | type[control.WAIT] | type[contr
         if text is None:
             script.error(f"dd: can't open '{source}': {NO_SUCH_FILE}")
             return 1
-        size = max(0, modes.get_size(text) - skip)
+        size = max(0, len(to_bytes(text)) + modes.get_padding(text) - skip)
         size = size if limit is None else min(size, limit)
         is_stored = seek + size <= MAX_DD_BYTES and not modes.get_padding(text)
         contents = (
-            "\0" * seek + text[skip : skip + size] if is_stored else _build_contents(seek + size)
+            "\0" * seek + from_bytes(to_bytes(text)[skip : skip + size])
+            if is_stored
+            else build_contents(seek + size)
         )
     if not target and modes.get_padding(contents):
         script.error(f"kubelab: dd can print at most {MAX_DD_BYTES} bytes; use of=FILE for more")
@@ -80,7 +103,16 @@ def dd(script: Script, args: list[str]) -> int | type[control.WAIT] | type[contr
     if not target:
         script.write(contents)
     elif target != "/dev/null":
-        script.files.write(resolve_path(script, target), contents)
+        keeps_rest = "notrunc" in operands.get("conv", "")
+        if (seek or keeps_rest) and not modes.get_padding(contents):
+            old, new = (
+                to_bytes(script.files.read(resolve_path(script, target)) or ""),
+                to_bytes(contents),
+            )
+            contents = from_bytes(
+                old[:seek].ljust(seek, b"\0") + new[seek:] + old[len(new) :] * keeps_rest
+            )
+        write_file(script, target, contents)
     if is_full:
         script.error(f"dd: error writing '{target}': No space left on device")
     if operands.get("status") != "none":
@@ -89,31 +121,42 @@ def dd(script: Script, args: list[str]) -> int | type[control.WAIT] | type[contr
     return int(is_full)
 
 
-def _resize(script: Script, args: list[str], names: tuple[str, str], *, shrinks: bool) -> int:
-    arguments = parse_arguments(args, names)
-    size = parse_size(arguments.get(*names))
-    if size > DISK_BYTES:
-        raise ValueError("No space left on device")
-    for word in arguments.operands:
+def _resize(script: Script, command: str, options: Options, request: str) -> Status:
+    """Resize files. The size can start with `+`, `-`, `<` (at most) or `>` (at least)."""
+    amount = parse_size(request.lstrip("+-<>"))
+
+    def resize(word: str) -> None:
         path = resolve_path(script, word)
-        old = script.files.read(path) or ""
-        if size > MAX_DD_BYTES or modes.get_padding(old):
-            contents = _build_contents(size)
+        old, before = script.files.read(path), get_file_size(script.files, path)
+        sizes = {
+            "+": before + amount,
+            "-": max(0, before - amount),
+            "<": min(before, amount),
+            ">": max(before, amount),
+        }
+        size = sizes.get(request[0], amount)
+        if size > DISK_BYTES:
+            raise ValueError("No space left on device")
+        if ("c" in options) if old is None else size == before:
+            return
+        if size > MAX_DD_BYTES or modes.get_padding(old or ""):
+            write_file(script, word, build_contents(size))
         else:
-            contents = old[:size].ljust(size, "\0")
-        if shrinks or size > modes.get_size(old):
-            script.files.write(path, contents)
-    return 0
+            write_file(script, word, from_bytes(to_bytes(old or "")[:size].ljust(size, b"\0")))
+
+    return for_each_operand(script, command, options.operands, resize)
 
 
-def truncate(script: Script, args: list[str]) -> int:
+def truncate(script: Script, args: list[str]) -> Status:
     """Run `truncate -s SIZE FILE…`."""
-    return _resize(script, args, ("-s", "--size"), shrinks=True)
+    options = TRUNCATE.parse(args)
+    return _resize(script, "truncate", options, options.get("size"))
 
 
-def fallocate(script: Script, args: list[str]) -> int:
+def fallocate(script: Script, args: list[str]) -> Status:
     """Run `fallocate -l SIZE FILE`."""
-    return _resize(script, args, ("-l", "--length"), shrinks=False)
+    options = FALLOCATE.parse(args)
+    return _resize(script, "fallocate", options, ">" + options.get("length"))
 
 
 COMMANDS: dict[str, Any] = {"dd": dd, "truncate": truncate, "fallocate": fallocate}

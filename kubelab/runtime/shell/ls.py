@@ -9,16 +9,31 @@ Upstream: coreutils/ls.c in BusyBox, and GNU ls.
 
 from __future__ import annotations
 
+import posixpath
 from typing import TYPE_CHECKING, NamedTuple
 
 from kubelab.runtime.filesystem import modes, tar
-from kubelab.runtime.shell.textcommands import NO_SUCH_FILE, resolve_path
+from kubelab.runtime.shell.operands import (
+    NO_SUCH_FILE,
+    exists,
+    get_file_size,
+    is_link,
+    is_real_directory,
+    resolve_path,
+)
+from kubelab.runtime.shell.options import Options, Syntax
+from kubelab.runtime.shell.sort import get_version_key
 
 if TYPE_CHECKING:
     from kubelab.runtime.shell.shell import Script
 
 WIDTH = 80
 BLOCK = 4096
+LS = Syntax(
+    "1 a|all A|almost-all C d|directory F|classify h|human-readable l L|dereference m "
+    "n|numeric-uid-gid p r|reverse R|recursive s|size S t v X group-directories-first",
+    harmless="color=? k",
+)
 
 
 class ListingRow(NamedTuple):
@@ -39,84 +54,124 @@ class ListingRow(NamedTuple):
 
 
 def ls(script: Script, args: list[str]) -> int:
-    """Run `ls [-1aAdhlnrRS] [PATH…]`."""
-    files = script.files
-    flags = "".join(word for word in args if word.startswith("-"))
-    words = sorted(word for word in args if not word.startswith("-")) or ["."]
+    """Run `ls [PATH…]`."""
+    options, files = LS.parse(args), script.files
+    words, failure = options.operands or ["."], 2 if script.process.system.gnu else 1
     status, single, folders = 0, [], []
-    for word in words:
+    for word in _sort_names(script, "", words, options):
         path = resolve_path(script, word)
-        if files.is_directory(path) and "d" not in flags:
+        shows_link = is_link(files, path) and options.has("l", "F") and word[-1] not in "/."
+        if files.is_directory(path) and "d" not in options and (not shows_link or "L" in options):
             folders.append(word)
-        elif files.is_file(path) or files.is_directory(path):
+        elif exists(files, path):
             single.append(word)
         else:
             script.error(f"ls: {word}: {NO_SUCH_FILE}")
-            status = 2 if script.process.system.gnu else 1
+            status = failure
     if single:
-        _print_entries(script, "", single, flags)
-    deep = "R" in flags
-    for place, word in enumerate(folders):
+        _print_entries(script, "", single, options)
+    gap = "\n" if single else ""
+    while folders:
+        word = folders.pop(0)
         path = resolve_path(script, word)
         if not files.can_access(path, modes.READ):
             reason = "cannot open directory" if script.process.system.gnu else "can't open"
             script.error(f"ls: {reason} '{word}': Permission denied")
-            status = 2 if script.process.system.gnu else 1
+            status = failure
             continue
-        if len(words) > 1 or deep:
-            script.write(f"{chr(10) if place or single else ''}{word}:\n")
-        names = files.names(path)
-        if "a" in flags:
-            names = sorted([".", "..", *files.list_hidden(path), *names])
-        visible = [name for name in names if "a" in flags or "A" in flags or name[0] != "."]
-        _print_entries(script, path, visible, flags)
-        inner = [name for name in visible if name not in (".", "..") and deep]
-        folders += [
-            f"{word.rstrip('/')}/{name}" for name in inner if files.is_directory(f"{path}/{name}")
+        if len(words) > 1 or "R" in options:
+            script.write(f"{gap}{word}:\n")
+            gap = "\n"
+        names = [name for name in files.names(path) if options.has("a", "A") or name[0] != "."]
+        if options.find_last("a", "A") == "a":
+            names += [".", "..", *files.list_hidden(path)]
+        names = _sort_names(script, path, names, options)
+        _print_entries(script, path, names, options)
+        folders[:0] = [
+            posixpath.join(word, name)
+            for name in names
+            if "R" in options
+            and name not in (".", "..")
+            and is_real_directory(files, f"{path}/{name}")
         ]
     return status
 
 
-def _print_entries(script: Script, folder: str, names: list[str], flags: str) -> None:
-    rows = [_build_row(script, folder, name, numeric="n" in flags) for name in names]
-    if "S" in flags:
-        rows.sort(key=_size_sort_key)
-    if "r" in flags:
-        rows.reverse()
-    if "l" in flags or "n" in flags:
-        if folder:
-            script.write(f"total {sum(row.blocks for row in rows)}\n")
-        _print_long_format(script, rows, human="h" in flags)
-    elif script.terminal and "1" not in flags:
+def _sort_names(script: Script, folder: str, names: list[str], options: Options) -> list[str]:
+    files, names = script.files, sorted(names)
+    paths = {name: resolve_path(script, posixpath.join(folder, name)) for name in names}
+    match options.find_last("S", "t", "v", "X"):
+        case "S":
+            names.sort(key=lambda name: -get_file_size(files, paths[name]))
+        case "t":
+            names.sort(key=lambda name: -files.get_write_order(paths[name]))
+        case "v":
+            names.sort(key=get_version_key)
+        case "X":
+            names.sort(key=lambda name: posixpath.splitext(name)[1])
+    if "r" in options:
+        names.reverse()
+    if "group-directories-first" in options:
+        names.sort(key=lambda name: not files.is_directory(paths[name]))
+    return names
+
+
+def _print_entries(script: Script, folder: str, names: list[str], options: Options) -> None:
+    rows, gnu = (
+        [_build_row(script, folder, name, options) for name in names],
+        script.process.system.gnu,
+    )
+    total, *sizes = (
+        tar.format_size(blocks * 1024, gnu=gnu) if "h" in options else str(blocks)
+        for blocks in (sum(row.blocks for row in rows), *(row.blocks for row in rows))
+    )
+    if folder and options.has("l", "n", "s"):
+        script.write(f"total {total}\n")
+    if "s" in options:
+        width = max(map(len, sizes), default=0)
+        for at, row in enumerate(rows):
+            size = f"{sizes[at]:>{width}} "
+            rows[at] = (
+                row._replace(looks=size + row.looks)
+                if options.has("l", "n")
+                else row._replace(name=size + row.name)
+            )
+    names = [row.name for row in rows]
+    if options.has("l", "n"):
+        _print_long_format(script, rows, human="h" in options)
+    elif "m" in options:
+        script.write(", ".join(names) + "\n" * bool(names))
+    elif (script.terminal or "C" in options) and "1" not in options:
         width = int(script.variable("COLUMNS") or WIDTH) or WIDTH
-        script.write(
-            _format_columns([row.name for row in rows], width, gnu=script.process.system.gnu)
-        )
+        script.write(_format_columns(names, width, gnu=gnu))
     else:
-        script.write("".join(f"{row.name}\n" for row in rows))
+        script.write("".join(f"{name}\n" for name in names))
 
 
-def _size_sort_key(row: ListingRow) -> int:
-    return -row.size
-
-
-def _build_row(script: Script, folder: str, name: str, *, numeric: bool) -> ListingRow:
+def _build_row(script: Script, folder: str, name: str, options: Options) -> ListingRow:
     files = script.files
     path = resolve_path(script, f"{folder}/{name}" if folder else name)
     entry, directory = files.get_entry(path), files.is_directory(path)
     permissions = modes.format_mode(
         modes.get_mode(entry, directory=directory), "d" if directory else "-"
     )
-    size = BLOCK if directory else len(entry.encode("utf-8", "surrogateescape"))
-    size += modes.get_padding(entry)
-    if link := files.link(path):
+    size = get_file_size(files, path)
+    if link := "" if "L" in options else files.link(path):
         permissions, size = "lrwxrwxrwx", len(link)
     uid, gid = modes.get_owner(entry)
     user, group = (
-        (str(uid), str(gid)) if numeric else (files.get_owner_name(uid), files.get_owner_name(gid))
+        (str(uid), str(gid))
+        if "n" in options
+        else (files.get_owner_name(uid), files.get_owner_name(gid))
     )
     inner = files.names(path) if directory else ()
     links = 2 + sum(files.is_directory(f"{path}/{child}") for child in inner) if directory else 1
+    if link:
+        name += "@" * ("F" in options and "l" not in options)
+    elif directory:
+        name += "/" * options.has("F", "p")
+    elif "F" in options and "x" in permissions:
+        name += "*"
     return ListingRow(permissions, links, user, group, size, name, link or "")
 
 
@@ -125,7 +180,7 @@ def _print_long_format(script: Script, rows: list[ListingRow], *, human: bool) -
     widths.
     """
     gnu, day = script.process.system.gnu, tar.format_mtime(script.process.now)
-    sizes = [tar.format_size(row.size) if human else str(row.size) for row in rows]
+    sizes = [tar.format_size(row.size, gnu=gnu) if human else str(row.size) for row in rows]
     widths = (
         [
             max(map(len, column), default=0)

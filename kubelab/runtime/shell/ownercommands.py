@@ -1,15 +1,35 @@
-"""Shell commands for file permissions: chmod, chown, chgrp, stat and umask."""
+"""Shell commands for file permissions: chmod, chown, chgrp and stat."""
 
 from __future__ import annotations
 
+import re
+from collections.abc import Callable
 from typing import TYPE_CHECKING, Any
 
 from kubelab.runtime.filesystem import modes
-from kubelab.runtime.shell.textcommands import NO_SUCH_FILE, resolve_path
+from kubelab.runtime.shell.operands import (
+    Status,
+    exists,
+    for_each_operand,
+    get_file_size,
+    get_mode,
+    is_link,
+    resolve_path,
+    silence_errors,
+    walk,
+)
+from kubelab.runtime.shell.options import NotSimulated, Options, Syntax
+from kubelab.runtime.shell.textcommands import unescape
 
 if TYPE_CHECKING:
     from kubelab.runtime.filesystem.files import FileSystem
     from kubelab.runtime.shell.shell import Script
+
+CHMOD = Syntax("R|recursive v|verbose c|changes f|silent|quiet", operand=r"-[rwxXst]+(,.*)?")
+CHOWN = Syntax(CHMOD.implemented + " h|no-dereference", harmless="P")
+STAT = Syntax("c|format= printf= L|dereference")
+STAT_FORMAT = "  File: %n\n  Size: %s\t%F\nAccess: (%04a/%A)  Uid: (%u/%U)   Gid: (%g/%G)"
+Owner = tuple[int, int]
 
 
 def format_permissions(files: FileSystem, path: str) -> str:
@@ -20,123 +40,130 @@ def format_permissions(files: FileSystem, path: str) -> str:
     )
 
 
-def _change_permissions(script: Script, name: str, args: list[str], turn: Any) -> int:
-    """Set the mode and owner of each file to the result of `turn(mode, owner)`."""
-    files, status = script.files, 0
-    words = [word for word in args if not word.startswith("-")]
-    recursive = any(word.startswith("-") and "R" in word for word in args)
-    for word in words:
-        path = resolve_path(script, word)
-        if not files.is_file(path) and not files.is_directory(path):
-            script.error(f"{name}: {word}: {NO_SUCH_FILE}")
-            status = 1
-            continue
-        for descendant in _list_tree(files, path) if recursive else [path]:
-            entry, folder = files.get_entry(descendant), files.is_directory(descendant)
-            requested = turn(modes.get_mode(entry, directory=folder), modes.get_owner(entry))
+def _change_permissions(
+    script: Script,
+    command: str,
+    options: Options,
+    compute: Callable[[str, int, Owner], tuple[int, Owner]],
+) -> Status:
+    """Set the mode and owner of each file to the result of `compute(path, mode, owner)`."""
+    files = script.files
+
+    def describe(mode: int, owner: Owner) -> str:
+        if command == "chmod":
+            return f"{mode:04o} ({modes.format_mode(mode, '')})"
+        return ":".join(map(files.get_owner_name, owner))
+
+    def change(word: str) -> None:
+        start, is_denied = resolve_path(script, word), False
+        if not exists(files, files.resolve_links(start)):
+            raise FileNotFoundError(word)
+        for name, path in list(walk(script, word)) if "R" in options else [(word, start)]:
+            if is_link(files, path) and (path != start or "h" in options):
+                continue
+            old = get_mode(files, path), modes.get_owner(files.get_entry(path))
+            new = compute(path, *old)
             try:
-                files.change(descendant, *requested)
+                files.change(path, *new)
             except PermissionError:
-                script.error(f"{name}: {word}: Operation not permitted")
-                status = 1
-    return status
+                is_denied = True
+                continue
+            subject = f"{'mode' if command == 'chmod' else 'ownership'} of '{name}'"
+            if new != old and options.has("v", "c"):
+                text = f"{subject} changed" if command == "chmod" else f"changed {subject}"
+                script.write(f"{text} from {describe(*old)} to {describe(*new)}\n")
+            elif "v" in options:
+                script.write(f"{subject} retained as {describe(*old)}\n")
+        if is_denied:
+            raise ValueError(f"{word}: Operation not permitted")
+
+    with silence_errors(script, "f" in options):
+        return for_each_operand(script, command, options.operands[1:], change)
 
 
-def _list_tree(files: FileSystem, path: str) -> list[str]:
-    inner = files.names(path) if files.is_directory(path) else []
-    return [
-        path,
-        *(descendant for name in inner for descendant in _list_tree(files, f"{path}/{name}")),
-    ]
+def chmod(script: Script, args: list[str]) -> Status:
+    """Run `chmod MODE PATH…`."""
+    options = CHMOD.parse(args)
+
+    def compute(path: str, mode: int, owner: Owner) -> tuple[int, Owner]:
+        is_directory = script.files.is_directory(path)
+        return modes.apply_chmod(
+            mode, options.operands[0], directory=is_directory, umask=script.files.umask
+        ), owner
+
+    return _change_permissions(script, "chmod", options, compute)
 
 
-def chmod(script: Script, args: list[str]) -> int:
-    """Run `chmod [-R] MODE PATH…`."""
-    flags = [word for word in args if word.startswith("-") and set(word) <= set("-Rfvc")]
-    requested, *paths = [word for word in args if word not in flags] or [""]
-    return _change_permissions(
-        script,
-        "chmod",
-        [*flags, *paths],
-        lambda mode, owner: (modes.apply_chmod(mode, requested), owner),
+def chown(script: Script, args: list[str], command: str = "chown") -> Status:
+    """Run `chown USER[:GROUP] PATH…`."""
+    options = CHOWN.parse(args)
+
+    def compute(path: str, mode: int, owner: Owner) -> tuple[int, Owner]:
+        user, colon, group = (":" * (command == "chgrp") + options.operands[0]).partition(":")
+        return mode, parse_owner(script.files, user, group or (colon and user), owner)
+
+    return _change_permissions(script, command, options, compute)
+
+
+def chgrp(script: Script, args: list[str]) -> Status:
+    """Run `chgrp GROUP PATH…`."""
+    return chown(script, args, "chgrp")
+
+
+def parse_owner(files: FileSystem, user: str, group: str, default: Owner) -> Owner:
+    """Return the IDs of a user and a group, either of which can be empty. Raises ValueError."""
+
+    def find_id(kind: str, name: str, *tables: str) -> int:
+        if name == "root" or name.isdecimal():
+            return 0 if name == "root" else int(name)
+        text = "\n".join(files.text(table) or "" for table in tables)
+        if match := re.search(rf"(?m)^{re.escape(name)}:[^:]*:(\d+):", text):
+            return int(match[1])
+        raise ValueError(f"unknown {kind} {name}")
+
+    return (
+        find_id("user", user, "/etc/passwd") if user else default[0],
+        find_id("group", group, "/etc/group", "/etc/passwd") if group else default[1],
     )
 
 
-def chown(script: Script, args: list[str]) -> int:
-    """Run `chown [-R] USER[:GROUP] PATH…`."""
-    requested, *rest = [word for word in args if not word.startswith("-")] or [""]
-    user, _, group = requested.partition(":")
-    uid, gid = _parse_id(user), _parse_id(group)
-    flags = [word for word in args if word.startswith("-")]
-    return _change_permissions(
-        script,
-        "chown",
-        [*flags, *rest],
-        lambda mode, owner: (
-            mode,
-            (owner[0] if uid is None else uid, owner[1] if gid is None else gid),
-        ),
-    )
-
-
-def chgrp(script: Script, args: list[str]) -> int:
-    """Run `chgrp [-R] GROUP PATH…`."""
-    index = next((n for n, word in enumerate(args) if not word.startswith("-")), 0)
-    return chown(
-        script,
-        [*args[:index], *(f":{word}" for word in args[index : index + 1]), *args[index + 1 :]],
-    )
-
-
-def _parse_id(text: str) -> int | None:
-    """Parse a user or group ID, or return None if the text is empty. Raises ValueError."""
-    if not text:
-        return None
-    if text != "root" and not text.isdigit():
-        raise ValueError(f"unknown user {text}")
-    return 0 if text == "root" else int(text)
-
-
-def stat(script: Script, args: list[str]) -> int:
+def stat(script: Script, args: list[str]) -> Status:
     """Run `stat [-c FORMAT] PATH…`."""
-    form, status = "", 0
-    words = list(args)
-    if words[:1] == ["-L"]:
-        del words[0]
-    if words[:1] in (["-c"], ["-Lc"]) and len(words) > 1:
-        form, words = words[1], words[2:]
-    for word in words:
+    options, files = STAT.parse(args), script.files
+    form = unescape(options.get("printf")) or options.get("c", STAT_FORMAT) + "\n"
+
+    def describe(word: str) -> None:
         path = resolve_path(script, word)
-        files = script.files
-        if not files.is_file(path) and not files.is_directory(path):
-            script.error(f"stat: can't stat '{word}': {NO_SUCH_FILE}")
-            status = 1
-            continue
-        entry, folder = files.get_entry(path), files.is_directory(path)
-        mode, (uid, gid) = modes.get_mode(entry, directory=folder), modes.get_owner(entry)
+        if not exists(files, path):
+            raise FileNotFoundError(word)
+        (uid, gid), size = modes.get_owner(files.get_entry(path)), get_file_size(files, path)
         fields = {
-            "a": f"{mode:o}",
+            "%": "%",
+            "a": f"{get_mode(files, path):o}",
             "A": format_permissions(files, path),
             "u": str(uid),
             "g": str(gid),
             "n": word,
-            "U": script.files.get_owner_name(uid),
-            "G": script.files.get_owner_name(gid),
-            "s": str(4096 if folder else len(entry)),
-            "F": "directory" if folder else "regular file",
+            "N": f"'{word}'",
+            "U": files.get_owner_name(uid),
+            "G": files.get_owner_name(gid),
+            "s": str(size),
+            "F": "directory"
+            if files.is_directory(path)
+            else f"regular {'empty ' * (not size)}file",
         }
-        text = form or "  File: %n\n  Size: %s\t%F\nAccess: (0%a/%A)  Uid: (%u/%U)   Gid: (%g/%G)"
-        for letter, value in fields.items():
-            text = text.replace(f"%{letter}", value)
-        script.write(f"{text}\n")
-    return status
+        if is_link(files, path) and "L" not in options:
+            fields.update(a="777", A="lrwxrwxrwx", F="symbolic link", s=str(len(files.link(path))))
+            fields["N"] += f" -> '{files.link(path)}'"
 
+        def replace(match: re.Match[str]) -> str:
+            if match[3] not in fields:
+                raise NotSimulated(f"the format {match[0]}")
+            return format(fields[match[3]], {"-": "<", "0": "0>", "": ">"}[match[1]] + match[2])
 
-def umask(script: Script, args: list[str]) -> int:
-    """Run `umask`, which prints the permissions removed from new files."""
-    if not args:
-        script.write("0022\n")
-    return 0
+        script.write(re.sub(r"%([-0]?)(\d{0,3})(.)", replace, form))
+
+    return for_each_operand(script, "stat", options.operands, describe, "can't stat '{}'")
 
 
 COMMANDS: dict[str, Any] = {
@@ -144,5 +171,4 @@ COMMANDS: dict[str, Any] = {
     "chown": chown,
     "chgrp": chgrp,
     "stat": stat,
-    "umask": umask,
 }

@@ -3,7 +3,9 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Iterable
+from collections.abc import Callable, Iterable, Iterator
+from functools import lru_cache
+from itertools import islice
 
 from kubelab.api.regexp.backtracking import BoundedPattern, compile_pattern
 
@@ -25,49 +27,108 @@ CHARACTER_CLASSES = {
 # Characters that are literal in a basic regular expression, and special after a backslash.
 BRE_ESCAPED = "(){}+?|"
 _BRACKET = r"\[[!^]?\]?(?:\[:\w+:\]|[^\]])*\]"
-_REGEX_TOKEN = re.compile(rf"\\.|{_BRACKET}|.", re.DOTALL)
+REGEX_BRACKET = r"\[\^?\]?(?:\[:\w+:\]|(?!\[:\w+:\])[^\]])*\]"
+# The characters that a backslash escapes outside and inside brackets, in each tool.
+DIALECTS = {
+    "grep": ("bBsSwW", ""),
+    "sed": ("bBsSwWfntrx", "ntrx"),
+    "awk": ("bBsSwWfntrx", "ntrx\\/.-[]^$*+?(){}|\"'"),
+    "busybox": ("bBdDsSwWntrx", "ntr"),
+}
+_REGEX_TOKEN = re.compile(rf"\\.|{REGEX_BRACKET}|.", re.DOTALL)
+_AWK_TOKEN = re.compile(r"\\.|\[\^?\]?(?:\[:\w+:\]|\\.|[^\]\\])*\]|.", re.DOTALL)
 _GLOB_TOKEN = re.compile(rf"\\.|{_BRACKET}|[@+*?]\(|\*+(?!\()|.", re.DOTALL)
 
 
-def _translate_bracket(text: str, negations: str) -> str:
+def _translate_bracket(text: str, negations: str, escapes: str = DIALECTS["awk"][1]) -> str:
     """Translate a bracket expression such as `[^[:digit:]_]`."""
     is_negated = text[1] in negations
     inner = text[1 + is_negated : -1]
     if not inner:
         return re.escape(text)
     members = ""
-    for token in re.findall(r"\[:\w+:\]|\\[^\]]|.", inner, re.DOTALL):
+    for token in re.findall(rf"\[:\w+:\]|\\[\0{re.escape(escapes)}]|.", inner, re.DOTALL):
         if token.startswith("[:"):
             members += CHARACTER_CLASSES.get(token[2:-2], "")
         elif len(token) == 2:
-            is_escape = token[1] in "ntrswd\\" or not token[1].isalnum()
-            members += token if is_escape else f"\\{token}"
+            members += token
         else:
             members += f"\\{token}" if token in "[]\\^&~|" else token
     return f"[{'^' * is_negated}{members}]"
 
 
-def translate_regex(text: str, *, extended: bool) -> str:
-    """Translate a basic or extended regular expression."""
+def translate_regex(text: str, *, extended: bool, dialect: str = "sed") -> str:
+    """Translate a basic or extended regular expression. Raises re.error."""
     parts: list[str] = []
-    for token in _REGEX_TOKEN.findall(text):
+    escapes, bracket_escapes = DIALECTS[dialect]
+    tokens = (_AWK_TOKEN if dialect == "awk" else _REGEX_TOKEN).findall(text)
+    for token, following in zip(tokens, [*tokens[1:], ""], strict=False):
+        previous = parts[-1] if parts else "("
         if len(token) > 1 and token[0] == "[":
-            token = _translate_bracket(token, "^")
+            if token[2:-2] in CHARACTER_CLASSES and token[1] == ":" and dialect in ("grep", "sed"):
+                raise re.error(f"character class syntax is [{token}], not {token}")
+            token = _translate_bracket(token, "^", bracket_escapes)
         elif token in ("\\<", "\\>"):
-            token = "\\b"
+            token = "\\b(?=\\w)" if token == "\\<" else "\\b(?!\\w)"
         elif not extended and token[-1] in BRE_ESCAPED:
             token = token[1] if len(token) == 2 else f"\\{token}"
-        elif token == "*" and parts[-1:] in ([], ["^"], ["("], ["|"]):
-            token = "\\*"
-        elif len(token) == 2 and token[1].isalpha() and token[1] not in "bBdDsSwWntrx":
+        elif token == "*" and previous in ("^", "(", "|"):
+            token = "" if extended and dialect == "grep" else "\\*"
+        elif token == "$":
+            token = "\\Z" if extended or following in ("", "\\)", "\\|") else "\\$"
+        elif token == "^" and not extended and previous not in ("(", "|"):
+            token = "\\^"
+        elif len(token) == 2 and token[1].isalpha() and token[1] not in escapes:
             token = token[1]
-        parts.append(token)
+        if token in ("*", "+", "?") and previous in ("*", "+", "?"):
+            # POSIX has no lazy repetition, so `+?` is an optional `+`.
+            parts[-1] = token if token == previous else "*"
+        else:
+            parts.append(token)
     return "".join(parts)
 
 
-def compile_regex(text: str, *, extended: bool, flags: int = 0) -> BoundedPattern:
+class PosixPattern(BoundedPattern):
+    """A pattern whose `finditer` and `sub` follow POSIX rather than Python.
+
+    They take the longest alternative instead of the first, and find no empty match right after
+    another match.
+    """
+
+    def finditer(self, text: str) -> Iterator[re.Match[str]]:
+        regex, at, last_end = self._check_cost(text), 0, -1
+        while at <= len(text) and (match := regex.search(text, at)):
+            while "|" in regex.pattern and (rest := len(text) - match.end()):
+                if last_end < 0:
+                    self._check_cost(text, exhaustive=True)
+                # A longer match leaves fewer characters after it.
+                pattern = re.compile(f"(?:{regex.pattern})(?!(?s:.{{{rest}}}))", regex.flags)
+                if not (longer := pattern.match(text, match.start())):
+                    break
+                match = longer
+            if match.end() != last_end:
+                yield match
+            at, last_end = match.end() + (not match[0]), match.end()
+
+    def sub(self, replace: Callable[[re.Match[str]], str], text: str, count: int = 0) -> str:
+        parts, at = [], 0
+        for match in islice(self.finditer(text), count or None):
+            parts += [text[at : match.start()], replace(match)]
+            at = match.end()
+        return "".join(parts) + text[at:]
+
+
+@lru_cache(maxsize=256)
+def compile_posix(regex: str, flags: int = 0) -> BoundedPattern:
+    """Compile the result of `translate_regex`. Raises re.error."""
+    return PosixPattern(regex, flags | re.DOTALL)
+
+
+def compile_regex(
+    text: str, *, extended: bool, flags: int = 0, dialect: str = "sed"
+) -> BoundedPattern:
     """Compile a basic or extended regular expression. Raises re.error."""
-    return compile_pattern(translate_regex(text, extended=extended), flags)
+    return compile_posix(translate_regex(text, extended=extended, dialect=dialect), flags)
 
 
 def escape_glob(pieces: Iterable[tuple[str, bool]]) -> str:

@@ -1,21 +1,26 @@
 """sed, which edits a stream or a file in place.
 
-Upstream: GNU sed. Not simulated: the commands `e`, `l`, `r`, `w` and `z`.
+Upstream: GNU sed. Not simulated: the commands `e`, `F`, `l`, `R`, `w`, `W` and `z`.
 """
 
 from __future__ import annotations
 
 import re
 from collections import deque
+from functools import partial
 from typing import TYPE_CHECKING, Any, NamedTuple
 
 from kubelab.api.regexp.backtracking import compile_pattern
 from kubelab.runtime.shell import control
-from kubelab.runtime.shell.inputs import is_waiting, join_lines, read_files, split_lines
-from kubelab.runtime.shell.options import parse_options
-from kubelab.runtime.shell.patterns import translate_regex
+from kubelab.runtime.shell.inputs import is_waiting, read_files, split_lines
+from kubelab.runtime.shell.operands import (
+    resolve_path,
+    write_file,
+)
+from kubelab.runtime.shell.options import NotSimulated, Options, Syntax
+from kubelab.runtime.shell.patterns import REGEX_BRACKET, compile_posix, translate_regex
 from kubelab.runtime.shell.streams import MAX_TEXT_LENGTH, OutOfMemory
-from kubelab.runtime.shell.textcommands import resolve_path
+from kubelab.runtime.shell.textcommands import unescape
 
 if TYPE_CHECKING:
     from kubelab.runtime.shell.shell import Script
@@ -23,7 +28,10 @@ if TYPE_CHECKING:
 # A line number, `first~step`, `+count`, `$`, or the start of a regular expression.
 ADDRESS = re.compile(r"[ \t]*(\d+(?:~\d+)?|\+\d+|\$|/|\\.)")
 MAX_JUMPS = 100_000
-LONG_NAMES = {"expression": "e", "file": "f", "quiet": "n", "silent": "n", "regexp-extended": "E"}
+SED = Syntax(
+    "e|expression= f|file= n|quiet|silent E|r|regexp-extended i|in-place=? s|separate z|null-data",
+    harmless="u|unbuffered follow-symlinks",
+)
 
 
 class SedCommand(NamedTuple):
@@ -60,18 +68,22 @@ class _Parser:
         self.take(r"(?:[\s;]|#[^\n]*)*")
         return bool(self.rest)
 
-    def take_delimited(self, delimiter: str, letter: str) -> str:
-        mark = re.escape(delimiter)
-        match = re.match(rf"((?:\\.|[^\\{mark}])*){mark}", self.rest, re.DOTALL) if mark else None
-        if match is None:
-            raise ValueError(f"unterminated `{letter}' command")
-        self.rest = self.rest[match.end() :]
-        return match[1]
+    def take_delimited(self, delimiter: str, letter: str, *, is_regex: bool = False) -> str:
+        # In a regular expression, the delimiter has no special meaning inside brackets.
+        for token in re.finditer(
+            rf"(?s)\\.|{REGEX_BRACKET}|." if is_regex else r"(?s)\\.|.", self.rest
+        ):
+            if token[0] == delimiter:
+                text, self.rest = self.rest[: token.start()], self.rest[token.end() :]
+                return text
+        raise ValueError(f"unterminated `{letter}' command")
 
     def translate(self, text: str, delimiter: str, *, ignores_case: bool) -> str:
         if delimiter == "|" and not self.extended:
             text = text.replace("\\|", "|")
         regex = translate_regex(text, extended=self.extended) or self.last_regex
+        if not regex:
+            raise ValueError("no previous regular expression")
         self.last_regex = f"(?i:{regex})" if ignores_case else regex
         compile_pattern(self.last_regex)
         return self.last_regex
@@ -83,36 +95,58 @@ class _Parser:
         self.rest = self.rest[match.end() :]
         if match[1][0] not in "/\\":
             return match[1]
-        text = self.take_delimited(match[1][-1], "/")
+        text = self.take_delimited(match[1][-1], "/", is_regex=True)
         return "/" + self.translate(text, match[1][-1], ignores_case=bool(self.take("I?")))
 
     def parse_command(self) -> SedCommand:
         first = self.parse_address()
-        last = self.parse_address() if first and self.take(r"\s*(,?)") else ""
+        last = ""
+        if first and self.take(r"\s*(,?)") and not (last := self.parse_address()):
+            raise ValueError("unexpected `,'")
         command = SedCommand(first, last, bool(self.take(r"\s*(!?)")), self.take(r"\s*(.?)"))
         letter = command.letter
+        if first == "0" and not last.startswith("/"):
+            raise ValueError("invalid usage of line address 0")
         if letter in ("s", "y"):
             delimiter = self.take(".?")
-            old, new = (self.take_delimited(delimiter, letter) for _ in range(2))
+            old = self.take_delimited(delimiter, letter, is_regex=letter == "s")
+            new = self.take_delimited(delimiter, letter)
+            if letter == "y" and len(_unescape(old)) != len(_unescape(new)):
+                raise ValueError("strings for `y' command are different lengths")
             flags = self.take(r"[gpiI\d]*")
-            if self.take(r"[ \t]*([^;}\n#]?)"):
+            if flag := self.take(r"[ \t]*([^;}\n#]?)"):
+                if flag in "emMw":
+                    raise NotSimulated(f"the flag {flag} of `s'")
                 raise ValueError(f"unknown option to `{letter}'")
             if letter == "s":
                 old = self.translate(old, delimiter, ignores_case="i" in flags.lower())
             return command._replace(pattern=old, text=new, flags=flags)
         if letter in ("a", "i", "c"):
-            text = self.take(r"[ \t]*(?:\\\n|\\(?=\s))?((?:\\.|[^\n])*)")
+            if not self.rest.strip():
+                raise ValueError("expected \\ after `a', `c' or `i'")
+            if self.take(r"[ \t]*(\\\Z|)"):
+                # `$a\` adds nothing but a missing final newline.
+                return command._replace(letter="r")
+            text = self.take(r"(?:\\\n?)?((?:\\.|[^\n])*)")
             return command._replace(text=_unescape(text))
         if letter in (":", "b", "t", "T", "q", "Q"):
             return command._replace(text=self.take(r"[ \t]*([^;}\s]*)"))
+        if letter == "r":
+            return command._replace(pattern=self.take(r"[ \t]*([^\n]*)"))
+        if letter and letter in "eFlRwWz":
+            raise NotSimulated(f"the command `{letter}'")
         if not letter or letter not in "{}=dDgGhHnNpPx":
-            raise ValueError(f"unknown or unsupported command: `{letter}'")
+            raise ValueError(f"unknown command: `{letter}'")
+        if letter != "{" and self.take(r"[ \t]*([^;}\n#]?)"):
+            raise ValueError("extra characters after command")
         return command
 
 
 def _unescape(text: str) -> str:
-    escapes = {"n": "\n", "t": "\t"}
-    return re.sub(r"\\(.)", lambda match: escapes.get(match[1], match[1]), text, flags=re.DOTALL)
+    def replace(match: re.Match[str]) -> str:
+        return unescape(match[0]) if match[1][0] in "afnrtvx" else match[1]
+
+    return re.sub(r"(?s)\\(x[0-9a-fA-F]{2}|.)", replace, text)
 
 
 def parse(script: str, *, extended: bool = False) -> list[SedCommand]:
@@ -140,10 +174,10 @@ def parse(script: str, *, extended: bool = False) -> list[SedCommand]:
 
 def _expand_replacement(text: str, match: re.Match[str]) -> str:
     """Expand `&`, backreferences and the case conversions `\\U`, `\\L`, `\\u` and `\\E`."""
-    result, mode = "", "E"
-    for token in re.findall(r"\\.|.", text, re.DOTALL):
-        if token in ("\\U", "\\L", "\\u", "\\E"):
-            mode = token[1]
+    result, mode, first_mode = "", "", ""
+    for token in re.findall(r"\\x[0-9a-fA-F]{2}|\\.|.", text, re.DOTALL):
+        if token in ("\\U", "\\L", "\\u", "\\l", "\\E"):
+            mode, first_mode = (token[1], first_mode) if token.isupper() else (mode, token[1])
             continue
         if token == "&" or (len(token) == 2 and token[1] in "0123456789"):
             group = 0 if token == "&" else int(token[1])
@@ -152,25 +186,26 @@ def _expand_replacement(text: str, match: re.Match[str]) -> str:
             piece = match[group] or ""
         else:
             piece = _unescape(token)
-        result += {"U": piece.upper(), "L": piece.lower(), "u": piece[:1].upper() + piece[1:]}.get(
-            mode, piece
-        )
-        mode = "E" if mode == "u" else mode
+        if piece := {"U": piece.upper(), "L": piece.lower()}.get(mode, piece):
+            first = {"u": piece[0].upper(), "l": piece[0].lower()}.get(first_mode, piece[0])
+            result, first_mode = result + first + piece[1:], ""
     return result
 
 
 class _SedRun:
     """One run of a list of commands over a text, which can arrive in parts."""
 
-    def __init__(self, commands: list[SedCommand], *, quiet: bool) -> None:
-        self.commands, self.quiet = commands, quiet
+    def __init__(self, commands: list[SedCommand], *, quiet: bool, separator: str = "\n") -> None:
+        self.commands, self.quiet, self.separator = commands, quiet, separator
+        # The text of `a` and `r`, which is printed before the next line is read.
+        self.appended: list[str] = []
         # The commands whose range is active, with the line at which it began. `0,/x/` starts open.
         self.open = {at: 0 for at, command in enumerate(commands) if command.first == "0"}
         self.lines: deque[str] = deque()
         self.out: list[str] = []
         self.space = self.hold = ""
-        self.number = self.jumps = 0
-        self.is_complete = self.has_quit = self.has_replaced = False
+        self.number = self.jumps = self.status = 0
+        self.is_complete = self.has_quit = self.has_replaced = self.has_appended = False
 
     def _matches(self, address: str) -> bool:
         if address.startswith("/"):
@@ -188,6 +223,10 @@ class _SedRun:
         is_first = at not in self.open
         if is_first and not self._matches(command.first):
             return False
+        if not is_first and command.last.isdecimal() and self.number > int(command.last):
+            # The range's last line has been skipped.
+            del self.open[at]
+            return False
         start, last = self.open.setdefault(at, self.number), command.last
         if last.lstrip("+").isdecimal():
             has_ended = self.number >= int(last) + start * last.startswith("+")
@@ -200,24 +239,28 @@ class _SedRun:
 
     def feed(self, text: str, *, is_complete: bool) -> str:
         """Process more input, and return the output for it."""
-        self.lines += split_lines(text)
+        self.lines += text.removesuffix(self.separator).split(self.separator) if text else []
         self.is_complete = is_complete
         # A command that looks ahead must wait for the next line.
         looks_ahead = any("$" in each[:2] or each.letter in "nN" for each in self.commands)
         while self.lines and not self.has_quit and (is_complete or not looks_ahead):
             self.space = self._read_line()
             self._run_cycle()
-        output, self.out = join_lines(self.out), []
-        is_unterminated = text and not text.endswith("\n") and not self.lines
-        return output[:-1] if is_unterminated and output.endswith(f"{self.space}\n") else output
+        output, self.out = "".join(line + self.separator for line in self.out), []
+        is_unterminated = (
+            text and text[-1] != self.separator and not (self.lines or self.has_appended)
+        )
+        return output[:-1] if is_unterminated and output[:-1].endswith(self.space) else output
 
     def _read_line(self) -> str:
+        self.out += self.appended
+        self.appended, self.has_appended = [], False
         self.number += 1
         self.has_replaced = False
         return self.lines.popleft()
 
     def _run_cycle(self) -> None:
-        at, appended, prints = 0, [], not self.quiet
+        at, prints = 0, not self.quiet
         while at < len(self.commands):
             command, letter = self.commands[at], self.commands[at].letter
             if self.selects_line(at, command) == command.inverted:
@@ -230,19 +273,22 @@ class _SedRun:
                 break
             elif letter in "qQ" or (letter in "nN" and not self.lines):
                 self.has_quit, prints = True, prints and letter != "Q"
+                self.status = int(command.text or 0)
                 break
             elif letter in "btT":
                 if letter == "b" or self.has_replaced == (letter == "t"):
                     at = self._jump(command.end)
                 self.has_replaced = self.has_replaced and letter == "b"
-            elif letter == "a":
-                appended.append(command.text)
+            elif letter in "ar":
+                self.appended += [command.text] if letter == "a" else split_lines(command.text)
+                self.has_appended = True
             else:
                 self._edit(command)
             if len(self.space) + len(self.hold) > MAX_TEXT_LENGTH:
                 raise OutOfMemory
             at += 1
-        self.out += [self.space] * prints + appended
+        self.out += [self.space] * prints + self.appended
+        self.appended = []
 
     def _jump(self, target: int) -> int:
         self.jumps += 1 + len(self.space) // 1000
@@ -274,20 +320,17 @@ class _SedRun:
 
     def replace(self, command: SedCommand, line: str) -> str:
         """Apply a substitution to a line."""
-        wanted, count, last_end = int(re.sub(r"\D", "", command.flags) or 1), 0, -1
+        wanted, count = int(re.sub(r"\D", "", command.flags) or 1), 0
 
         def replace_match(match: re.Match[str]) -> str:
-            nonlocal count, last_end
-            # Unlike Python, sed does not find an empty match right after another match.
-            if not match[0] and match.start() == last_end:
-                return ""
-            count, last_end = count + 1, match.end()
+            nonlocal count
+            count += 1
             if count * len(command.text) > MAX_TEXT_LENGTH:
                 raise OutOfMemory
             is_wanted = count >= wanted if "g" in command.flags else count == wanted
             return _expand_replacement(command.text, match) if is_wanted else match[0]
 
-        changed = compile_pattern(command.pattern, re.DOTALL).sub(replace_match, line)
+        changed = compile_posix(command.pattern).sub(replace_match, line)
         if count >= wanted:
             self.has_replaced = True
             self.out += [changed] * ("p" in command.flags)
@@ -299,38 +342,61 @@ def apply_commands(text: str, commands: list[SedCommand], *, quiet: bool = False
     return _SedRun(commands, quiet=quiet).feed(text, is_complete=True)
 
 
+def _load_commands(script: Script, options: Options) -> list[SedCommand]:
+    """Parse the scripts of -e and -f, and read the files that `r` inserts."""
+    sources = []
+    for name, value in options.sequence:
+        text = script.files.read(resolve_path(script, value)) if name == "f" else value
+        if text is None:
+            raise FileNotFoundError(value)
+        sources += [text] * (name in ("e", "f"))
+    commands = parse("\n".join(sources), extended="E" in options)
+    for at, command in enumerate(commands):
+        if command.letter == "r":
+            path = resolve_path(script, command.pattern)
+            text = script.take_all() if path == "/dev/stdin" else script.files.read(path) or ""
+            if text is None:
+                raise NotSimulated("inserting input that has not ended yet")
+            commands[at] = command._replace(text=text)
+    return commands
+
+
 def sed(script: Script, args: list[str]) -> Any:
     """Run `sed [-nE] [-i[SUFFIX]] [-e] COMMANDS [FILE…]`."""
-    suffix, rest = None, []
-    for word in args:
-        if match := re.fullmatch(r"--in-place=?(.*)|(-[nEr]*)i(.*)", word):
-            suffix = match[1] or match[3] or ""
-            rest += [match[2]] if match[2] not in (None, "-") else []
-        elif word or suffix != "":
-            # The empty word is skipped in `sed -i ''`, which is written for macOS.
-            rest.append(word)
-    options = parse_options(rest, "ef", LONG_NAMES, flags="nErsu")
-    words, sources = options.operands, list(options.get_all("e"))
-    if "f" in options:
-        sources += [text for _, text in read_files(script, "sed", options.get_all("f"))[0]]
-    elif not sources and not words:
-        raise ValueError("no script specified")
-    commands = parse(
-        "\n".join(sources or [words.pop(0)] * ("f" not in options)),
-        extended="E" in options or "r" in options,
-    )
-    texts, status = read_files(script, "sed", words)
-    if suffix is not None and words:
-        for name, text in texts:
-            if suffix:
-                script.files.write(resolve_path(script, name + suffix), text)
-            changed = apply_commands(text, commands, quiet="n" in options)
-            script.files.write(resolve_path(script, name), changed)
-        return 2 * status
-    script.heard[:] = script.heard or [_SedRun(commands, quiet="n" in options)]
+    options = SED.parse(args)
+    words, separator = options.operands, "\0" if "z" in options else "\n"
+    if "i" in options and words[:1] == [""] and (words[2:] or "e" in options):
+        # The empty word is skipped in `sed -i ''`, which is written for macOS.
+        del words[0]
+    if not options.has("e", "f"):
+        if not words:
+            raise ValueError("no script specified")
+        options.add("e", words.pop(0))
+    commands = _load_commands(script, options)
+    start = partial(_SedRun, commands, quiet="n" in options, separator=separator)
+    if "i" in options and not words:
+        raise ValueError("no input files")
+    if "z" in options and is_waiting(script, words):
+        return control.READ
+    texts, missing = read_files(script, "sed", words)
+    script.heard[:] = script.heard or [start()]
     run, is_complete = script.heard[0], not is_waiting(script, words)
-    script.write(run.feed("".join(text for _, text in texts), is_complete=is_complete))
-    return 2 * status if is_complete or run.has_quit else control.READ
+    if options.has("i", "s") and words:
+        for name, text in texts:
+            run = start()
+            changed = run.feed(text, is_complete=True)
+            if suffix := options.get("i"):
+                write_file(
+                    script, suffix.replace("*", name) if "*" in suffix else name + suffix, text
+                )
+            write_file(script, name if "i" in options else "/dev/stdout", changed)
+            if run.has_quit and run.lines:
+                break
+    else:
+        parts = [text for _, text in texts if text]
+        parts[:-1] = [text.removesuffix(separator) for text in parts[:-1]]
+        script.write(run.feed(separator.join(parts), is_complete=is_complete))
+    return (2 * missing or run.status) if is_complete or run.has_quit else control.READ
 
 
 COMMANDS = {"sed": sed}

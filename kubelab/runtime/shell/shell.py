@@ -551,7 +551,7 @@ class Script(InstructionsMixin):
     def do_subshell(self, end: int, is_substitution: bool = False) -> None:
         """Enter a subshell. When it exits, the script continues at `end`."""
         self.enter(end)
-        if is_substitution and self.shell == "bash":
+        if is_substitution and self.shell == "bash" and "inherit_errexit" not in self.options:
             self.options.pop("errexit", None)
 
     def do_restore(self) -> None:

@@ -1,17 +1,30 @@
-"""Shell commands that report on the system, such as ps, df, mount, uname and id."""
+"""Shell commands that report on the system, such as df, mount, uname and id."""
 
 from __future__ import annotations
 
+import posixpath
+from contextlib import suppress
 from typing import TYPE_CHECKING, Any
 
-from kubelab.runtime import pid_namespace
-from kubelab.runtime.filesystem import base_images, modes, tar
-from kubelab.runtime.shell import control, jobs
-from kubelab.runtime.shell.textcommands import NO_SUCH_FILE, resolve_path
+from kubelab.runtime.filesystem import tar
+from kubelab.runtime.shell import control
+from kubelab.runtime.shell.inputs import read_lines
+from kubelab.runtime.shell.operands import (
+    NO_SUCH_FILE,
+    Status,
+    exists,
+    for_each_operand,
+    get_file_size,
+    is_link,
+    is_real_directory,
+    resolve_path,
+    walk,
+)
+from kubelab.runtime.shell.options import NotSimulated, Syntax
+from kubelab.runtime.shell.ownercommands import parse_owner
 
 if TYPE_CHECKING:
     from kubelab.runtime.cri.api import Mount
-    from kubelab.runtime.process import Process
     from kubelab.runtime.shell.shell import Script
 
 # The size of a node's disk and memory, and the fraction that is typically in use.
@@ -32,14 +45,36 @@ SYSCTLS = {
     "vm.max_map_count": "65530",
     "fs.file-max": "9223372036854775807",
 }
-MISSING_PROCESS = "no process found"
-PAUSE_UID = 65535
-SIGNAL_NAMES = {"1": "HUP", "2": "INT", "3": "QUIT", "9": "KILL", "15": "TERM"}
+HOSTNAME = Syntax("i|ip-address I|all-ip-addresses s|short d|domain f|fqdn|long")
+ID = Syntax("u|user g|group G|groups n|name", harmless="r|real", max_operands=1)
+UNAME = Syntax("a|all s|kernel-name n|nodename r|kernel-release v m|machine p i o", max_operands=0)
+DF = Syntax("h|human-readable m T|print-type", harmless="a|all k l|local P|portability")
+DU = Syntax("a|all b|bytes c|total d|max-depth= h|human-readable m s|summarize", harmless="k")
+FREE = Syntax("b k m g h|human", max_operands=0)
+SYSCTL = Syntax("a|all n|values q|quiet e|ignore p|load system", harmless="w|write")
+# Nothing is downloaded, so it makes no difference where packages come from or how they are cached.
+PACKAGE_MANAGER = Syntax(
+    harmless="y|yes|assume-yes|assumeyes q|quiet f|fix-broken fix-missing no-install-recommends "
+    "no-install-suggests allow-unauthenticated allow-downgrades allow-releaseinfo-change force-yes "
+    "reinstall purge auto-remove o|option= t|virtual= no-cache U|update|update-cache u|upgrade "
+    "no-progress X|repository= allow-untrusted nogpgcheck nodocs setopt= enablerepo= allowerasing"
+)
+PACKAGE_CHORES = (
+    "upgrade",
+    "dist-upgrade",
+    "clean",
+    "autoclean",
+    "autoremove",
+    "cache",
+    "makecache",
+)
 
 
 def hostname(script: Script, args: list[str]) -> int:
     """Run `hostname [-i|-I|-f|-s|-d]`."""
-    config, flags = script.process.sandbox.config, "".join(args)
+    config, flags = script.process.sandbox.config, HOSTNAME.parse(args)
+    if flags.operands:
+        raise NotSimulated("changing the host name")
     short = config.hostname.partition(".")[0]
     name = config.hostname
     if "i" in flags or "I" in flags:
@@ -56,8 +91,12 @@ def hostname(script: Script, args: list[str]) -> int:
 
 def id_(script: Script, args: list[str]) -> int:
     """Run `id [-u] [-g] [-G] [-n]`."""
-    letters = "".join(word.lstrip("-") for word in args)
+    options = ID.parse(args)
+    letters = "".join(options.values)
     uid, gid, more = script.process.config.user
+    for name in options.operands:
+        if (other := parse_owner(script.files, name, name, (uid, gid)))[0] != uid:
+            (uid, gid), more = other, ()
     groups = list(dict.fromkeys([gid, *sorted(more)]))
     if wanted := next((letter for letter in letters if letter in "ugG"), ""):
         rows = {"u": [uid], "g": [gid], "G": groups}[wanted]
@@ -86,6 +125,7 @@ def id_(script: Script, args: list[str]) -> int:
 
 def whoami(script: Script, args: list[str]) -> int:
     """Run `whoami`."""
+    Syntax(max_operands=0).parse(args)
     uid = script.process.config.user[0]
     name = script.files.get_owner_name(uid)
     if name.isdigit():
@@ -99,105 +139,11 @@ def uname(script: Script, args: list[str]) -> int:
     """Run `uname [-asnrvmo]`."""
     node = script.process.sandbox.config.hostname
     parts = {"s": "Linux", "n": node, "r": "6.1.0", "v": "#1 SMP", "m": "x86_64", "o": "GNU/Linux"}
-    wanted = "".join(args).replace("-", "") or "s"
+    wanted = "".join(UNAME.parse(args).values) or "s"
+    parts.update({letter: "unknown" for letter in "pi" if letter in wanted})
     shown = [text for letter, text in parts.items() if letter in wanted or "a" in wanted]
     script.write(" ".join(shown) + "\n")
     return 0
-
-
-def _list_processes(script: Script) -> list[tuple[int, str]]:
-    """List the visible main processes, the container's foreground command and jobs, and this
-    script.
-    """
-    process = script.process
-    mains = pid_namespace.list_main_processes(process)
-    rows = [(pid, get_process_title(main) if main else "/pause") for pid, main in mains.items()]
-    rows += [(int(key.rpartition("-")[2]), " ".join(job.argv)) for key, job in process.jobs.items()]
-    number = max(process.last_number, *mains) + 6
-    if process.foreground and script.key != "main":
-        rows.append((number - 1, " ".join(process.foreground)))
-    if script.shell and script.key != "main":
-        rows.append((number, " ".join(script.argv)))
-    if script.key == "main" and not script.shell:
-        # The command is the container's main process, which is already listed.
-        return rows
-    return [*rows, (number + bool(script.shell), " ".join(script.foreground))]
-
-
-def get_process_title(process: Process) -> str:
-    """Return the command line of a container's main process."""
-    if process.argv:
-        return " ".join(process.argv)
-    name = base_images.get_family(process.image)
-    titles = {"nginx": "nginx: master process nginx -g daemon off;", "redis": "redis-server *:6379"}
-    return titles.get(name, "sh" if process.config.stdin else name)
-
-
-def ps(script: Script, args: list[str]) -> int:
-    """Run `ps`."""
-    mains, rows = pid_namespace.list_main_processes(script.process), []
-    for number, line in _list_processes(script):
-        owner = mains.get(number, script.process)
-        user = modes.get_owner_name(owner.config.user[0] if owner else PAUSE_UID)
-        rows.append(f"{number:5} {user:8}  0:00 {line}\n")
-    script.write("PID   USER     TIME  COMMAND\n" + "".join(rows))
-    return 0
-
-
-def _find_pids(script: Script, name: str) -> list[int]:
-    """Return the PIDs of the processes with this program name."""
-    pids = []
-    count = len(pid_namespace.list_main_processes(script.process)) + len(script.process.jobs)
-    for number, line in _list_processes(script)[:count]:
-        words = line.replace(":", " ").split()
-        if words and words[0].rpartition("/")[2] == name:
-            pids.append(number)
-    return pids
-
-
-def pidof(script: Script, args: list[str]) -> int:
-    """Run `pidof NAME…` or `pgrep NAME`."""
-    names = [word for word in args if not word.startswith("-")]
-    pids = [str(number) for name in names for number in _find_pids(script, name)]
-    if pids:
-        script.write(" ".join(pids) + "\n")
-    return int(not pids)
-
-
-def kill(script: Script, args: list[str]) -> int:
-    """Run `kill [-SIGNAL] PID…`, which can reach the containers that share this one's PIDs."""
-    mains = pid_namespace.list_main_processes(script.process)
-    if len(mains) == 1:
-        return jobs.kill(script, args)
-    args = [f"-{args[1]}", *args[2:]] if args[:1] == ["-s"] and args[1:] else args
-    flags, status = [word for word in args if word.startswith("-")], 0
-    name = (flags or ["TERM"])[0].lstrip("-").removeprefix("SIG")
-    for word in [word for word in args if word not in flags]:
-        if not word.isdecimal() or int(word) not in mains:
-            status |= jobs.kill(script, [*flags, word])
-        elif (main := mains[int(word)]) and script.process.config.user[0] not in (
-            0,
-            main.config.user[0],
-        ):
-            script.error(f"sh: can't kill pid {word}: Operation not permitted")
-            status = 1
-        elif main and name != "0":
-            main.runtime.signal(main.container_id, f"SIG{SIGNAL_NAMES.get(name, name)}")
-    return status
-
-
-def killall(script: Script, args: list[str]) -> int:
-    """Run `killall [-SIGNAL] NAME…` or `pkill NAME`."""
-    status = 0
-    flags = [word for word in args if word.startswith("-")]
-    for name in [word for word in args if not word.startswith("-")]:
-        numbers = [str(number) for number in _find_pids(script, name)]
-        if numbers:
-            status |= kill(script, [*flags, *numbers])
-        else:
-            script.error(f"killall: {name}: {MISSING_PROCESS}")
-            status = 1
-    return status
 
 
 # Disks and memory.
@@ -217,10 +163,14 @@ def _list_filesystems(script: Script) -> list[tuple[str, int, int, str]]:
     return rows
 
 
+def _get_filesystem_type(device: str) -> str:
+    return {"/dev/sda1": "ext4", "shm": "tmpfs"}.get(device, device)
+
+
 def df(script: Script, args: list[str]) -> int:
     """Run `df [-h] [PATH…]`."""
-    rows, status = _list_filesystems(script), 0
-    words = [resolve_path(script, word) for word in args if not word.startswith("-")]
+    options, rows, status = DF.parse(args), _list_filesystems(script), 0
+    words = [resolve_path(script, word) for word in options.operands]
     if words:
         chosen = []
         for word in words:
@@ -231,52 +181,82 @@ def df(script: Script, args: list[str]) -> int:
             holding = [row for row in rows if f"{word}/".startswith(row[3].rstrip("/") + "/")]
             chosen.append(max(holding, key=lambda row: len(row[3])))
         rows = chosen
-    human = any("h" in word for word in args if word.startswith("-"))
-    sizes = "Size" if human else "1K-blocks"
-    lines = [f"{'Filesystem':<20} {sizes:>10} {'Used':>9} Available Use% Mounted on"]
+    human, unit = "h" in options, 1024 if "m" in options else 1
+    sizes = "Size" if human else "1M-blocks" if "m" in options else "1K-blocks"
+    kind = f"{'Type':<8}" * ("T" in options)
+    lines = [f"{'Filesystem':<20} {kind}{sizes:>10} {'Used':>9} Available Use% Mounted on"]
     for device, size, used, mount_point in rows:
-        shown = [tar.format_size(n * 1024) if human else str(n) for n in (size, used, size - used)]
+        shown = [
+            tar.format_size(n * 1024) if human else str(n // unit)
+            for n in (size, used, size - used)
+        ]
         share = f"{-(-100 * used // size)}%"
-        lines.append(
-            f"{device:<20} {shown[0]:>10} {shown[1]:>9} {shown[2]:>9} {share:>4} {mount_point}"
-        )
+        kind = f"{_get_filesystem_type(device):<8}" * ("T" in options)
+        amounts = f"{shown[0]:>10} {shown[1]:>9} {shown[2]:>9}"
+        lines.append(f"{device:<20} {kind}{amounts} {share:>4} {mount_point}")
     script.write("".join(f"{line}\n" for line in lines) if rows else "")
     return status
 
 
 def mount(script: Script, args: list[str]) -> int:
     """Run `mount`, which lists the mounted filesystems."""
+    options = Syntax("t|types=", harmless="l v").parse(args)
+    if options.operands:
+        raise NotSimulated("mounting a filesystem", "Add a volume to the pod instead.")
     read_only = {row.container_path for row in script.process.config.mounts if row.read_only}
     root = "ro" if script.process.config.read_only_root else "rw"
     for device, _, _, mount_point in _list_filesystems(script):
-        kind = {"/dev/sda1": "ext4", "shm": "tmpfs"}.get(device, device)
+        kind = _get_filesystem_type(device)
+        if "t" in options and kind not in options.get_list("t"):
+            continue
         access = root if mount_point == "/" else "ro" if mount_point in read_only else "rw"
         script.write(f"{device} on {mount_point} type {kind} ({access},relatime)\n")
     return 0
 
 
-def du(script: Script, args: list[str]) -> int:
-    """Run `du -s[h] PATH…`."""
-    for word in [word for word in args if not word.startswith("-")] or ["."]:
-        path = resolve_path(script, word)
-        if not script.files.is_file(path) and not script.files.is_directory(path):
-            script.error(f"du: {word}: {NO_SUCH_FILE}")
-            return 1
-        entries = tar.walk_tree(script.files, path)
-        blocks = sum(4 * max(1, -(-modes.get_size(text or "") // 4096)) for _, text in entries)
-        human = any("h" in flag for flag in args if flag.startswith("-"))
-        script.write(f"{tar.format_size(blocks * 1024) if human else blocks}\t{word}\n")
-    return 0
+def du(script: Script, args: list[str]) -> Status:
+    """Run `du [PATH…]`."""
+    options, files = DU.parse(args), script.files
+    unit = 1 if "b" in options else 1024**2 if "m" in options else 1024
+    totals: list[int] = []
+
+    def show(size: int, name: str) -> None:
+        human = tar.format_size(size, gnu=script.process.system.gnu)
+        script.write(f"{human if 'h' in options else -(-size // unit)}\t{name}\n")
+
+    def measure(name: str, depth: int = 0) -> int:
+        path = resolve_path(script, name)
+        if not exists(files, path):
+            raise FileNotFoundError(name)
+        size = 0 if is_link(files, path) else get_file_size(files, path)
+        size += 0 if "b" in options else -size % 4096
+        if is_directory := is_real_directory(files, path):
+            size += sum(
+                measure(posixpath.join(name, each), depth + 1) for each in files.names(path)
+            )
+        limit = options.get_number("d", 0 if "s" in options else depth)
+        if not depth or (depth <= limit and (is_directory or "a" in options)):
+            show(size, name)
+        return size
+
+    status = for_each_operand(
+        script, "du", options.operands or ["."], lambda word: totals.append(measure(word))
+    )
+    if "c" in options:
+        show(sum(totals), "total")
+    return status
 
 
 def free(script: Script, args: list[str]) -> int:
     """Run `free [-m]`, which reports the node's memory."""
-    unit = 1024 if "-m" in args else 1024**2 if "-g" in args else 1
+    options = FREE.parse(args)
+    unit = 1024 ** "bkmg".index(options.find_last(*"bkmg") or "k")
     used = round(MEMORY_KB * USED_FRACTION)
     row = [MEMORY_KB, used, MEMORY_KB - 3 * used, 0, 2 * used, MEMORY_KB - used]
     names = ("total", "used", "free", "shared", "buff/cache", "available")
     script.write(" " * 7 + "".join(f"{name:>12}" for name in names) + "\n")
-    script.write("Mem:   " + "".join(f"{number // unit:>12}" for number in row) + "\n")
+    cells = [tar.format_size(kb * 1024) if "h" in options else kb * 1024 // unit for kb in row]
+    script.write("Mem:   " + "".join(f"{cell:>12}" for cell in cells) + "\n")
     script.write("Swap:  " + f"{0:>12}" * 3 + "\n")
     return 0
 
@@ -285,6 +265,7 @@ def uptime(script: Script, args: list[str]) -> int:
     """Run `uptime`."""
     from kubelab.sim.kernel import to_datetime
 
+    Syntax(max_operands=0).parse(args)
     world = script.process.runtime.world
     minutes = (world.now - world.epoch) // (60 * 10**9)
     duration = f"{minutes} min" if minutes < 60 else f"{minutes // 60:2}:{minutes % 60:02}"
@@ -295,36 +276,52 @@ def uptime(script: Script, args: list[str]) -> int:
 
 def nproc(script: Script, args: list[str]) -> int:
     """Run `nproc`."""
+    Syntax(harmless="all", max_operands=0).parse(args)
     script.write("4\n")
     return 0
 
 
 def sysctl(script: Script, args: list[str]) -> int:
-    """Run `sysctl [-n] NAME…`, which prints the pod's kernel parameters."""
+    """Run `sysctl NAME[=VALUE]…`. A new value is remembered, but does not affect the simulation."""
+    options, files, status = SYSCTL.parse(args), script.files, 0
     parameters = {**SYSCTLS, **dict(script.process.sandbox.config.sysctls)}
-    status = 0
-    for name in [word for word in args if not word.startswith("-")]:
-        if "=" in name:
-            script.write(f"{name.replace('=', ' = ')}\n")
-        elif name in parameters:
-            script.write(
-                f"{parameters[name]}\n" if "-n" in args else f"{name} = {parameters[name]}\n"
-            )
-        else:
-            path = f"/proc/sys/{name.replace('.', '/')}"
-            script.error(f"sysctl: error: '{path}' is an unknown key")
-            status = 1
+    words = sorted(parameters) if "a" in options else options.operands
+    if options.has("p", "system"):
+        paths = [path for _, path in walk(script, "/etc/sysctl.d") if "system" in options]
+        words = words or [path for path in (*paths, "/etc/sysctl.conf") if files.is_file(path)]
+        lines, status = read_lines(script, "sysctl", words or ["/dev/null"])
+        words = [line for line in lines if "=" in line and line.lstrip()[0] not in "#;"]
+    for word in words:
+        name, equals, value = (part.strip() for part in word.partition("="))
+        path = f"/proc/sys/{name.replace('.', '/')}"
+        if equals:
+            # Whether a container may set a parameter is not simulated.
+            with suppress(OSError):
+                tar.write_entry(files, path, f"{value}\n")
+        value = value or (files.text(path) or parameters.get(name, "")).strip()
+        if not value and not equals:
+            if "e" not in options:
+                script.error(f"sysctl: error: '{path}' is an unknown key")
+                status = 1
+        elif not (equals and "q" in options):
+            script.write(f"{value}\n" if "n" in options else f"{name} = {value}\n")
     return status
 
 
 def package_manager(script: Script, args: list[str]) -> Any:
     """Run apt-get, apk or yum, which takes time and records the packages but downloads nothing."""
-    words = [word for word in args if not word.startswith("-")]
+    words = PACKAGE_MANAGER.parse(args).operands
     if words[:1] and words[0] in ("install", "add"):
         script.write("".join(f"Setting up {name} ...\n" for name in words[1:]))
         script.process.packages += tuple(words[1:])
     elif words[:1] == ["update"]:
         script.write("Reading package lists...\n")
+    elif words[:1] in (["remove"], ["purge"], ["del"]):
+        script.process.packages = tuple(
+            name for name in script.process.packages if name not in words
+        )
+    elif words and words[0] not in PACKAGE_CHORES:
+        raise NotSimulated(f"the command {words[0]}")
     return control.suspend_script(script, PACKAGES_SECONDS)
 
 
@@ -333,12 +330,6 @@ COMMANDS: dict[str, Any] = {
     "id": id_,
     "whoami": whoami,
     "uname": uname,
-    "ps": ps,
-    "pidof": pidof,
-    "pgrep": pidof,
-    "kill": kill,
-    "killall": killall,
-    "pkill": killall,
     "df": df,
     "mount": mount,
     "du": du,

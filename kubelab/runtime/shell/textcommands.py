@@ -1,4 +1,4 @@
-"""Shell commands that produce text, such as echo, printf, seq and date.
+"""Shell commands that produce text, such as echo, printf and seq.
 
 Each takes the script and its arguments, prints with `write` and `error`, and returns an exit code.
 Error messages match those of BusyBox.
@@ -9,136 +9,160 @@ from __future__ import annotations
 import base64
 import re
 from collections import deque
+from collections.abc import Callable
+from decimal import Decimal
 from typing import TYPE_CHECKING, Any
 
-from kubelab.runtime.filesystem.disk import normalize_path
-from kubelab.runtime.shell.arithmetic import evaluate_arithmetic
 from kubelab.runtime.shell.control import READ
 from kubelab.runtime.shell.lexer import expand_escapes
-from kubelab.runtime.shell.options import parse_options
+from kubelab.runtime.shell.operands import NO_SUCH_FILE as NO_SUCH_FILE
+from kubelab.runtime.shell.operands import from_bytes, to_bytes
+from kubelab.runtime.shell.operands import resolve_path as resolve_path
+from kubelab.runtime.shell.options import NotSimulated, Syntax
 from kubelab.runtime.shell.streams import MAX_TEXT_LENGTH, OutOfMemory
-from kubelab.sim.kernel import SECOND, to_datetime
 
 if TYPE_CHECKING:
     from kubelab.runtime.shell.shell import Script
 
-NO_SUCH_FILE = "No such file or directory"
 MAX_SEQUENCE_LENGTH = 100_000
+PRINTF = Syntax("v=", stops_after=1)
+SEQ = Syntax("s|separator= w|equal-width f|format=", operand=r"-[\d.]+")
+BASE64 = Syntax("d|D|decode i|ignore-garbage w|wrap=", max_operands=1)
+BASENAME = Syntax("a|multiple s|suffix=", stops_after=1)
 
 
 def echo(script: Script, args: list[str]) -> int:
-    """Run `echo [-n] [-e] WORDS`."""
-    newline, escapes = "\n", False
-    while args and args[0] in ("-n", "-e", "-E", "-ne", "-en"):
-        newline = "" if "n" in args[0] else newline
-        escapes = escapes or "e" in args[0]
-        args = args[1:]
-    text = " ".join(args)
-    script.write((unescape(text) if escapes else text) + newline)
+    """Run `echo [-neE] WORDS`. As in every shell, any other option is printed as a word."""
+    process, letters = script.process, ""
+    while args and re.fullmatch(r"-[neE]+", args[0]):
+        letters, args = letters + args[0], args[1:]
+    text = " ".join(args) + "\n" * ("n" not in letters)
+    # Debian's sh is dash, which always expands escapes.
+    is_dash = script.shell in ("sh", "dash") and process.system.name.startswith(
+        ("Debian", "Ubuntu")
+    )
+    if letters.rfind("e") > letters.rfind("E") or (
+        is_dash and not process.unknown and process.container_id != "host"
+    ):
+        stop = next((at.start() for at in re.finditer(r"\\.", text) if at[0] == "\\c"), None)
+        text = unescape(text[:stop])
+    script.write(text)
     return 0
 
 
 def unescape(text: str) -> str:
     """Expand the backslash escapes in a text."""
-    return expand_escapes(text, quotes=False)
+    return from_bytes(to_bytes(expand_escapes(text, quotes=False)))
 
 
-_FORMAT = re.compile(r"%([-0+ #']*)(\*|\d*)(\.\d*)?l*([sdiuxXoeEfgGcbq%])")
+_FORMAT = re.compile(r"%([-0+ #']*)(\*|\d*)(\.\*|\.\d*)?l*(.?)", re.DOTALL)
 
 
 def printf(script: Script, args: list[str]) -> int:
     """Run `printf [-v NAME] FORMAT WORDS`, repeating the format until all words are used."""
-    name, args = (args[1], args[2:]) if args[:1] == ["-v"] and args[1:] else ("", args)
-    form, *words = args[args[:1] == ["--"] :] or [""]
-    values, text = deque((word, _parse_number(word)) for word in words), ""
+    # BusyBox's printf has no options, so its format can start with a dash.
+    has_options = script.process.system.gnu or args[:1] in (["-v"], ["--"])
+    options = PRINTF.parse(args if has_options else ["--", *args])
+    if not options.operands:
+        script.error("printf: usage: printf [-v var] format [arguments]")
+        return 2
+    form, values, text, invalid = options.operands[0], deque(options.operands[1:]), "", []
+
+    def take_value(kind: str) -> str | float:
+        word = values.popleft() if values else ""
+        if kind in "sbqc":
+            return word
+        if len(word) > 1 and word[0] in "'\"":
+            return ord(word[1])
+        is_float = kind in "eEfFgG"
+        digits = (
+            r"(\d+\.?\d*|\.\d+)([eE][-+]?\d+)?" if is_float else r"0[xX][\da-fA-F]+|0[0-7]*|\d+"
+        )
+        number = match[0] if (match := re.match(rf"\s*[-+]?({digits})", word)) else ""
+        if number != word:
+            invalid.append(word)
+        if is_float or not number:
+            return float(number or 0)
+        return int(number, 8 if re.fullmatch(r"\D*0\d+", number) else 0)
+
     while True:
         count = len(values)
-        text += format_values(expand_escapes(form), values)
+        text += format_values(expand_escapes(form), take_value)
         if len(text) > MAX_TEXT_LENGTH:
             raise OutOfMemory
         if len(values) in (0, count):
             break
-    if name:
-        script.assign(name, text)
+    for word in invalid:
+        script.error(f"sh: printf: {word}: invalid number")
+    if "v" in options:
+        script.assign(options.get("v"), text)
     else:
-        script.write(text)
-    return 0
+        script.write(from_bytes(to_bytes(text)))
+    return int(bool(invalid))
 
 
-def _parse_number(word: str) -> float:
-    if re.fullmatch(r"[-+]?\d{1,30}|0x[0-9a-fA-F]{1,16}", word):
-        return int(word, 16 if "x" in word else 10)
-    if len(word) > 1 and word[0] in "'\"":
-        return ord(word[1])
-    return float(word) if re.fullmatch(r"-?\d{0,30}\.\d*\d", word) else 0
-
-
-def format_values(form: str, values: deque[tuple[str, float]]) -> str:
-    """Fill in a printf format. It consumes values, each given as both text and number."""
+def format_values(form: str, take_value: Callable[[str], str | float]) -> str:
+    """Fill in a printf format. `take_value` returns the next value for a conversion letter."""
 
     def replace(match: re.Match[str]) -> str:
         flags, width, precision, kind = match.groups("")
         if kind == "%":
             return "%"
-        if width == "*":
-            width = str(int(values.popleft()[1])) if values else ""
+        if not kind or kind not in "sdiuxXoeEfFgGcbq":
+            raise NotSimulated(f"the format {match[0]!r}", verdict="invalid or not simulated")
+        width = str(int(take_value("d"))) if width == "*" else width
+        precision = f".{int(take_value('d'))}" if precision == ".*" else precision
         if any(len(size) > 7 for size in (width, precision)):
             raise OutOfMemory
-        text, number = values.popleft() if values else ("", 0)
-        specifier = f"%{flags.replace(chr(39), '')}{width}{precision}"
-        if kind not in "sbqc":
-            return f"{specifier}{kind}" % (number if kind in "eEfgG" else int(number))
-        quoted = re.sub(r"[^\w./:=@%+-]", r"\\\g<0>", text) or "''"
-        return f"{specifier}s" % {"b": unescape(text), "q": quoted, "c": text[:1]}.get(kind, text)
+        value, specifier = take_value(kind), f"%{flags.replace(chr(39), '')}{width}{precision}"
+        if not isinstance(value, str):
+            number = int(value) % 2**64 if kind in "uxXo" else value
+            return (f"{specifier}{kind}" % number).replace("0o", "0")
+        if kind == "q" and re.search(r"[\n\t\r]", value):
+            value = "$'" + repr(value + '"')[1:-2] + "'"
+        elif kind == "q":
+            value = re.sub(r"^[#~]|[^\w./:=@%+#~-]", r"\\\g<0>", value) or "''"
+        elif kind != "s":
+            value = unescape(value) if kind == "b" else value[:1]
+        return from_bytes(f"{specifier}s".encode() % to_bytes(value))
 
     return _FORMAT.sub(replace, form)
 
 
-def resolve_path(script: Script, word: str) -> str:
-    """Resolve a path against the script's working directory."""
-    return normalize_path(word, script.directory)
-
-
 def pwd(script: Script, args: list[str]) -> int:
     """Run `pwd`."""
-    script.write(f"{resolve_path(script, '.')}\n")
+    options, path = Syntax("L P").parse(args), resolve_path(script, ".")
+    script.write(f"{script.files.resolve_links(path) if 'P' in options else path}\n")
     return 0
 
 
 def seq(script: Script, args: list[str]) -> int:
-    """Run `seq [-w] [-s SEPARATOR] [FIRST [STEP]] LAST`."""
-    start = next((at for at, word in enumerate(args) if re.fullmatch(r"-\d+", word)), len(args))
-    options = parse_options(args[:start], "s", flags="w")
-    words = [*options.operands, *args[start:]]
-    if not 1 <= len(words) <= 3 or not all(re.fullmatch(r"-?\d{1,18}", word) for word in words):
+    """Run `seq [FIRST [STEP]] LAST`."""
+    options = SEQ.parse(args)
+    words = options.operands
+    if not 1 <= len(words) <= 3 or not all(
+        re.fullmatch(r"-?(\d{0,9}\.\d{1,9}|\d{1,18})", word) for word in words
+    ):
         raise ValueError("invalid number")
-    (first, step, *_), last = (*map(int, words[:-1]), 1, 1), int(words[-1])
+    (first, step, *_), last = map(Decimal, (*words[:-1], "1", "1")), Decimal(words[-1])
     if not step:
         raise ValueError("the step must not be zero")
-    numbers = range(first, last + (1 if step > 0 else -1), step)
-    if len(numbers) > MAX_SEQUENCE_LENGTH:
+    count = int((last - first) / step + 1)
+    if count > MAX_SEQUENCE_LENGTH:
         script.error(f"kubelab: seq stops after {MAX_SEQUENCE_LENGTH:,} numbers")
-    width = max(len(words[0]), len(words[-1])) if "w" in options else 0
-    texts = [f"{number:0{width}}" for number in numbers[:MAX_SEQUENCE_LENGTH]]
+    width = max(map(len, (words[0], words[-1], str(last + 0 * step)))) if "w" in options else 1
+
+    def show(number: Decimal) -> str:
+        if "f" in options:
+            return format_values(options.get("f"), lambda _: float(number))
+        return f"{number:0{width}f}"
+
+    if "f" in options and not re.fullmatch(
+        r"[^%]*%[-+ 0]*\d{0,2}(\.\d?)?[efg][^%]*", options.get("f").replace("%%", "")
+    ):
+        raise ValueError(f"format '{options.get('f')}' needs one %e, %f or %g directive")
+    texts = [show(first + at * step) for at in range(min(count, MAX_SEQUENCE_LENGTH))]
     script.write(options.get("s", "\n").join(texts) + "\n" * bool(texts))
-    return 0
-
-
-def date(script: Script, args: list[str]) -> int:
-    """Run `date [-u] [-R] [-I] [-d @SECONDS] [+FORMAT]`, using the virtual clock."""
-    time_ns: int = script.process.now
-    form = "%a %b %e %H:%M:%S UTC %Y"
-    for before, word in zip(["", *args], args, strict=False):
-        if word.startswith("+"):
-            form = word[1:]
-        elif word == "-R":
-            form = "%a, %d %b %Y %H:%M:%S +0000"
-        elif word.startswith(("-I", "--iso-8601")):
-            form = "%Y-%m-%dT%H:%M:%S+00:00" if word[2:].startswith("s") else "%Y-%m-%d"
-        elif before == "-d" and re.fullmatch(r"@\d+", word):
-            time_ns = int(word[1:]) * SECOND
-    form = form.replace("%N", f"{time_ns % SECOND:09}").replace("%s", str(time_ns // SECOND))
-    script.write(to_datetime(time_ns).strftime(form) + "\n")
     return 0
 
 
@@ -148,7 +172,7 @@ def which(script: Script, args: list[str]) -> int:
 
     paths = [
         commands.find_file(script, name) or f"/bin/{name}" * commands.has_command(script, name)
-        for name in args
+        for name in Syntax(harmless="a").parse(args).operands
     ]
     script.write("".join(f"{path}\n" for path in paths if path))
     return int(not all(paths))
@@ -156,6 +180,11 @@ def which(script: Script, args: list[str]) -> int:
 
 def stty(script: Script, args: list[str]) -> int:
     """Run `stty size`, which prints the terminal's rows and columns."""
+    words = Syntax().parse(args).operands
+    if words in (["sane"], ["echo"]):
+        return 0
+    if words not in ([], ["size"]):
+        raise NotSimulated(f"the setting {words[0]}")
     columns, lines = script.variable("COLUMNS") or "0", script.variable("LINES") or "0"
     script.write(f"{lines} {columns}\n" if "size" in args else "speed 38400 baud; line = 0;\n")
     return 0
@@ -163,7 +192,7 @@ def stty(script: Script, args: list[str]) -> int:
 
 def base64_(script: Script, args: list[str]) -> Any:
     """Run `base64 [-d] [-w COLUMNS] [FILE]`."""
-    options = parse_options(args, "w", {"decode": "d", "wrap": "w"}, flags="dDi")
+    options = BASE64.parse(args)
     name = (options.operands or ["-"])[0]
     content = script.take_all() if name == "-" else script.files.read(resolve_path(script, name))
     if content is None:
@@ -171,40 +200,46 @@ def base64_(script: Script, args: list[str]) -> Any:
             return READ
         raise FileNotFoundError(name)
     data = content.encode("utf-8", "surrogateescape")
-    if "d" not in options and "D" not in options:
+    if "d" not in options:
         text, width = base64.b64encode(data).decode(), options.get_number("w", 76)
         lines = (f"{text[at : at + width]}\n" for at in range(0, len(text), max(width, 1)))
         script.write("".join(lines) if width > 0 else text)
         return 0
+    if "i" in options:
+        data = re.sub(rb"[^A-Za-z0-9+/=]", b"", data)
     # Decode as much as is valid. Several padded texts can follow each other.
     valid, rest = re.split(rb"(?=[^A-Za-z0-9+/=]|\Z)", data.replace(b"\n", b""), maxsplit=1)
     for part in re.findall(rb"[^=]+", valid):
         whole = part[:-1] if len(part) % 4 == 1 else part
         script.write(base64.b64decode(whole + b"==").decode("utf-8", "surrogateescape"))
-    if (rest and "i" not in options) or len(valid) % 4 == 1:
+    if rest or len(valid) % 4:
         raise ValueError("invalid input")
     return 0
 
 
 def basename(script: Script, args: list[str]) -> int:
-    """Run `basename PATH [SUFFIX]`."""
-    name = (args or [""])[0].rstrip("/").rpartition("/")[2]
-    script.write(name.removesuffix(args[1] if len(args) > 1 else "") + "\n")
+    """Run `basename PATH [SUFFIX]` or `basename -a PATH…`."""
+    options = BASENAME.parse(args)
+    words, suffix = options.operands, options.get("s")
+    if not words or (words[2:] and not options.values):
+        raise ValueError(f"extra operand '{words[2]}'" if words else "missing operand")
+    if words[1:] and not options.values:
+        suffix = words.pop()
+    for word in words:
+        name = word.rstrip("/").rpartition("/")[2] or word[:1]
+        script.write(f"{name.removesuffix(suffix) or name}\n")
     return 0
 
 
 def dirname(script: Script, args: list[str]) -> int:
-    """Run `dirname PATH`."""
-    folder, slash, _ = (args or [""])[0].rstrip("/").rpartition("/")
-    script.write((folder or slash or ".") + "\n")
+    """Run `dirname PATH…`."""
+    words = Syntax().parse(args).operands
+    if not words:
+        raise ValueError("missing operand")
+    for word in words:
+        folder = word.rstrip("/").rpartition("/")[0].rstrip("/")
+        script.write((folder or ("/" if word.startswith("/") else ".")) + "\n")
     return 0
-
-
-def expr(script: Script, args: list[str]) -> int:
-    """Run `expr`, which supports only arithmetic."""
-    value = evaluate_arithmetic(script, " ".join(args))
-    script.write(f"{value}\n")
-    return int(value == "0")
 
 
 COMMANDS: dict[str, Any] = {
@@ -212,11 +247,9 @@ COMMANDS: dict[str, Any] = {
     "printf": printf,
     "pwd": pwd,
     "seq": seq,
-    "date": date,
     "which": which,
     "stty": stty,
     "base64": base64_,
     "basename": basename,
     "dirname": dirname,
-    "expr": expr,
 }

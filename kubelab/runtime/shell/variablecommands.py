@@ -11,7 +11,7 @@ import shlex
 from typing import TYPE_CHECKING, Any
 
 from kubelab.runtime.shell.arithmetic import evaluate_arithmetic
-from kubelab.runtime.shell.options import NotSimulated, parse_options
+from kubelab.runtime.shell.options import NotSimulated, Syntax
 from kubelab.runtime.shell.variables import ExpansionError
 
 if TYPE_CHECKING:
@@ -24,6 +24,8 @@ OPTIONS = {
     "u": "nounset", "x": "xtrace", "h": "hashall", "H": "histexpand", "m": "monitor",
 }  # fmt: skip
 OPTION_NAMES = (*OPTIONS.values(), "pipefail", "emacs", "history")
+ENV = Syntax("i|ignore-environment u|unset=", stops_after=1)
+DECLARE = Syntax("a A f F g i l n p r u x", stops_after=1)
 _NAME = re.compile(r"[A-Za-z_]\w*")
 
 
@@ -36,7 +38,8 @@ def _hash_name(name: str) -> int:
 def build_environment(script: Script) -> dict[str, str]:
     """Return the environment that a command receives."""
     variables = script.get_environment()
-    if not script.shell:
+    # `env -i` removes even the variables that the shell adds.
+    if not script.shell or "PATH" not in variables:
         return variables
     variables.update(
         {"PWD": script.directory}
@@ -53,7 +56,7 @@ def env(script: Script, args: list[str]) -> Any:
     """Run `env` to print the environment, or `env NAME=VALUE COMMAND` to run a command."""
     from kubelab.runtime.shell import commands
 
-    options = parse_options(args, "u", {"unset": "u"}, stops_at_operand=True)
+    options = ENV.parse(args)
     words = options.operands
     count = next((at for at, word in enumerate(words) if "=" not in word), len(words))
     for name in script.get_environment() if "i" in options else options.get_all("u"):
@@ -68,6 +71,7 @@ def env(script: Script, args: list[str]) -> Any:
 
 def printenv(script: Script, args: list[str]) -> Any:
     """Run `printenv [NAME…]`."""
+    args = Syntax().parse(args).operands
     if not args:
         return env(script, args)
     variables = build_environment(script)
@@ -105,7 +109,7 @@ def readonly(script: Script, args: list[str]) -> int:
 
 def declare(script: Script, args: list[str]) -> int:
     """Run `declare [-aAgilrux] NAME[=VALUE]…`, or print definitions with -p, -f or -F."""
-    options = parse_options(args, stops_at_operand=True)
+    options = DECLARE.parse(args)
     if "f" in options or "F" in options:
         names = options.operands or list(script.functions)
         for name in (name for name in names if name in script.functions):
@@ -135,7 +139,7 @@ def _format_declaration(script: Script, name: str) -> str:
 
 
 def _declare_variables(script: Script, command: str, args: list[str], *, is_local: bool) -> int:
-    options, status = parse_options(args, stops_at_operand=True), 0
+    options, status = DECLARE.parse(args), 0
     calls = [call for call in script.shells if call.kind == "function"]
     if "n" in options:
         script.error(f"kubelab: {command} -n (a name reference) is not simulated")
@@ -174,11 +178,13 @@ def _declare_variables(script: Script, command: str, args: list[str], *, is_loca
 
 def unset(script: Script, args: list[str]) -> int:
     """Run `unset [-f|-v] NAME…`."""
-    options = parse_options(args)
+    options = Syntax("f v").parse(args)
     for name in options.operands:
         if "r" in script.attributes.get(name, ""):
             raise ExpansionError(f"unset: {name}: cannot unset: readonly variable")
-        if "f" in options or (name in script.functions and script.find_variable(name) is None):
+        if "f" in options or (
+            "v" not in options and name in script.functions and script.find_variable(name) is None
+        ):
             script.functions.pop(name, None)
         else:
             script.unset_variable(name)

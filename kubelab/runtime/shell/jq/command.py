@@ -9,28 +9,18 @@ from kubelab.runtime.shell import control
 from kubelab.runtime.shell.inputs import is_waiting, read_files, split_lines
 from kubelab.runtime.shell.jq.evaluator import MAX_STEPS, Evaluator, LimitExceeded
 from kubelab.runtime.shell.jq.parser import JqSyntaxError
-from kubelab.runtime.shell.jq.values import JqError, is_true, to_json, to_text
-from kubelab.runtime.shell.options import Options, parse_options
+from kubelab.runtime.shell.jq.values import JqError, is_true, normalize_number, to_json, to_text
+from kubelab.runtime.shell.options import Options, Syntax
 from kubelab.sim.kernel import SECOND
 
 if TYPE_CHECKING:
     from kubelab.runtime.shell.shell import Script
 
-LONG_NAMES = {
-    "raw-output": "r",
-    "join-output": "j",
-    "compact-output": "c",
-    "null-input": "n",
-    "raw-input": "R",
-    "slurp": "s",
-    "sort-keys": "S",
-    "exit-status": "e",
-    "color-output": "C",
-    "monochrome-output": "M",
-    "unbuffered": "M",
-    "indent": "\0",
-    "tab": "\t",
-}
+JQ = Syntax(
+    "r|raw-output j|join-output c|compact-output n|null-input R|raw-input s|slurp S|sort-keys "
+    "e|exit-status indent= tab arg== argjson==",
+    harmless="C|color-output M|monochrome-output unbuffered",
+)
 USAGE_ERROR, COMPILE_ERROR, NO_OUTPUT, RUNTIME_ERROR = 2, 3, 4, 5
 
 
@@ -40,15 +30,11 @@ def jq(script: Script, args: list[str]) -> Any:
         "$ENV": script.get_environment(),
         "$__now": script.process.now / SECOND,
     }
-    words, rest = list(args), []
-    while words:
-        word = words.pop(0)
-        if word in ("--arg", "--argjson") and len(words) >= 2:
-            name, text = words.pop(0), words.pop(0)
-            variables[f"${name}"] = text if word == "--arg" else json.loads(text)
-        else:
-            rest.append(word)
-    options = parse_options(rest, "\0", LONG_NAMES, flags="CMRScejnrs")
+    options = JQ.parse(args)
+    for kind in ("arg", "argjson"):
+        words = options.get_all(kind)
+        for name, text in zip(words[::2], words[1::2], strict=True):
+            variables[f"${name}"] = text if kind == "arg" else json.loads(text)
     source, *names = options.operands or ["."]
     is_open = "n" not in options and is_waiting(script, names)
     try:
@@ -74,7 +60,10 @@ def _read_inputs(script: Script, options: Options, names: list[str]) -> tuple[li
     script.heard.clear()
     if "R" in options:
         return [text] if "s" in options else list(split_lines(text)), USAGE_ERROR * missing
-    inputs, decoder = list[Any](), json.JSONDecoder()
+    inputs, decoder = (
+        list[Any](),
+        json.JSONDecoder(parse_float=lambda word: normalize_number(float(word))),
+    )
     while text := text.lstrip():
         try:
             value, end = decoder.raw_decode(text)
@@ -92,8 +81,8 @@ def _read_inputs(script: Script, options: Options, names: list[str]) -> tuple[li
 
 
 def _run_filter(script: Script, evaluator: Evaluator, inputs: list[Any], options: Options) -> int:
-    width = min(options.get_number("\0", 2), 7)
-    indent = None if "c" in options else "\t" if "\t" in options else width or None
+    width = min(options.get_number("indent", 2), 7)
+    indent = None if "c" in options else "\t" if "tab" in options else width or None
     status = NO_OUTPUT if "e" in options else 0
     for value in inputs:
         try:

@@ -56,7 +56,8 @@ def max_by(f): sort_by(f)[-1];
 def min: sort[0];
 def max: sort[-1];
 def to_entries: [keys_unsorted[] as $key | {$key, value: .[$key]}];
-def from_entries: map({(.key // .name | tostring): .value}) | add // {};
+def from_entries: map({(.key // .name // .Key // .Name | tostring):
+  (if has("value") then .value else .Value end)}) | add // {};
 def with_entries(f): to_entries | map(f) | from_entries;
 def del(f): delpaths([path(f)]);
 def paths: path(..) | select(. != []);

@@ -6,7 +6,6 @@ import base64
 import json
 import math
 import re
-import shlex
 from collections.abc import Callable, Sequence
 from datetime import datetime, timezone
 from typing import Any
@@ -158,6 +157,10 @@ def apply_operator(sign: str, left: Any, right: Any) -> Any:
         return left + right
     if kind == "object" and sign in "+*":
         return {**left, **right} if sign == "+" else _merge(left, right)
+    if (get_type(left), sign, get_type(right)) == ("string", "*", "number"):
+        if len(left) * right > MAX_TEXT_LENGTH:
+            raise OutOfMemory
+        return left * max(1, int(right)) if right > 0 else None
     if (kind, sign) == ("array", "-"):
         return [item for item in left if item not in right]
     if (kind, sign) == ("string", "/"):
@@ -224,6 +227,10 @@ def _format_cell(value: Any, *, is_csv: bool) -> str:
     return value.replace("\\", "\\\\").replace("\t", "\\t").replace("\n", "\\n")
 
 
+def _quote_for_shell(value: object) -> str:
+    return "'" + value.replace("'", "'\\''") + "'" if isinstance(value, str) else to_json(value)
+
+
 def _raise_error(value: Any) -> Any:
     raise JqError(value)
 
@@ -268,7 +275,7 @@ FUNCTIONS: dict[str, Callable[..., Any]] = {
     "rtrimstr/1": lambda value, text: value.removesuffix(text) if isinstance(value, str) else value,
     "split/1": _split,
     "join/1": lambda value, mark: mark.join(
-        "" if item is None else to_text(item) for item in value
+        "" if value[key] is None else to_text(value[key]) for key in list_keys(value)
     ),
     "explode/0": lambda value: [ord(char) for char in value],
     "_matches/2": _find_matches,
@@ -277,7 +284,7 @@ FUNCTIONS: dict[str, Callable[..., Any]] = {
     "@text/0": to_text,
     "@json/0": to_json,
     "@uri/0": lambda value: quote(to_text(value), safe=""),
-    "@sh/0": lambda value: " ".join(shlex.quote(to_text(item)) for item in _flatten([value], 1)),
+    "@sh/0": lambda value: " ".join(_quote_for_shell(item) for item in _flatten([value], 1)),
     "@csv/0": lambda row: ",".join(_format_cell(cell, is_csv=True) for cell in list.copy(row)),
     "@tsv/0": lambda row: "\t".join(_format_cell(cell, is_csv=False) for cell in list.copy(row)),
     "@base64/0": lambda value: base64.b64encode(to_text(value).encode()).decode(),

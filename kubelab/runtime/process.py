@@ -111,6 +111,11 @@ class Process:
             image=build_image_files(self.image, custom),
         )
         self.files.seed = container_id
+        if custom is not None and config.user[0]:
+            from kubelab.runtime.custom.accounts import PASSWD, find_account
+
+            if account := find_account(self.files.own.get(PASSWD, ""), config.user[0]):
+                self.env.setdefault("HOME", account[1])
         self.started_ns = runtime.now
         # How long the program took to open its first port, or 0 if it has opened none.
         self.startup_ns = 0

@@ -1,6 +1,6 @@
 """Building an image from a Dockerfile.
 
-A build reads files but runs nothing. Its report lists every step that it could not simulate, and
+A build starts no real process. Its report lists every step that it could not simulate, and
 says what will happen when a container starts.
 
 Upstream: BuildKit's Dockerfile frontend (dockerfile2llb). Not simulated: layers and their cache,
@@ -20,6 +20,7 @@ from kubelab.runtime import images
 from kubelab.runtime.custom import context, dockerfile, selection, store
 from kubelab.runtime.custom.dockerfile import Instruction
 from kubelab.runtime.custom.image import CustomImage, ImageError
+from kubelab.runtime.custom.run import run_step
 from kubelab.runtime.custom.stage import BuildStage
 from kubelab.runtime.filesystem import base_images, modes
 from kubelab.sim.tables import Printer
@@ -27,7 +28,12 @@ from kubelab.sim.tables import Printer
 MAX_STAGES = 20
 MAX_PORTS = 100
 # Kubernetes ignores these instructions, or they do not affect a running container.
-_WITHOUT_EFFECT = ("LABEL", "MAINTAINER", "HEALTHCHECK", "VOLUME")
+_WITHOUT_EFFECT = ("LABEL", "MAINTAINER", "HEALTHCHECK")
+_PLATFORM_ARGS = {
+    side + name: value
+    for side in ("BUILD", "TARGET")
+    for name, value in (("PLATFORM", "linux/amd64"), ("OS", "linux"), ("ARCH", "amd64"))
+}
 _ARCHIVES = (".tar", ".tar.gz", ".tgz", ".tar.bz2", ".tar.xz")
 _COPY_FLAGS = ("from", "chown", "chmod", "link")
 
@@ -81,7 +87,7 @@ def build_image(
         if not (folder / file).is_file():
             raise ValueError(f"there is no such file in {folder}")
         text = context.read_text(folder / file, dockerfile.MAX_BYTES)
-        builder = _Builder(context.BuildContext(folder), build_args, added)
+        builder = _Builder(context.BuildContext(folder, file), build_args, added)
     except (ValueError, OSError) as error:
         raise ImageError(file, 0, str(error)) from None
     for instruction in dockerfile.parse(text, file):
@@ -98,7 +104,12 @@ def build_image(
     image = builder.stages[-1].to_image()
     program = selection.program_name(image)
     runs_python = program == "python" or images.parse(image.base).last == "python"
-    image = image._replace(runs_python=runs_python).with_digest()
+    # The output of a skipped compiler is missing, so the stages with its sources stand in for it.
+    earlier = (stage.to_image() for stage in builder.stages[:-1] if stage.is_incomplete)
+    sources = "".join(each.with_digest().digest for each in earlier)
+    image = image._replace(runs_python=runs_python).with_digest(sources)
+    for link in builder.context.linked_directories:
+        builder.warnings.append(f"{link} is a link to a directory, which cannot be copied")
     if runs_python and program != "python":
         builder.warnings.append("a pod's command can run this image's Python files, unsandboxed")
     if program == "python" and find_spec("flask") is None:
@@ -117,7 +128,7 @@ class _Builder:
         self, files: context.BuildContext, args: Mapping[str, str], added: Mapping[str, CustomImage]
     ) -> None:
         self.context, self.build_args, self.added = files, args, added
-        self.global_args = {"BUILDPLATFORM": "linux/amd64", "TARGETPLATFORM": "linux/amd64"}
+        self.global_args = dict(_PLATFORM_ARGS)
         self.stages: list[BuildStage] = []
         self.names: dict[str, BuildStage] = {}
         self.skipped: list[str] = []
@@ -136,7 +147,11 @@ class _Builder:
             self._run(self.stages[-1], step)
         elif step.name in ("CMD", "ENTRYPOINT"):
             self._set_command(self.stages[-1], step)
-        elif step.name in ("SHELL", "ONBUILD"):
+        elif step.name == "SHELL":
+            if not (words := step.json_form()):
+                raise ValueError('expected a JSON array, such as ["/bin/bash", "-c"]')
+            self.stages[-1].shell = tuple(words)
+        elif step.name == "ONBUILD":
             self._skip_instruction(step, step.text)
         elif step.name not in _WITHOUT_EFFECT:
             self._apply_config_instruction(self.stages[-1], step)
@@ -154,6 +169,7 @@ class _Builder:
         stage = BuildStage(parent.to_image() if parent else self._pull_image(words[0]))
         if parent:
             stage.args, stage.is_incomplete = dict(parent.args), parent.is_incomplete
+            stage.shell = parent.shell
         self.stages.append(stage)
         if len(words) == 3:
             self.names[words[2].lower()] = stage
@@ -184,12 +200,19 @@ class _Builder:
         words = dockerfile.split_words(step.text, stage.variables)
         image, value = stage.image, " ".join(words)
         if step.name == "ENV":
+            if len(words) > 1 and "=" not in words[0]:
+                # In the older form, the value is the rest of the line.
+                rest = step.text.split(None, 1)[1]
+                words[1:] = dockerfile.split_words(rest, stage.variables, splits=False)
             stage.env.update(_parse_env_assignments(words))
         elif step.name == "EXPOSE":
             ports = (port for word in value.split() for port in _parse_ports(word))
             stage.image = image._replace(ports=tuple(dict.fromkeys((*image.ports, *ports))))
         elif not value:
             raise ValueError("the argument is empty")
+        elif step.name == "VOLUME":
+            for path in step.json_form() or words:
+                stage.make_directory(stage.resolve_path(path))
         elif step.name == "WORKDIR":
             stage.make_directory(stage.resolve_path(value))
             stage.image = image._replace(working_dir=stage.resolve_path(value))
@@ -207,7 +230,7 @@ class _Builder:
                 f"line {step.line}: {step.name} is not a JSON array of double-quoted strings, "
                 "so it is passed to the shell"
             )
-        argv = ("/bin/sh", "-c", step.text) if words is None else tuple(words)
+        argv = (*stage.shell, step.text) if words is None else tuple(words)
         if step.name == "CMD":
             stage.image, stage.has_own_cmd = stage.image._replace(cmd=argv), True
         else:
@@ -215,11 +238,16 @@ class _Builder:
             stage.image = stage.image._replace(entrypoint=argv, cmd=cmd)
 
     def _run(self, stage: BuildStage, step: Instruction) -> None:
-        words = step.json_form()
-        if words is not None or (step.documents and not step.text.startswith("<<")):
-            skipped, stage.is_incomplete = [step.text], True
+        text, shell = step.text, stage.shell
+        if step.documents and len(text.split()) == 1:
+            text = step.documents[0][1]
+            if text.startswith("#!"):
+                shell = (*text[2:].partition("\n")[0].split(), "-c")
         else:
-            skipped = stage.run(step.documents[0][1] if step.documents else step.text)
+            text += "".join(f"\n{body}" + marker.strip("\"'") for marker, body in step.documents)
+        # Mounts are not simulated, so their files are missing.
+        stage.is_incomplete |= any(name == "mount" for name, _ in step.flags)
+        skipped = run_step(stage, tuple(step.json_form() or (*shell, text)), text)
         if skipped:
             self._skip_instruction(step, " && ".join(skipped))
 
@@ -246,7 +274,7 @@ class _Builder:
         paths = list(origin.files) if origin else self.context.paths
         read: Callable[[str], str] = origin.files.__getitem__ if origin else self.context.read
         target = stage.resolve_path(destination)
-        into_directory = destination.endswith("/") or stage.is_directory(target)
+        into_directory = destination.endswith(("/", "/.")) or stage.is_directory(target)
         if len(sources) > 1 and not into_directory:
             raise ValueError("with several sources, the destination must end with a slash")
         owner = stage.resolve_owner(flags["chown"]) if "chown" in flags else (0, 0)
@@ -260,7 +288,7 @@ class _Builder:
 
         for marker, text in step.documents:
             is_quoted = marker[0] in "\"'"
-            text = text if is_quoted else dockerfile.substitute_variables(text, variables)
+            text = text if is_quoted else dockerfile.expand_document(text, variables)
             write(marker.strip("\"'"), text, True)
         for source in sources[len(step.documents) :]:
             selected = _select_paths(source, paths)

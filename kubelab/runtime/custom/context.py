@@ -10,8 +10,10 @@ from __future__ import annotations
 
 import os
 import posixpath
+import re
 from collections.abc import Sequence
 from fnmatch import fnmatchcase
+from glob import escape
 from pathlib import Path
 
 from kubelab.api import manifests
@@ -38,12 +40,17 @@ def find_matching_prefix_lengths(pattern: Sequence[str], parts: Sequence[str]) -
         if segment == "**":
             ends = set(range(min(ends), len(parts) + 1))
         else:
-            ends = {
-                n + 1 for n in sorted(ends) if n < len(parts) and fnmatchcase(parts[n], segment)
-            }
+            # Go negates a set with `^`, and escapes a character with a backslash.
+            glob = re.sub(r"\\(.)", lambda match: escape(match[1]), segment.replace("[^", "[!"))
+            ends = {n + 1 for n in sorted(ends) if n < len(parts) and fnmatchcase(parts[n], glob)}
         if not ends:
             break
     return ends
+
+
+def _split_pattern(line: str) -> list[str]:
+    """Split an ignore rule into segments. As in `**.env`, two stars also cross directories."""
+    return re.sub(r"(?<![^/])\*\*(?=[^/])", "**/*", posixpath.normpath(line)).strip("/").split("/")
 
 
 def read_text(path: Path, limit: int) -> str:
@@ -56,16 +63,19 @@ def read_text(path: Path, limit: int) -> str:
 class BuildContext:
     """The files of a folder. `paths` are absolute within it, and directories end with a slash."""
 
-    def __init__(self, folder: Path) -> None:
+    def __init__(self, folder: Path, dockerfile: str = "Dockerfile") -> None:
         self.folder = folder.resolve()
-        ignore_file = self.folder / ".dockerignore"
+        ignore_file = self.folder / f"{dockerfile}.dockerignore"
+        if not ignore_file.is_file():
+            ignore_file = self.folder / ".dockerignore"
         text = read_text(ignore_file, MAX_IGNORE_BYTES) if ignore_file.is_file() else ""
         self.rules = [
-            (line.startswith("!"), posixpath.normpath(line.lstrip("! ")).strip("/").split("/"))
+            (line.startswith("!"), _split_pattern(line.lstrip("! ")))
             for line in map(str.strip, text.splitlines())
             if line and not line.startswith("#")
         ]
         self.paths: list[str] = []
+        self.linked_directories: list[str] = []
         self._list_files()
 
     def _is_ignored(self, parts: Sequence[str]) -> bool:
@@ -100,6 +110,8 @@ class BuildContext:
                     or self._may_have_exceptions((*parents, name))
                 )
             ]
+            links = (name for name in directories if Path(directory, name).is_symlink())
+            self.linked_directories += ["/".join((*parents, name)) for name in links]
             for name in sorted(files):
                 target = Path(os.path.realpath(Path(directory, name)))
                 if self.folder in target.parents and os.path.isfile(target):

@@ -21,7 +21,7 @@ INSTRUCTIONS = (
     "ADD ARG CMD COPY ENTRYPOINT ENV EXPOSE FROM HEALTHCHECK LABEL MAINTAINER ONBUILD RUN SHELL "
     "STOPSIGNAL USER VOLUME WORKDIR"
 )
-_HEREDOC = re.compile(r"""(?:^|\s)<<-?(["']?)([A-Za-z_][\w.]*)\1""")
+_HEREDOC = re.compile(r"""(?:^|\s)<<(-?)(["']?)([A-Za-z_][\w.]*)\2""")
 _VARIABLE = re.compile(r"\$(?:(\w+)|\{(\w+)(?:(:?)([-+?])((?:[^{}]|\{[^{}]*\})*))?\})")
 
 
@@ -80,12 +80,12 @@ def _parse_instruction(
     if not text:
         raise ImageError(file, number, f"{name} requires at least one argument")
     documents = []
-    for quote, marker in _HEREDOC.findall(text) if name in ("RUN", "COPY", "ADD") else ():
+    for dash, quote, marker in _HEREDOC.findall(text) if name in ("RUN", "COPY", "ADD") else ():
         body = []
         for _, body_line in lines:
             if body_line.strip() == marker:
                 break
-            body.append(f"{body_line}\n")
+            body.append((body_line.lstrip("\t") if dash else body_line) + "\n")
         else:
             raise ImageError(file, number, f"the here-document has no closing {marker} line")
         documents.append((f"{quote}{marker}{quote}", "".join(body)))
@@ -112,14 +112,23 @@ def substitute_variables(text: str, variables: Mapping[str, str]) -> str:
     return _VARIABLE.sub(replace, text)
 
 
-def split_words(text: str, variables: Mapping[str, str]) -> list[str]:
+def expand_document(text: str, variables: Mapping[str, str]) -> str:
+    """Replace the variables in a here-document, except after a backslash. Raises ValueError."""
+    expanded = ""
+    for place, piece in enumerate(re.split(r"\\([$\\])", text)):
+        expanded += piece if place % 2 else substitute_variables(piece, variables)
+        _check_length(len(expanded) - len(text))
+    return expanded
+
+
+def split_words(text: str, variables: Mapping[str, str], *, splits: bool = True) -> list[str]:
     """Split arguments as a shell does, removing quotes and replacing variables."""
     words: list[list[str]] = []
     quote, position, size, in_word = "", 0, 0, False
     while position < len(text):
         piece = text[position]
         position += 1
-        if piece.isspace() and not quote:
+        if splits and piece.isspace() and not quote:
             in_word = False
             continue
         if piece in "\"'" and quote in ("", piece):

@@ -56,11 +56,13 @@ class CustomImage(NamedTuple):
     def __repr__(self) -> str:
         return f"CustomImage({self.digest[:19]})"
 
-    def with_digest(self) -> CustomImage:
-        """Return the image with a digest of its contents."""
+    def with_digest(self, sources: str = "") -> CustomImage:
+        """Return the image with a digest of its contents, and of the sources of what it lacks."""
         permissions = [getattr(text, "__dict__", None) for _, text in self.files]
         contents = ascii((self[: self._fields.index("digest")], permissions)).encode()
-        return self._replace(digest=f"sha256:{hashlib.sha256(contents).hexdigest()}")
+        return self._replace(
+            digest=f"sha256:{hashlib.sha256(contents + sources.encode()).hexdigest()}"
+        )
 
     def apply_defaults(self, config: ContainerConfig) -> ContainerConfig:
         """Fill in the settings that a container leaves to its image.

@@ -1,0 +1,92 @@
+"""The users and groups of an image, and the commands that add them during a build.
+
+Upstream: useradd and groupadd from shadow, and the adduser and addgroup of BusyBox and Debian.
+"""
+
+from __future__ import annotations
+
+import re
+from functools import partial
+from itertools import count
+from typing import TYPE_CHECKING
+
+from kubelab.runtime.shell.options import NotSimulated, Options, Syntax
+
+if TYPE_CHECKING:
+    from kubelab.runtime.shell.shell import Script
+
+PASSWD, GROUP = "/etc/passwd", "/etc/group"
+# The users that common base images define. Each has a group with the same name and ID.
+BASE_USERS = {"nginx": 101, "www-data": 33, "daemon": 1, "node": 1000, "nonroot": 65532}
+USERADD = Syntax(
+    "uid|u= gid|g= home|d|home-dir= shell|s= system|r m|create-home no-create-home|M",
+    harmless="c|comment= p|password= l|no-log-init U|user-group o|non-unique G|groups=",
+)
+ADDUSER = Syntax(
+    "uid|u= gid|G|ingroup= home|h= shell|s= system|S no-create-home|H",
+    harmless="g|gecos|comment= D|disabled-password disabled-login group q|quiet",
+)
+ADDGROUP = Syntax("gid|g= system|r|S", harmless="f|force o|non-unique q|quiet")
+
+
+def parse_ids(text: str) -> dict[str, int]:
+    """Return the ID for each name in /etc/passwd or /etc/group."""
+    return {name: int(id_) for name, id_ in re.findall(r"^([^:\n]+):[^:]*:(\d{1,10}):", text, re.M)}
+
+
+def find_account(passwd: str, uid: int) -> tuple[int, str] | None:
+    """Return the primary group and the home directory of a user, if it has an entry."""
+    match = re.search(rf"^[^:\n]+:[^:]*:{uid}:(\d{{1,10}}):[^:]*:([^:]*):", passwd, re.M)
+    return (int(match[1]), match[2]) if match else None
+
+
+def _choose_id(command: str, options: Options, taken: dict[str, int]) -> int:
+    """Return the first free ID. The shadow tools count system accounts down from 999."""
+    system_ids = count(999, -1) if command.endswith("add") else count(100)
+    candidates = system_ids if "system" in options else count(1000)
+    return next(id_ for id_ in candidates if id_ not in taken.values())
+
+
+def _get_new_name(options: Options, taken: dict[str, int]) -> str:
+    if not options.operands:
+        raise ValueError("a name is required")
+    if len(options.operands) > 1:
+        raise NotSimulated("adding a user to another group")
+    if options.operands[0] in taken and "f" not in options:
+        raise ValueError(f"'{options.operands[0]}' already exists")
+    return options.operands[0]
+
+
+def add_group(command: str, script: Script, args: list[str]) -> int:
+    """Run `groupadd` or `addgroup`."""
+    options, groups = ADDGROUP.parse(args), parse_ids(script.files.text(GROUP) or "")
+    name = _get_new_name(options, groups)
+    gid = options.get_number("gid", _choose_id(command, options, groups))
+    if name not in groups:
+        script.files.write(GROUP, f"{name}:x:{gid}:\n", append=True)
+    return 0
+
+
+def add_user(command: str, script: Script, args: list[str]) -> int:
+    """Run `useradd` or `adduser`."""
+    options, files = (USERADD if command == "useradd" else ADDUSER).parse(args), script.files
+    users, groups = (parse_ids(files.text(path) or "") for path in (PASSWD, GROUP))
+    name = _get_new_name(options, users)
+    uid = options.get_number("uid", _choose_id(command, options, users))
+    group, home = options.get("gid", name), options.get("home", f"/home/{name}")
+    gid = int(group) if group.isdecimal() else {**BASE_USERS, **groups}.get(group, uid)
+    if not group.isdecimal() and group not in groups:
+        files.write(GROUP, f"{group}:x:{gid}:\n", append=True)
+    entry = f"{name}:x:{uid}:{gid}::{home}:{options.get('shell', '/bin/sh')}\n"
+    files.write(PASSWD, entry, append=True)
+    has_home = "m" in options if command == "useradd" else "no-create-home" not in options
+    if has_home and not files.is_directory(home):
+        files.make_directory(home)
+        files.change(home, 0o755, (uid, gid))
+    return 0
+
+
+COMMANDS = {
+    **{name: partial(add_user, name) for name in ("useradd", "adduser")},
+    **{name: partial(add_group, name) for name in ("groupadd", "addgroup")},
+}

@@ -24,6 +24,7 @@ from pathlib import Path
 
 from kubelab.playground import practice
 from kubelab.views.core import export, page
+from kubelab.views.terminal_view import view as terminal_view
 from website import course, downloads, frame, later, manual, memory, stories
 from website import front as front_page
 
@@ -143,6 +144,8 @@ def front(site: Path, work: Path) -> None:
 def play(site: Path, work: Path) -> None:
     """Build the playground. It uses the cluster and the scripts of the front page."""
     write_assets(site)
+    shutil.copy(terminal_view.HERE / "line_editor.js", site / "line_editor.mjs")
+    shutil.copy(terminal_view.HERE / "line_editor.css", site)
     tools = work / "tools"
     tools.mkdir(exist_ok=True)
     for name in ("package.json", "tools.js"):

@@ -2,9 +2,6 @@
 export { yaml } from "@codemirror/lang-yaml";
 export { lintGutter, setDiagnostics } from "@codemirror/lint";
 export { EditorState } from "@codemirror/state";
-export { FitAddon } from "@xterm/addon-fit";
-export { Terminal } from "@xterm/xterm";
 export { basicSetup, EditorView } from "codemirror";
 export { syntaxHighlighting } from "@codemirror/language";
 export { classHighlighter } from "@lezer/highlight";
-import "@xterm/xterm/css/xterm.css";

@@ -1,5 +1,4 @@
-// Renders prediction questions (options, confidence and candidate causes) and practice tasks (buttons
-// and a command line) in a notebook.
+// Renders prediction questions (options, confidence and candidate causes) in a notebook.
 // The full state arrives in the trait `whole`, and buttons send {do, id, …}. All logic is in Python.
 
 import { element } from "./element.js";
@@ -102,86 +101,6 @@ function renderQuestion(item, send, serial) {
   );
 }
 
-// Split text into plain strings and <code> elements for the parts in backticks.
-function renderInlineCode(text) {
-  const parts = text.split("`");
-  if (parts.length % 2 === 0) return [text];
-  return parts.map((part, at) => (at % 2 ? element("code", {}, part) : part));
-}
-
-function renderTask(item, send) {
-  const say = (more) => send({ id: item.id, ...more });
-  const root = element(
-    "div",
-    { "data-task": item.id },
-    element("b", {}, item.head),
-    element("p", { class: "klq-text" }, ...renderInlineCode(item.text)),
-  );
-  for (const [letter, text] of item.options) {
-    root.append(
-      element(
-        "button",
-        {
-          class: "klq-event",
-          disabled: item.answered !== "",
-          onclick: () => say({ do: "answer", word: letter }),
-        },
-        `${letter}) ${text}`,
-      ),
-    );
-  }
-  const line = element("textarea", {
-    rows: 1,
-    spellcheck: "false",
-    "aria-label": "Command line",
-    placeholder: "kubectl get pods",
-  });
-  const type = () => {
-    if (line.value.trim()) say({ do: "type", line: line.value });
-  };
-  line.addEventListener("keydown", (event) => {
-    event.stopPropagation();
-    if (event.key === "Enter" && !event.shiftKey) {
-      event.preventDefault();
-      type();
-    }
-  });
-  const screen = element("pre", { class: "klq-screen", tabindex: "0" }, item.lines.join("\n"));
-  root.append(
-    element("div", { class: "klq-line" }, line, element("button", { onclick: type }, "Run")),
-  );
-  if (item.lines.length) root.append(screen);
-  const row = element("div", { class: "klq-sure" });
-  const buttons = [
-    ["check", "Check"],
-    ["hint", "Hint"],
-    ["next", item.last ? "Finish" : "Next"],
-    ["again", "Start over"],
-    ["solution", "Solution"],
-    ["story", "What you did"],
-  ];
-  for (const [what, text] of buttons) {
-    if (item.options.length && ["check", "hint", "solution"].includes(what)) continue;
-    row.append(
-      element(
-        "button",
-        { class: what === "check" ? "klq-main" : "", onclick: () => say({ do: what }) },
-        text,
-      ),
-    );
-  }
-  root.append(
-    row,
-    element(
-      "div",
-      { "aria-live": "polite" },
-      element("p", { class: "klq-text klq-said" }, item.said),
-      element("p", { class: "klq-alert", role: "status" }, item.alert),
-    ),
-  );
-  return root;
-}
-
 function render({ model, el, signal }) {
   const root = element("div", { class: "klq", tabindex: "-1" });
   // Disable JupyterLab's keyboard shortcuts while a question has focus.
@@ -192,9 +111,7 @@ function render({ model, el, signal }) {
   let open = false;
   const draw = () => {
     const whole = model.get("whole");
-    const parts = (whole.questions || []).map((item) =>
-      item.kind === "task" ? renderTask(item, send) : renderQuestion(item, send, serial),
-    );
+    const parts = (whole.questions || []).map((item) => renderQuestion(item, send, serial));
     if (whole.folded) {
       const fold = element(
         "details",
@@ -207,12 +124,7 @@ function render({ model, el, signal }) {
       });
       root.replaceChildren(fold);
     } else {
-      // Keep the focus in the command line across redraws.
-      const typing = root.querySelector("textarea") === document.activeElement;
       root.replaceChildren(...parts);
-      for (const screen of root.querySelectorAll(".klq-screen"))
-        screen.scrollTop = screen.scrollHeight;
-      if (typing) root.querySelector("textarea")?.focus();
     }
   };
   model.on("change:whole", draw);

@@ -13,12 +13,13 @@ from typing import Any
 
 from kubelab.learn.rendering import format_widget_states
 from kubelab.practice.progress import get_progress_store
+from kubelab.views.core.bundling import bundle_module
 from kubelab.views.core.palette import build_theme_css
 from kubelab.views.core.saved_output import WIDGET_MIME_TYPE as WIDGET_MIME_TYPE
 from kubelab.views.core.saved_output import Still, define_widget
+from kubelab.views.terminal_view import view as terminal_view
 
 HERE = Path(__file__).parent
-ELEMENT_IMPORT = 'import { element } from "./element.js";'
 # The open widgets by question, so that rerunning a cell closes its previous widget.
 _SHOWN: dict[str, list[Any]] = {}
 # The same for widgets that stay open however many others follow.
@@ -50,22 +51,25 @@ def find_user_clusters() -> list[Any]:
 @cache
 def load_widget_class(script: str = "page.js") -> Any:
     """Return the widget class for a script, or None if anywidget is not installed."""
-    module, helper, css = (
-        (HERE / name).read_text("utf-8") for name in (script, "element.js", "page.css")
-    )
+    css = (HERE / "page.css").read_text("utf-8")
+    if script == "task.js":
+        css += build_theme_css() + terminal_view.load_stylesheet()
     # Reuse the colors of the views, scoped to questions.
     theme = build_theme_css().replace(".kl", ".klq")
-    return define_widget(module.replace(ELEMENT_IMPORT, helper), theme + css)
+    return define_widget(bundle_module(HERE / script), theme + css)
 
 
 def build_widget_bundle(
-    *questions: Any, folded: bool = False, record: Callable[[], Mapping[str, object]] = dict
+    *questions: Any,
+    folded: bool = False,
+    record: Callable[[], Mapping[str, object]] = dict,
+    script: str = "page.js",
 ) -> dict[str, Any]:
     """Return a MIME bundle with a widget for the questions. It is empty without anywidget.
 
     `record` returns more MIME types to save in the notebook.
     """
-    result = load_widget_class()
+    result = load_widget_class(script)
     if result is None:
         return {}
     widget = result()

@@ -1,23 +1,22 @@
-"""Practice packs in a notebook: a task with a cluster, buttons and a command line.
+"""Practice packs in a notebook: a task with a cluster, buttons and a terminal.
 
     p = practice("cka/refused")       show the task, with Check, Hint and Next buttons
     c = p.cluster                     get its cluster, which works with every view
     p.watch()                         show the timeline when you are done
 
 The packs and checks are the same as for `kubelab practice` in a terminal, where you use the real
-kubectl instead of this command line. Time advances only when the learner does something.
+kubectl instead of the simulated shell. Time advances only when the learner does something.
 Typed commands are saved, and they are replayed when the learner opens the task again.
 """
 
 from __future__ import annotations
 
 import os
-from dataclasses import dataclass, field, replace
+from dataclasses import dataclass, replace
 from typing import Any
 
 from kubelab.learn import page
 from kubelab.practice import attempts, packs
-from kubelab.practice.attempts import TYPING_SECONDS as TYPING_SECONDS
 from kubelab.practice.attempts import Attempt
 from kubelab.practice.items import QUESTION
 from kubelab.practice.rendering import Note, Renderable, is_static, pluralize
@@ -25,8 +24,19 @@ from kubelab.practice.selection import select_items
 from kubelab.practice.session import PracticeSession
 from kubelab.practice.source import PackError
 from kubelab.practice.stage import SetupError
+from kubelab.practice.task_terminal import DISCARD, PREVIEW, SAVE, SESSION_COMMANDS, TaskTerminal
+from kubelab.practice.task_terminal import TYPING_SECONDS as TYPING_SECONDS
+from kubelab.terminal.session import END_OF_INPUT, INTERRUPT
 
-SESSION_COMMANDS = ("task", "check", "hint", "next", "back", "again", "solution", "score", "story")
+# The character that starts the recorded input for each kind of message from the terminal.
+INPUT_PREFIXES = {
+    "line": "",
+    "interrupt": INTERRUPT,
+    "end": END_OF_INPUT,
+    "save": SAVE,
+    "quit": DISCARD,
+    "page": PREVIEW,
+}
 # The most recently started session for each item.
 _SESSIONS: dict[str, Practice] = {}
 
@@ -82,7 +92,7 @@ class OpenTask:
     """What the learner has typed in one task of a session, and the output."""
 
     attempt: Attempt
-    lines: list[str] = field(default_factory=list)
+    terminal: TaskTerminal
     # The number of events and the answer after the last command, to detect changes from Python.
     position: tuple[int, str] = (0, "")
 
@@ -96,6 +106,9 @@ class Practice(Renderable):
         self.said = self.alert = ""
         self._resume = resume and not is_static()
         self._tasks: dict[str, OpenTask] = {}
+        # The reply to the terminal's last message. The count makes equal replies reach the page.
+        self._reply: dict[str, object] = {}
+        self._message_count = 0
         self._open_task()
 
     @property
@@ -107,7 +120,7 @@ class Practice(Renderable):
     @property
     def lines(self) -> list[str]:
         """The commands typed in the current item, and their output."""
-        return self._task.lines
+        return self._task.terminal.screen.splitlines()
 
     @property
     def cluster(self) -> Any:
@@ -135,7 +148,8 @@ class Practice(Renderable):
     def again(self) -> Practice:
         """Restart the current item."""
         self.sitting.again()
-        self.said, self._task.lines, self._task.position = "", [], self._get_position()
+        self._task.terminal = TaskTerminal(self.sitting)
+        self.said, self._task.position = "", self._get_position()
         self._record(
             replace(self._task.attempt, commands=(), claims_solved=False, is_partial=False)
         )
@@ -174,12 +188,14 @@ class Practice(Renderable):
         if is_static():
             return data
         items = [entry.item.id for entry in self.sitting.entries]
-        return data | page.build_widget_bundle(self, record=lambda: attempts.build_output(items))
+        return data | page.build_widget_bundle(
+            self, record=lambda: attempts.build_output(items), script="task.js"
+        )
 
     def get_state(self) -> dict[str, Any]:
         """Return the state that the widget displays."""
         item, sitting = self.sitting.item, self.sitting
-        question = item.kind == QUESTION
+        question, terminal = item.kind == QUESTION, self._task.terminal
         return {
             "kind": "task",
             "id": self.id,
@@ -190,15 +206,26 @@ class Practice(Renderable):
             "last": sitting.at + 1 == len(sitting.entries),
             "said": self.said,
             "lines": self.lines[-200:],
+            "terminal": {
+                "output": terminal.screen,
+                "clear": True,
+                "prompt": terminal.update.prompt,
+                "editor": terminal.update.editor and terminal.update.editor._asdict(),
+                "history": terminal.session.history[-100:],
+                "clock": f"{self.cluster.now:%H:%M:%S}",
+                **self._reply,
+            },
             "alert": self.alert,
         }
 
     def on_command(self, command: dict[str, Any]) -> None:
         """Handle a button click or a typed command."""
-        self.alert = ""
+        self.alert, self._reply = "", {}
         do = str(command.get("do"))
         if do == "type":
             self.run_commands(str(command.get("line", "")))
+        elif do == "terminal":
+            self._handle_terminal(str(command.get("type")), str(command.get("text", "")))
         elif do == "answer":
             self.run_commands(f"answer {command.get('word', '')}")
         elif do in ("next", "again"):
@@ -210,10 +237,29 @@ class Practice(Renderable):
         elif do in SESSION_COMMANDS:
             self.said = getattr(self.sitting if do == "story" else self, do)().plain()
 
+    def _handle_terminal(self, kind: str, text: str) -> None:
+        """Handle a message from `terminal.js`."""
+        terminal = self._task.terminal
+        self._message_count += 1
+        self._reply = {"to": kind, "count": self._message_count}
+        if kind in ("complete", "page"):
+            # These lookups are not recorded, so they must leave no events in the cluster.
+            copy = terminal.session.copy_for(self.cluster, self.cluster.fork())
+            if kind == "complete":
+                self._reply |= copy.complete(text)._asdict()
+                return
+            urls = self._reply["urls"] = copy.list_urls()
+            if not (text := text or next(iter(urls), "")):
+                return
+        terminal.page = None
+        self.run_commands(INPUT_PREFIXES[kind] + ("" if kind == "quit" else text))
+        self._reply["page"] = terminal.page and terminal.page._asdict()
+
     def run_commands(self, text: str) -> None:
         """Run typed commands as a terminal would, and record them and their output."""
-        if text.strip() in SESSION_COMMANDS:
-            self.lines.append(f"$ {text.strip()}")
+        terminal = self._task.terminal
+        if text.strip() in SESSION_COMMANDS and terminal.update.prompt not in (None, "", "> "):
+            terminal.screen += f"{terminal.update.prompt}{text.strip()}\n"
             self.on_command({"do": text.strip()})
             return
         attempt = self._get_attempt()
@@ -226,12 +272,13 @@ class Practice(Renderable):
                 f"Only the first {attempts.MAX_COMMANDS:,} commands of a task are saved. "
                 "Next: press Start over."
             )
+        for word in terminal.requests:
+            self.on_command({"do": word})
 
     def _run(self, text: str) -> None:
-        self.lines.extend(f"$ {line}" for line in text.strip().splitlines())
-        output, reply = attempts.run_command(self.sitting, text)
-        self.lines.extend(output)
-        self.said, self._task.position = reply or self.said, self._get_position()
+        task = self._task
+        task.terminal.enter(text)
+        self.said, task.position = task.terminal.reply or self.said, self._get_position()
 
     # Saving and resuming.
 
@@ -241,7 +288,9 @@ class Practice(Renderable):
         _SESSIONS[item] = self
         if item in self._tasks:
             return
-        task = self._tasks[item] = OpenTask(Attempt(item, seed), position=self._get_position())
+        task = self._tasks[item] = OpenTask(
+            Attempt(item, seed), TaskTerminal(self.sitting), self._get_position()
+        )
         try:
             saved = attempts.load(item, seed)
         except ValueError as error:

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import shutil
-import tempfile
 from base64 import b64decode, b64encode
 from collections.abc import Iterator
 from dataclasses import replace
@@ -111,17 +110,6 @@ def choose_exam(path: str, minutes: int, seed: int, solved: list[str]) -> list[t
     pack, _ = packs.resolve_location(path)
     files = {n: file for n, file in pack.files.items() if f"{path}/{n}" not in CERTIFICATE_TASKS}
     return selection.select_items(replace(pack, files=files), seed, minutes, exam=True)
-
-
-def read_handouts(stage: Stage) -> dict[str, str]:
-    """Return the files that a task gives to the learner, by relative path."""
-    with tempfile.TemporaryDirectory() as folder:
-        stage.hand_out(Path(folder))
-        return {
-            path.relative_to(folder).as_posix(): path.read_text("utf-8", "replace")
-            for path in sorted(Path(folder).rglob("*"))
-            if path.is_file()
-        }
 
 
 def describe(session: PracticeSession) -> dict[str, Any]:

@@ -130,7 +130,7 @@ class Playground(worker.Page):
             if stage.cluster is not self.terminal.cluster:
                 self.terminal.set_cluster(stage.cluster)
             if not stage.has_handed_out:
-                for name, text in practice.read_handouts(stage).items():
+                for name, text in stage.read_handouts().items():
                     self.terminal.write_file(HOME + name, text)
             self.stage = stage
         self.cluster = self.terminal.cluster
@@ -168,6 +168,8 @@ class Playground(worker.Page):
             worker.send_command(worker.SCENES[scene](self.cluster).change(**options), content)
         elif kind == "step":
             self._step_to(*map(int, arguments))
+        elif kind == "skip" and arguments[0] in ("lapse", "skip_heartbeats"):
+            self.cluster.history.inject("clock", arguments[0], *map(int, arguments[1:]))
         elif kind == "rewind":
             self.cluster.rewind(int(arguments[0]))
         else:
@@ -206,12 +208,21 @@ class Playground(worker.Page):
         if len(self.cluster.trace) < before[0]:
             self._log(time, "rewind", len(self.cluster.trace))
             return
-        if len(self.cluster.history.inputs) != inputs:
-            # Step and Run add an input only when they trigger the view's own action.
+        added = self.cluster.history.inputs[inputs:]
+        if all(entry.target == "clock" for entry in added):
+            # Step skips heartbeats while it crosses a long wait.
+            for entry in added:
+                self._log(time, "step", entry.position, entry.now - EPOCH_NS)
+                self._log(time, "skip", entry.verb, *map(str, entry.args))
+        else:
+            # Step and Play add other inputs only when they trigger the view's own action.
             is_mutating = content.get("command") in MUTATING_COMMANDS
             command = content if is_mutating else {"command": "act"}
             self._log(time, "view", self.scene, self._get_view_options(), command)
         if self._get_moment() != before:
+            if self.actions and self.actions[-1][1:] == ["step", *before]:
+                # Play advances several times a second, which would soon fill the link.
+                time = self.actions.pop()[0]
             self._log(time, "step", *self._get_moment())
 
     def _get_view_options(self) -> dict[str, Any]:
@@ -321,7 +332,8 @@ class Playground(worker.Page):
                 "scene": self.scene,
                 "options": self._get_view_options(),
                 "by": view.by,
-                "cursor": list(view.cursor),
+                # JavaScript would round the time, and the event implies it closely enough.
+                "cursor": list(view.cursor._replace(ns=0)),
                 "past": view.is_past,
                 "selection": view.desk.selection,
             }

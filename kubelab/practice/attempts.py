@@ -11,19 +11,16 @@ from collections.abc import Iterable, Mapping
 from dataclasses import asdict, dataclass
 
 from kubelab import storage
-from kubelab.practice import scripts
 from kubelab.practice.items import Pack
 from kubelab.practice.progress import get_progress_store
 from kubelab.practice.progress_entries import set_aside
-from kubelab.practice.session import ACTS, PracticeSession
-from kubelab.practice.source import PackError
+from kubelab.practice.session import PracticeSession
+from kubelab.practice.task_terminal import TaskTerminal
 
 # The type of the notebook output that holds attempts, and the version of its format.
 MIME_TYPE = "application/vnd.kubelab.attempts+json"
 VERSION = 1
 MAX_COMMANDS = 1_000
-# The simulated time that passes each time the learner enters a command.
-TYPING_SECONDS = 2
 
 
 @dataclass(frozen=True)
@@ -61,34 +58,13 @@ class Attempt:
         return cls(item, seed, tuple(commands), *(bool(fields.get(name)) for name in flags))
 
 
-def run_command(session: PracticeSession, text: str) -> tuple[list[str], str]:
-    """Run what the learner typed. Return its output, and the reply to `answer` or `cause`."""
-    try:
-        steps = scripts.parse(text).steps
-    except PackError as error:
-        return [f"error: {error.text}"], ""
-    lines: list[str] = []
-    reply = ""
-    for step in steps:
-        if step.word in ("answer", "cause"):
-            reply = getattr(session, step.word)(step.rest).plain()
-        elif step.word == "kubectl" or step.word in ACTS:
-            done = session.stage.runner.run_typed_command(step)
-            lines += f"{done.out}{done.err}".splitlines()
-        else:
-            allowed = ", ".join(["kubectl", *ACTS])
-            lines.append(f"error: {step.word} is only for pack authors; you can use {allowed}")
-            return lines, reply
-    session.stage.cluster.run(TYPING_SECONDS)
-    return lines, reply
-
-
 def replay(attempt: Attempt, pack: Pack, name: str) -> PracticeSession:
     """Run an attempt on a new cluster of the given task. Raises PackError or SetupError."""
     session = PracticeSession([(pack, name)], attempt.seed)
     session.saves_progress = False
+    terminal = TaskTerminal(session)
     for command in attempt.commands:
-        run_command(session, command)
+        terminal.enter(command)
     return session
 
 

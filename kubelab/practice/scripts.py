@@ -1,4 +1,4 @@
-"""The script language that packs and the learner's shell share.
+"""The restricted script language of packs, which are not trusted.
 
 A script consists of `kubectl` lines in shell syntax, including quotes, line continuations,
 here-documents and `$(kubectl …)`. It can also use `helm`, `ssh NODE 'COMMAND'`, `skip 5m` and

@@ -9,6 +9,7 @@ so objects have realistic ages. With `until`, the setup ends at exactly that tim
 
 from __future__ import annotations
 
+import tempfile
 from contextlib import suppress
 from dataclasses import replace
 from datetime import datetime, timedelta
@@ -152,6 +153,16 @@ class Stage:
         except (ValueError, OSError) as error:
             raise SetupError(f"cannot copy the files of {self.item.id}: {error}") from None
         self.has_handed_out = True
+
+    def read_handouts(self) -> dict[str, str]:
+        """Return the item's files for a simulated terminal, by relative path."""
+        with tempfile.TemporaryDirectory() as folder:
+            self.hand_out(Path(folder))
+            return {
+                path.relative_to(folder).as_posix(): path.read_text("utf-8", "replace")
+                for path in sorted(Path(folder).rglob("*"))
+                if path.is_file()
+            }
 
     def reset(self) -> None:
         """Reset the cluster to its initial state."""

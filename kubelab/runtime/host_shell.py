@@ -41,6 +41,14 @@ IMAGE = "kubelab.dev/kubelab/machine"
 Command = Callable[[Any, list[str]], Any]
 
 
+class HostProcess(Process):
+    """The machine's own process. Its commands are not stored, so a fork does not copy them."""
+
+    @property
+    def commands(self) -> Mapping[str, Command]:  # type: ignore[override]
+        return self.runtime.machine_commands()
+
+
 class HostShellMixin(Component):
     """The part of `Runtime` that provides the node's shell."""
 
@@ -201,7 +209,6 @@ class HostShellMixin(Component):
         container.status = container.status._replace(state=RUNNING, started_ns=self.now)
         container.program = Server()
         runtime = cast("Runtime", self)
-        container.process = Process(runtime, HOST, sandbox, container_config, ("/sbin/init",))
-        container.process.commands = self.machine_commands()
+        container.process = HostProcess(runtime, HOST, sandbox, container_config, ("/sbin/init",))
         container.process.unknown = False
         return container

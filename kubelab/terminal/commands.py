@@ -58,6 +58,12 @@ def report_unavailable(name: str, script: Script, args: list[str]) -> int:
     return 127
 
 
+def report_disabled(name: str, script: Script, args: list[str]) -> int:
+    """Explain why the front end has disabled a command."""
+    script.error(f"kubelab: {name} {get_computer(script).disabled_commands[name]}")
+    return 127
+
+
 def run_stand_in(name: str, script: Script, args: list[str]) -> Any:
     """Run minikube, kind, k3d or docker."""
     from kubelab.terminal import tools
@@ -212,6 +218,8 @@ class CommandTable(Mapping[str, Command]):
     def __getitem__(self, name: str) -> Command:
         if name in self.computer.extra_commands:
             return partial(run_extra_command, name)
+        if name in self.computer.disabled_commands:
+            return partial(report_disabled, name)
         return COMMANDS[name]
 
     def __iter__(self) -> Iterator[str]:

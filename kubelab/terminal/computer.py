@@ -203,6 +203,7 @@ class Computer:
         self.clears_screen = False
         self.history: list[str] = []
         self.extra_commands: dict[str, ExtraCommand] = {}
+        self.disabled_commands: dict[str, str] = {}
 
     def apply_clear(self, text: str) -> str:
         """Clear the screen if a remote program's output says so, and return the text to show."""

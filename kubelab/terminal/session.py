@@ -10,7 +10,7 @@ from __future__ import annotations
 import re
 import textwrap
 from collections import deque
-from collections.abc import Callable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from contextlib import contextmanager
 from pathlib import Path
 from typing import NamedTuple
@@ -150,6 +150,15 @@ class TerminalSession:
         if self._buffer.lines:
             return "> "
         return f"{USER}@{HOSTNAME}:{re.sub(f'^{HOME}(?=/|$)', '~', computer.shell.directory)}$ "
+
+    @property
+    def is_idle(self) -> bool:
+        """Whether the next line starts a command in the terminal's own shell."""
+        return self._computer.shell.paused and not self._buffer.lines
+
+    def disable_commands(self, names: Iterable[str], reason: str) -> None:
+        """Make commands fail with a reason, unless they are among the extra `commands`."""
+        self._computer.disabled_commands.update(dict.fromkeys(names, reason))
 
     # The keyboard.
 
@@ -489,6 +498,20 @@ class TerminalSession:
         self._ends_line = True
         return output
 
+    def type_and_wait(self, text: str) -> None:
+        """Type lines for a front end without a clock, letting time pass until each has run."""
+        for line in _split_lines(text):
+            self.feed(line)
+            self.wait_for_input()
+
+    def wait_for_input(self, timeout: float = 900) -> None:
+        """Let time pass until a line or the editor is needed, within the limits of a script."""
+        with self._use_cluster():
+            self._wait_for_command(timeout)
+            while self._typed and self._is_reading():
+                self._submit(self._typed.popleft())
+                self._wait_for_command(timeout)
+
     def _type_script(self, lines: deque[str], pause_ns: int, timeout: float) -> None:
         computer = self._computer
         while lines and not computer.shell.has_exited:
@@ -518,12 +541,15 @@ class TerminalSession:
             if not is_done():
                 computer.run_to(started_ns + round(seconds * SECOND), is_done)
 
+        def needs_user() -> bool:
+            return computer.editor is not None or self._is_reading()
+
         def must_stop() -> bool:
-            return self._is_reading() or computer.wake_count > last_wake
+            return needs_user() or computer.wake_count > last_wake
 
         run_for(min(timeout, FOLLOW_SECONDS), must_stop)
         run_for(timeout, lambda: must_stop() or self._is_following())
-        if self._is_reading():
+        if needs_user():
             return
         seconds = round((self.elapsed_ns - started_ns) / SECOND)
         if self._is_following():

@@ -47,7 +47,7 @@ def test_work_comes_back_from_the_browser_and_from_the_download(lab, tmp_path):
     page.get_by_role("button", name="Submit").click()
     page.get_by_label("Command line").fill(COMMAND)
     page.get_by_label("Command line").press("Enter")
-    wait_for_text(page, ".klq-screen", "configmap/mine created")
+    wait_for_text(page, ".kt-output", "configmap/mine created")
     with page.expect_download() as download:
         page.get_by_role("button", name="Save my work").click()
     work = work_file.read_work(download.value.path().read_bytes(), "the download")
@@ -64,7 +64,7 @@ def test_work_comes_back_from_the_browser_and_from_the_download(lab, tmp_path):
     page.get_by_role("button", name="Restore this copy").click()
     wait_for_text(page, "[data-work]", "your saved version is lesson.restored.ipynb")
     lab.run_all(page)
-    wait_for_text(page, ".klq-screen", "configmap/mine created")
+    wait_for_text(page, ".kt-output", "configmap/mine created")
     assert page.locator("[data-question] input[value=kubelet]").is_checked()
 
     # This is more than one WebSocket message can hold.

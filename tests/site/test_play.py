@@ -69,8 +69,8 @@ EVIL = "<img src=x onerror=\"document.title='ran'\">"
 
 
 SCREEN = (
-    "[...document.querySelectorAll('.xterm-rows > div')].map(row => "
-    "row.innerText.replaceAll('\\xa0', ' ').trimEnd()).join('\\n')"
+    "[...document.querySelectorAll('.kt-output, .kt-line > .kt-prompt')]"
+    ".map(part => part.textContent).join('')"
 )
 PROMPT = "learner@kubelab:~$"
 VIEW = "#view .kl"

@@ -104,3 +104,31 @@ def test_docker_on_a_minikube_node_acts_on_the_containers_of_pods(c):
     assert (output.status, "not simulated" in output) == (1, True)
     output = c.terminal("docker logs minikube")
     assert (output.status, "the log of its kubelet" in output) == (0, True)
+
+
+def test_kubectl_runs_plugins_from_the_path(c):
+    files = {"/usr/local/bin/kubectl-say-hi": "#!/bin/sh\necho hi $1\n"}
+    assert c.terminal("k say hi you", files=files) == "hi you\n"
+    assert c.terminal("k plugin list").endswith("/usr/local/bin/kubectl-say-hi\n")
+
+
+def test_a_service_keeps_the_requested_address(c):
+    c.terminal("k create service clusterip fixed --tcp=80 --clusterip=10.96.0.77")
+    assert c.get("service/fixed")["spec"]["clusterIP"] == "10.96.0.77"
+
+
+def test_curl_reaches_the_server_in_the_kubeconfig_with_a_token(c):
+    output = c.terminal("""
+        url=$(k config view -o jsonpath='{.clusters[0].cluster.server}')/api/v1/pods
+        curl -sk $url
+        curl -sk -H "Authorization: Bearer $(k create token default)" $url
+    """)
+    assert "system:anonymous" in output and "system:serviceaccount:default:default" in output
+
+
+def test_the_files_have_a_total_size_limit(c):
+    output = c.terminal(
+        "for i in {1..99}; do cp big $i 2> errors; done", files={"big": "x" * 10**6}
+    )
+    assert output.count("No space left on device") == 1
+    assert c.terminal("rm 1 2; cp big copy && ls copy") == "copy\n"

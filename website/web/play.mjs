@@ -212,7 +212,7 @@ async function replaceSession(what, values, name) {
   panel.deadline = Date.now() + (values.minutes ?? 0) * 60_000;
   history.replaceState(null, "", location.pathname + location.search);
   await beginSession(update, name);
-  await send("resize", terminal.screen.cols);
+  await send("resize", terminal.columns);
   clock.set(true);
   terminal.focus();
   return true;
@@ -326,7 +326,7 @@ terminal.enqueue(async () => {
     return;
   }
   terminal.note(WELCOME);
-  await send("resize", terminal.screen.cols);
+  await send("resize", terminal.columns);
   say("Live");
   clock.start();
   const pack = new URLSearchParams(location.search).get("pack");

@@ -1,7 +1,9 @@
-// The page side of the terminal widget. Output is always inserted as text, never as HTML.
+// A terminal for a notebook: the command line, a file editor, a preview and the cluster's clock.
 
-const TICK_MS = 500;
-const MAX_SCREEN_LENGTH = 200000;
+import { LineEditor } from "./line_editor.js";
+
+export const TICK_MS = 500;
+const MESSAGE_TYPES = { feed: "line", interrupt: "interrupt", end_input: "end" };
 const NO_APP = "<p style='font-family:sans-serif'>No app is reachable yet. Expose one first.</p>";
 const LAYOUT = `
 <div class="kt-bar">
@@ -15,14 +17,7 @@ const LAYOUT = `
     <option value="10">10×</option><option value="60">60×</option>
   </select>
 </div>
-<div class="kt-pane kt-screen">
-  <pre class="kt-output" role="log"></pre>
-  <div class="kt-line">
-    <span class="kt-prompt"></span>
-    <textarea class="kt-input" rows="1" aria-label="Command line" spellcheck="false"
-      autocapitalize="off" autocomplete="off"></textarea>
-  </div>
-</div>
+<div class="kt-pane kt-screen"></div>
 <div class="kt-pane kt-editor" hidden>
   <div class="kt-bar">
     <span class="kt-note kt-path"></span>
@@ -40,23 +35,25 @@ const LAYOUT = `
   <iframe class="kt-frame" sandbox="" title="The app's page"></iframe>
 </div>`;
 
-function findCommonPrefix(words) {
-  let prefix = words[0];
-  while (!words.every((word) => word.startsWith(prefix))) prefix = prefix.slice(0, -1);
-  return prefix;
-}
-
-class Terminal {
-  constructor(model, element) {
-    this.model = model;
+export class Terminal {
+  // `post(message)` sends a message to Python (see `TerminalView.handle`), and the reply goes to
+  // `receive`. If the terminal has a clock, call `tick` every TICK_MS.
+  constructor(element, post, { hasClock = true } = {}) {
+    Object.assign(this, { post, hasClock });
     this.root = element.appendChild(document.createElement("div"));
     this.root.className = "kl kt";
     this.root.innerHTML = LAYOUT;
     // Keep JupyterLab's own shortcuts away from the keys that are typed here.
     this.root.dataset.lmSuppressShortcuts = "true";
-    this.input = this.find("input");
-    this.history = [];
-    this.historyIndex = 0;
+    this.lineEditor = new LineEditor(this.find("screen"), {
+      send: (kind, text = "") => this.send(MESSAGE_TYPES[kind], { text }),
+      complete: (text) =>
+        new Promise((resolve) => {
+          this.onCompleted = resolve;
+          this.send("complete", { text });
+        }),
+    });
+    this.find("speed").hidden = !hasClock;
     this.isBusy = false;
     this.isEditing = false;
     // The number of messages without a reply. While a cell runs, ticks must not pile up.
@@ -64,7 +61,6 @@ class Terminal {
     this.find("urls").id = `kt-${Math.random().toString(36).slice(2)}`;
     this.find("address").setAttribute("list", this.find("urls").id);
     this.addListeners();
-    this.send("open");
   }
 
   find(name) {
@@ -73,7 +69,7 @@ class Terminal {
 
   send(type, fields = {}) {
     this.pending += 1;
-    this.model.send({ type, ...fields });
+    this.post({ type, ...fields });
   }
 
   addListeners() {
@@ -86,12 +82,11 @@ class Terminal {
       },
       load: loadPage,
       stop: () => {
-        this.send("interrupt");
-        this.input.focus();
+        this.lineEditor.interrupt();
+        this.lineEditor.focus();
       },
       save: () => this.closeEditor("save"),
       quit: () => this.closeEditor("quit"),
-      screen: () => getSelection().isCollapsed && this.input.focus({ preventScroll: true }),
     };
     for (const [name, action] of Object.entries(clicks)) this.find(name).onclick = action;
     this.find("address").onkeydown = (event) => {
@@ -103,53 +98,7 @@ class Terminal {
         this.closeEditor("save");
       }
     };
-    this.input.oninput = () => this.setLine(this.input.value);
-    this.input.onkeydown = (event) => {
-      if (!event.isComposing && this.handleKey(event)) event.preventDefault();
-    };
     this.root.onkeydown = (event) => event.stopPropagation();
-  }
-
-  /** Act on a key in the command line, and return whether it had a special meaning. */
-  handleKey(event) {
-    const line = this.input.value;
-    const key = `${event.ctrlKey ? "Ctrl-" : ""}${event.shiftKey ? "Shift-" : ""}${event.key}`;
-    const hasSelection = this.input.selectionStart !== this.input.selectionEnd;
-    if (key === "Enter") {
-      if (line.trim() && line !== this.history.at(-1)) this.history.push(line);
-      this.historyIndex = this.history.length;
-      this.setLine("");
-      this.send("line", { text: line });
-    } else if (key === "Ctrl-c" && !hasSelection && getSelection().isCollapsed) {
-      this.setLine("");
-      this.send("interrupt");
-    } else if (key === "Ctrl-d" && !line) {
-      this.send("end");
-    } else if (key === "Ctrl-l") {
-      this.find("output").textContent = "";
-    } else if (key === "Tab" && line.trim()) {
-      // On an empty line, Tab moves the focus as usual, so the keyboard is never trapped.
-      this.send("complete", { text: line.slice(0, this.input.selectionStart) });
-    } else if (key === "ArrowUp" || key === "ArrowDown") {
-      if (line.includes("\n") && line !== this.history[this.historyIndex]) return false;
-      const index = this.historyIndex + (key === "ArrowUp" ? -1 : 1);
-      this.historyIndex = Math.max(0, Math.min(index, this.history.length));
-      this.setLine(this.history[this.historyIndex] ?? "");
-    } else {
-      return false;
-    }
-    return true;
-  }
-
-  setLine(text) {
-    if (this.input.value !== text) this.input.value = text;
-    this.input.style.height = "0";
-    this.input.style.height = `${this.input.scrollHeight}px`;
-    this.scrollToEnd();
-  }
-
-  scrollToEnd() {
-    this.find("screen").scrollTo(0, this.find("screen").scrollHeight);
   }
 
   showPane(name) {
@@ -159,7 +108,7 @@ class Terminal {
     this.find("show-preview").setAttribute("aria-pressed", name === "preview");
     const field = { screen: "input", editor: "text", preview: "address" }[name];
     if (hadFocus) this.find(field).focus({ preventScroll: true });
-    if (name === "screen") this.scrollToEnd();
+    if (name === "screen") this.lineEditor.scrollToEnd();
   }
 
   closeEditor(type) {
@@ -178,41 +127,17 @@ class Terminal {
     this.pending = Math.max(0, this.pending - 1);
     if (reply.to === "open") {
       this.root.style.setProperty("--rows", reply.rows);
-      this.history = reply.history;
-      this.historyIndex = this.history.length;
+      this.lineEditor.history = [...reply.history];
     }
-    this.print(reply.output, reply.clear);
+    this.lineEditor.show(reply);
     this.isBusy = reply.prompt === null && !reply.editor;
-    this.find("prompt").textContent = reply.prompt ?? "";
     this.find("stop").hidden = !this.isBusy;
     this.find("clock").textContent = reply.clock;
-    if (reply.to === "complete") this.complete(reply);
+    if (reply.to === "complete") this.onCompleted?.(reply);
     this.showEditor(reply);
     this.showPage(reply);
     // A command takes a moment to start, which should not have to wait for the next tick.
-    if (reply.to === "line" && this.isBusy) this.send("tick", { seconds: 0.1 });
-  }
-
-  print(text, clear) {
-    if (!text && !clear) return;
-    const [screen, output] = [this.find("screen"), this.find("output")];
-    const wasAtEnd = screen.scrollHeight - screen.scrollTop - screen.clientHeight < 40;
-    if (clear) output.textContent = "";
-    output.append(text);
-    if (output.textContent.length > 2 * MAX_SCREEN_LENGTH) {
-      output.textContent = output.textContent.slice(-MAX_SCREEN_LENGTH);
-    }
-    if (wasAtEnd) this.scrollToEnd();
-  }
-
-  complete({ line, start, candidates }) {
-    if (!candidates?.length || !this.input.value.startsWith(line)) return;
-    const word = findCommonPrefix(candidates);
-    const isFinished = candidates.length === 1 && !word.endsWith("/");
-    const head = [...line].slice(0, start).join("") + word + (isFinished ? " " : "");
-    if (head === line) this.print(`${candidates.slice(0, 200).join("  ")}\n`);
-    this.setLine(head + this.input.value.slice(line.length));
-    this.input.setSelectionRange(head.length, head.length);
+    if (reply.to === "line" && this.isBusy && this.hasClock) this.send("tick", { seconds: 0.1 });
   }
 
   showEditor({ editor, to }) {
@@ -236,16 +161,3 @@ class Terminal {
     this.showPane("preview");
   }
 }
-
-export default {
-  render({ model, el }) {
-    const terminal = new Terminal(model, el);
-    const receive = (reply) => terminal.receive(reply);
-    model.on("msg:custom", receive);
-    const timer = setInterval(() => terminal.tick(), TICK_MS);
-    return () => {
-      clearInterval(timer);
-      model.off("msg:custom", receive);
-    };
-  },
-};

@@ -15,6 +15,7 @@ from typing import Any
 from kubelab.api.clusterlike import ClusterLike
 from kubelab.sim import arguments
 from kubelab.views.core import widget
+from kubelab.views.core.bundling import bundle_module
 from kubelab.views.core.palette import build_theme_css
 from kubelab.views.core.saved_output import Still, define_widget
 
@@ -28,8 +29,12 @@ GREETING = "A simulated bash. Type `help` for the commands.\n"
 @lru_cache(maxsize=1)
 def load_widget_class() -> Any:
     """Return the widget class, or None if anywidget is not installed."""
-    css = build_theme_css() + (HERE / "terminal.css").read_text("utf-8")
-    return define_widget((HERE / "terminal.js").read_text("utf-8"), css)
+    return define_widget(bundle_module(HERE / "widget.js"), build_theme_css() + load_stylesheet())
+
+
+def load_stylesheet() -> str:
+    """Return the styles for a widget that embeds `terminal.js`."""
+    return "".join((HERE / name).read_text("utf-8") for name in ("terminal.css", "line_editor.css"))
 
 
 class TerminalView:

@@ -1,0 +1,72 @@
+// Renders a practice task in a notebook: its text, a terminal and the buttons.
+// The full state arrives in the trait `whole`, and every action sends {do, id, …}.
+
+import { Terminal } from "../views/terminal_view/terminal.js";
+import { element } from "./element.js";
+
+// Split text into plain strings and <code> elements for the parts in backticks.
+function renderInlineCode(text) {
+  const parts = text.split("`");
+  if (parts.length % 2 === 0) return [text];
+  return parts.map((part, at) => (at % 2 ? element("code", {}, part) : part));
+}
+
+function renderText(item, say) {
+  const options = item.options.map(([letter, text]) => {
+    const onclick = () => say({ do: "answer", word: letter });
+    const attributes = { class: "klq-event", disabled: item.answered !== "", onclick };
+    return element("button", attributes, `${letter}) ${text}`);
+  });
+  const text = element("p", { class: "klq-text" }, ...renderInlineCode(item.text));
+  return [element("b", {}, item.head), text, ...options];
+}
+
+function renderButtons(item, say) {
+  const buttons = [
+    ["check", "Check"],
+    ["hint", "Hint"],
+    ["next", item.last ? "Finish" : "Next"],
+    ["again", "Start over"],
+    ["solution", "Solution"],
+    ["story", "What you did"],
+  ];
+  return buttons
+    .filter(([what]) => !item.options.length || !["check", "hint", "solution"].includes(what))
+    .map(([what, text]) => {
+      const onclick = () => say({ do: what });
+      return element("button", { class: what === "check" ? "klq-main" : "", onclick }, text);
+    });
+}
+
+function render({ model, el, signal }) {
+  const getItem = () => model.get("whole").questions[0];
+  const say = (fields) => model.send({ id: getItem().id, ...fields });
+  const [text, screen] = [element("div"), element("div")];
+  const buttons = element("div", { class: "klq-sure" });
+  const said = element("p", { class: "klq-text klq-said" });
+  const alert = element("p", { class: "klq-alert", role: "status" });
+  const messages = element("div", { "aria-live": "polite" }, said, alert);
+  const root = element("div", { class: "klq", tabindex: "-1", "data-task": getItem().id });
+  root.append(text, screen, buttons, messages);
+  // Disable JupyterLab's keyboard shortcuts while the task has focus.
+  root.dataset.lmSuppressShortcuts = "true";
+  el.append(root);
+  const terminal = new Terminal(screen, (message) => say({ do: "terminal", ...message }), {
+    hasClock: false,
+  });
+  const draw = (overrides) => {
+    const item = getItem();
+    text.replaceChildren(...renderText(item, say));
+    buttons.replaceChildren(...renderButtons(item, say));
+    [said.textContent, alert.textContent] = [item.said, item.alert];
+    terminal.receive({ ...item.terminal, ...overrides });
+  };
+  const redraw = () => draw({});
+  model.on("change:whole", redraw);
+  signal?.addEventListener("abort", () => model.off("change:whole", redraw));
+  draw({ to: "open", rows: 14 });
+  // A resumed task starts with a full screen, which has no height until it is on the page.
+  new ResizeObserver(() => terminal.lineEditor.scrollToEnd()).observe(screen);
+}
+
+export default { render };

@@ -164,12 +164,12 @@ class JobTable(processes.ProcessTable):
         return [f"{user:8}" * is_full + f"{pid:>7} {line}" for pid, user, line in cells]
 
     def send_signal(self, script: Script, signal: str, word: str) -> int:
-        return jobs.kill(script, [f"-{signal}", word])
+        return jobs.kill(script, signal, word)
 
 
 def accept_completion_setup(script: Script, args: list[str]) -> int:
     """Run `complete` or one of its zsh counterparts. Completion for kubectl is always on."""
-    Syntax(harmless="o= F= i u U z").parse(args)
+    Syntax(harmless="o= F= W= C= i u U z").parse(args)
     return 0
 
 

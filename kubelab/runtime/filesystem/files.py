@@ -168,7 +168,9 @@ class FileSystem:
             mounts.append(mount._replace(container_path="/", host_path=place, sub_path=""))
         filesystem = FileSystem(self.disk, tuple(mounts), read_only=self.read_only, user=self.user)
         filesystem.own = {
-            p[len(start) - 1 :]: text for p, text in self.own.items() if p.startswith(start)
+            p[len(start) - 1 :]: text
+            for p, text in self.own.items()
+            if p.startswith(start) and p != start
         }
         return filesystem
 

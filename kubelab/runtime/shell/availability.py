@@ -32,7 +32,7 @@ BUSYBOX_COMMANDS = (
 )
 DEBIAN_COMMANDS = (
     "apt-cache chsh dpkg findmnt fmt getent groupadd join ldconfig ldd locale lsblk lscpu lsns "
-    "perl "
+    "base32 csplit mawk numfmt perl pr tput unexpand "
     "useradd userdel usermod"
 )
 # Images that contain many more tools than their base system.

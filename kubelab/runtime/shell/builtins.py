@@ -55,15 +55,17 @@ def read(script: Script, args: list[str]) -> Any:
             script.error("kubelab: read: the timeout of -t is not simulated")
         return control.READ
     text = line.removesuffix(delimiter)[: options.get_number("n", len(line))]
-    text = text if "r" in options else re.sub(r"\\(.)", r"\1", text)
+    # No variable can hold a NUL, so it stands for an escaped space while the line is split.
+    text = text.replace("\0", "")
+    text = text if "r" in options else re.sub(r"\\(.)", lambda at: at[1].replace(" ", "\0"), text)
     blanks = "".join(char for char in script.variable("IFS") if char.isspace())
-    chunks = script.split_at_separators(text.strip(blanks))
+    chunks = [each.replace("\0", " ") for each in script.split_at_separators(text.strip(blanks))]
     names = options.operands
     if "a" in options:
         fields = chunks[::2] if chunks[-1] else chunks[:-1:2]
         script.assign_array(options.get("a"), [(None, field) for field in fields])
     elif not names:
-        script.assign("REPLY", text)
+        script.assign("REPLY", text.replace("\0", " "))
     for place, name in enumerate(names):
         # The last name takes the rest, unless that is only one field and its separator.
         stop = (
@@ -179,9 +181,8 @@ def _find_command(script: Script, name: str) -> tuple[str, str]:
         return "function", name
     if BUILTINS.fullmatch(name):
         return "builtin", name
-    if path := commands.find_file(script, name):
-        return "file", path
-    return ("file", f"/bin/{name}") if commands.has_command(script, name) else ("", "")
+    path = commands.locate_command(script, name)
+    return "file" if path else "", path
 
 
 def command(script: Script, args: list[str]) -> Any:

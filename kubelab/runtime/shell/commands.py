@@ -216,6 +216,12 @@ def find_file(script: Script, word: str) -> str:
     return next((path for path in paths if script.files.is_file(path)), "")
 
 
+def locate_command(script: Script, name: str) -> str:
+    """Return the path of a script or a simulated program, or an empty string."""
+    path = normalize_path(name, "/usr/bin" if script.process.system.gnu else "/bin")
+    return find_file(script, name) or path * has_command(script, name)
+
+
 def _run_script_file(script: Script, argv: list[str]) -> Any:
     """Run a shell script by its path. Return None if the command is not a shell script."""
     word, path = argv[0], find_file(script, argv[0])

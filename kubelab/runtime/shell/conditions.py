@@ -48,6 +48,11 @@ def _is_true(script: Script, operator: str, word: str) -> bool:
         return script.reads_terminal if word == "0" else script.terminal
     files, path = script.files, resolve_path(script, word)
     is_file, is_directory = files.is_file(path), bool(word) and files.is_directory(path)
+    folder, _, name = path.rpartition("/")
+    if not is_file and folder in ("/bin", "/usr/bin") and operator in ("-e", "-f", "-x"):
+        from kubelab.runtime.shell.commands import has_command
+
+        return has_command(script, name)
     if operator in ACCESS_OPERATORS:
         return (is_file or is_directory) and files.can_access(path, ACCESS_OPERATORS[operator])
     if operator in ("-h", "-L"):

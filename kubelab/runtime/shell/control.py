@@ -31,6 +31,10 @@ class AGAIN:
 
 
 FOREVER_SECONDS = 100 * 365 * 86400.0
+SIGNAL_NAMES = {
+    "0": "0", "1": "HUP", "2": "INT", "3": "QUIT", "6": "ABRT", "9": "KILL", "10": "USR1",
+    "11": "SEGV", "12": "USR2", "13": "PIPE", "14": "ALRM", "15": "TERM",
+}  # fmt: skip
 
 
 def parse_seconds(text: str) -> float | None:
@@ -103,8 +107,7 @@ def trap(script: Script, args: list[str]) -> int:
         script.error(f"sh: {problem}")
         return 2
     for name in args[1:]:
-        signal_names = {"0": "EXIT", "15": "TERM", "2": "INT", "3": "QUIT"}
-        signal = signal_names.get(name, name.removeprefix("SIG"))
+        signal = {**SIGNAL_NAMES, "0": "EXIT"}.get(name, name.upper().removeprefix("SIG"))
         if args[0] == "-":
             script.traps.pop(signal, None)
         else:

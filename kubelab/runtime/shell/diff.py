@@ -20,12 +20,42 @@ if TYPE_CHECKING:
 
 # Finding the differences takes quadratic time.
 MAX_LINES = 10_000
+MAX_COMPARISONS = 250_000
 DIFF = Syntax(
     "q|brief s|report-identical-files u U= unified=? N|new-file b|ignore-space-change "
     "w|ignore-all-space i|ignore-case",
     harmless="a|text color=?",
 )
 CMP = Syntax("s|silent|quiet")
+
+
+class _MinimalMatcher(difflib.SequenceMatcher[str]):
+    """Finds the fewest changes, as diff does. For large files, difflib's heuristic is used."""
+
+    def __init__(self, old: list[str], new: list[str]) -> None:
+        super().__init__(None, old, new)
+        self.old, self.new = old, new
+
+    def get_matching_blocks(self) -> list[difflib.Match]:
+        old, new = self.old, self.new
+        if len(old) * len(new) > MAX_COMPARISONS:
+            return super().get_matching_blocks()
+        # The length of the longest common subsequence of old[i:] and new[j:].
+        common = [[0] * (len(new) + 1) for _ in range(len(old) + 1)]
+        for i in reversed(range(len(old))):
+            row, below = common[i : i + 2]
+            for j in reversed(range(len(new))):
+                row[j] = below[j + 1] + 1 if old[i] == new[j] else max(below[j], row[j + 1])
+        blocks, i, j = [], 0, 0
+        while common[i][j]:
+            size = 0
+            while common[i][j] and old[i] == new[j]:
+                i, j, size = i + 1, j + 1, size + 1
+            if size:
+                blocks.append(difflib.Match(i - size, j - size, size))
+            else:
+                i, j = (i + 1, j) if common[i + 1][j] == common[i][j] else (i, j + 1)
+        return [*blocks, difflib.Match(len(old), len(new), 0)]
 
 
 def _read_pair(script: Script, command: str, names: list[str]) -> list[str]:
@@ -68,7 +98,7 @@ def diff(script: Script, args: list[str]) -> Any:
     if "q" in options or max(len(old), len(new)) > MAX_LINES:
         script.write(f"Files {names[0]} and {names[1]} differ\n")
         return 1
-    matcher = difflib.SequenceMatcher(None, keys[0], keys[1])
+    matcher = _MinimalMatcher(keys[0], keys[1])
     if options.has("u", "U", "unified") or not script.process.system.gnu:
         script.write(f"--- {names[0]}\n+++ {names[1]}\n")
         context = options.get_number("unified" if options.get("unified") else "U", 3)
@@ -132,7 +162,9 @@ def cmp(script: Script, args: list[str]) -> Any:
             script.error(f"cmp: EOF on {names[len(texts[1]) < len(texts[0])]}")
         else:
             line = texts[0].count("\n", 0, place) + 1
-            script.write(f"{names[0]} {names[1]} differ: char {place + 1}, line {line}\n")
+            # Containers use the POSIX locale, which requires the word "char".
+            unit = "byte" if script.process.container_id == "terminal" else "char"
+            script.write(f"{names[0]} {names[1]} differ: {unit} {place + 1}, line {line}\n")
     return 1
 
 

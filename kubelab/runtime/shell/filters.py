@@ -177,7 +177,9 @@ def head(script: Script, args: list[str]) -> Any:
             raise NotSimulated(f"printing more than {MAX_DD_BYTES:,} bytes", "Write to a file.")
         script.write(build_contents(count, script.files.text(source) or "\0"))
         return 0
-    if not script.heard and not is_waiting(script, options.operands):
+    # When stdin is a file, head leaves the remaining lines for the next command.
+    leaves_rest = script.reads_file and not (source or options.has("c", "v")) and sign != "-"
+    if not script.heard and not leaves_rest and not is_waiting(script, options.operands):
         return _print_parts(script, "head", options)
     if sign == "-" or "v" in options or len(options.operands) > 1:
         return control.READ
@@ -212,7 +214,7 @@ def wc(script: Script, args: list[str]) -> Any:
         rows.append(("total", totals, sum(row[2] for row in rows)))
     width = 0 if len(letters) == len(rows) == 1 else 9
     if width and rows and script.process.system.gnu:
-        width = len(str(rows[-1][2])) if words else 7
+        width = len(str(rows[-1][2])) if words or script.reads_file else 7
     for name, numbers, _ in rows:
         script.write(" ".join([*(f"{n:{width}}" for n in numbers), *[name] * bool(words)]) + "\n")
     return status

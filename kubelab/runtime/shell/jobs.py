@@ -9,7 +9,7 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING, Any
 
-from kubelab.runtime.shell.control import WAIT
+from kubelab.runtime.shell.control import SIGNAL_NAMES, WAIT
 from kubelab.runtime.shell.instructions import Code, get_literal_words
 from kubelab.runtime.shell.options import Syntax
 from kubelab.runtime.shell.streams import PIPE
@@ -199,37 +199,40 @@ def wait(script: Script, args: list[str]) -> Any:
     return script.ended.get(keys[-1], UNKNOWN) if args else 0
 
 
-def terminate_job(process: Process, number: str) -> bool:
+def terminate_job(process: Process, number: str, status: int = TERMINATED) -> bool:
     """Terminate a job. Return False if no job has this number."""
     job = process.jobs.get(key_of(number))
     if job is None:
         return False
     process.stop_timer(job.key)
-    job.finish(TERMINATED)
+    job.finish(status)
     process.runtime.on_job_advanced(process, job.key)
     return True
 
 
-def kill(script: Script, args: list[str]) -> int:
-    """Run `kill [-SIGNAL] PID…` for the main process or a job. `-0` only checks that it exists."""
-    process, status = script.process, 0
-    names = [word.lstrip("-") for word in args if word.startswith("-")]
-    name = (names or ["TERM"])[0].removeprefix("SIG")
-    if args[:1] == ["-s"] and len(args) > 1:
-        name, args = args[1].removeprefix("SIG"), args[2:]
-    for number in [_resolve_job(script, word) for word in args if not word.startswith("-")]:
-        if name == "0":
-            found = number == "1" or key_of(number) in process.jobs
-        elif number == "1":
-            signal_names = {"9": "KILL", "15": "TERM", "2": "INT", "3": "QUIT"}
-            process.runtime.signal(process.container_id, f"SIG{signal_names.get(name, name)}")
-            found = True
-        else:
-            found = terminate_job(process, number)
-        if not found:
-            script.error(f"sh: can't kill pid {number}: No such process")
-            status = 1
-    return status
+def kill(script: Script, signal: str, word: str) -> int:
+    """Signal the shell, the main process or a job. Signal `0` only checks that it exists."""
+    process, pid = script.process, _resolve_job(script, word)
+    job, is_own = process.jobs.get(key_of(pid)), pid == script.variable("$")
+    status = 128 + next(int(number) for number, name in SIGNAL_NAMES.items() if name == signal)
+    if job is None and pid != "1" and not is_own:
+        script.error(f"sh: can't kill pid {pid}: No such process")
+        return 1
+    if signal == "0":
+        return 0
+    if job is not None and signal in job.traps and signal != "KILL":
+        job.interrupt(job.traps[signal])
+        process.runtime.on_job_advanced(process, job.key)
+    elif job is not None:
+        terminate_job(process, pid, status)
+    elif pid == "1" and process.container_id != "terminal":
+        process.runtime.signal(process.container_id, f"SIG{signal}")
+    elif is_own and signal in script.traps and signal != "KILL":
+        script.caught.append(script.traps[signal])
+    elif is_own and not script.typed:
+        script.leave(status)
+        return status
+    return 0
 
 
-COMMANDS: dict[str, Any] = {"wait": wait, "kill": kill, "fg": fg}
+COMMANDS: dict[str, Any] = {"wait": wait, "fg": fg}

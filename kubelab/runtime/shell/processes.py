@@ -12,6 +12,7 @@ from kubelab.runtime import pid_namespace
 from kubelab.runtime.filesystem import base_images, modes
 from kubelab.runtime.process import Process
 from kubelab.runtime.shell import jobs
+from kubelab.runtime.shell.control import SIGNAL_NAMES
 from kubelab.runtime.shell.options import NotSimulated, Options, Syntax
 from kubelab.runtime.shell.patterns import compile_regex
 
@@ -21,10 +22,6 @@ if TYPE_CHECKING:
 
 MISSING_PROCESS = "no process found"
 PAUSE_UID = 65535
-SIGNAL_NAMES = {
-    "0": "0", "1": "HUP", "2": "INT", "3": "QUIT", "6": "ABRT", "9": "KILL", "10": "USR1",
-    "11": "SEGV", "12": "USR2", "13": "PIPE", "14": "ALRM", "15": "TERM",
-}  # fmt: skip
 # Like BusyBox, ps always lists every process.
 PS = Syntax("o|format= p|pid= no-headers", harmless="a A e f l u w x")
 PS_HEADERS = {"pid": "PID", "user": "USER", "comm": "COMMAND", "args": "COMMAND", "cmd": "CMD"}
@@ -98,7 +95,7 @@ class ProcessTable:
         """Signal a process or a job, and return the exit status."""
         mains = pid_namespace.list_main_processes(script.process)
         if len(mains) == 1 or not word.isdecimal() or int(word) not in mains:
-            return jobs.kill(script, [f"-{signal}", word])
+            return jobs.kill(script, signal, word)
         main = mains[int(word)]
         if main and script.process.config.user[0] not in (0, main.config.user[0]):
             script.error(f"sh: can't kill pid {word}: Operation not permitted")

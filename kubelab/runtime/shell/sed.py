@@ -14,6 +14,7 @@ from kubelab.api.regexp.backtracking import compile_pattern
 from kubelab.runtime.shell import control
 from kubelab.runtime.shell.inputs import is_waiting, read_files, split_lines
 from kubelab.runtime.shell.operands import (
+    is_link,
     resolve_path,
     write_file,
 )
@@ -29,8 +30,9 @@ if TYPE_CHECKING:
 ADDRESS = re.compile(r"[ \t]*(\d+(?:~\d+)?|\+\d+|\$|/|\\.)")
 MAX_JUMPS = 100_000
 SED = Syntax(
-    "e|expression= f|file= n|quiet|silent E|r|regexp-extended i|in-place=? s|separate z|null-data",
-    harmless="u|unbuffered follow-symlinks",
+    "e|expression= f|file= n|quiet|silent E|r|regexp-extended i|in-place=? s|separate z|null-data "
+    "follow-symlinks",
+    harmless="u|unbuffered",
 )
 
 
@@ -389,6 +391,9 @@ def sed(script: Script, args: list[str]) -> Any:
                 write_file(
                     script, suffix.replace("*", name) if "*" in suffix else name + suffix, text
                 )
+            path = resolve_path(script, name)
+            if "i" in options and "follow-symlinks" not in options and is_link(script.files, path):
+                script.files.remove(path)
             write_file(script, name if "i" in options else "/dev/stdout", changed)
             if run.has_quit and run.lines:
                 break

@@ -17,7 +17,7 @@ from kubelab.runtime.filesystem.disk import normalize_path
 from kubelab.runtime.filesystem.files import DEFAULT_UMASK, DiskFull
 from kubelab.runtime.process import Process
 from kubelab.runtime.shell import commands, control, filters, jobs, stress
-from kubelab.runtime.shell.instructions import Code, is_endless_command, relocate
+from kubelab.runtime.shell.instructions import Code, get_literal_words, is_endless_command, relocate
 from kubelab.runtime.shell.lexer import ShellSyntaxError, Word
 from kubelab.runtime.shell.parser import Assignment, compile_command, compile_script
 from kubelab.runtime.shell.steps import InstructionsMixin
@@ -495,7 +495,20 @@ class Script(InstructionsMixin):
         return True
 
     def _redirect(self, redirects: tuple[tuple[str, Word], ...]) -> bool:
-        targets = [(kind, self.expand_text(word)) for kind, word in redirects]
+        targets = []
+        for kind, word in redirects:
+            is_split = self.shell == "bash" and "<<" not in kind
+            names = self.expand_word(word) if is_split else [self.expand_text(word)]
+            if len(names) != 1:
+                self.error(f"sh: {' '.join(names)}: ambiguous redirect")
+                return False
+            targets.append((kind, names[0]))
+        for (kind, word), (_, target) in zip(redirects, targets, strict=True):
+            if self.shell != "bash" or "<<" in kind or (target and " " not in target):
+                continue
+            if len(self.expand_word(word)) != 1:
+                self.error(f"sh: {get_literal_words([word])[0]}: ambiguous redirect")
+                return False
         problem = self.redirect(targets, self.directory, keeps_files="noclobber" in self.options)
         if problem:
             self.error(problem)
@@ -534,6 +547,7 @@ class Script(InstructionsMixin):
     def _complete(self, status: int) -> None:
         """Finish a command, undoing its redirections and temporary variables."""
         self.status = status
+        self.arrays["PIPESTATUS"] = {"0": str(status)}
         self.heard = []
         if self.framed:
             self.framed = False

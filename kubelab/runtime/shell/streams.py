@@ -54,6 +54,8 @@ class RedirectFrame(NamedTuple):
     inputs: int
     others: tuple[tuple[str, OutputRoute], ...] = ()
     source: str = ""
+    # The index of the input that comes from a file, as opposed to a pipe or a here document.
+    file_input: int = -1
 
 
 OUT, ERR, NULL, LOG = (
@@ -175,7 +177,7 @@ class Streams:
         top = self.frames[-1]
         routes = {"1": top.out, "2": top.err, **dict(top.others)}
         stdin: str | None = None
-        source = ""
+        source, file_input = "", top.file_input
         for text, target in redirects:
             match = _REDIRECT.match(text)
             number, operator, duplicates = match.groups() if match else ("", ">", "")
@@ -194,6 +196,8 @@ class Streams:
                     return f"sh: can't open {target}: no such file"
                 if number in ("", "0"):
                     stdin, source = content, target if duplicates else ""
+                    is_file = operator == "<" and not target.startswith("/dev/")
+                    file_input = len(self.inputs) if is_file else -1
                 else:
                     self.descriptors[number] = content
                 continue
@@ -203,6 +207,10 @@ class Streams:
             else:
                 number = "&" if duplicates else number
                 path = normalize_path(target, directory)
+                if target.endswith("/"):
+                    return f"sh: can't create {target}: Is a directory"
+                if target.endswith("/"):
+                    return f"sh: can't create {target}: Is a directory"
                 is_protected = keeps_files and operator == ">" and "|" not in text
                 if is_protected and not path.startswith("/dev/") and self.files.is_file(path):
                     return f"sh: can't create {target}: cannot overwrite existing file"
@@ -211,7 +219,9 @@ class Streams:
                 return f"sh: can't create {target}: {route}"
             routes.update(dict.fromkeys("12" if number == "&" else number or "1", route))
         out, err = routes.pop("1"), routes.pop("2")
-        self.frames.append(RedirectFrame(out, err, len(self.inputs), tuple(routes.items()), source))
+        self.frames.append(
+            RedirectFrame(out, err, len(self.inputs), tuple(routes.items()), source, file_input)
+        )
         if stdin is not None:
             self.inputs.append(stdin)
         return ""
@@ -300,6 +310,12 @@ class Streams:
     def reads_terminal(self) -> bool:
         """Whether stdin currently comes from a terminal."""
         return self.tty and self.reads_client
+
+    @property
+    def reads_file(self) -> bool:
+        """Whether stdin currently comes from a regular file."""
+        holder, place = self._find_stdin()
+        return any(frame.file_input == place for frame in holder.frames)
 
     def peek_input(self) -> str:
         """Return the input that is available now, without consuming it."""

@@ -171,8 +171,7 @@ def which(script: Script, args: list[str]) -> int:
     from kubelab.runtime.shell import commands
 
     paths = [
-        commands.find_file(script, name) or f"/bin/{name}" * commands.has_command(script, name)
-        for name in Syntax(harmless="a").parse(args).operands
+        commands.locate_command(script, name) for name in Syntax(harmless="a").parse(args).operands
     ]
     script.write("".join(f"{path}\n" for path in paths if path))
     return int(not all(paths))

@@ -113,7 +113,8 @@ def declare(script: Script, args: list[str]) -> int:
     if "f" in options or "F" in options:
         names = options.operands or list(script.functions)
         for name in (name for name in names if name in script.functions):
-            script.write(f"{script.functions[name].source if 'f' in options else name}\n")
+            label = name if options.operands else f"declare -f {name}"
+            script.write(f"{script.functions[name].source if 'f' in options else label}\n")
         return int(any(name not in script.functions for name in names))
     if options.operands and "p" not in options:
         return _declare_variables(script, "declare", args, is_local="g" not in options)
@@ -135,7 +136,8 @@ def _format_declaration(script: Script, name: str) -> str:
     if name not in script.arrays:
         return f"declare -{flags or '-'} {name}={quote(script.variable(name))}\n"
     elements = (f"[{shlex.quote(key)}]={quote(text)}" for key, text in script.arrays[name].items())
-    return f"declare -{'a' * ('A' not in flags)}{flags} {name}=({' '.join(elements)})\n"
+    text = " ".join([*elements, ""] if "A" in flags else elements)
+    return f"declare -{'a' * ('A' not in flags)}{flags} {name}=({text})\n"
 
 
 def _declare_variables(script: Script, command: str, args: list[str], *, is_local: bool) -> int:
@@ -181,7 +183,11 @@ def unset(script: Script, args: list[str]) -> int:
     options = Syntax("f v").parse(args)
     for name in options.operands:
         if "r" in script.attributes.get(name, ""):
-            raise ExpansionError(f"unset: {name}: cannot unset: readonly variable")
+            message = f"unset: {name}: cannot unset: readonly variable"
+            if script.shell != "bash":
+                raise ExpansionError(message)
+            script.error(f"sh: {message}")
+            return 1
         if "f" in options or (
             "v" not in options and name in script.functions and script.find_variable(name) is None
         ):

@@ -6,6 +6,8 @@ import json
 import re
 from typing import Any
 
+from kubelab.runtime.shell.jq.values import normalize_number
+
 Node = tuple[Any, ...]
 IDENTITY: Node = ("identity",)
 _BLANKS = re.compile(r"(?:\s|#[^\n]*)*")
@@ -148,7 +150,9 @@ class JqParser:
         if token[0] in ".0123456789":
             return (
                 "literal",
-                int(token) if token.isdecimal() and len(token) < 19 else float(token),
+                int(token)
+                if token.isdecimal() and len(token) < 19
+                else normalize_number(float(token)),
             )
         if token == "-":
             return ("binary", "-", ("literal", 0), self.parse_postfix())

@@ -69,7 +69,7 @@ def test_an_empty_cluster_says_what_to_do(notebook: Notebook) -> None:
 
 
 LEFT = """__import__('json').dumps({
-  "widgets": sum(type(w).__name__ == "Stage" for w in
+  "widgets": sum(isinstance(w, __import__("anywidget").AnyWidget) for w in
                  __import__("ipywidgets").widgets.widget._instances.values()),
   "comms": len(__import__("comm").get_comm_manager().comms),
   "views": sum(len(list(d.views())) for d in __import__(
@@ -97,7 +97,10 @@ def test_a_cell_run_twenty_times_leaves_nothing_behind(notebook: Notebook) -> No
     """Rerunning a cell does not leak views, widgets, comms, listeners or memory."""
     notebook.cell(SMALL)
     cell = notebook.cell("views.cluster(c)")
+    # A browser sometimes keeps an element of a closed view. Make it do so every time.
+    cell.locator(".kl-bar").evaluate("bar => { window.keptToolbar = bar; }")
     before = left_behind(notebook)
+    assert before["widgets"]
     for _ in range(20):
         notebook.page.evaluate("() => jupyterapp.commands.execute('notebook:run-cell')")
     notebook.lab.idle(notebook.page)

@@ -390,7 +390,7 @@ def xargs(script: Script, args: list[str]) -> Any:
     for run in runs:
         if "t" in options:
             code += compile_command(("eval", f"printf '%s\\n' {shlex.quote(shlex.join(run))} >&2"))
-        code += [*compile_command(tuple(run)), ("collect_status", "add")]
+        code += [*compile_command(("command", "--", *run)), ("collect_status", "add")]
     script.splice((*code, ("collect_status", "finish")), "shell")
     return 0
 

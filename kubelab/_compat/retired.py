@@ -5,11 +5,16 @@ They are only reachable under their old names, through the compatibility table.
 
 from __future__ import annotations
 
+import re
 from pathlib import Path
 
 from kubelab.api.objects import Obj, namespace_of
 
 GUID = b"258EAFA5-E914-47DA-95CA-C5AB0DC85B11"
+SSH_MARK = "kubelab-directory "
+SSH_ALIAS = re.compile(r"alias (\w+)=(.+)")
+SSH_STATEFUL_LINE = re.compile(r"(?:export|unset)\s|[A-Za-z_]\w*=\S*$|\w+\(\)")
+SSH_HEREDOC = re.compile(r"(?<!<)<<-?\s*['\"]?(\w+)['\"]?")
 LARGEST_CONTROL_BYTES = 125
 MOSAIC_MAX_ROWS, MOSAIC_MIN_CELL_SIZE = 40, 4.0
 INTERNAL = frozenset((

@@ -2201,8 +2201,10 @@ RENAMED: dict[str, dict[str, str]] = {
         "tell_refused": "warn_about_refusals",
     },
     "kubelab.cli.ssh": {
-        "HERE": "HEREDOC",
-        "KEPT": "STATEFUL_LINE",
+        "ALIAS": "kubelab._compat.retired:SSH_ALIAS",
+        "HERE": "kubelab._compat.retired:SSH_HEREDOC",
+        "KEPT": "kubelab._compat.retired:SSH_STATEFUL_LINE",
+        "MARK": "kubelab._compat.retired:SSH_MARK",
         "add": "add_commands",
         "ask": "run_on_node",
     },
@@ -5597,7 +5599,7 @@ RENAMED: dict[str, dict[str, str]] = {
         "READS": "READING_LISTS",
     },
     "kubelab.nodetools.commands": {
-        "editor": "report_editor_unavailable",
+        "editor": "kubelab.nodetools.login_commands:report_editor_unavailable",
         "no_op": "do_nothing",
         "nothing": "do_nothing",
         "page": "pager",

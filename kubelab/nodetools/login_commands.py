@@ -29,6 +29,11 @@ def edit(name: str, script: Script, args: list[str]) -> int | type[control.AGAIN
     text = str(script.files.text(path) or "")
     if script.process.runtime.ask_client(script, "edit", path, text, name):
         return control.AGAIN
+    return report_editor_unavailable(script, args)
+
+
+def report_editor_unavailable(script: Script, args: list[str]) -> int:
+    """Explain that an editor needs a login."""
     script.error("editors need a terminal; use `kubelab ssh`, which opens files in your own editor")
     return 1
 

@@ -20,6 +20,7 @@ from kubelab.runtime.cri.execution import EXEC_ERROR_PREFIX, ExecutionMixin, res
 from kubelab.runtime.cri.interactive_session import InteractiveSession
 from kubelab.runtime.cri.login_session import LoginSession
 from kubelab.runtime.process import Process
+from kubelab.runtime.programs.generic import GenericProgram
 from kubelab.runtime.shell import availability
 from kubelab.runtime.shell.lexer import ShellSyntaxError
 from kubelab.runtime.shell.program import ShellProgram
@@ -161,6 +162,11 @@ class StreamingMixin(ExecutionMixin):
             return
         self.note(pod=container.pod, container=container.config.name)
         container.process.attached[call_id] = caller
+        if type(container.program) is GenericProgram:
+            # A stand-in prints only its notice, and has done so before any client can attach.
+            notice = container.program.describe(container.process)
+            line_end = "\r\n" if container.config.tty else "\n"
+            self.send(caller, "exec_output", call_id, notice + line_end, "")
 
     def _feed_main_process(
         self, container: Container, process: Process, call_id: int, text: str, end: bool

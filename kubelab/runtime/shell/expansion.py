@@ -238,7 +238,11 @@ class ExpansionMixin(VariablesMixin):
             )
         if operation == "@":
             quoted = shlex.quote(value) if shlex.quote(value) != value else f"'{value}'"
-            return {"Q": quoted, "U": value.upper(), "L": value.lower()}.get(pattern, value)
+            results = {"Q": quoted, "U": value.upper(), "L": value.lower()}
+            if pattern in results:
+                return results[pattern]
+        if pattern or operation == "@":
+            raise ExpansionError(f"kubelab does not simulate ${{{part.text}{operation}{pattern}}}")
         converted = value.upper() if operation[0] == "^" else value.lower()
         return converted if len(operation) == 2 else converted[:1] + value[1:]
 

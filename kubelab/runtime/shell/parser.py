@@ -44,17 +44,21 @@ class Compiler(InstructionWriter):
 
     def script(self) -> None:
         """Compile a whole script."""
-        self.compile_block()
+        self.compile_block(may_be_empty=True)
         if self.at < len(self.tokens):
             raise ShellSyntaxError(f'syntax error: unexpected "{self.peek()}"')
 
-    def compile_block(self) -> None:
+    def compile_block(self, *, may_be_empty: bool = False) -> None:
         """Compile statements up to a closing keyword."""
         self.skip_separators()
+        if self.peek() in _BLOCK_TERMINATORS and not may_be_empty:
+            raise ShellSyntaxError(f'syntax error: unexpected "{self.peek()}"')
         while self.peek() not in ("", *_BLOCK_TERMINATORS, *_CASE_TERMINATORS):
             self.compile_statement()
-            if self.peek() == "(":
-                raise ShellSyntaxError('syntax error: unexpected "("')
+            if self.peek() not in ("", "\n", ";", "&", *_BLOCK_TERMINATORS, *_CASE_TERMINATORS):
+                raise ShellSyntaxError(f'syntax error: unexpected "{self.peek()}"')
+            if self.peek() == "&" and self.is_followed_by(";"):
+                raise ShellSyntaxError('syntax error: unexpected ";"')
             self.skip_separators()
 
     def _skip_newlines(self) -> None:
@@ -271,7 +275,10 @@ class Compiler(InstructionWriter):
             jump = self.emit("match", 0, slot, tuple(patterns))
             if fall_through is not None:
                 self.patch_jump(fall_through)
-            self.compile_block()
+            self.skip_separators()
+            if self.peek() in _CASE_TERMINATORS:
+                self.emit("status", 0)
+            self.compile_block(may_be_empty=True)
             terminator = self.take().text if self.peek() in _CASE_TERMINATORS else ";;"
             fall_through = self.emit("jump", 0) if terminator == ";&" else None
             if terminator == ";;":
@@ -334,7 +341,8 @@ class Compiler(InstructionWriter):
             raise ShellSyntaxError(f'syntax error: unexpected "{unexpected}"')
         if not words:
             # Without a command, the status is that of the last command substitution.
-            self.emit("assign", tuple(assigned), len(self.code) > start)
+            has_substitution = any(step[0] == "captured" for step in self.code[start:])
+            self.emit("assign", tuple(assigned), has_substitution)
         if words or redirects:
             self.emit("run", tuple(words), tuple(redirects), tuple(assigned) if words else ())
         if arrays:
@@ -424,6 +432,11 @@ class Compiler(InstructionWriter):
             self.patch_jump(jump)
             self.emit("captured", slot, part.kind == "file")
             return part._replace(text=slot)
+        if part[:2] == ("variable", "?") and not part.operands:
+            # Store the status now, because a later substitution in the command would replace it.
+            slot = self.create_slot()
+            self.emit("case", slot, (part,))
+            return WordPart("output", slot, part.quoted)
         if part[:2] == ("variable", "LINENO") and not self.prefix.startswith("trap:"):
             return WordPart("text", str(self.line), True)
         if part.subscript:
@@ -440,12 +453,21 @@ class Compiler(InstructionWriter):
         return part._replace(operands=operands)
 
 
+def _expand_tildes(part: WordPart) -> list[WordPart]:
+    """Replace each tilde after a colon with `$HOME`, as in `PATH=$PATH:~/bin`."""
+    if part.kind != "text" or part.quoted:
+        return [part]
+    home, pieces = WordPart("variable", "HOME", True), re.split("(?<=:)(~)(?=[/:]|$)", part.text)
+    return [home if at % 2 else WordPart("text", text) for at, text in enumerate(pieces)]
+
+
 def split_assignment(word: Word) -> Assignment:
     """Split a word at its first unquoted equals sign. Without one, the value is empty."""
     for place, part in enumerate(word):
         if part.kind == "text" and not part.quoted and "=" in part.text:
             before, _, after = part.text.partition("=")
             value = (WordPart("text", after), *word[place + 1 :]) if after else word[place + 1 :]
+            value = tuple(piece for each in value for piece in _expand_tildes(each))
             return Assignment((*word[:place], WordPart("text", before)), value)
     return Assignment(word, ())
 

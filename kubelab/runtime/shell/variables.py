@@ -15,6 +15,14 @@ from kubelab.runtime.shell.streams import MAX_TEXT_LENGTH, OutOfMemory, Streams
 from kubelab.sim.kernel import SECOND
 
 BASH_VERSION = "5.2.37(1)-release"
+_BASH_VARIABLES = {
+    "BASH_VERSION": BASH_VERSION,
+    "BASH_VERSINFO": "5",
+    "OSTYPE": "linux-gnu",
+    "HOSTTYPE": "x86_64",
+}
+# The time at which `$SECONDS` was 0, under a name that no variable can have.
+_SECONDS_ORIGIN = "seconds origin"
 _ELEMENT = re.compile(r"(\w+)\[(.*)\]", re.DOTALL)
 
 
@@ -88,11 +96,12 @@ class VariablesMixin(Streams):
         if name == "RANDOM":
             return str(self.process.runtime.chance.randbelow(1 << 15))
         if name == "SECONDS":
-            return str((self.process.now - self.process.started_ns) // SECOND)
+            origin_ns = int(self.variables.get(_SECONDS_ORIGIN, self.process.started_ns))
+            return str((self.process.now - origin_ns) // SECOND)
         if name in ("UID", "EUID") and self.shell == "bash":
             return str(self.process.config.user[0])
-        if name == "BASH_VERSION" and self.shell == "bash":
-            return BASH_VERSION
+        if name in _BASH_VARIABLES and self.shell == "bash":
+            return _BASH_VARIABLES[name]
         if name == "-":
             letters = {"errexit": "e", "nounset": "u", "xtrace": "x"}
             return "".join(letters.get(option, "") for option in self.options) + "i" * self.typed
@@ -142,6 +151,9 @@ class VariablesMixin(Streams):
                 (element[1], self._resolve_key(*element.groups())) if element else (name, "0")
             )
             self._store_array(name, {**self.get_array(name), key: value})
+            return
+        if name == "SECONDS" and self.shell == "bash" and re.fullmatch("[0-9]{1,9}", value):
+            self.variables[_SECONDS_ORIGIN] = str(self.process.now - int(value) * SECOND)
             return
         self.variables[name] = value
         if "allexport" in self.options:

@@ -95,7 +95,11 @@ def output(script: str, **env: str) -> tuple[list[str], int]:
         ("echo hello | sed 's/l/L/g' | tee /tmp/t; cat /tmp/t", ["heLLo", "heLLo"], 0),
         ("i=0; while true; do i=$((i+1)); { echo $i; } | grep 3 && break; done", ["3"], 0),
         ("echo log > /proc/1/fd/1", ["log"], 0),
-        ("mkdir -p /a/b; mv /a /a/b", ["mv: can't copy '/a' into itself, '/a/b'"], 1),
+        (
+            "mkdir -p /a/b; mv /a /a/b",
+            ["mv: cannot move '/a' to a subdirectory of itself, '/a/b/a'"],
+            1,
+        ),
         ("cat <<", ['sh: syntax error: unexpected "end of file"'], 2),
         (
             "mkdir /a; echo 1 > /a/f; cp -r /a /b; mv /b/f /g; find /a /b; cat /g",
@@ -104,9 +108,9 @@ def output(script: str, **env: str) -> tuple[list[str], int]:
         ),
         ("mkdir -p /a/b/c; find /a -maxdepth 1", ["/a", "/a/b"], 0),
         (
-            "find / -delete",
-            ["kubelab: only the options -name, -type and -maxdepth of find are simulated"],
-            1,
+            "find / -delete -mtime +1",
+            ["kubelab: find: option -mtime is not simulated. Files have no timestamps."],
+            2,
         ),
         (
             "cd /tmp; echo hi > f; tar cf /t.tar f; mkdir /x; tar xf /t.tar -C /x; cat /x/f",

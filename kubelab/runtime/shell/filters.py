@@ -201,6 +201,10 @@ def wc(script: Script, args: list[str]) -> Any:
     if is_waiting(script, words):
         return control.READ
     texts, status = read_files(script, "wc", words)
+    # A directory is reported, but still gets a row.
+    folders = [word for word in words if script.files.is_directory(resolve_path(script, word))]
+    for word in folders:
+        texts.insert(words.index(word), (word, ""))
     letters = [letter for letter in "lwmcL" if letter in options] or list("lwc")
     rows = []
     for name, text in texts:
@@ -214,7 +218,7 @@ def wc(script: Script, args: list[str]) -> Any:
         rows.append(("total", totals, sum(row[2] for row in rows)))
     width = 0 if len(letters) == len(rows) == 1 else 9
     if width and rows and script.process.system.gnu:
-        width = len(str(rows[-1][2])) if words or script.reads_file else 7
+        width = len(str(rows[-1][2])) if (words or script.reads_file) and not folders else 7
     for name, numbers, _ in rows:
         script.write(" ".join([*(f"{n:{width}}" for n in numbers), *[name] * bool(words)]) + "\n")
     return status

@@ -76,6 +76,13 @@ def grep(script: Script, args: list[str]) -> Any:
         words = paths if words else [path.removeprefix("./") for path in paths]
         if not words:
             return 1
+    # Unless it only counts or lists, GNU grep skips the file that it writes to.
+    output = script.frames[-1].out[:2]
+    own = [word for word in words if output == ("file", resolve_path(script, word))]
+    own = own if script.process.system.gnu and not options.has("c", "l", "L", "q") else []
+    for word in own:
+        script.error(f"grep: {word}: input file is also the output")
+    words = ["/dev/null" if word in own else word for word in words]
     with silence_errors(script, "s" in options):
         texts, missing = read_files(script, "grep", words)
     total = 0
@@ -98,7 +105,7 @@ def grep(script: Script, args: list[str]) -> Any:
         elif "c" in options and "l" not in options:
             script.write(f"{prefix}{':' * bool(prefix)}{search.matches}\n")
         total += search.matches
-    return 2 if missing else int(not total)
+    return 2 if missing or own else int(not total)
 
 
 def _compile(patterns: list[str], options: Options, dialect: str) -> BoundedPattern:

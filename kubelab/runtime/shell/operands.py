@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import posixpath
+import re
 from collections.abc import Callable, Iterator, Sequence
 from contextlib import contextmanager
 from dataclasses import dataclass
@@ -51,6 +52,14 @@ def resolve_path(script: Script, word: str) -> str:
     path = normalize_path(word, script.directory)
     if not word or (word.endswith(("/", "/.")) and script.files.is_file(path)):
         return NOWHERE
+    if "/.." in word and (match := re.search(r"/\.\.(?=/|$)/*", word)):
+        # The system enters a directory before it leaves it again, and follows a link on the way.
+        folder = script.files.resolve_links(
+            normalize_path(word[: match.start() + 1], script.directory)
+        )
+        if not script.files.is_directory(folder):
+            return NOWHERE
+        return resolve_path(script, posixpath.join(posixpath.dirname(folder), word[match.end() :]))
     return path
 
 

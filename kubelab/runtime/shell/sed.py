@@ -81,8 +81,7 @@ class _Parser:
         raise ValueError(f"unterminated `{letter}' command")
 
     def translate(self, text: str, delimiter: str, *, ignores_case: bool) -> str:
-        if delimiter == "|" and not self.extended:
-            text = text.replace("\\|", "|")
+        text = re.sub(r"\\(.)", lambda pair: pair[1] if pair[1] == delimiter else pair[0], text)
         regex = translate_regex(text, extended=self.extended) or self.last_regex
         if not regex:
             raise ValueError("no previous regular expression")
@@ -130,7 +129,7 @@ class _Parser:
                 # `$a\` adds nothing but a missing final newline.
                 return command._replace(letter="r")
             text = self.take(r"(?:\\\n?)?((?:\\.|[^\n])*)")
-            return command._replace(text=_unescape(text))
+            return command._replace(text="" if text == "\\" else _unescape(text))
         if letter in (":", "b", "t", "T", "q", "Q"):
             return command._replace(text=self.take(r"[ \t]*([^;}\s]*)"))
         if letter == "r":

@@ -14,7 +14,6 @@ from kubelab.runtime.shell.inputs import is_waiting, read_files, read_lines
 from kubelab.runtime.shell.largefiles import ENDLESS_DEVICES
 from kubelab.runtime.shell.operands import (
     NO_SUCH_FILE,
-    NOWHERE,
     Status,
     exists,
     for_each_operand,
@@ -42,13 +41,14 @@ WRAPPERS = {
 LIMITS = {"n": "1048576", "s": "8192"}
 # How much `yes` writes to a pipe.
 MAX_YES_LENGTH = 1 << 17
+BROKEN_PIPE = 141
 
 
 def _canonicalize(script: Script, word: str, options: Options) -> str:
     """Return a path without links, or an empty string if a required part of it is missing."""
-    path = script.files.resolve_links(resolve_path(script, word))
+    path = script.files.resolve_links(normalize_path(word, script.directory))
     required = "/" if "m" in options else path if "e" in options else posixpath.dirname(path)
-    return path if path != NOWHERE and exists(script.files, required) else ""
+    return path if word and exists(script.files, required) else ""
 
 
 def readlink(script: Script, args: list[str]) -> int:
@@ -87,7 +87,7 @@ def yes(script: Script, args: list[str]) -> Any:
     if script.frames[-1].out.kind == "null":
         return stress.keep_busy(script)
     script.write(line * (MAX_YES_LENGTH // len(line) + 1 if script.is_captured else 1000))
-    return 0
+    return BROKEN_PIPE if script.is_captured else 0
 
 
 def _print_checksums(script: Script, args: list[str], kind: str) -> Any:

@@ -99,11 +99,9 @@ def export(script: Script, args: list[str]) -> int:
 
 def local(script: Script, args: list[str]) -> int:
     """Run `local NAME[=VALUE]…`, which declares variables local to a function."""
-    if (
-        not DECLARE.parse(args).values
-        and not any(call.kind == "function" for call in script.shells)
-        and script.parent is None
-    ):
+    DECLARE.parse(args)
+    # A job does not know whether a function has started it.
+    if script.parent is None and not any(call.kind == "function" for call in script.shells):
         script.error("sh: local: can only be used in a function")
         return 1
     return _declare_variables(script, "local", args, is_local=True)

@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import re
 from collections.abc import Sequence
+from functools import lru_cache
 from typing import NamedTuple
 
 from kubelab.runtime.shell.arithmetic import evaluate_arithmetic
@@ -24,6 +25,15 @@ _BASH_VARIABLES = {
 # The time at which `$SECONDS` was 0, under a name that no variable can have.
 _SECONDS_ORIGIN = "seconds origin"
 _ELEMENT = re.compile(r"(\w+)\[(.*)\]", re.DOTALL)
+
+
+@lru_cache(maxsize=10_000)
+def _find_bucket(key: str) -> int:
+    """Return the bucket of a key in bash's FNV-1 hash table, which sets the order of the keys."""
+    number = 2166136261
+    for byte in key.encode("utf-8", "surrogateescape"):
+        number = (number * 16777619 ^ byte) % 1024
+    return number
 
 
 class ExpansionError(Exception):
@@ -176,6 +186,8 @@ class VariablesMixin(Streams):
     def _store_array(self, name: str, array: dict[str, str]) -> None:
         if "A" not in self.attributes.get(name, ""):
             array = dict(sorted(array.items(), key=lambda item: (len(item[0]), item[0])))
+        else:
+            array = {key: array[key] for key in sorted(array, key=_find_bucket)}
         self.variables.pop(name, None)
         self.arrays[name] = array
 

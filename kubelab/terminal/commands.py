@@ -9,7 +9,7 @@ from functools import partial
 from typing import Any
 
 from kubelab.nodetools import commands as node_commands
-from kubelab.runtime.shell import commands, control, jobs, nodecommands, processes
+from kubelab.runtime.shell import builtins, commands, control, jobs, nodecommands, processes
 from kubelab.runtime.shell.options import Syntax
 from kubelab.runtime.shell.shell import Script
 from kubelab.terminal import editor, kubectl, preview, ssh
@@ -167,12 +167,6 @@ class JobTable(processes.ProcessTable):
         return jobs.kill(script, signal, word)
 
 
-def accept_completion_setup(script: Script, args: list[str]) -> int:
-    """Run `complete` or one of its zsh counterparts. Completion for kubectl is always on."""
-    Syntax(harmless="o= F= W= C= i u U z").parse(args)
-    return 0
-
-
 def _get_command_line(job: Script) -> str:
     return re.sub(r"^k ", "kubectl ", " ".join(job.foreground) or job.source)
 
@@ -193,7 +187,9 @@ COMMANDS: dict[str, Command] = {
     **dict.fromkeys(editor.NAMES, editor.edit),
     **dict.fromkeys(("open", "xdg-open", "firefox", "chrome"), open_url),
     **{name: node_commands.COMMANDS[name] for name in ("less", "more", "openssl")},
-    **dict.fromkeys(("complete", "compdef", "compinit", "autoload"), accept_completion_setup),
+    **dict.fromkeys(
+        ("complete", "compdef", "compinit", "autoload"), builtins.accept_completion_setup
+    ),
     "kubectl": kubectl.kubectl,
     "k": kubectl.kubectl,
     "kustomize": kustomize,

@@ -248,6 +248,12 @@ def disown(script: Script, args: list[str]) -> int:
     return 0
 
 
+def accept_completion_setup(script: Script, args: list[str]) -> int:
+    """Run `complete` or one of its zsh counterparts. Completion for kubectl is always on."""
+    Syntax(harmless="o= F= W= C= i u U z").parse(args)
+    return 0
+
+
 COMMANDS: dict[str, Any] = {
     "read": read,
     "mapfile": mapfile,

@@ -56,6 +56,7 @@ SYSCTL = Syntax("a|all n|values q|quiet e|ignore p|load system", harmless="w|wri
 PACKAGE_MANAGER = Syntax(
     harmless="y|yes|assume-yes|assumeyes q|quiet f|fix-broken fix-missing no-install-recommends "
     "no-install-suggests allow-unauthenticated allow-downgrades allow-releaseinfo-change force-yes "
+    "allow-change-held-packages only-upgrade "
     "reinstall purge auto-remove o|option= t|virtual= no-cache U|update|update-cache u|upgrade "
     "no-progress X|repository= allow-untrusted nogpgcheck nodocs setopt= enablerepo= allowerasing"
 )

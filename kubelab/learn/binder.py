@@ -2,12 +2,13 @@
 
 from __future__ import annotations
 
-from IPython import get_ipython
-from IPython.core.interactiveshell import ExecutionInfo, ExecutionResult
-from IPython.display import display
+from typing import TYPE_CHECKING
 
 from kubelab.learn.work import WorkReport
 from kubelab.practice.rendering import is_static
+
+if TYPE_CHECKING:
+    from IPython.core.interactiveshell import ExecutionInfo, ExecutionResult
 
 NOTICE = WorkReport(
     "This Binder session is temporary.",
@@ -19,6 +20,9 @@ NOTICE = WorkReport(
 
 def show_notice() -> None:
     """Display the notice in the running cell, and again whenever that cell is rerun."""
+    from IPython import get_ipython
+    from IPython.display import display
+
     shell = get_ipython()
     if shell is None or getattr(shell, "kernel", None) is None or is_static():
         return
@@ -30,11 +34,11 @@ def show_notice() -> None:
 
     def on_cell_start(info: ExecutionInfo) -> None:
         if _identify_cell(info) in first_cell:
-            display(NOTICE)
+            display(NOTICE)  # type: ignore[no-untyped-call]
 
     shell.events.register("post_run_cell", on_cell_end)
     shell.events.register("pre_run_cell", on_cell_start)
-    display(NOTICE)
+    display(NOTICE)  # type: ignore[no-untyped-call]
 
 
 def _identify_cell(info: ExecutionInfo) -> str | None:

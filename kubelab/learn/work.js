@@ -21,6 +21,8 @@ function request(model, message, buffers = []) {
     };
     model.on("msg:custom", onReply);
     model.send({ ...message, id }, undefined, buffers);
+  }).catch(() => {
+    throw new Error("The kernel has stopped. Start it and run this cell again.");
   });
 }
 
@@ -88,7 +90,7 @@ function keepCopy(model, el, signal, showProblem) {
     if (signal.aborted || context?.isDisposed) return;
     updateCopy(model).then(
       () => showProblem(""),
-      (error) => showProblem(`This browser could not keep a full copy. ${error.message}`),
+      (error) => showProblem(`This browser could not update its copy completely. ${error.message}`),
     );
   };
   const schedule = () => {
@@ -135,18 +137,22 @@ function render({ model, el }) {
   const offers = element("div");
 
   // Binder may have ended the session already, in which case the browser's copy is all that is left.
-  const offerOwnCopy = async () => {
+  const offerOwnCopy = async (reason) => {
     const copy = await useCopies((store) => store.get(launch)).catch(() => null);
     if (!controls.disabled) return;
-    status.textContent = "Waiting for the kernel, which is busy or has stopped. ";
+    status.textContent = `${reason} `;
     const onclick = () => download(copy.file, fileName);
     if (copy) status.append(element("button", { onclick }, "Download this browser's copy"));
   };
   const perform = async (action) => {
     controls.disabled = true;
     status.textContent = "Working…";
-    const timer = setTimeout(offerOwnCopy, SLOW_REPLY_MS);
-    status.textContent = await action().catch((error) => `That did not work: ${error.message}`);
+    const timer = setTimeout(offerOwnCopy, SLOW_REPLY_MS, "Waiting for the kernel…");
+    try {
+      status.textContent = await action();
+    } catch (error) {
+      await offerOwnCopy(`That did not work. ${error.message}`);
+    }
     clearTimeout(timer);
     controls.disabled = false;
     drawOffers();

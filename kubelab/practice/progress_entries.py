@@ -28,7 +28,7 @@ def clean_entry(entry: Entry) -> Entry:
     """Return a copy of an entry without the fields that have the wrong type."""
     fields = {k: v for k, v in entry.items() if isinstance(v, FIELD_TYPES.get(k, object))}
     # Attempts are added to their table and replaced in it, but never changed themselves.
-    return fields | {"attempts": dict(fields["attempts"])} if "attempts" in fields else fields
+    return fields | {"attempts": dict(entry["attempts"])} if "attempts" in fields else fields
 
 
 def merge(base: Entry, mine: Entry, theirs: Entry) -> Entry:

@@ -58,6 +58,11 @@ def test_work_comes_back_from_the_browser_and_from_the_download(lab, tmp_path):
         if "2 items" in page.evaluate(COPIES):
             break
         page.wait_for_timeout(POLL_MS)
+    page.evaluate("() => jupyterapp.shell.currentWidget.context.sessionContext.shutdown()")
+    page.get_by_role("button", name="Save my work").click()
+    with page.expect_download() as download:
+        page.get_by_role("button", name="Download this browser's copy").click()
+    assert work_file.read_work(download.value.path().read_bytes(), "").entries == work.entries
     page.close()
 
     page = launch(lab, "tuesday")

@@ -91,7 +91,7 @@ def mktemp(script: Script, args: list[str]) -> int:
     """Run `mktemp [TEMPLATE]`."""
     options, files = MKTEMP.parse(args), script.files
     template = (options.operands or ["tmp." + "X" * (10 if script.process.system.gnu else 6)])[0]
-    head, marks, tail = template.rpartition("XXX")
+    head, marks, tail = template.rpartition("X" * 3)
     if not marks:
         raise ValueError(f"too few X's in template '{template}'")
     prefix, alphabet = head.rstrip("X"), string.ascii_letters + string.digits

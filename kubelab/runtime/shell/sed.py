@@ -10,7 +10,7 @@ from collections import deque
 from functools import partial
 from typing import TYPE_CHECKING, Any, NamedTuple
 
-from kubelab.api.regexp.backtracking import compile_pattern
+from kubelab.api.regexp.backtracking import BoundedPattern, compile_pattern
 from kubelab.runtime.shell import control
 from kubelab.runtime.shell.inputs import is_waiting, read_files, split_lines
 from kubelab.runtime.shell.operands import (
@@ -55,8 +55,6 @@ class SedCommand(NamedTuple):
 class _Parser:
     def __init__(self, script: str, *, extended: bool) -> None:
         self.rest, self.extended = script, extended
-        # An empty regular expression stands for the previous one.
-        self.last_regex = ""
 
     def take(self, pattern: str) -> str:
         """Consume text that matches a pattern, and return it or its group."""
@@ -82,12 +80,9 @@ class _Parser:
 
     def translate(self, text: str, delimiter: str, *, ignores_case: bool) -> str:
         text = re.sub(r"\\(.)", lambda pair: pair[1] if pair[1] == delimiter else pair[0], text)
-        regex = translate_regex(text, extended=self.extended) or self.last_regex
-        if not regex:
-            raise ValueError("no previous regular expression")
-        self.last_regex = f"(?i:{regex})" if ignores_case else regex
-        compile_pattern(self.last_regex)
-        return self.last_regex
+        regex = translate_regex(text, extended=self.extended)
+        compile_pattern(regex)
+        return f"(?i:{regex})" if ignores_case and regex else regex
 
     def parse_address(self) -> str:
         match = ADDRESS.match(self.rest)
@@ -204,13 +199,20 @@ class _SedRun:
         self.open = {at: 0 for at, command in enumerate(commands) if command.first == "0"}
         self.lines: deque[str] = deque()
         self.out: list[str] = []
-        self.space = self.hold = ""
+        self.space = self.hold = self.last_regex = ""
         self.number = self.jumps = self.status = 0
         self.is_complete = self.has_quit = self.has_replaced = self.has_appended = False
 
+    def _compile(self, regex: str) -> BoundedPattern:
+        """Compile a regular expression. An empty one stands for the last one that was used."""
+        self.last_regex = regex or self.last_regex
+        if not self.last_regex:
+            raise ValueError("no previous regular expression")
+        return compile_posix(self.last_regex)
+
     def _matches(self, address: str) -> bool:
         if address.startswith("/"):
-            return compile_pattern(address[1:], re.DOTALL).search(self.space) is not None
+            return self._compile(address[1:]).search(self.space) is not None
         if address == "$":
             return self.is_complete and not self.lines
         first, _, step = address.partition("~")
@@ -331,7 +333,7 @@ class _SedRun:
             is_wanted = count >= wanted if "g" in command.flags else count == wanted
             return _expand_replacement(command.text, match) if is_wanted else match[0]
 
-        changed = compile_posix(command.pattern).sub(replace_match, line)
+        changed = self._compile(command.pattern).sub(replace_match, line)
         if count >= wanted:
             self.has_replaced = True
             self.out += [changed] * ("p" in command.flags)

@@ -54,7 +54,7 @@ def write_assets(site: Path) -> None:
             and not source.name.startswith("manual-")
         ):
             shutil.copy(source, site)
-    write(site / "view.mjs", page.load_module() + page.load_player())
+    write(site / "view.mjs", page.load_player())
     hidden = ",".join(
         f'[data-recorded] .kl button[aria-label="{name}"]' for name in export.HIDDEN_BUTTONS
     )

@@ -355,4 +355,5 @@ KIND = Kind(
     draw,
     describe_frame,
     steps.build_step_filter,
+    has_chapters=False,
 )

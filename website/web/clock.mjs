@@ -5,7 +5,20 @@ const MAX_TICK_SECONDS = 1;
 // The cluster's history grows while it runs, so an unattended page pauses after this long.
 const IDLE_MS = 30 * 60_000;
 // These view commands examine one moment, so they pause the clock.
-const STEPPING = ["step", "back", "first", "mine", "scrub", "jump", "act", "rewind"];
+const STEPPING = [
+  "step",
+  "back",
+  "first",
+  "mine",
+  "scrub",
+  "jump",
+  "act",
+  "rewind",
+  "tick",
+  "chapter",
+  "zoom",
+  "replay",
+];
 
 export class Clock {
   // `advance` receives the real seconds that have passed. `onChange` is called on pause and resume.

@@ -148,4 +148,5 @@ KIND = Kind(
     before=get_in_transit_frame,
     at=find_node_at,
     related=get_related_view,
+    summarizes=True,
 )

@@ -137,4 +137,5 @@ KIND = Kind(
     lands_ns=LANDS_NS,
     alike=are_alike,
     at=find_clicked_node,
+    summarizes=True,
 )

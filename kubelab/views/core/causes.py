@@ -12,7 +12,7 @@ from kubelab.api.clusterlike import ClusterLike
 from kubelab.controllers.narration import ACTORS
 from kubelab.controllers.narrator import format_controller_subject
 from kubelab.sim import templates
-from kubelab.views.core.cursor import Cursor
+from kubelab.views.core.cursor import Cursor, get_time_ns
 from kubelab.views.core.decisions import describe_action, is_decision, is_user_action
 from kubelab.views.core.fonts import clip_text
 from kubelab.views.core.palette import get_actor, get_label
@@ -68,8 +68,7 @@ def format_clock(cluster: ClusterLike, cursor: Cursor) -> str:
     trace = cluster.trace
     if not len(trace) or not cursor.event:
         return "t+00:00.000"
-    at = cursor.focus if 0 < cursor.focus == cursor.event else cursor.event
-    return format_elapsed(trace[at - 1].ns - trace[0].ns)
+    return format_elapsed(get_time_ns(trace, cursor) - trace[0].ns)
 
 
 def format_elapsed(ns: int) -> str:

@@ -9,15 +9,18 @@ from __future__ import annotations
 from collections.abc import Callable
 from typing import TYPE_CHECKING, Any
 
-from kubelab.views.core import actions, images
+from kubelab.views.core import actions, by_chapter, images
 from kubelab.views.core.arguments import Misuse
+from kubelab.views.core.cursor import STATE
+from kubelab.views.core.kind import BY_CHAPTER
 
 if TYPE_CHECKING:
     from kubelab.views.core.widget import LiveView
 
 Content = dict[str, Any]
 
-MOVES = ("step", "back", "first", "mine", "now", "settle", "act", "pin", "rewind")
+MAX_TICK_SECONDS = 10
+MOVES = ("step", "replay", "first", "mine", "now", "settle", "act", "pin", "rewind")
 
 
 def handle_command(live: LiveView, content: Content) -> None:
@@ -32,6 +35,33 @@ def handle_command(live: LiveView, content: Content) -> None:
             f"the page sent the command {command!r}, which this version of kubelab does not know; "
             "reload the page and run the cell again"
         )
+
+
+def _on_back(live: LiveView, content: Content) -> None:
+    """Step back. A summary does not show the latest step, so that step comes first."""
+    view, cursor = live.view, live.view.cursor
+    is_hidden = cursor.shows == STATE and view.by != BY_CHAPTER
+    if is_hidden and cursor.focus and view.moment(cursor.focus) < cursor.event:
+        view.scrub(cursor.focus)
+    else:
+        view.back()
+
+
+def _on_tick(live: LiveView, content: Content) -> None:
+    live.view.tick(min(max(float(content["seconds"]), 0), MAX_TICK_SECONDS))
+
+
+def _on_chapter(live: LiveView, content: Content) -> None:
+    live.view.go_to_chapter(int(content["index"]))
+
+
+def _on_zoom(live: LiveView, content: Content) -> None:
+    """Open the current chapter into its steps, or return from them to the chapters."""
+    view = live.view
+    view.climb(view.step_size if view.by == BY_CHAPTER else BY_CHAPTER)
+    chapters, index = by_chapter.locate(view)
+    if index < len(chapters) and view.cursor.shows != STATE:
+        view.go_to_chapter(index)
 
 
 def _on_run(live: LiveView, content: Content) -> None:
@@ -170,6 +200,10 @@ def _on_story(live: LiveView, content: Content) -> None:
 
 
 COMMANDS: dict[str, Callable[[LiveView, Content], None]] = {
+    "back": _on_back,
+    "tick": _on_tick,
+    "chapter": _on_chapter,
+    "zoom": _on_zoom,
     "run": _on_run,
     "until": _on_until,
     "jump": _on_jump,

@@ -10,11 +10,14 @@ from __future__ import annotations
 from bisect import bisect_left, bisect_right, insort
 from collections.abc import Callable, Iterator
 from contextlib import nullcontext
-from typing import Any, NamedTuple
+from typing import TYPE_CHECKING, Any, NamedTuple
 
 from kubelab.sim.gc_pause import pause_gc
 from kubelab.sim.kernel import Event
 from kubelab.sim.trace import Trace
+
+if TYPE_CHECKING:
+    from kubelab.views.core.chapters.stages import Stages
 
 # The maximum number of past events that a view scans. A longer history would take too long.
 MAX_SCANNED_EVENTS = 200_000
@@ -65,6 +68,7 @@ class Stops:
         self.marks: list[int] = []
         # The effects of each stop, cached here by `landing.py`.
         self.landings: dict[int, Any] = {}
+        self.stages: dict[int, Stages] = {}
         self.seen = 0
         self.newest: Event | None = None
 
@@ -74,6 +78,7 @@ class Stops:
         if self.seen > size or (self.seen and trace[self.seen - 1] != self.newest):
             self.ids, self.actors, self.marks, self.seen, self.begins = [], [], [], 0, 0
             self.landings.clear()
+            self.stages.clear()
             self.matters = self.make()
         if size - self.seen > MAX_SCANNED_EVENTS:
             self.seen = self.begins = size - MAX_SCANNED_EVENTS
@@ -81,6 +86,7 @@ class Stops:
             count = bisect_right(self.ids, trace.begins)
             del self.ids[:count], self.actors[:count]
             self.landings.clear()
+            self.stages.clear()
         del self.marks[: bisect_left(self.marks, trace.begins)]
         matters = self.matters
         with pause_gc() if size - self.seen > GC_PAUSE_THRESHOLD else nullcontext():

@@ -16,6 +16,8 @@ from kubelab.sim.kernel import Event
 from kubelab.views.core.cursor import Index
 
 if TYPE_CHECKING:
+    from kubelab.views.core.chapters.chapter import Position
+    from kubelab.views.core.chapters.story import Story
     from kubelab.views.core.view import View
 
 _DESKS: weakref.WeakKeyDictionary[Any, Desk] = weakref.WeakKeyDictionary()
@@ -37,6 +39,10 @@ class Desk:
         self.warned = False
         # Event indexes by name. Each is built by the first view that needs it.
         self.indexes: dict[str, Index] = {}
+        # The stories that were shown most recently, by their first event.
+        self.stories: dict[int, Story] = {}
+        # The length of the trace when Step last found a chapter, and the furthest position shown.
+        self.frontier: tuple[int, Position] = -1, (0, 0, 0)
         # Views in panels next to the notebook. This list is what keeps them alive.
         self.docked: list[View] = []
         self._views: list[weakref.ref[View]] = []

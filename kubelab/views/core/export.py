@@ -15,10 +15,12 @@ from pathlib import Path
 from typing import Any
 
 from kubelab import storage
+from kubelab.views.core import by_chapter
 from kubelab.views.core import page as files
 from kubelab.views.core.arguments import Misuse
 from kubelab.views.core.desk import lock_of
 from kubelab.views.core.header import choose_marks
+from kubelab.views.core.kind import BY_CHAPTER
 from kubelab.views.core.picture import WIDTH, Picture, diff_pieces
 from kubelab.views.core.view import View
 
@@ -61,6 +63,8 @@ def iter_states(view: View, steps: int) -> Iterator[dict[str, Any]]:
                 for stop in view.stops.ids[-steps:]
                 for part in range(view.parts(stop) if view.by == "message" else 1)
             ]
+            if view.by == BY_CHAPTER:
+                places = [by_chapter.get_cursor(view, one) for one in by_chapter.locate(view)[0]]
             for cursor in places[-steps:] or [before]:
                 view.cursor = cursor
                 yield view.state() | {"before": view.before_step()}
@@ -95,7 +99,7 @@ def export_page(view: View, path: str | Path | None = None, *, steps: int = DEFA
         f'<!DOCTYPE html>\n<html lang="en"><head><meta charset="utf-8"><title>{title}</title>'
         f'<meta name="viewport" content="width=device-width"><style>{css}</style></head><body>'
         f'<div id="view"></div><script type="application/json" id="record">{data}</script>'
-        f'<script type="module">{files.load_module()}{files.load_player()}</script>'
+        f'<script type="module">{files.load_player()}</script>'
         "</body></html>\n"
     )
     return _write_if_requested(text, path)
@@ -154,6 +158,9 @@ def record_states(states: list[dict[str, Any]], by: str) -> list[list[Any]]:
             "tabs": None,
             "searching": False,
             "hint": "",
+            "summary": False,
+            # Other recordings begin in the middle of a story, so they get a slider.
+            "chapters": state["head"]["chapters"] if by == BY_CHAPTER else None,
             "walk": {
                 "count": len(states),
                 "at": place,

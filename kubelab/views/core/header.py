@@ -4,7 +4,8 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING, Any
 
-from kubelab.views.core import causes
+from kubelab.views.core import causes, headline
+from kubelab.views.core.cursor import STATE, STEP
 from kubelab.views.core.facts import describe_selection
 from kubelab.views.core.kind import SWEEP, get_detail_levels
 from kubelab.views.core.palette import get_actor
@@ -37,11 +38,18 @@ def build_header(view: View, frame: dict[str, Any], words: Words) -> dict[str, A
         "parts": view.parts(cursor.focus),
         "position": stops.count_stops_until(cursor.focus),
         "stops": len(stops.ids),
-        "walk": build_progress_bar(view),
+        "walk": None if kind.has_chapters else build_progress_bar(view),
+        "chapters": headline.build_strip(view) if kind.has_chapters else None,
+        "summary": cursor.shows == STATE,
+        "is_step": cursor.shows == STEP,
+        "between_steps": view.is_between_steps,
         "by": view.by,
         "rungs": list(get_detail_levels(kind)),
         "between": max(between, 0),
-        "sentence": describe_step(view, words),
+        # The dashboard's explanation of a selected item takes precedence over the summary.
+        "sentence": describe_step(view, words)
+        if cursor.shows == STEP or frame.get("explains")
+        else headline.describe_moment(view),
         "alt": words.alt,
         "crumbs": causes.build_breadcrumbs(cluster, cursor.focus),
         "chain": causes.describe_causes(cluster, cursor.focus),
@@ -78,7 +86,8 @@ def describe_step(view: View, words: Words) -> dict[str, str]:
     description = causes.describe_event(view.cluster, view.cursor.focus, words.sentence)
     if words.actor:
         description |= {"actor": words.actor, "who": words.who}
-    return {**description, "why": f"{description['why']} {words.why}".strip()}
+    age = headline.describe_age(view) if view.kind.stages else ""
+    return {**description, "why": " ".join(filter(None, (description["why"], words.why, age)))}
 
 
 def build_progress_bar(view: View) -> dict[str, Any]:

@@ -10,16 +10,37 @@ from __future__ import annotations
 from typing import Any
 
 from kubelab.api.clusterlike import ClusterLike
-from kubelab.sim.kernel import SECOND
+from kubelab.sim.kernel import SECOND, VERB, World
+from kubelab.sim.time_skip import is_degraded
 
 # How long to run an idle cluster, and how long to continue after a timer that may change something.
 QUIET_NS, AFTER_TIMER_NS = 60 * SECOND, SECOND
 # The Raft timers. In a healthy cluster, they only keep the current leader in place.
 RAFT_TIMERS = ("heartbeat_timeout", "election_timeout")
+# The timers with which a component keeps trying to reach another.
+POLLS = ("elect", "dial", "reconnect", "recall")
+
+
+def has_work_before(world: World, ns: int) -> bool:
+    """Check whether anything but periodic timers and polling is due before a time."""
+    due = world.get_next_foreground_time()
+    if due is None or due >= ns:
+        return False
+    return not hasattr(world, "work") or any(
+        time < ns and verb not in POLLS and seq not in world.cancelled
+        for time, seq, _, _, verb, *_ in world.work
+    )
+
+
+def is_disturbed(world: World) -> bool:
+    """Check whether a component is failing or reconnecting, which others may soon notice."""
+    if not hasattr(world, "work"):
+        return False
+    return is_degraded(world) or any(entry[VERB] in POLLS for entry in world.work)
 
 
 def is_settled(cluster: ClusterLike) -> bool:
-    """Check whether only periodic timers are due soon. Later work is left to `settle` and Run."""
+    """Check whether only periodic timers are due soon. Later work is left to `search.py`."""
     busy = cluster.world.get_next_foreground_time()
     return busy is None or busy > cluster.world.now + QUIET_NS
 

@@ -16,10 +16,12 @@ from typing import Any
 from kubelab import storage
 from kubelab.views.core import diagram
 from kubelab.views.core.arguments import Misuse, require_one_of
+from kubelab.views.core.chapters.story import SAME_STORY_NS
 from kubelab.views.core.decisions import is_user_action
 from kubelab.views.core.desk import lock_of
 from kubelab.views.core.export import iter_states
 from kubelab.views.core.fonts import wrap_text
+from kubelab.views.core.kind import BY_CHAPTER
 from kubelab.views.core.palette import DARK, LIGHT, get_color_var
 from kubelab.views.core.picture import LINES, Picture, Piece, draw_text
 from kubelab.views.core.shapes import draw_disc
@@ -29,8 +31,6 @@ THEMES = {"light": LIGHT, "dark": DARK}
 MARGIN = 10
 MAX_STEPS = 200
 MAX_SCALE = 8
-# A chain of the user's actions within this time, such as several kubectl commands, is one story.
-SAME_STORY_NS = 100_000_000
 
 
 def save_frame(
@@ -186,6 +186,8 @@ def _record(view: View, steps: int | None, caption: bool) -> list[Picture]:
 
 def _count_story_steps(view: View) -> int:
     """Count the steps since the user's last action. If there is none, count all of them."""
+    if view.by == BY_CHAPTER:
+        return MAX_STEPS
     trace, stops = view.cluster.trace, view.stops.ids[-MAX_STEPS:]
     begin = None
     for number in range(len(trace), stops[0] - 1, -1) if stops else ():

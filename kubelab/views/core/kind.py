@@ -20,6 +20,7 @@ from kubelab.views.core.picture import WIDTH, Picture
 from kubelab.views.core.words import Words
 
 if TYPE_CHECKING:
+    from kubelab.views.core.chapters.stages import Stages
     from kubelab.views.core.quiz import Quiz
     from kubelab.views.core.sweep import Sweep
     from kubelab.views.core.view import View
@@ -27,6 +28,7 @@ if TYPE_CHECKING:
 DETAIL_LEVELS = ("message", "decision", "outcome")
 # An extra level above the others, which compares outcomes while one parameter varies.
 SWEEP = "sweep"
+BY_CHAPTER = "chapter"
 
 # A function that reports which side of a line drawn across the picture a point is on.
 Side = Callable[[float, float], bool]
@@ -75,6 +77,10 @@ class Kind:
     conclusion: Callable[[Any, Cursor], int] | None = None
     # Whether the view always opens on a summary of the present, for which `frame` gets no focus.
     summarizes: bool = False
+    # A picture with its own time axis has a slider instead of the chapter strip.
+    has_chapters: bool = True
+    # Assigns a stop to the view's own chapters. By default, the view tells the cluster's story.
+    stages: Callable[[Any, Event, dict[str, Any]], Stages] | None = None
     # Returns how many simulated seconds Play covers per second, for a frame. Play then does not
     # pause at each step, so the picture should show what is in flight at the cursor's time.
     pace: Callable[[dict[str, Any]], float] | None = None
@@ -87,4 +93,5 @@ def draw_frame(kind: Kind, frame: dict[str, Any], width: float = WIDTH) -> Pictu
 
 def get_detail_levels(kind: Kind) -> tuple[str, ...]:
     """Return the levels of detail that a type of view supports."""
-    return (*DETAIL_LEVELS, SWEEP) if kind.sweep is not None else DETAIL_LEVELS
+    levels = (*DETAIL_LEVELS, BY_CHAPTER) if kind.has_chapters else DETAIL_LEVELS
+    return (*levels, SWEEP) if kind.sweep is not None else levels

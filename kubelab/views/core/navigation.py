@@ -10,15 +10,16 @@ from collections.abc import Callable
 from typing import Any, TypeVar
 
 from kubelab.sim.kernel import SECOND
-from kubelab.views.core import idle
+from kubelab.views.core import by_chapter, idle, search
 from kubelab.views.core.arguments import Misuse, require_integer
-from kubelab.views.core.cursor import MAX_SCANNED_EVENTS, Cursor, Stops
+from kubelab.views.core.cursor import MAX_SCANNED_EVENTS, STATE, STEP, Cursor, Stops
 from kubelab.views.core.decisions import is_direct_etcd_write, is_user_action
 from kubelab.views.core.desk import Desk, lock_of
 from kubelab.views.core.idle import QUIET_NS
-from kubelab.views.core.kind import SWEEP, Kind
+from kubelab.views.core.kind import BY_CHAPTER, SWEEP, Kind
 from kubelab.views.core.landing import DecisionEffects
 from kubelab.views.core.quiz import CHOOSE, QuizSession
+from kubelab.views.core.search import Search
 
 # The maximum number of events for one press of Step, and between two updates of the page. The
 # limits keep a large cluster responsive.
@@ -47,6 +48,11 @@ class Navigation:
     patience: int = MAX_STEP_EVENTS
     searched: int = 0
     search_began: int = 0
+    # A search across waits that is under way, where it began, and whether that was an ending.
+    search: Search | None = None
+    search_from: tuple[Cursor, bool] = Cursor(0, 0), False
+    # Whether Play has only moved the clock.
+    is_between_steps: bool = False
     # The event shown and the length of the trace when the last Step ran one stop ahead.
     ahead: tuple[int, int] = (0, 0)
     # Whether a single Step reached this moment, in which case its messages are animated.
@@ -105,6 +111,43 @@ class Navigation:
             >>> result = views.cluster(c).mine()
         """
         return self._move(Navigation._mine)
+
+    def replay(self: W) -> W:
+        """Go to the beginning of the current story, so that you can step through it again.
+
+        Returns:
+            This view.
+
+        Example:
+            >>> result = views.architecture(c, by="chapter").replay().step()
+        """
+        return self._move(Navigation._replay)
+
+    def open_chapter(self: W, index: int) -> W:
+        """Go to the first step of a chapter. From there, `step` moves through its decisions.
+
+        Args:
+            index: The position of the chapter in `chapters`.
+
+        Returns:
+            This view.
+
+        Raises:
+            ValueError: There is no such chapter.
+
+        Example:
+            >>> result = views.architecture(c, by="chapter").open_chapter(0)
+        """
+        self.go_to_chapter(index)
+        index = by_chapter.locate(self)[1]
+        if self.by == BY_CHAPTER:
+            self.by = self.step_size
+            self.go_to_chapter(index)
+        return self
+
+    def go_to_chapter(self: W, index: int) -> W:
+        """Go to a chapter without changing the size of a step."""
+        return self._move(by_chapter.go_to_chapter, 1, require_integer(index))
 
     def now(self: W) -> W:
         """Return to the present.
@@ -183,43 +226,51 @@ class Navigation:
     def _move(self: W, how: Callable[..., None], times: int = 1, *args: Any) -> W:
         with lock_of(self.cluster):
             self.alert, self.fresh = "", False
-            if how is not Navigation._step:
-                self.searched = 0
+            if how is not Navigation._step or self.cursor.event != len(self.cluster.trace):
+                self.searched, self.search = 0, None
             self._catch_up()
+            self.is_between_steps = False
             for _ in range(require_integer(times)):
                 how(self, *args)
                 self.walked = True
-            if not self.pinned:
-                at_end = self.is_present
-                self.desk.event = None if at_end else self.cursor.event
-                self.desk.size = len(self.cluster.trace)
+            self._share_position()
             if self.game is not None and how is not Navigation._step:
                 # The quiz reads the picture, which depends on the desk, so update the desk first.
                 self.game.begin(self)  # type: ignore[arg-type]
             self.desk.on_view_moved(self)  # type: ignore[arg-type]
         return self
 
+    def _share_position(self) -> None:
+        if not self.pinned:
+            self.desk.event = None if self.is_present else self.cursor.event
+            self.desk.size = len(self.cluster.trace)
+
     def _step(self) -> None:
         game = self.game
         if game is not None and game.is_open():
             self.alert = CHOOSE
             return
-        self._forward()
-        if game is not None:
+        if self.by == BY_CHAPTER:
+            by_chapter.step_forward(self)
+        else:
+            self.take_step()
+        if game is not None and not self.searched:
             game.on_step(self)  # type: ignore[arg-type]
 
-    def _forward(self) -> None:
+    def take_step(self) -> None:
+        """Go to the next stop, or to the next part of this one."""
         focus, part = self.cursor.focus, self.cursor.part
-        if self.by == "message" and focus and part + 1 < self.parts(focus):
+        if self.step_size == "message" and focus and part + 1 < self.parts(focus):
             self.cursor = self.cursor._replace(part=part + 1)
             self.fresh = True
             return
         stops = self.stops
-        stop = stops.next(self._find_last_shown())
+        stop = stops.next(self.find_last_shown())
         if stop is not None:
             self._arrive(stop)
             return
-        stops.mark(self.cursor.event)
+        if not self.searched:
+            stops.mark(self.cursor.event)
         if self.kind.action is not None and not (stops.ids and self.walked):
             # Run the view's action, because the user wants to follow a new one rather than old
             # history.
@@ -231,7 +282,9 @@ class Navigation:
                 self.alert = CHOOSE_RUN if self.by == SWEEP else self._explain_no_result(0)
             return
         start_ns = self.search_began if self.searched else self.cluster.world.now
-        stop = self._advance()
+        stop = None if self.search else self._advance()
+        if not stop and (self.search or not self.searched):
+            stop = self._cross_waits()
         if stop:
             self.searched = 0
             self._arrive(stop)
@@ -243,17 +296,50 @@ class Navigation:
         self.alert = self._explain_no_result(self.cluster.world.now - start_ns)
         # If nothing more will happen, replay the animation of the last step.
         self.fresh = self._is_idle()
+        if self.cursor.shows == STATE and self.kind.summarizes:
+            self.fresh = False
         if self.kind.conclusion and (last := self.kind.conclusion(self.cluster, self.cursor)):
             self.cursor = Cursor(self.cursor.event, last, 0, last - 1)
+
+    def _cross_waits(self) -> int | None:
+        """Look for the next stop beyond the timers that are pending."""
+        if self.kind.action is not None or not search.can_run_ahead(self.cluster):
+            return None
+        size = len(self.cluster.trace)
+        self.search = self.search or search.cross_waits(self.cluster, lambda: self.stops.next(size))
+        self.continue_search()
+        if stop := self.stops.next(size):
+            self.search = None
+        return stop
+
+    def continue_search(self) -> bool:
+        """Return whether `search` has finished. If not, the page shows progress and steps again."""
+        size = len(self.cluster.trace)
+        for _ in self.search or ():
+            if MAX_STEP_EVENTS > self.patience <= len(self.cluster.trace) - size:
+                self.searched += self.patience
+                self._now()
+                return False
+        self.searched, self.search = 0, None
+        return True
+
+    def look_ahead(self) -> bool:
+        """Check whether another stop follows within a second, advancing the cluster to find out."""
+        shown = self.find_last_shown()
+        limit = self.cluster.trace[shown - 1].ns + SECOND
+        while not self.stops.next(shown) and idle.has_work_before(self.cluster.world, limit):
+            if not self.cluster.step(1):
+                break
+        return self.stops.next(shown) is not None
 
     def _explain_no_result(self, passed_ns: int) -> str:
         """Return the message to show when Step finds no relevant event."""
         if getattr(self.cluster, "followed", False):
             return "This view is following a real cluster, and shows new changes as they happen."
-        if passed_ns and not self._is_idle():
+        if passed_ns > 2 * QUIET_NS or (passed_ns and not self._is_idle()):
             return (
                 f"This view found nothing to show in the next {passed_ns / SECOND:.1f} s. "
-                "Press Step or Run to keep going."
+                "Press Step or Play to keep going."
             )
         action = self.kind.action
         remedy = f"Press {action[0]} again." if action else "Press Back for earlier steps."
@@ -338,7 +424,7 @@ class Navigation:
         return landing
 
     def _waits_for_effects(self) -> bool:
-        return bool(self.kind.lands_ns) and self.by != "message"
+        return bool(self.kind.lands_ns) and self.step_size != "message"
 
     def moment(self, stop: int) -> int:
         """Return the event at which a stop's step ends, after its requests have arrived."""
@@ -372,7 +458,7 @@ class Navigation:
     def _shows_routine_events(self) -> bool:
         """Check whether this view also stops at routine events."""
         routine = self.kind.routine
-        by = "outcome" if self.by == SWEEP else self.by
+        by = self.step_size
         return routine is not None and routine(self.cluster, by, self.options)
 
     def _back(self) -> None:
@@ -391,10 +477,12 @@ class Navigation:
 
     def before(self) -> Cursor | None:
         """Return the cursor that Back would move to, or None at the first stop."""
+        if self.by == BY_CHAPTER:
+            return by_chapter.find_previous_cursor(self)
         focus, part = self.cursor.focus, self.cursor.part
-        if self.by == "message" and focus and part > 0:
+        if self.step_size == "message" and focus and part > 0:
             return self.cursor._replace(part=part - 1)
-        stops, until = self.stops, self._find_last_shown()
+        stops, until = self.stops, self.find_last_shown()
         previous = stops.previous(self.cursor.event)
         while (
             previous is not None
@@ -412,7 +500,7 @@ class Navigation:
             else self.get_cursor_at(previous)
         )
 
-    def _find_last_shown(self) -> int:
+    def find_last_shown(self) -> int:
         """Return the event up to which all stops have been shown.
 
         Later stops can still lie before the end of the current step.
@@ -432,7 +520,15 @@ class Navigation:
         """Return the cursor for an event, focused on the last stop at or before it."""
         focus = self.stops.find_last_stop(event)
         since, last_stop = self._find_previous_step(focus)
-        return Cursor(event, focus, self.parts(focus) - 1, min(since, event), last_stop)
+        shows = STATE if self._is_past_step(event, focus) else STEP
+        return Cursor(event, focus, self.parts(focus) - 1, min(since, event), last_stop, shows)
+
+    def _is_past_step(self, event: int, focus: int) -> bool:
+        """Check whether drawing a stop over the state after an event would mix two moments."""
+        kind, trace = self.kind, self.cluster.trace
+        if event == focus or kind.stages or not kind.has_chapters:
+            return False
+        return kind.summarizes or (focus > 0 and trace[event - 1].ns - trace[focus - 1].ns > SECOND)
 
     def _find_previous_step(self, focus: int) -> tuple[int, int]:
         """Return the moment before a stop's step, and the stop that was shown at that moment."""
@@ -440,6 +536,12 @@ class Navigation:
             return self.cluster.trace.begins, 0
         last = self.stops.find_last_stop(focus - 1)
         return (self.moment(last), last) if last else (focus - 1, 0)
+
+    def _replay(self) -> None:
+        if by_chapter.list_chapters(self):
+            by_chapter.go_to_chapter(self, 0)
+        else:
+            self._mine()
 
     def _first(self) -> None:
         stop = self.stops.next(0)
@@ -518,7 +620,7 @@ class Navigation:
     def _move_to_stop(self, event: int, *, fresh: bool = False) -> None:
         """Move to a stop: to its first part when stepping forward, and otherwise to its last."""
         self.cursor = self.get_cursor_at_stop(event)
-        if fresh and self.cursor.focus == event and self.by == "message":
+        if fresh and self.cursor.focus == event and self.step_size == "message":
             self.cursor = self.cursor._replace(part=0)
 
     def follow(self, event: int | None) -> None:
@@ -526,6 +628,8 @@ class Navigation:
         size = len(self.cluster.trace)
         event = size if event is None or event > size else event
         self.cursor = self.get_cursor_at(max(event, self.cluster.trace.begins))
+        if event == size and self.cursor.shows == STATE:
+            self.cursor = self.cursor._replace(ns=self.cluster.world.now)
 
     def beside(self, mover: Navigation) -> None:
         """Show the moment to which another view of the cluster has just moved."""
@@ -537,7 +641,10 @@ class Navigation:
         else:
             self.follow(self.desk.event)
         focus = mover.cursor.focus
-        if focus and self.stops.find_last_stop(focus) == focus:
+        if mover.cursor.shows != STEP and self.kind.has_chapters and not self.kind.stages:
+            if mover.by == BY_CHAPTER or mover.is_between_steps:
+                self.cursor = self.cursor._replace(shows=mover.cursor.shows, ns=mover.cursor.ns)
+        elif focus and self.stops.find_last_stop(focus) == focus:
             # If both views stop at this event, describe it in both, even if later decisions exist.
             there = self.get_cursor_at_stop(focus)
             self.cursor = there if there.event == mover.cursor.event else self.cursor
@@ -551,6 +658,13 @@ class Navigation:
             self.desk.event is None and not self.pinned and not self.is_present
         ):
             self.follow(None)
+        elif (
+            self.cursor.ns
+            and self.cursor.event == size
+            and not (self.pinned or self.is_between_steps)
+        ):
+            # The clock can advance without any event.
+            self.cursor = self.cursor._replace(ns=self.cluster.world.now)
         begins, cursor = self.cluster.trace.begins, self.cursor
         if cursor.since < begins or 0 < (cursor.told or cursor.focus) <= begins:
             # A served cluster has discarded the step that the view was showing.
@@ -559,14 +673,21 @@ class Navigation:
             self.desk.since = max(self.desk.since, begins)
 
     @property
+    def step_size(self) -> str:
+        """The level of detail of the view's stops. Chapters and sweeps are built on top of one."""
+        if self.by == BY_CHAPTER:
+            return "message" if self.kind.stages else "decision"
+        return "outcome" if self.by == SWEEP else self.by
+
+    @property
     def stops(self) -> Stops:
         """The up-to-date stops for the current level of detail."""
-        stops = self._stops.get(self.by)
+        stops = self._stops.get(self.step_size)
         if stops is None:
             kind, options = self.kind, self.options
-            by = "outcome" if self.by == SWEEP else self.by
+            by = self.step_size
             stops = Stops(lambda: kind.matters(self.cluster, by, options))
-            self._stops[self.by] = stops
+            self._stops[by] = stops
         stops.update(self.cluster.trace)
         return stops
 

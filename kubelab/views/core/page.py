@@ -1,8 +1,4 @@
-"""Load the JavaScript and CSS of the views.
-
-A notebook loads the module from a blob, where relative imports do not work, so the files are
-concatenated here in dependency order.
-"""
+"""Load the JavaScript and CSS of the views."""
 
 from __future__ import annotations
 
@@ -11,22 +7,22 @@ from functools import lru_cache
 from pathlib import Path
 from zlib import crc32
 
+from kubelab.views.core.bundling import bundle_module
 from kubelab.views.core.palette import build_theme_css
 
 HERE = Path(__file__).parent
-MODULE = ("pieces.js", "panels.js", "view.js")
 
 
 @lru_cache(maxsize=1)
 def load_module() -> str:
     """Return the ES module that all views use."""
-    return "\n".join((HERE / name).read_text("utf-8") for name in MODULE)
+    return bundle_module(HERE / "web" / "view.js")
 
 
 @lru_cache(maxsize=1)
 def load_player() -> str:
-    """Return the script that stands in for the kernel in an exported page."""
-    return (HERE / "player.js").read_text("utf-8")
+    """Return the views' module together with the player, which stands in for the kernel."""
+    return bundle_module(HERE / "web" / "player.js")
 
 
 def build_loader(module: str = "") -> str:

@@ -11,11 +11,19 @@ from typing import Any
 
 from kubelab.api.clusterlike import ClusterLike
 from kubelab.sim.public import PublicApi
-from kubelab.views.core import causes, header, still
+from kubelab.views.core import by_chapter, causes, header, headline, playback, still
 from kubelab.views.core.arguments import Misuse, require_cluster, require_integer
-from kubelab.views.core.cursor import Cursor
+from kubelab.views.core.chapters.chapter import Chapters
+from kubelab.views.core.cursor import CHAPTER, STATE, STEP, Cursor, get_time_ns
 from kubelab.views.core.desk import get_desk, lock_of
-from kubelab.views.core.kind import DETAIL_LEVELS, SWEEP, Kind, draw_frame, get_detail_levels
+from kubelab.views.core.kind import (
+    BY_CHAPTER,
+    DETAIL_LEVELS,
+    SWEEP,
+    Kind,
+    draw_frame,
+    get_detail_levels,
+)
 from kubelab.views.core.navigation import Navigation
 from kubelab.views.core.picture import WIDTH, Picture, find_changed_keys, find_removed_labels
 from kubelab.views.core.quiz import NEXT_ACTOR_QUIZ, QuizSession
@@ -44,20 +52,25 @@ class View(Navigation, PublicApi):
         "beside",
         "by",
         "climb",
+        "continue_search",
         "cursor",
         "descend",
         "desk",
+        "find_last_shown",
         "follow",
         "fresh",
         "game",
         "get_cursor_at",
         "get_cursor_at_stop",
+        "go_to_chapter",
         "guess",
+        "is_between_steps",
         "is_past",
         "is_present",
         "is_stale",
         "kind",
         "live",
+        "look_ahead",
         "moment",
         "options",
         "origin",
@@ -69,9 +82,14 @@ class View(Navigation, PublicApi):
         "projector",
         "refresh",
         "scrub",
+        "search",
+        "search_from",
         "state",
+        "step_size",
         "stops",
         "tables",
+        "take_step",
+        "tick",
         "told",
         "twin",
         "use",
@@ -155,7 +173,7 @@ class View(Navigation, PublicApi):
 
     def climb(self, by: str) -> View:
         """Change the level of detail to `message`, `decision`, `outcome` or, if supported,
-        `sweep`.
+        `chapter` or `sweep`.
         """
         check_detail_level(self.kind, by)
         self.by = by
@@ -289,6 +307,41 @@ class View(Navigation, PublicApi):
         self.follow(self.desk.event)
         return self
 
+    def tick(self, seconds: float) -> View:
+        """Play for a number of real seconds at normal speed, or until the next step."""
+        with lock_of(self.cluster):
+            self._catch_up()
+            if self.searched or not playback.play_for(self, seconds):
+                return self.step()
+            self.alert, self.fresh = "", False
+            self._share_position()
+            self.desk.on_view_moved(self)
+        return self
+
+    @property
+    def chapters(self) -> Chapters:
+        """The chapters of the current story so far, as a list that displays as a table.
+
+        A story is everything that follows one of your actions. Each chapter has a `title`, a short
+        `label`, a `kind`, and the IDs of its first and last events, `start` and `end`.
+
+        Example:
+            >>> _ = c.kubectl("scale deployment web --replicas=5")
+            >>> views.architecture(c, by="chapter").step(2).chapters[-1].title
+            '3 new pods of web are created'
+        """
+        with lock_of(self.cluster):
+            self._catch_up()
+            chapters = Chapters(by_chapter.locate(self)[0])
+            for index, chapter in enumerate(chapters if self.kind.stages else ()):
+                title = self._describe_step(by_chapter.get_cursor(self, chapter))
+                chapters[index] = chapter._replace(title=title.removesuffix("."))
+            return chapters
+
+    def _describe_step(self, cursor: Cursor) -> str:
+        words = self.kind.words(self.kind.frame(self.cluster, cursor, self.options))
+        return causes.describe_event(self.cluster, cursor.focus, words.sentence)["text"]
+
     # Rendering.
 
     @property
@@ -303,7 +356,20 @@ class View(Navigation, PublicApi):
             self._catch_up()
             if self.by == SWEEP and self.kind.sweep is not None:
                 return self._compute_sweep()
-            return self.kind.frame(self.cluster, self.cursor, self.options)
+            cursor = self.cursor
+            if self.kind.summarizes and not self._shows_messages():
+                cursor = cursor._replace(focus=0, since=cursor.event, told=0)
+            frame = self.kind.frame(self.cluster, cursor, self.options)
+            if (wait := headline.find_wait(self)) and wait.holder:
+                frame["waits"] = [wait.to_json(get_time_ns(self.cluster.trace, cursor))]
+            return frame
+
+    def _shows_messages(self) -> bool:
+        """Check whether the last step belongs to the moment shown."""
+        if self.cursor.shows != CHAPTER:
+            return self.cursor.shows != STATE
+        chapters, index = by_chapter.locate(self)
+        return index < len(chapters) and self.moment(self.cursor.focus) >= chapters[index].start
 
     def _compute_sweep(self) -> dict[str, Any]:
         """Return the outcomes of the sweep. They are computed once for each moment."""
@@ -321,7 +387,13 @@ class View(Navigation, PublicApi):
         sweep = self.kind.sweep if self.by == SWEEP else None
         if sweep is not None:
             return sweep.draw(frame, self.width), sweep.describe_outcomes(frame)
-        return draw_frame(self.kind, frame, self.width), self.kind.words(frame)
+        picture = draw_frame(self.kind, frame, self.width)
+        if not self._shows_messages():
+            picture.pieces = [
+                one for one in picture.pieces if not one.way and one.kind != "message"
+            ]
+            picture.keys = {piece.key for piece in picture.pieces}
+        return picture, self.kind.words(frame)
 
     def before_step(self, frame: dict[str, Any] | None = None) -> Picture | None:
         """Draw the picture to show while the step's messages travel, or return None if there is
@@ -332,7 +404,7 @@ class View(Navigation, PublicApi):
         if self.kind.before is None or self.by == SWEEP or not self.cursor.focus:
             return None
         with lock_of(self.cluster):
-            before = self.kind.before(frame or self.frame)
+            before = self.kind.before(frame or self.frame) if self._shows_messages() else None
             return None if before is None else draw_frame(self.kind, before, self.width)
 
     def state(self, frame: dict[str, Any] | None = None) -> dict[str, Any]:
@@ -405,9 +477,15 @@ class View(Navigation, PublicApi):
     @property
     def told(self) -> str:
         """The sentence that describes the current step, preceded by its time."""
-        stop_cursor = self.cursor._replace(event=self.cursor.focus or self.cursor.event)
-        sentence = self.state()["head"]["sentence"]["text"]
-        return f"{causes.format_clock(self.cluster, stop_cursor)}  {sentence}"
+        self._catch_up()
+        cursor = self.cursor
+        if self.by in (BY_CHAPTER, SWEEP):
+            sentence = self.state()["head"]["sentence"]["text"]
+        else:
+            sentence = self._describe_step(cursor._replace(shows=STEP))
+        if self.by != BY_CHAPTER:
+            cursor = cursor._replace(event=cursor.focus or cursor.event, ns=0)
+        return f"{causes.format_clock(self.cluster, cursor)}  {sentence}"
 
     def refresh(self) -> None:
         """Redraw the view if it is displayed."""

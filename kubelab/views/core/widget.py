@@ -16,7 +16,7 @@ from typing import TYPE_CHECKING, Any
 from kubelab.sim.gc_pause import pause_gc
 from kubelab.views.core import causes, commands, page, still
 from kubelab.views.core.desk import list_desks, lock_of
-from kubelab.views.core.navigation import MAX_EVENTS_PER_UPDATE
+from kubelab.views.core.navigation import MAX_EVENTS_PER_UPDATE, MAX_STEP_EVENTS
 from kubelab.views.core.picture import Picture, diff_order, diff_pieces
 from kubelab.views.core.saved_output import Still, define_widget
 
@@ -60,7 +60,6 @@ class LiveView:
 
     def __init__(self, view: View, widget: Any) -> None:
         self.view = view
-        view.patience = MAX_EVENTS_PER_UPDATE
         self.widget = widget
         self.number = 0
         self.sent: dict[str, Any] = {}
@@ -142,6 +141,8 @@ class LiveView:
     def received(self, widget: Any, content: dict[str, Any], buffers: Any) -> None:
         """Handle a command from the page."""
         with lock_of(self.view.cluster), pause_gc():
+            # The page continues a long search by itself, whereas a cell waits for the result.
+            self.view.patience = MAX_EVENTS_PER_UPDATE
             try:
                 command = content.get("command")
                 if command in ("here", "away"):
@@ -160,6 +161,8 @@ class LiveView:
                     self.refresh()
                 except Exception as worse:
                     widget.send({"alert": f"This view cannot be drawn: {worse}"})
+            finally:
+                self.view.patience = MAX_STEP_EVENTS
 
     def show_result(self, where: View) -> None:
         """Refresh after an action, and display the fork if the action ran in a new one."""

@@ -231,4 +231,5 @@ KIND = Kind(
     alike=CLUSTER.alike,
     at=find_clicked_node,
     cut=split_by_line,
+    summarizes=True,
 )

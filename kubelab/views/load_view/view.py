@@ -233,4 +233,5 @@ KIND = Kind(
     use=apply_input,
     details=build_details,
     routine=lambda cluster, by, options: bool(cluster.world.continuous),
+    has_chapters=False,
 )

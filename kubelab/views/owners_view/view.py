@@ -586,4 +586,5 @@ KIND = Kind(
     inputs=trial.list_inputs,
     use=trial.handle_input,
     before=build_frame_before_step,
+    summarizes=True,
 )

@@ -24,6 +24,7 @@ from kubelab.views.core.palette import get_label
 from kubelab.views.core.view import Kind, View
 from kubelab.views.core.words import Table, Words, join_names, plural
 from kubelab.views.request_view import play
+from kubelab.views.request_view.chapters import get_lookup_stages
 from kubelab.views.request_view.coredns_drawing import CoreDnsPod
 from kubelab.views.request_view.dns_drawing import draw, explain_order
 from kubelab.views.request_view.hops import describe_refusal, read_hops
@@ -427,4 +428,5 @@ KIND = Kind(
     play=play.RESOLVER,
     pick=on_pick,
     before=build_frame_before,
+    stages=get_lookup_stages,
 )

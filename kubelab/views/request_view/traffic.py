@@ -30,6 +30,7 @@ from kubelab.views.core.view import Kind, View
 from kubelab.views.core.words import Table, Words, plural
 from kubelab.views.entries import get_last_rule_change
 from kubelab.views.request_view import play
+from kubelab.views.request_view.chapters import get_request_stages
 from kubelab.views.request_view.hops import OUTSIDE, describe_refusal, read_gates
 from kubelab.views.request_view.lookups import describe_event, describe_rcode, find_root
 from kubelab.views.request_view.scene import Moment, Scene, build_scene, find_host, list_endpoints
@@ -448,4 +449,7 @@ KIND = Kind(
     play=play.PROXY,
     sweep=sweeps.REQUEST_COUNT,
     before=build_frame_before,
+    stages=lambda cluster, event, options: get_request_stages(
+        cluster, event, count_parts(cluster, event, options)
+    ),
 )

@@ -12,6 +12,7 @@ from kubelab.views.core.cursor import Cursor
 from kubelab.views.core.view import Kind, View
 from kubelab.views.core.words import Table, Words, join_names, plural
 from kubelab.views.scheduler_view import drawing, model, needs, play, queue
+from kubelab.views.scheduler_view.chapters import get_stages
 from kubelab.views.scheduler_view.requirements import format_amount, format_resource
 from kubelab.views.scheduler_view.rows import MAX_ROWS
 
@@ -276,4 +277,5 @@ KIND = Kind(
     sweep=sweeps.WEIGHT,
     details=build_details,
     before=lambda data: None,
+    stages=get_stages,
 )

@@ -331,4 +331,5 @@ KIND = Kind(
     sweep=sweeps.DELAY,
     span=get_events_between,
     before=build_frame_before_step,
+    has_chapters=False,
 )

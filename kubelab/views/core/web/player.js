@@ -1,5 +1,8 @@
-// Play recorded pictures without a kernel: `recorded` imitates a widget's model. `export.py` appends
-// this file to the shared module in an exported page.
+// Play recorded pictures without a kernel: `recorded` imitates a widget's model.
+
+import { applied } from "./updates.js";
+import { render } from "./view.js";
+
 export function recorded(records, first = false) {
   const played = records.map(({ width, steps }) => {
     let last = null;
@@ -22,6 +25,8 @@ export function recorded(records, first = false) {
   });
   const moves = {
     step: () => at + 1,
+    tick: () => at + 1,
+    chapter: (m) => record.frames.findIndex((f) => f.land.head.chapters?.at === m.index),
     back: () => at - 1,
     first: () => 0,
     now: () => record.frames.length - 1,
@@ -39,11 +44,15 @@ export function recorded(records, first = false) {
     send(message) {
       if (message.width) record = played.findLast((one) => one.width <= message.width) ?? played[0];
       const to = moves[message.command]?.(message) ?? at,
-        fresh = message.command === "step" && to === at + 1;
+        fresh = ["step", "tick"].includes(message.command) && to === at + 1;
       if (to >= 0 && to < record.frames.length) at = to;
       const { before, land } = record.frames[at];
+      const head = { ...land.head, is_last: at === record.frames.length - 1 };
       setTimeout(() =>
-        tell({ start: fresh && before ? whole(before) : undefined, update: whole(land) }),
+        tell({
+          start: fresh && before ? whole(before) : undefined,
+          update: whole({ ...land, head }),
+        }),
       );
     },
   };

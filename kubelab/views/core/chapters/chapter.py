@@ -1,0 +1,68 @@
+"""A chapter, and the list of them that `View.chapters` returns."""
+
+from __future__ import annotations
+
+from typing import NamedTuple
+
+from kubelab.sim.tables import Table, Tabular
+from kubelab.sim.times import to_datetime
+from kubelab.sim.trace import format_time_of_day
+from kubelab.views.core.chapters.waits import Wait
+from kubelab.views.core.cursor import CHAPTER, STATE, Cursor
+
+ACTION, CHANGE, REPEAT, WAIT, ENDING = "action", "change", "repeat", "wait", "ending"
+
+# An event, a part of it and what the frame shows. Positions sort in the order of the story.
+Position = tuple[int, int, int]
+
+
+class Chapter(NamedTuple):
+    """One stretch of a story.
+
+    Attributes:
+        title: A sentence that says what happens.
+        label: The short name in the chapter strip.
+        kind: `action`, `change`, `repeat`, `wait` or `ending`.
+        start: The ID of the first event.
+        end: The ID of the event after which the picture is drawn. A wait is drawn as it begins.
+        ns: The simulated time of the picture, in nanoseconds since 1970.
+        why: A further explanation, if there is one.
+        wait: The timer that is running, for a wait or an ending.
+        part: The part of the last event, in a view that divides events.
+    """
+
+    title: str
+    label: str
+    kind: str
+    start: int
+    end: int
+    ns: int
+    why: str = ""
+    wait: Wait | None = None
+    part: int = 0
+
+    @property
+    def position(self) -> Position:
+        return self.end, self.part, STATE if self.kind in (WAIT, ENDING) else CHAPTER
+
+
+def get_position(cursor: Cursor) -> Position:
+    return cursor.event, cursor.part, cursor.shows
+
+
+class Chapters(Tabular, list[Chapter]):
+    """A list of chapters that displays as a table."""
+
+    def _build_table(self) -> Table:
+        rows = [
+            (number, format_time_of_day(to_datetime(chapter.ns)), chapter.title)
+            for number, chapter in enumerate(self, 1)
+        ]
+        return Table(("chapter", "time", "what happens"), rows, () if rows else ("No chapters.",))
+
+    def to_records(self) -> list[dict[str, object]]:
+        fields = ("title", "label", "kind", "start", "end", "why")
+        return [
+            {"time": to_datetime(chapter.ns), **{name: getattr(chapter, name) for name in fields}}
+            for chapter in self
+        ]

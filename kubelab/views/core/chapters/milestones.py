@@ -1,0 +1,267 @@
+"""Pick the events that a story is told from: meaningful writes, and a few that write nothing."""
+
+from __future__ import annotations
+
+import json
+from collections.abc import Iterator
+from typing import NamedTuple
+
+from kubelab.api.clusterlike import ClusterLike
+from kubelab.api.objects import Obj, freeze, get
+from kubelab.sim.kernel import SECOND, Event
+from kubelab.sim.templates import format_subject
+from kubelab.sim.trace import Trace
+from kubelab.views.core.changes import read_key_at
+from kubelab.views.core.chapters import transitions
+from kubelab.views.core.chapters.transitions import NETWORK, USER, Transition
+from kubelab.views.core.decisions import REJECTION_CODES, is_direct_etcd_write, is_user_action
+
+HEARTBEAT_KEYS = ("/registry/leases/", "/registry/events/", "/registry/masterleases/", "compact_")
+# These only accompany other objects, unless the user writes them.
+BOOKKEEPING_KINDS = ("Endpoints", "ControllerRevision", "IPAddress", "CSINode", "RangeAllocation")
+BOOKKEEPING_OBJECTS = (("ConfigMap", "kube-root-ca.crt"), ("ServiceAccount", "default"))
+# A new cluster starts its own workloads within this time.
+BOOT_NS = 10 * SECOND
+# etcd may have compacted older revisions, in which case reading one replays the simulation.
+UNCOMPACTED_NS = 300 * SECOND
+MAX_CAUSES = 60
+ACTION_LABELS = {"halt": "Stop", "begin": "Start", "curl": "Request", "resolve": "Lookup"}
+
+
+class Milestone(NamedTuple):
+    """A transition of one subject. `group` names its workload, and `kind` may be empty."""
+
+    event: int
+    ns: int
+    transition: Transition
+    kind: str = ""
+    name: str = ""
+    group: str = ""
+
+    @property
+    def key(self) -> tuple[str, str, str]:
+        """What milestones must have in common to be told in one clause."""
+        return self.kind.removeprefix("old "), self.transition.label, self.transition.text
+
+
+def is_action(event: Event) -> bool:
+    """Check whether an event is something that the user did, and so can begin a story."""
+    if event.actor != "you":
+        return False
+    if event.target == "load" or event.verb in ("join", "operate"):
+        return event.cause is None
+    is_question = str(event.detail.get("path", "")).endswith("reviews")
+    return (is_user_action(event) and not is_question) or is_direct_etcd_write(event)
+
+
+def iter_causes(trace: Trace, event: Event) -> Iterator[Event]:
+    """Yield an event and then its nearest causes."""
+    for _ in range(MAX_CAUSES):
+        yield event
+        if not event.cause:
+            return
+        event = trace[event.cause - 1]
+
+
+def get_workload(pod: Obj) -> str:
+    """Name the workload of a pod as the user knows it, or return an empty string."""
+    owners = get(pod, "metadata", "ownerReferences")
+    if not owners or owners[0].get("kind") == "Node":
+        return ""
+    name = str(owners[0].get("name"))
+    stem, _, suffix = name.rpartition("-")
+    is_scheduled = owners[0].get("kind") == "Job" and suffix.isdigit() and len(suffix) >= 8
+    is_revision = suffix == get(pod, "metadata", "labels", "pod-template-hash")
+    return stem if is_scheduled or is_revision else name
+
+
+def describe_action(cluster: ClusterLike, event: Event) -> Milestone:
+    """Return the milestone for an action that is not told by what it writes."""
+    label = ACTION_LABELS.get(event.verb, event.verb.replace("_", " ").capitalize())
+    if event.verb in ("halt", "begin") and event.detail.get("node"):
+        label = "Power cut" if event.verb == "halt" else "Power on"
+    elif event.verb in ("act", "ask", "call"):
+        label = "Your action"
+    text = "You enlarge the cluster" if event.verb == "join" else cluster.tell(event)
+    return Milestone(event.id, event.ns, Transition(label, "{notes}", text.rstrip("."), USER))
+
+
+class MilestoneReader:
+    """Reads the events of one story, in order."""
+
+    def __init__(self, boot_ends_ns: int) -> None:
+        self.boot_ends_ns = boot_ends_ns
+        self.revision = 0
+        # The pods that the story has created, as opposed to those that it found.
+        self.new_pods: set[str] = set()
+        self.growing_workloads: set[str] = set()
+
+    def read(self, cluster: ClusterLike, event: Event) -> list[Milestone]:
+        """Return the milestones in an event. Most events have none."""
+        detail = event.detail
+        if "change" in detail and "revision" in detail:
+            writes = (*detail.get("earlier", ()), detail)
+            return [one for write in writes for one in self._read_write(cluster, event, write)]
+        if is_action(event) and event.verb not in ("act", "ask", "call"):
+            return [describe_action(cluster, event)]
+        milestone = _read_other_event(cluster, event) if detail else None
+        if milestone is None or self._is_boot(cluster.trace, event):
+            return []
+        return [milestone]
+
+    def _is_boot(self, trace: Trace, event: Event) -> bool:
+        if event.ns >= self.boot_ends_ns:
+            return False
+        return not is_action(trace[trace.get_causal_chain(event.id)[0] - 1])
+
+    def _read_write(self, cluster: ClusterLike, event: Event, write: Obj) -> Iterator[Milestone]:
+        # Every etcd member applies the same write, but only the first one counts.
+        revision, trace = int(write["revision"]), cluster.trace
+        if revision <= self.revision:
+            return
+        self.revision = revision
+        for key in write.get("keys") or [str(write.get("key"))]:
+            if key.startswith(HEARTBEAT_KEYS) or _is_old_node_report(cluster, event, key):
+                continue
+            is_system = "/kube-" in key or key.count("/") < 4 or key.endswith("/kubernetes")
+            if is_system and self._is_boot(trace, event):
+                continue
+            try:
+                old, new = (_read_object(cluster, at, key) for at in (revision - 1, revision))
+            except ValueError:
+                # A member that catches up applies revisions that the history has discarded.
+                continue
+            request = _find_request(trace, event)
+            if obj := new or old:
+                subject = self._identify(obj, is_new=old is None)
+                for transition in _list_transitions(obj, old, new, request):
+                    yield Milestone(event.id, event.ns, transition, *subject)
+            elif write.get("expired"):
+                expiry = Transition("Expired", "{who} expire{s} with the lease")
+                yield Milestone(event.id, event.ns, expiry, "Key", key)
+            elif request.actor.startswith("you") and "/ranges/" not in key:
+                verb = str(write["change"])
+                edit = Transition(verb.title(), f"You {verb} {{who}}", topic=USER)
+                yield Milestone(event.id, event.ns, edit, "Key", key)
+
+    def _identify(self, obj: Obj, *, is_new: bool) -> tuple[str, str, str]:
+        """Return the kind, name and workload under which an object appears in titles."""
+        kind, name = str(obj["kind"]), str(obj["metadata"].get("name"))
+        if kind == "EndpointSlice":
+            service = get(obj, "metadata", "labels", "kubernetes.io/service-name")
+            return "Service", service or name, ""
+        if kind != "Pod":
+            return kind, name, ""
+        uid = str(obj["metadata"].get("uid"))
+        workload = get_workload(obj)
+        if is_new:
+            self.new_pods.add(uid)
+            self.growing_workloads.add(workload)
+        is_old = workload and workload in self.growing_workloads
+        return "new Pod" if uid in self.new_pods else "old Pod" if is_old else "Pod", name, workload
+
+
+def _list_transitions(
+    obj: Obj, old: Obj | None, new: Obj | None, request: Event
+) -> list[Transition]:
+    kind = str(obj["kind"])
+    if request.actor.startswith("you") and request.detail.get("kind", kind) == kind:
+        own = transitions.describe_user_write(old, new, request.detail.get("subresource", ""))
+        return [own] if own else []
+    if kind in BOOKKEEPING_KINDS or (kind, obj["metadata"].get("name")) in BOOKKEEPING_OBJECTS:
+        return []
+    group = str(obj.get("apiVersion")).rpartition("/")[0]
+    is_custom = "." in group and not group.endswith(".k8s.io")
+    # The fields of a custom resource can have any shape, so only their differences are read.
+    if is_custom and old and new:
+        return [transitions.describe_edit(old, new)]
+    results = list(transitions.iter_transitions(kind, old, new))
+    if not request.actor.startswith("operator/"):
+        return results
+    if not results and old and new:
+        results = [transitions.describe_edit(old, new)]
+    name = request.actor.partition("/")[2].replace("{", "{{").replace("}", "}}")
+    return [one._replace(text=f"{one.text} by controller {name}", topic="") for one in results]
+
+
+def _read_object(cluster: ClusterLike, revision: int, key: str) -> Obj | None:
+    entry = read_key_at(cluster, revision, key) if key.startswith("/registry/") else None
+    value = entry and entry.value
+    if isinstance(value, bytes):
+        try:
+            value = freeze(json.loads(value))
+        except (ValueError, RecursionError):
+            return None
+    is_object = isinstance(value, Obj) and isinstance(value.get("metadata"), dict)
+    return value if is_object and get(value, "kind") else None
+
+
+def _find_request(trace: Trace, write: Event) -> Event:
+    """Return the request that a write fulfills, or the write itself if there was none."""
+    for cause in iter_causes(trace, write):
+        if cause.verb == "request" or cause.actor == "you/etcd":
+            return cause
+        if cause.verb == "watch_response":
+            break
+    return write
+
+
+def _is_old_node_report(cluster: ClusterLike, event: Event, key: str) -> bool:
+    """Recognize a node's periodic status report without reading a compacted revision."""
+    if not key.startswith("/registry/minions/") or cluster.world.now - event.ns < UNCOMPACTED_NS:
+        return False
+    report = cluster.trace[(_find_request(cluster.trace, event).cause or event.id) - 1]
+    return report.verb in ("report_node", "report_nodes") and "event" not in report.detail
+
+
+def _read_other_event(cluster: ClusterLike, event: Event) -> Milestone | None:
+    detail, verb = event.detail, event.verb
+    kind = name = ""
+    if verb == "pull_image" and "image" in detail and "error" not in detail:
+        kind, name = "Node", event.target.partition("/")[2]
+        image = detail["image"].rpartition("/")[2]
+        result = Transition("Image pull", "{who} pull{s} {notes}", image, is_minor=True)
+    elif verb == "sync" and detail.get("changed") and event.target.startswith("kube-proxy"):
+        result = Transition("Rules", "kube-proxy updates its rules", "", NETWORK, True)
+    elif verb == "vote_result" and detail.get("role") == "leader":
+        note = f"{event.target} is elected as the etcd leader"
+        result = Transition("Election", "{note}", note)
+    elif "leader" in detail and detail.get("act") in ("lead", "stop leading"):
+        name = format_subject(event.target)
+        if detail["act"] == "lead":
+            result = Transition("New leader", "{who} acquire{s} the leader Lease")
+        else:
+            result = Transition("Lease lost", "{who} lose{s} the leader Lease and stop{s} working")
+    elif verb == "response" and _is_refusal(event):
+        name, source = format_subject(event.target), cluster.trace[(event.cause or event.id) - 1]
+        message = str(detail.get("message") or source.detail.get("message") or detail["code"])
+        note = message.rpartition(" is forbidden: ")[2].rstrip(".")
+        result = Transition("Refused", "A request from {who} fails ({note})", note, is_minor=True)
+    elif detail.get("outcome") == "failure" and detail.get("in_a_row") == detail.get("threshold"):
+        kind, name = "Pod", str(detail.get("pod")).rpartition("/")[2]
+        text = "{who} fail{s} the {notes} probe"
+        result = Transition("Probe fails", text, str(detail.get("probe")), is_minor=True)
+    elif detail.get("waits_for") and event.target.startswith("kubelet"):
+        kind, name = "Pod", str(detail.get("pod")).rpartition("/")[2]
+        reasons = detail["waits_for"]
+        reason = reasons if isinstance(reasons, str) else reasons[0]
+        note = str(detail.get("event", "")).partition(": ")[2] or f"waiting for {reason}"
+        result = Transition("Blocked", "{who} cannot start yet ({note})", note, is_minor=True)
+    elif "mistake" in detail:
+        result = Transition("Error", "{note}", cluster.tell(event).rstrip("."), is_minor=True)
+    elif event.target.startswith("tools/") and verb in ("answered", "resolved"):
+        origins = (one for one in iter_causes(cluster.trace, event) if one.actor in ("you", "load"))
+        if not any(is_action(one) and one.target == event.target for one in origins):
+            return None
+        label = "Response" if verb == "answered" else "DNS"
+        result = Transition(label, "{note}", cluster.tell(event).rstrip("."))
+    else:
+        return None
+    return Milestone(event.id, event.ns, result, kind, name)
+
+
+def _is_refusal(response: Event) -> bool:
+    code = response.detail.get("code") or 0
+    if response.target == "you":
+        return code >= 400 and response.detail.get("method") != "GET"
+    return code in REJECTION_CODES and "/events" not in response.detail.get("path", "")

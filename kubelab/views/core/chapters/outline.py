@@ -1,0 +1,143 @@
+"""Group the milestones of a story into chapters.
+
+Milestones that follow each other closely form a wave. Within a wave, each kind of milestone that is
+new to the story is a chapter, which ends when it has happened for the last time. Kinds that were
+already told accumulate in a single chapter of repeats. A long pause between two waves is a wait.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from dataclasses import dataclass
+
+from kubelab.sim.kernel import SECOND
+from kubelab.views.core.chapters.chapter import ACTION, CHANGE, REPEAT, WAIT, Chapter
+from kubelab.views.core.chapters.milestones import Milestone
+from kubelab.views.core.chapters.titles import (
+    group_by_key,
+    join_clauses,
+    write_repeat_title,
+    write_title,
+)
+from kubelab.views.core.chapters.transitions import USER
+from kubelab.views.core.chapters.waits import UNNAMED, Timer, Wait, format_duration
+
+WAVE_GAP_NS = SECOND // 4
+# A cluster that never pauses still has to finish its waves.
+MAX_WAVE_NS = 5 * SECOND
+MAX_CHAPTERS = 15
+# Once a story has this many chapters, each further one tells up to three things.
+DETAILED_CHAPTERS = 11
+
+
+@dataclass
+class Wave:
+    """Milestones in close succession, and the wait before them. Their chapters end by `limit`."""
+
+    milestones: list[Milestone]
+    limit: int
+    pause: Chapter | None = None
+
+
+def build_wait_chapter(wait: Wait, start: int, end: int) -> Chapter:
+    label = f"{wait.timer.label}, {format_duration(wait.until_ns - wait.since_ns)}"
+    return Chapter(wait.describe(), label, WAIT, start, end, wait.since_ns, wait.timer.why, wait)
+
+
+def _group_by_topic(milestones: list[Milestone]) -> list[list[Milestone]]:
+    """Group milestones by kind, the user's first, and join neighbors that share a topic."""
+    groups: list[list[Milestone]] = []
+    for kind in sorted(group_by_key(milestones), key=lambda kind: kind[0].transition.topic != USER):
+        topic = kind[0].transition.topic
+        # kube-proxy's rules belong to the endpoints that they follow, whatever came in between.
+        candidates = groups if kind[0].transition.label == "Rules" else groups[-1:]
+        related = [group for group in candidates if topic and group[0].transition.topic == topic]
+        if related:
+            related[-1] += kind
+        else:
+            groups.append(kind)
+    return groups
+
+
+class Outline:
+    """The chapters for the waves of a story."""
+
+    def __init__(self, start: int, waves: Sequence[Wave]) -> None:
+        self.start = start
+        self.chapters: list[Chapter] = []
+        # The timers that the story has already waited for.
+        self.timers: set[Timer] = set()
+        self._keys: set[tuple[str, ...]] = set()
+        self._earlier: set[object] = set()
+        self._limit = start
+        self._repeats: list[Milestone] = []
+        for wave in waves:
+            self._add_wave(wave.milestones, wave.pause, wave.limit)
+        self._add_repeats()
+        # Leave room for the ending.
+        while len(self.chapters) >= MAX_CHAPTERS:
+            self._merge_closest()
+
+    def _add_wave(self, wave: list[Milestone], pause: Chapter | None, limit: int) -> None:
+        ready = {one.name for one in wave if one.transition.label == "Ready"}
+        told = [one for one in wave if one.transition.label != "Running" or one.name not in ready]
+        ordered = _group_by_topic([one for one in told if one.key not in self._keys])
+        # A repeat is left out if this wave has newer things to say about its subject.
+        newest = {one.name: one.event for group in ordered for one in group}
+        repeats = [
+            one for one in told if self._is_repeat(one) and one.event > newest.get(one.name, 0)
+        ]
+        if pause and pause.wait and pause.wait.timer not in self.timers:
+            if ordered or pause.wait.timer is not UNNAMED:
+                self.timers.add(pause.wait.timer)
+                self._add_repeats()
+                self.chapters.append(pause)
+        if ordered:
+            first = min(group[0].event for group in ordered)
+            self._repeats += [one for one in repeats if one.event < first]
+            repeats = [one for one in repeats if one.event >= first]
+            self._add_repeats()
+        self._limit = limit
+        room = max(DETAILED_CHAPTERS - len(self.chapters), 1)
+        size = min(-(-len(ordered) // room), 3)
+        for at in range(0, len(ordered), size or 1):
+            group = [one for part in ordered[at : at + size] for one in part]
+            transition = group[0].transition
+            kind = ACTION if transition.topic == USER else CHANGE
+            self._add(group, write_title(group), transition.label, kind)
+        self._repeats += repeats
+
+    def _is_repeat(self, one: Milestone) -> bool:
+        is_another_pod = one.kind.endswith("Pod") and (one.key, one.name) not in self._earlier
+        return one.key in self._keys and (is_another_pod or not one.transition.is_minor)
+
+    def _add_repeats(self) -> None:
+        if repeats := self._repeats:
+            self._repeats = []
+            title = write_repeat_title(repeats, self._earlier)
+            self._add(repeats, title, "Repeats", REPEAT)
+
+    def _add(self, group: list[Milestone], title: str, label: str, kind: str) -> None:
+        self._keys.update(one.key for one in group)
+        self._earlier.update((one.key, one.name) for one in group)
+        last = max(group, key=lambda one: one.event)
+        previous = self.chapters[-1] if self.chapters else None
+        start = previous.end + 1 if previous else self.start
+        if previous and start > max(self._limit, last.event):
+            # All of it happened during the previous chapter.
+            self.chapters[-1] = previous._replace(title=join_clauses([previous.title, title]))
+        else:
+            ns = max(last.ns, previous.ns if previous else 0)
+            self.chapters.append(Chapter(title, label, kind, start, max(last.event, start), ns))
+
+    def _merge_closest(self) -> None:
+        """Merge the two neighbors that lose the least by it."""
+
+        def measure_loss(at: int) -> tuple[bool, int]:
+            pair = self.chapters[at : at + 2]
+            return any(one.kind == WAIT for one in pair), sum(len(one.title) for one in pair)
+
+        at = min(range(1, len(self.chapters) - 2), key=measure_loss)
+        one, other = self.chapters[at : at + 2]
+        title = join_clauses([one.title, other.title])
+        self.chapters[at : at + 2] = [other._replace(title=title, start=one.start)]

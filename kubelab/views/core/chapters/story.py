@@ -1,0 +1,240 @@
+"""The story of one action, kept up to date as the trace grows. A cluster's views share it."""
+
+from __future__ import annotations
+
+from bisect import bisect_right
+
+from kubelab.api.clusterlike import ClusterLike
+from kubelab.sim.kernel import SECOND, Event
+from kubelab.sim.trace import Trace
+from kubelab.views.core import idle
+from kubelab.views.core.chapters import waits
+from kubelab.views.core.chapters.chapter import ENDING, Chapter
+from kubelab.views.core.chapters.milestones import (
+    BOOT_NS,
+    Milestone,
+    MilestoneReader,
+    describe_action,
+    is_action,
+)
+from kubelab.views.core.chapters.outline import (
+    MAX_WAVE_NS,
+    WAVE_GAP_NS,
+    Outline,
+    Wave,
+    build_wait_chapter,
+)
+from kubelab.views.core.chapters.summary import summarize
+from kubelab.views.core.chapters.transitions import USER
+from kubelab.views.core.chapters.waits import MIN_WAIT_NS, Wait
+from kubelab.views.core.cursor import MAX_SCANNED_EVENTS
+from kubelab.views.core.desk import get_desk, index_of
+
+# A chain of the user's actions within this time, such as several kubectl commands, is one story.
+SAME_STORY_NS = 100_000_000
+# `kubectl drain` repeats a refused eviction within this time.
+EVICTION_RETRY_NS = 6 * SECOND
+# The periodic checks that notice a fault, such as a full disk, all run within this time.
+FAULT_DETECTION_NS = 11 * SECOND
+MAX_CACHED_STORIES = 4
+# Chapters that finish together each need a moment of their own, among this many later events.
+SPARE_EVENTS = 6
+
+
+class Story:
+    """The milestones from the event `start` until the next action."""
+
+    def __init__(self, cluster: ClusterLike, start: int) -> None:
+        trace = cluster.trace
+        self.start, self.seen = start, start - 1
+        self.newest: Event | None = None
+        is_booted = getattr(cluster, "followed", False) or not len(trace)
+        self.reader = MilestoneReader(0 if is_booted else trace[0].ns + BOOT_NS)
+        self.waves: list[Wave] = []
+        self.is_latest = True
+        # The action, until a milestone has told what it did.
+        self._action: Milestone | None = None
+        self._outline: Outline | None = None
+        self._tail: tuple[object, Chapter | None] = (None, None)
+        # The time of the latest milestone.
+        self.quiet_ns = trace[start - 1].ns if start <= len(trace) else cluster.world.now
+        if start <= len(trace) and is_action(trace[start - 1]):
+            self._action = describe_action(cluster, trace[start - 1])
+
+    def is_valid(self, trace: Trace) -> bool:
+        """Check whether the trace still has the events that were read. A rewind removes them."""
+        return (
+            trace.begins < self.start <= self.seen <= len(trace)
+            and trace[self.seen - 1] == self.newest
+        )
+
+    def read_until(self, cluster: ClusterLike, end: int) -> None:
+        """Read the events up to `end` that are new."""
+        trace = cluster.trace
+        for index in range(max(self.seen, end - MAX_SCANNED_EVENTS), end):
+            event = self.newest = trace[index]
+            self.seen = event.id
+            for milestone in self.reader.read(cluster, event):
+                self._add(trace, milestone)
+            if self.waves and event.id <= self.waves[-1].milestones[-1].event + SPARE_EVENTS:
+                if event.ns <= self.wave_ends_ns:
+                    self.waves[-1].limit, self._outline = event.id, None
+
+    def _add(self, trace: Trace, milestone: Milestone) -> None:
+        gap, pause = milestone.ns - self.quiet_ns, None
+        if milestone.transition.topic == USER:
+            self._action = None
+        if gap >= MIN_WAIT_NS:
+            wait = waits.find_past_wait(trace, self.quiet_ns, trace[milestone.event - 1])
+            pause = self._build_pause(trace, wait)
+        if not self.waves or milestone.ns > self.wave_ends_ns:
+            self.waves.append(Wave([], milestone.event, pause))
+        self.waves[-1].milestones.append(milestone)
+        self.quiet_ns, self._outline = milestone.ns, None
+
+    def _build_pause(self, trace: Trace, wait: Wait) -> Chapter:
+        last = self.waves[-1].milestones[-1].event if self.waves else self.start
+        end = find_event_at(trace, self.quiet_ns + WAVE_GAP_NS, last)
+        return build_wait_chapter(wait, min(last + 1, end), end)
+
+    @property
+    def wave_ends_ns(self) -> int:
+        """The time after which a milestone would begin a new wave."""
+        first_ns = self.waves[-1].milestones[0].ns if self.waves else self.quiet_ns
+        return min(self.quiet_ns + WAVE_GAP_NS, first_ns + MAX_WAVE_NS)
+
+    @property
+    def outline(self) -> Outline:
+        if self._outline is None:
+            first = [Wave([self._action], self.start)] if self._action else []
+            self._outline = Outline(self.start, [*first, *self.waves])
+        return self._outline
+
+    def list_chapters(self, cluster: ClusterLike) -> list[Chapter]:
+        """Return the chapters so far, followed by the running wait or the ending, if any."""
+        moment = self.seen, cluster.world.now, self.is_latest
+        if self._tail[0] != moment:
+            self._tail = moment, self._build_tail(cluster) if self.is_latest and self.seen else None
+        return [*self.outline.chapters, *filter(None, self._tail[1:])]
+
+    def list_waits(self, cluster: ClusterLike) -> list[Wait]:
+        """Return the running timers, each counted from the latest milestone."""
+        return [
+            wait._replace(since_ns=self.quiet_ns)
+            for wait in waits.list_pending_waits(cluster.world)
+        ]
+
+    def find_wait_at(self, cluster: ClusterLike, event: int, ns: int) -> Wait | None:
+        """Return the wait that a moment lies in, even if it has no chapter of its own."""
+        following = bisect_right(self.waves, event, key=lambda wave: wave.milestones[-1].event)
+        if following < len(self.waves):
+            pause = self.waves[following].pause
+            wait = pause.wait if pause else None
+        elif self.is_latest:
+            self.list_chapters(cluster)
+            tail = self._tail[1]
+            wait = (
+                tail.wait
+                if tail
+                else next(filter(self._is_awaited, self.list_waits(cluster)), None)
+            )
+        else:
+            return None
+        is_running = (
+            wait and ns < wait.until_ns and wait.until_ns - wait.since_ns > MIN_WAIT_NS // 2
+        )
+        return wait if is_running else None
+
+    def _is_awaited(self, wait: Wait) -> bool:
+        """Check whether the story cannot end before a timer fires."""
+        if wait.timer is waits.DEADLINE:
+            return False
+        if not wait.timer.recurs:
+            return True
+        return wait.cause >= self.start and wait.timer not in self.outline.timers
+
+    def _build_tail(self, cluster: ClusterLike) -> Chapter | None:
+        world, trace, patience = cluster.world, cluster.trace, self.quiet_ns + MIN_WAIT_NS
+        if world.now < patience and idle.has_work_before(world, patience):
+            return None
+        pending = self.list_waits(cluster)
+        # A timer that was set again without any result will not bring the story any further.
+        awaited = [
+            wait
+            for wait in filter(self._is_awaited, pending)
+            if not wait.timer.recurs
+            or wait.timer is waits.SCHEDULE
+            or world.now < self.quiet_ns + 2 * MIN_WAIT_NS
+        ]
+        if awaited:
+            wait = awaited[0]
+            is_new = wait.until_ns >= patience and wait.timer not in self.outline.timers
+            return self._build_pause(trace, wait) if is_new else None
+        is_early = world.now < patience and idle.is_disturbed(world)
+        start = trace[self.start - 1]
+        is_early |= start.target == "faults" and world.now < start.ns + FAULT_DETECTION_NS
+        if is_early or idle.has_work_before(world, world.now + waits.BRIEF_NS + 1):
+            return None
+        summary = summarize(cluster, self.seen)
+        if summary.problems:
+            label, text, why = "Stuck", summary.describe_troubles(), f"{summary.counts}."
+        else:
+            label, why = "Settled" if summary.faults or pending else "Done", ""
+            text = "; ".join(filter(None, (summary.describe_troubles(), summary.counts)))
+        chapters = self.outline.chapters
+        start = min(chapters[-1].end + 1 if chapters else self.start, self.seen)
+        upcoming = pending[0] if pending else None
+        return Chapter(
+            f"{label}: {text}", label, ENDING, start, self.seen, world.now, why, upcoming
+        )
+
+
+def find_event_at(trace: Trace, ns: int, earliest: int) -> int:
+    """Return the last event at or before a time, but none before `earliest`."""
+    # Search outward, so that distant parts of the trace stay packed.
+    reach = 16
+    while earliest + reach < len(trace) and trace[earliest + reach].ns <= ns:
+        reach *= 2
+    return bisect_right(
+        trace, ns, earliest, min(earliest + reach, len(trace)), key=lambda one: one.ns
+    )
+
+
+def get_story(cluster: ClusterLike, event: int) -> Story:
+    """Return the up-to-date story that an event belongs to."""
+    trace, stories = cluster.trace, get_desk(cluster).stories
+    starts = index_of(cluster, "stories", _StartFilter()).ids.get("start", [])
+    at = bisect_right(starts, event)
+    start = starts[at - 1] if at else trace.begins + 1
+    story = stories.pop(start, None)
+    if story is None or not story.is_valid(trace):
+        story = Story(cluster, start)
+    stories[start] = story
+    for old in list(stories)[:-MAX_CACHED_STORIES]:
+        del stories[old]
+    story.is_latest = at == len(starts)
+    story.read_until(cluster, len(trace) if story.is_latest else starts[at] - 1)
+    return story
+
+
+class _StartFilter:
+    """Recognizes the actions that begin a story, given all events in order."""
+
+    def __init__(self) -> None:
+        self.last: Event | None = None
+
+    def __call__(self, event: Event) -> str:
+        if self.last is not None and event.id <= self.last.id:
+            # The index has started over.
+            self.last = None
+        if event.actor != "you" or not is_action(event):
+            return ""
+        last, self.last = self.last, event
+        if last is None:
+            return "start"
+        is_retry = all(one.detail.get("path", "").endswith("/eviction") for one in (last, event))
+        return (
+            "start"
+            if event.ns - last.ns > (EVICTION_RETRY_NS if is_retry else SAME_STORY_NS)
+            else ""
+        )

@@ -1,0 +1,190 @@
+"""Say how a cluster stands at a moment: what runs, what does not, and why."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from typing import NamedTuple
+
+from kubelab.api.clusterlike import ClusterLike, SnapshotLike
+from kubelab.api.objects import Obj, get, name_of, namespace_of
+from kubelab.api.podstatus import PodSummary, is_true
+from kubelab.sim.kernel import Event
+from kubelab.sim.templates import format_subject
+from kubelab.views.core.chapters import transitions
+from kubelab.views.core.chapters.milestones import get_workload
+from kubelab.views.core.chapters.titles import shorten_note, to_lower
+from kubelab.views.core.desk import index_of
+from kubelab.views.core.facts import get_replica_failure
+from kubelab.views.core.words import join_names, plural
+
+MAX_PROBLEMS = 2
+
+
+class Summary(NamedTuple):
+    """The counts of what runs, the workloads that are held up, and the faults that are in force."""
+
+    counts: str
+    problems: list[str]
+    faults: list[str]
+
+    def describe_troubles(self) -> str:
+        troubles = [*self.problems[:MAX_PROBLEMS], *self.faults[:MAX_PROBLEMS]]
+        rest = len(self.problems) + len(self.faults) - len(troubles)
+        return "; ".join(troubles) + (f"; and {plural(rest, 'more problem')}" if rest else "")
+
+
+def summarize(cluster: ClusterLike, event: int) -> Summary:
+    """Summarize the state just after an event."""
+    stopped = _list_stopped(cluster, event)
+    off = [name.partition("/")[2] for name in stopped if name.startswith("kernel/")]
+    down = [to_lower(format_subject(one)) for one in stopped if one.partition("/")[2] not in off]
+    # A CoreDNS server that went down with its node is reported as a pod.
+    down = [one for one in down if not (off and one.startswith("CoreDNS"))]
+    faults = [*_state(off, "powered off"), *_state(down, "stopped")]
+    members = [name for name in cluster.world.components if name.startswith("etcd-")]
+    if len(members) > 1 and 2 * sum(name in stopped for name in members) >= len(members):
+        faults[-1] += ", so etcd has no quorum"
+    if _is_partitioned(cluster, event):
+        faults.append("the network is partitioned")
+    snapshot = cluster.at(event=event)
+    if "apiserver-1" not in cluster.world.components:
+        return Summary(f"etcd is at revision {snapshot.revision}", [], faults)
+    nodes, pods = snapshot.list("Node"), snapshot.list("Pod")
+    unready = [name_of(node) for node in nodes if not is_true(node.get("status"), "Ready")]
+    faults += _state([name for name in unready if name not in off], "NotReady")
+    faults += _state(
+        [name_of(one) for one in nodes if get(one, "spec", "unschedulable")], "cordoned"
+    )
+    own = [pod for pod in pods if namespace_of(pod) != "kube-system"]
+    completed = sum(get(pod, "status", "phase") == "Succeeded" for pod in own)
+    ready = sum(is_true(pod.get("status"), "Ready") for pod in own)
+    counts = f"{len(nodes) - len(unready):,} of {plural(len(nodes), 'node')}"
+    if len(own) > completed:
+        counts += f" and {ready:,} of {plural(len(own) - completed, 'application pod')}"
+    counts += " are reported Ready" if faults else " are Ready"
+    if completed:
+        counts += f", and {plural(completed, 'pod')} completed"
+    elif not own:
+        counts += ", and there are no application pods"
+    problems = [*_iter_pod_problems(snapshot, pods, unready), *_iter_other_problems(snapshot)]
+    return Summary(counts if nodes else "the cluster has no nodes yet", problems, faults)
+
+
+def _state(names: list[str], state: str) -> list[str]:
+    return [f"{join_names(names)} {'are' if names[1:] else 'is'} {state}"] if names else []
+
+
+def _list_stopped(cluster: ClusterLike, event: int) -> list[str]:
+    stopped: dict[str, bool] = {}
+    numbers = getattr(cluster.world.components.get("faults"), "stops_and_starts", None)
+    if numbers is None:
+        numbers = index_of(cluster, "fault topics", _get_fault_topic).list_until("other", event)
+    for number in numbers:
+        if number <= event:
+            detail = cluster.trace[number - 1].detail
+            stopped |= dict.fromkeys(detail.get("stopped") or (), True)
+            stopped |= dict.fromkeys(detail.get("started") or (), False)
+    return [name for name, is_stopped in stopped.items() if is_stopped]
+
+
+def _get_fault_topic(event: Event) -> str:
+    if event.target != "faults":
+        return ""
+    return "links" if event.verb in ("partition", "heal") else "other"
+
+
+def _is_partitioned(cluster: ClusterLike, event: int) -> bool:
+    if event >= len(cluster.trace) and hasattr(cluster.world, "links"):
+        return bool(cluster.world.links.groups)
+    number = index_of(cluster, "fault topics", _get_fault_topic).find_last("links", event)
+    return bool(number) and cluster.trace[number - 1].verb == "partition"
+
+
+def _iter_pod_problems(
+    snapshot: SnapshotLike, pods: list[Obj], unready: list[str]
+) -> Iterator[str]:
+    groups: dict[tuple[bool, str, str], list[Obj]] = {}
+    for pod in pods:
+        is_fine = is_true(pod.get("status"), "Ready") or get(pod, "status", "phase") == "Succeeded"
+        if not is_fine or get(pod, "metadata", "deletionTimestamp"):
+            is_system, status = (
+                namespace_of(pod) == "kube-system",
+                PodSummary(pod).word or "Pending",
+            )
+            groups.setdefault((is_system, get_workload(pod) or name_of(pod), status), []).append(
+                pod
+            )
+    for index, ((_, workload, status), group) in enumerate(sorted(groups.items())):
+        who = (
+            f"{plural(len(group), 'pod')} of {workload}"
+            if get_workload(group[0])
+            else f"pod {workload}"
+        )
+        if status == "Running":
+            status = "not Ready"
+        elif status not in ("Pending", "Terminating", "Evicted"):
+            status = f"in {status}"
+        why = (
+            shorten_note(_explain_pod(snapshot, group[0], unready)) if index < MAX_PROBLEMS else ""
+        )
+        yield f"{who} {'are' if group[1:] else 'is'} {status}" + (f" ({why})" if why else "")
+
+
+def _explain_pod(snapshot: SnapshotLike, pod: Obj, unready: list[str]) -> str:
+    """Return the recorded reason for a pod's status, or an empty string if there is none."""
+    node = get(pod, "spec", "nodeName")
+    if node in unready:
+        return f"{node} is NotReady"
+    if get(pod, "metadata", "deletionTimestamp"):
+        return _describe_finalizers(pod)
+    if not node:
+        scheduler = get(pod, "spec", "schedulerName", default="default-scheduler")
+        return transitions.explain_unschedulable(pod) or f"no decision from {scheduler}"
+    if message := get(pod, "status", "message"):
+        return str(message)
+    for status in transitions.list_container_statuses(pod):
+        waiting = get(status, "state", "waiting") or {}
+        ended = get(status, "state", "terminated") or get(status, "lastState", "terminated")
+        if "Image" in waiting.get("reason", ""):
+            return f"{status.get('image')} cannot be pulled"
+        if ended and not status.get("ready"):
+            return f"container {status['name']} exited with {transitions.describe_exit(ended)}"
+        if waiting.get("message"):
+            return str(waiting["message"])
+    warnings = [
+        str(event.get("message"))
+        for event in snapshot.list("Event", namespace_of(pod))
+        if event.get("type") == "Warning"
+        and event.get("reason") != "FailedScheduling"
+        and get(event, "involvedObject", "uid") == pod["metadata"].get("uid")
+    ]
+    return warnings[-1] if warnings else ""
+
+
+def _describe_finalizers(obj: Obj) -> str:
+    finalizers = get(obj, "metadata", "finalizers")
+    return f"held by the finalizer {finalizers[0]}" if finalizers else ""
+
+
+def _iter_other_problems(snapshot: SnapshotLike) -> Iterator[str]:
+    for obj in snapshot.list("ReplicaSet"):
+        if reason := get_replica_failure(obj):
+            yield f"ReplicaSet {name_of(obj)} cannot create pods ({shorten_note(reason)})"
+    for kind in ("Deployment", "StatefulSet", "DaemonSet"):
+        for obj in snapshot.list(kind):
+            if get(obj, "metadata", "generation") != get(obj, "status", "observedGeneration"):
+                yield f"no controller has acted on the latest change to {kind} {name_of(obj)}"
+    for kind in ("Namespace", "PersistentVolumeClaim", "ConfigMap"):
+        for obj in snapshot.list(kind):
+            if get(obj, "metadata", "deletionTimestamp"):
+                yield f"{kind} {name_of(obj)} is {_describe_finalizers(obj) or 'Terminating'}"
+            elif get(obj, "status", "phase") == "Pending":
+                yield f"{kind} {name_of(obj)} is Pending"
+    served = {
+        (namespace_of(obj), get(obj, "metadata", "labels", "kubernetes.io/service-name"))
+        for obj in snapshot.list("EndpointSlice")
+        if any(get(row, "conditions", "ready") is not False for row in obj.get("endpoints") or ())
+    }
+    for obj in snapshot.list("Service"):
+        if get(obj, "spec", "selector") and (namespace_of(obj), name_of(obj)) not in served:
+            yield f"Service {name_of(obj)} has no ready endpoints"

@@ -1,0 +1,122 @@
+"""Put milestones into words."""
+
+from __future__ import annotations
+
+from collections.abc import Container, Iterable, Sequence
+
+from kubelab.views.core.chapters.milestones import Milestone
+from kubelab.views.core.words import get_natural_sort_key, join_names, plural
+
+MAX_NOTE_LENGTH = 130
+COMMON_NOUNS = {
+    "Pod": "pod",
+    "new Pod": "new pod",
+    "old Pod": "old pod",
+    "Node": "node",
+    "Key": "key",
+}
+SENTENCE_STARTS = ("You ", "The ", "A ", "No ", "Pod ", "Key ")
+
+
+def write_title(milestones: Iterable[Milestone]) -> str:
+    """Write one clause for each kind of milestone."""
+    clauses: list[str] = []
+    previous = ""
+    for group in group_by_key(milestones):
+        who = _name_subjects(group)
+        clause = _write_clause(group, who)
+        # Do not repeat the subject, or what the user does to several kinds.
+        lead = who if clause.startswith(who) else clause.removesuffix(who)
+        if lead and lead == previous:
+            clauses[-1] += f" and {clause.removeprefix(lead).strip()}"
+        else:
+            clauses.append(clause)
+        previous = lead
+    return join_clauses(clauses)
+
+
+def write_repeat_title(milestones: Sequence[Milestone], known: Container[object]) -> str:
+    """Sum up further rounds of a cycle by what has become of each subject.
+
+    `known` has the key and name of each milestone that was already told.
+    """
+    latest: dict[tuple[str, str], Milestone] = {}
+    for one in milestones:
+        previous = latest.get((one.key[0], one.name))
+        # A restart says more about a crash loop than the state in which it was last seen.
+        is_looping = previous is not None and previous.transition.label == "Restart"
+        if not (is_looping and one.transition.topic == "containers"):
+            latest[one.key[0], one.name] = one
+    clauses = []
+    for group in group_by_key(latest.values()):
+        if all((one.key, one.name) in known for one in group):
+            clauses.append(f"{_write_clause(group, _name_subjects(group))} again")
+        else:
+            more = "" if any((one.key, one.name) in known for one in group) else "more "
+            clauses.append(_write_clause(group, _name_subjects(group, more)))
+    title = join_clauses(clauses)
+    is_cycle = len({one.key for one in milestones}) > 2
+    return f"The same steps repeat: {to_lower(title)}" if is_cycle else title
+
+
+def join_clauses(clauses: Sequence[str]) -> str:
+    text = "; ".join([*clauses[:1], *map(to_lower, clauses[1:])])
+    return text[0].upper() + text[1:] if text.startswith(("pod ", "key ", "the ")) else text
+
+
+def to_lower(text: str) -> str:
+    """Continue a sentence with a clause, without changing the spelling of a name."""
+    return text[0].lower() + text[1:] if f"{text} ".startswith(SENTENCE_STARTS) else text
+
+
+def shorten_note(note: str) -> str:
+    note = " ".join(note.split())
+    return note if len(note) <= MAX_NOTE_LENGTH else f"{note[: MAX_NOTE_LENGTH - 1]}…"
+
+
+def group_by_key(milestones: Iterable[Milestone]) -> list[list[Milestone]]:
+    groups: dict[tuple[str, ...], list[Milestone]] = {}
+    for one in milestones:
+        groups.setdefault(one.key, []).append(one)
+    return list(groups.values())
+
+
+def _name_subjects(group: list[Milestone], more: str = "") -> str:
+    kind, names = group[0].kind, list(dict.fromkeys(one.name for one in group))
+    noun = COMMON_NOUNS.get(kind, kind)
+    if not kind or (kind == "Node" and len(names) < 3):
+        return join_names([to_lower(name) for name in sorted(names)])
+    # A StatefulSet's pods are known by their names, and other pods by their workload.
+    is_ordinal = names[0].removeprefix(f"{group[0].group}-").isdigit()
+    if len(names) == 1 and (not group[0].group or is_ordinal):
+        return f"{noun.split()[-1]} {names[0]}"
+    counted = plural(len(names), more + noun)
+    if any(one.group for one in group):
+        owners = list(dict.fromkeys(one.group or one.name for one in group))
+        whose = join_names(owners) if len(owners) <= 3 else plural(len(owners), "workload")
+        return f"{counted} of {whose}"
+    return (
+        f"{counted} ({join_names(names)})"
+        if kind != "Node" and len("".join(names)) <= 24
+        else counted
+    )
+
+
+def _write_clause(group: list[Milestone], who: str) -> str:
+    is_plural = len({one.name for one in group}) > 1
+    notes = [one.transition.note for one in group]
+    distinct = [to_lower(shorten_note(note)) for note in dict.fromkeys(notes)]
+    if who:
+        distinct.sort(key=get_natural_sort_key)
+    else:
+        distinct[0] = shorten_note(notes[0])
+    latest = dict.fromkeys({one.name: one.transition.note for one in group}.values())
+    words = {
+        "who": who,
+        "is": "are" if is_plural else "is",
+        "s": "" if is_plural else "s",
+        "note": shorten_note(" or ".join(list(latest)[:3])),
+        "notes": join_names(distinct, 3 if len(distinct[0]) < 30 else 1 if who else 2),
+        "total": plural(sum(int(note) for note in notes if note.isdecimal()), "ready endpoint"),
+    }
+    return group[0].transition.text.format_map(words)

@@ -1,0 +1,290 @@
+"""Decide what a write means, by comparing an object's versions.
+
+A write matters if it changes what `kubectl get` shows, or what the object asks for. Pods, nodes and
+EndpointSlices have rules of their own. All other kinds, including custom ones, share one set.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from typing import NamedTuple
+
+from kubelab.api.objects import Obj, get
+from kubelab.api.podstatus import is_true
+from kubelab.api.status_conditions import get_condition
+from kubelab.views.core.words import join_names
+
+USER, NETWORK, NODE, SCALING, STORAGE = "user", "network", "node", "scaling", "storage"
+STORAGE_KINDS = ("PersistentVolumeClaim", "PersistentVolume", "VolumeAttachment")
+STARTING_REASONS = ("ContainerCreating", "PodInitializing")
+BACK_OFF_REASONS = ("CrashLoopBackOff", "ImagePullBackOff")
+
+
+class Transition(NamedTuple):
+    """Something that happens to an object or a component.
+
+    In `text`, `{who}` names the subjects, `{is}` and `{s}` agree with their number, `{note}` is the
+    latest note and `{notes}` lists all of them. Transitions with the same `topic` share a chapter.
+    One that `is_minor` is only told the first time.
+    """
+
+    label: str
+    text: str
+    note: str = ""
+    topic: str = ""
+    is_minor: bool = False
+
+
+def describe_user_write(old: Obj | None, new: Obj | None, subresource: str) -> Transition | None:
+    """Describe a write that the user requested, or return None if it is only a side effect."""
+    if old is None:
+        return Transition("Create", "You create {who}", topic=USER)
+    if new is None or _is_deleting(new) != _is_deleting(old):
+        verb = "evict" if subresource == "eviction" else "delete"
+        if _is_deleting(old) and get(old, "metadata", "finalizers"):
+            return Transition("Release", "You remove the finalizers of {who}", topic=USER)
+        return Transition(verb.title(), f"You {verb} {{who}}", topic=USER)
+    if subresource == "eviction":
+        return None
+    if _has_changed(old, new, "spec", "unschedulable"):
+        verb = "cordon" if get(new, "spec", "unschedulable") else "uncordon"
+        return Transition(verb.title(), f"You {verb} {{who}}", topic=USER)
+    if taints := _list_new_taints(old, new):
+        return Transition("Taint", "You taint {who} with {notes}", join_names(taints), USER)
+    if taints := _list_new_taints(new, old):
+        return Transition("Untaint", "You remove the taint {notes} from {who}", taints[0], USER)
+    if images := [image for image in _list_images(new) if image not in _list_images(old)]:
+        return Transition("New image", "You set the image of {who} to {notes}", images[0], USER)
+    fields = _list_changed_fields(old, new) or ["the status"]
+    if "restartedAt" in fields[0]:
+        return Transition("Restart", "You restart {who}", topic=USER)
+    if len(fields) == 1 and _has_changed(old, new, "spec", "replicas"):
+        return Transition("Scale", "You scale {who} to {notes}", str(new["spec"]["replicas"]), USER)
+    return Transition("Edit", "You change {who}: {notes}", join_names(fields, 2), USER)
+
+
+def iter_transitions(kind: str, old: Obj | None, new: Obj | None) -> Iterator[Transition]:
+    """Yield what a component's write does to an object."""
+    topic = STORAGE if kind in STORAGE_KINDS else "" if kind == "Pod" else SCALING
+    noun = "Pods" if kind == "Pod" else kind
+    if kind == "EndpointSlice":
+        before, after = _list_ready_endpoints(old), _list_ready_endpoints(new)
+        for verb, changed in (("lose", before - after), ("gain", after - before)):
+            if changed:
+                text = f"{{who}} {verb}{{s}} {{total}}"
+                yield Transition("Endpoints", text, str(len(changed)), NETWORK, True)
+    elif old is None:
+        yield Transition(f"{noun} created", "{who} {is} created", topic=topic)
+    elif new is None:
+        yield Transition(f"{noun} removed", "{who} {is} removed", topic=topic)
+    elif _is_deleting(new):
+        if not _is_deleting(old):
+            reason = str(get_condition(new, "DisruptionTarget").get("reason", ""))
+            verb = "preempted" if "Preempt" in reason else "evicted" if reason else "terminating"
+            yield Transition(verb.title(), f"{{who}} {{is}} {verb}", topic=topic)
+    elif _has_changed(old, new, "metadata", "ownerReferences"):
+        verb = "adopted" if _get_owner(new) else "released"
+        owner = _get_owner(new) or _get_owner(old)
+        yield Transition(verb.title(), f"{{who}} {{is}} {verb} by {{notes}}", owner)
+    elif kind == "Pod":
+        yield from _iter_pod_transitions(old, new)
+    elif kind == "Node":
+        yield from _iter_node_transitions(old, new)
+    else:
+        for transition in _iter_other_transitions(kind, old, new):
+            yield transition._replace(topic=topic)
+
+
+def describe_edit(old: Obj, new: Obj) -> Transition:
+    """Describe any update by its fields, for a controller whose purpose is unknown."""
+    fields = _list_changed_fields(old, new) or list(
+        _iter_differences(old.get("status"), new.get("status"), "status")
+    )
+    return Transition("Updated", "{who} {is} updated ({note})", join_names(fields, 2))
+
+
+def explain_unschedulable(pod: Obj) -> str:
+    """Return the scheduler's reasons for not placing a pod, if it has given any."""
+    message = str(get_condition(pod, "PodScheduled").get("message", ""))
+    return message.split(". ")[0].split("available: ")[-1].rstrip(".")
+
+
+def list_container_statuses(pod: Obj) -> list[Obj]:
+    fields = ("initContainerStatuses", "containerStatuses")
+    return [status for field in fields for status in get(pod, "status", field) or ()]
+
+
+def describe_exit(terminated: Obj) -> str:
+    reason = terminated.get("reason")
+    suffix = "" if reason in (None, "Error", "Completed") else f" ({reason})"
+    return f"code {terminated.get('exitCode')}{suffix}"
+
+
+def _iter_pod_transitions(old: Obj, new: Obj) -> Iterator[Transition]:
+    phase, node = get(new, "status", "phase"), get(new, "spec", "nodeName")
+    if not node:
+        if explain_unschedulable(new) and not explain_unschedulable(old):
+            yield Transition("No node", "No node fits {who} ({note})", explain_unschedulable(new))
+    elif not get(old, "spec", "nodeName"):
+        yield Transition("Scheduled", "{who} {is} scheduled to {notes}", node)
+    elif phase not in ("Succeeded", "Failed"):
+        troubles = list(_iter_container_transitions(old, new))
+        # If no restart follows an exit, the pod's phase is about to tell the outcome.
+        policy = get(new, "spec", "restartPolicy")
+        for one in troubles:
+            is_final = policy == "Never" or (policy == "OnFailure" and one.note == "code 0")
+            if one.label != "Exit" or not is_final:
+                yield one
+        was_ready, is_ready = (is_true(pod.get("status"), "Ready") for pod in (old, new))
+        if is_ready and not was_ready:
+            yield Transition("Ready", "{who} become{s} Ready", topic="containers")
+        elif was_ready and not is_ready and not troubles:
+            yield Transition("Pods unready", "{who} {is} marked as not Ready", topic=NODE)
+        elif phase == "Running" and _has_changed(old, new, "status", "phase") and not troubles:
+            yield Transition("Running", "{who} start{s} running", topic="containers")
+    elif phase != get(old, "status", "phase"):
+        ends = [get(one, "state", "terminated") for one in list_container_statuses(new)]
+        codes = [f"exit {describe_exit(end)}" for end in ends if end and end.get("exitCode")]
+        reason = get(new, "status", "reason") or "".join(codes[:1]) or "no reason given"
+        if phase == "Failed":
+            yield Transition("Failed", "{who} fail{s} ({notes})", reason)
+        else:
+            yield Transition("Completed", "{who} run{s} to completion")
+
+
+def _iter_container_transitions(old: Obj, new: Obj) -> Iterator[Transition]:
+    earlier = {status.get("name"): status for status in list_container_statuses(old)}
+    for status in list_container_statuses(new):
+        before = earlier.get(status.get("name")) or Obj()
+        ended, ended_before = (
+            get(one, "state", "terminated") or get(one, "lastState", "terminated")
+            for one in (status, before)
+        )
+        if ended and ended != ended_before:
+            if ended.get("exitCode") or status in (get(new, "status", "containerStatuses") or ()):
+                text = "{who} exit{s} with {notes}"
+                yield Transition("Exit", text, describe_exit(ended), "containers")
+            else:
+                text = "The init container {notes} finishes in {who}"
+                yield Transition("Init done", text, status["name"])
+        if status.get("restartCount", 0) > before.get("restartCount", 0):
+            yield Transition("Restart", "{who} {is} restarted", topic="containers")
+        reason = get(status, "state", "waiting", "reason")
+        if reason in (None, *STARTING_REASONS, get(before, "state", "waiting", "reason")):
+            continue
+        if reason in BACK_OFF_REASONS:
+            yield Transition(reason, "{who} enter{s} {note}", reason, is_minor=True)
+        elif reason == "ErrImagePull":
+            yield Transition("Pull fails", "{who} fail{s} to pull {notes}", status.get("image", ""))
+        else:
+            message = get(status, "state", "waiting", "message") or reason
+            yield Transition("Cannot start", "{who} cannot start ({note})", message, is_minor=True)
+
+
+def _iter_node_transitions(old: Obj, new: Obj) -> Iterator[Transition]:
+    for name in ("Ready", "MemoryPressure", "DiskPressure", "PIDPressure"):
+        now = is_true(new.get("status"), name)
+        if now == is_true(old.get("status"), name):
+            continue
+        if name == "Ready":
+            word = "Ready" if now else "NotReady"
+            yield Transition(f"Node {word}", "{who} {is} marked {note}", word, NODE)
+        else:
+            text = "{who} report{s} {note}" if now else "{who} no longer report{s} {note}"
+            yield Transition(name, text, name, NODE)
+    for text, taints in (
+        ("{who} {is} tainted {notes}", _list_new_taints(old, new)),
+        ("{who} lose{s} the taint {notes}", _list_new_taints(new, old)),
+    ):
+        # The other taints only restate a condition or a cordon.
+        yield from (Transition("Taint", text, one, NODE) for one in taints if "NoExecute" in one)
+
+
+def _iter_other_transitions(kind: str, old: Obj, new: Obj) -> Iterator[Transition]:
+    before, after = get(old, "spec", "replicas"), get(new, "spec", "replicas")
+    if isinstance(before, int) and isinstance(after, int) and before != after:
+        way = "up" if after > before else "down"
+        text = f"{{who}} {{is}} scaled {way} to {{note}}"
+        yield Transition(f"Scaled {way}", text, str(after), is_minor=kind == "ReplicaSet")
+    if _has_changed(old, new, "status", "phase") and (phase := get(new, "status", "phase")):
+        yield Transition(str(phase), "{who} {is} {note}", str(phase))
+    if _has_changed(old, new, "status", "loadBalancer"):
+        for entry in get(new, "status", "loadBalancer", "ingress") or ():
+            address = entry.get("ip") or entry.get("hostname", "")
+            yield Transition("Address", "{who} get{s} the address {notes}", address)
+    for name, value, label, text in (
+        ("Complete", "True", f"{kind} complete", "{who} {is} complete"),
+        ("Failed", "True", f"{kind} failed", "{who} fail{s} ({notes})"),
+        ("Progressing", "False", "Stalled", "{who} report{s} {notes}"),
+        ("ScalingActive", "False", "No metrics", "{who} cannot scale ({notes})"),
+        ("Established", "True", "Established", "{who} {is} established"),
+    ):
+        condition = get_condition(new, name)
+        if condition.get("status") == value != get_condition(old, name).get("status"):
+            yield Transition(label, text, str(condition.get("reason", "")))
+
+
+def _is_deleting(obj: Obj) -> bool:
+    return bool(get(obj, "metadata", "deletionTimestamp"))
+
+
+def _has_changed(old: Obj, new: Obj, *path: str) -> bool:
+    return bool(get(old, *path) != get(new, *path))
+
+
+def _get_owner(obj: Obj) -> str:
+    owners = get(obj, "metadata", "ownerReferences")
+    return f"{owners[0]['kind']} {owners[0]['name']}" if owners else ""
+
+
+def _list_ready_endpoints(obj: Obj | None) -> set[str]:
+    rows = get(obj, "endpoints") or ()
+    return {str(row["addresses"]) for row in rows if get(row, "conditions", "ready") is not False}
+
+
+def _list_new_taints(old: Obj, new: Obj) -> list[str]:
+    if new.get("kind") != "Node":
+        return []
+    before, after = (
+        [f"{one['key']}:{one['effect']}" for one in get(node, "spec", "taints") or ()]
+        for node in (old, new)
+    )
+    return [taint.removeprefix("node.kubernetes.io/") for taint in after if taint not in before]
+
+
+def _list_images(obj: Obj) -> list[str]:
+    containers = get(obj, "spec", "template", "spec", "containers") or get(
+        obj, "spec", "containers"
+    )
+    return [str(get(one, "image")) for one in containers] if isinstance(containers, list) else []
+
+
+def _list_changed_fields(old: Obj, new: Obj) -> list[str]:
+    paths = [(name,) for name in {**old, **new} if name not in ("metadata", "status")]
+    metadata = [("metadata", name) for name in ("labels", "annotations", "finalizers")]
+    fields = [
+        field
+        for path in (*paths, *metadata)
+        for field in _iter_differences(get(old, *path), get(new, *path), path[-1])
+        if "last-applied-configuration" not in field
+    ]
+    return [field.partition("=")[0] for field in fields] if new["kind"] == "Secret" else fields
+
+
+def _iter_differences(old: object, new: object, path: str) -> Iterator[str]:
+    """Yield the paths at which two values differ, with the new value if it is short."""
+    if old == new:
+        return
+    if isinstance(old, list) and isinstance(new, list) and len(old) == len(new):
+        for before, after in zip(old, new, strict=True):
+            yield from _iter_differences(before, after, path)
+    elif isinstance(old, dict | None) and isinstance(new, dict | None):
+        for name in {**(old or {}), **(new or {})}:
+            inner = f"{path}.{name}".removeprefix("spec.template.spec.")
+            yield from _iter_differences(get(old, name), get(new, name), inner)
+    elif new is None:
+        yield f"{path} is removed"
+    elif isinstance(new, str | int) and len(str(new)) <= 24:
+        yield f"{path}={str(new).lower() if isinstance(new, bool) else new}"
+    else:
+        yield path

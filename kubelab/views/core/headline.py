@@ -1,0 +1,98 @@
+"""The sentence, the countdown and the chapter strip for a frame that is more than one step."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING
+
+from kubelab.sim.kernel import SECOND
+from kubelab.views.core import by_chapter
+from kubelab.views.core.chapters.chapter import ACTION, ENDING, WAIT, Chapter
+from kubelab.views.core.chapters.story import get_story
+from kubelab.views.core.chapters.summary import summarize
+from kubelab.views.core.chapters.titles import join_clauses, to_lower
+from kubelab.views.core.chapters.waits import Wait, format_duration
+from kubelab.views.core.cursor import CHAPTER, STEP, get_time_ns
+from kubelab.views.core.palette import get_actor
+from kubelab.views.core.words import plural
+
+if TYPE_CHECKING:
+    from kubelab.views.core.view import View
+
+# The space below the headline, in characters.
+MAX_REASON_LENGTH = 210
+
+
+def find_wait(view: View) -> Wait | None:
+    """Return the timer that is running at a moment between steps."""
+    cluster, cursor = view.cluster, view.cursor
+    if cursor.shows in (STEP, CHAPTER):
+        return None
+    now_ns = get_time_ns(cluster.trace, cursor)
+    return get_story(cluster, cursor.event).find_wait_at(cluster, cursor.event, now_ns)
+
+
+def describe_moment(view: View) -> dict[str, str]:
+    """Describe the chapter that a view shows, or else the state of its cluster."""
+    chapters, index = by_chapter.locate(view)
+    chapter = chapters[index] if index < len(chapters) else None
+    wait, now_ns = find_wait(view), get_time_ns(view.cluster.trace, view.cursor)
+    if chapter is not None and view.cursor.shows == CHAPTER:
+        what, steps = chapter.title, _count_steps(view, chapter, chapter.end)
+        why = f"This chapter has {plural(steps, 'step')} in this view." if steps else ""
+    elif chapter is not None and chapter.kind == ENDING and chapter.end == view.cursor.event:
+        what, why = chapter.title, f"{wait.describe(now_ns)}." if wait else chapter.why
+        if chapter.label == "Done":
+            what = join_clauses([what.removeprefix("Done: ")])
+            why = (
+                f"Last action: {to_lower(chapters[0].title)}." if chapters[0].kind == ACTION else ""
+            )
+    else:
+        summary = summarize(view.cluster, view.cursor.event)
+        troubles = summary.describe_troubles()
+        what, why = join_clauses([summary.counts]), f"For now, {troubles}." if troubles else ""
+        if wait is not None:
+            what = wait.describe(now_ns)
+            if len(why) + len(wait.timer.why) < MAX_REASON_LENGTH:
+                why = f"{wait.timer.why} {why}".strip()
+        elif index and len(why) + len(chapters[index - 1].title) < MAX_REASON_LENGTH:
+            why = f"Latest: {to_lower(chapters[index - 1].title)}. {why}".strip()
+    actor = get_actor(wait.holder) if wait and wait.holder else "you"
+    return {
+        "actor": actor,
+        "who": "",
+        "what": f"{what}.",
+        "why": why,
+        "text": f"{what}. {why}".strip(),
+    }
+
+
+def describe_age(view: View) -> str:
+    """Say how long before the clock's time the step in the picture happened, if it is old."""
+    trace, cursor = view.cluster.trace, view.cursor
+    age_ns = get_time_ns(trace, cursor) - trace[cursor.focus - 1].ns if cursor.focus else 0
+    return f"This was {format_duration(age_ns)} ago." if age_ns >= SECOND else ""
+
+
+def build_strip(view: View) -> dict[str, object]:
+    """Return the chapters for the page, and the view's progress through the current one."""
+    chapters, index = by_chapter.locate(view)
+    cursor, progress, note = view.cursor, 1.0, ""
+    for chapter in chapters[index : index + 1]:
+        if chapter.kind == WAIT and chapter.wait:
+            passed_ns = get_time_ns(view.cluster.trace, cursor) - chapter.wait.since_ns
+            progress = passed_ns / (chapter.wait.until_ns - chapter.wait.since_ns)
+        elif cursor.shows == STEP and (steps := _count_steps(view, chapter, chapter.end)) > 1:
+            done = _count_steps(view, chapter, cursor.focus)
+            progress, note = done / steps, f"{done}/{steps}"
+    return {
+        "items": [[one.label, one.title, one.kind, one.start] for one in chapters],
+        "at": index,
+        "progress": round(progress, 3),
+        "note": note,
+        "open": not view.kind.stages and not (chapters and chapters[-1].kind == ENDING),
+    }
+
+
+def _count_steps(view: View, chapter: Chapter, until: int) -> int:
+    stops = view.stops
+    return stops.count_stops_until(until) - stops.count_stops_until(chapter.start - 1)

@@ -1,0 +1,79 @@
+"""Play a view in continuous time.
+
+The page reports how much real time has passed, scaled by its speed. The view's clock moves on
+accordingly, but never past the next step or chapter, on which the page then pauses.
+"""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING
+
+from kubelab.sim.kernel import SECOND
+from kubelab.views.core import by_chapter, search
+from kubelab.views.core.chapters.chapter import ENDING, WAIT
+from kubelab.views.core.chapters.story import find_event_at, get_story
+from kubelab.views.core.cursor import STATE, STEP, get_time_ns
+from kubelab.views.core.kind import BY_CHAPTER
+
+if TYPE_CHECKING:
+    from kubelab.views.core.view import View
+
+# At normal speed, the clock runs fast enough for a wait to take at most this many real seconds.
+MAX_WAIT_SECONDS = 10
+
+
+def play_for(view: View, seconds: float) -> bool:
+    """Let time pass. Return False if the view should take an ordinary step instead."""
+    cluster, kind = view.cluster, view.kind
+    if view.game or kind.stages or not kind.has_chapters or view.step_size == "outcome":
+        return False
+    if not search.can_run_ahead(cluster) or not view.cursor.event:
+        return False
+    now_ns = get_time_ns(cluster.trace, view.cursor)
+    if kind.pace is not None and view.by != BY_CHAPTER:
+        _glide(view, now_ns + round(seconds * kind.pace(view.frame) * SECOND))
+        return True
+    wait = get_story(cluster, view.cursor.event).find_wait_at(cluster, view.cursor.event, now_ns)
+    if wait is None:
+        return False
+    pace = max((wait.until_ns - wait.since_ns) / MAX_WAIT_SECONDS, SECOND)
+    target = now_ns + round(seconds * pace)
+    if target >= wait.until_ns or _is_step_due(view, target):
+        return False
+    size = len(cluster.trace)
+    if target > cluster.world.now:
+        is_found = search.watch_for_wave(cluster, get_story(cluster, size))
+        for _ in search.cross(cluster, target, is_found):
+            pass
+        if is_found() or _is_step_due(view, target):
+            view.ahead = view.cursor.event, len(cluster.trace)
+            return False
+        cluster.history.run_to(target)
+    _show_time(view, target, STATE)
+    return True
+
+
+def _is_step_due(view: View, ns: int) -> bool:
+    if view.by == BY_CHAPTER:
+        chapter = by_chapter.find_following(view)
+        return chapter is not None and chapter.kind not in (WAIT, ENDING) and chapter.ns <= ns
+    stop = view.stops.next(view.find_last_shown())
+    return stop is not None and view.cluster.trace[stop - 1].ns <= ns
+
+
+def _glide(view: View, target: int) -> None:
+    """Move the clock to a time, or to the next stop if that comes first."""
+    cluster, event = view.cluster, view.cursor.event
+    for _ in search.run_to(cluster, target, lambda: view.stops.next(event)):
+        pass
+    if stop := view.stops.next(event):
+        target = min(target, cluster.trace[stop - 1].ns)
+    if target >= cluster.world.now:
+        cluster.history.run_to(target)
+    _show_time(view, target, STEP)
+
+
+def _show_time(view: View, ns: int, shows: int) -> None:
+    event = find_event_at(view.cluster.trace, ns, view.cursor.event)
+    by_chapter.reveal(view, view.get_cursor_at(event)._replace(shows=shows, ns=ns))
+    view.is_between_steps = True

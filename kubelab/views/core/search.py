@@ -1,0 +1,124 @@
+"""Advance a cluster until a view has something new to show, however long that takes.
+
+Each search is a generator that yields after every event. The caller can therefore redraw the page
+in between, or abandon the search.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterator
+
+from kubelab.api.clusterlike import ClusterLike
+from kubelab.sim import time_skip
+from kubelab.sim.kernel import SECOND
+from kubelab.views.core import idle
+from kubelab.views.core.chapters.chapter import ENDING, REPEAT, WAIT, Position
+from kubelab.views.core.chapters.story import Story, get_story
+from kubelab.views.core.chapters.waits import DEADLINE, MIN_WAIT_NS, list_pending_waits
+
+Search = Iterator[None]
+
+# Heartbeats are skipped in a wait that is longer than the first time, by the second at once.
+LONG_WAIT_NS, MAX_SKIP_NS = 900 * SECOND, 6 * 3600 * SECOND
+# One Step gives up after this many timers without a result, or this many events after its wait.
+MAX_WAITS, MAX_CHAPTER_EVENTS = 8, 60_000
+
+
+def can_run_ahead(cluster: ClusterLike) -> bool:
+    """Check whether the cluster's future is simulated, rather than read from somewhere else."""
+    return hasattr(cluster.world, "work") and not cluster.history.followed
+
+
+def run_to(cluster: ClusterLike, ns: int, is_found: Callable[[], object]) -> Search:
+    """Handle the events up to a time, unless something is found first."""
+    while not is_found() and (cluster.world.next_time() or ns + 1) <= ns:
+        cluster.history.step()
+        yield
+
+
+def cross(cluster: ClusterLike, ns: int, is_found: Callable[[], object]) -> Search:
+    """Like `run_to`, but skip the heartbeats in the middle of a long wait."""
+    if ns - cluster.world.now > LONG_WAIT_NS:
+        yield from run_to(cluster, cluster.world.now + idle.QUIET_NS, is_found)
+    while ns - cluster.world.now > LONG_WAIT_NS and not is_found():
+        if time_skip.is_degraded(cluster.world):
+            break
+        cluster.history.run_to(min(ns - MIN_WAIT_NS, cluster.world.now + MAX_SKIP_NS), quick=True)
+        yield
+    yield from run_to(cluster, ns, is_found)
+
+
+def cross_waits(cluster: ClusterLike, is_found: Callable[[], object]) -> Search:
+    """Let the pending timers expire, one after another, until something is found."""
+    for _ in range(MAX_WAITS):
+        pending = [one for one in list_pending_waits(cluster.world) if one.timer is not DEADLINE]
+        if not pending or is_found():
+            return
+        yield from cross(cluster, pending[0].until_ns + MIN_WAIT_NS, is_found)
+        if all(wait.timer.recurs for wait in pending):
+            return
+
+
+def finish_wave(cluster: ClusterLike) -> Search:
+    """Advance until no further milestone can join the chapters that have just begun."""
+    story = get_story(cluster, len(cluster.trace))
+    while (due := cluster.world.next_time()) and due <= story.wave_ends_ns:
+        cluster.history.step()
+        story.read_until(cluster, len(cluster.trace))
+        yield
+
+
+def watch_for_wave(cluster: ClusterLike, story: Story) -> Callable[[], bool]:
+    """Return a function that reports whether a story has had another wave of milestones."""
+    count = len(story.waves)
+
+    def has_new_wave() -> bool:
+        story.read_until(cluster, len(cluster.trace))
+        return len(story.waves) > count
+
+    return has_new_wave
+
+
+def find_next_chapter(cluster: ClusterLike, position: Position) -> Search:
+    """Advance until a chapter after a position is complete, or the story is over."""
+    if not can_run_ahead(cluster):
+        for _ in range(MAX_CHAPTER_EVENTS):
+            if not cluster.step(1):  # type: ignore[attr-defined]
+                break
+            yield
+        return
+    began_ns, size = cluster.world.now, len(cluster.trace)
+    story = get_story(cluster, size)
+    shown = [one for one in story.list_chapters(cluster)[-1:] if one.position <= position]
+    # The wait that the user has seen, and has now asked to cross.
+    crossed_ns = shown[0].wait.until_ns + SECOND if shown and shown[0].wait else 0
+    cycle = (one for one in story.list_waits(cluster) if one.timer.recurs and one.timer != DEADLINE)
+    next_round_ns = next((wait.until_ns for wait in cycle), time_skip.FAR_NS)
+    while len(cluster.trace) - size < MAX_CHAPTER_EVENTS:
+        yield from finish_wave(cluster)
+        world, story = cluster.world, get_story(cluster, len(cluster.trace))
+        chapters, due = story.list_chapters(cluster), world.next_time()
+        new = [one for one in chapters if one.position > position and one.kind != ENDING]
+        is_growing = new and new[0].kind == REPEAT and len(new) == 1
+        if due is None or (new and not (is_growing and world.now < next_round_ns + MIN_WAIT_NS)):
+            return
+        if chapters and chapters[-1].kind == WAIT and not crossed_ns:
+            # The wait began earlier, but has only now become apparent.
+            return
+        is_crossing = due <= crossed_ns
+        if is_crossing:
+            until = min([crossed_ns, *(w.until_ns + SECOND for w in story.list_waits(cluster))])
+        elif chapters and chapters[-1].kind == ENDING:
+            # A periodic check may still notice something.
+            limit, wait = (
+                max(story.quiet_ns, began_ns if shown else 0) + idle.QUIET_NS,
+                chapters[-1].wait,
+            )
+            timer = idle.find_next_significant_timer(cluster, limit)
+            if timer is None or due > limit or (wait and wait.until_ns <= limit):
+                return
+            until = limit if timer <= world.now else timer + idle.AFTER_TIMER_NS
+        else:
+            until = min(world.get_next_foreground_time() or time_skip.FAR_NS, world.now + SECOND)
+        yield from cross(cluster, max(until, due), watch_for_wave(cluster, story))
+        size = len(cluster.trace) if is_crossing else size

@@ -1,0 +1,70 @@
+// The panel that describes the selected item.
+
+import { button, make, table } from "./dom.js";
+
+export function facts(send, selected) {
+  const side = make("aside", { class: "kl-side", "aria-label": "Selected item" });
+  side.append(make("h4", { text: selected.title }));
+  if (selected.description)
+    side.append(make("p", { class: "kl-description", text: selected.description }));
+  side.append(make("div", { class: "kl-columns" }, table([], selected.rows)));
+  if (selected.changes?.length) {
+    side.append(
+      make("h4", { text: "Changed by this step" }),
+      make(
+        "ul",
+        { class: "kl-changes" },
+        ...selected.changes.map(([field, old, fresh]) =>
+          make("li", {}, make("span", { class: "kl-muted", text: field }), ` ${old} → ${fresh}`),
+        ),
+      ),
+    );
+  }
+  if (selected.kubectl) {
+    side.append(
+      make("div", { class: "kl-muted", text: "On a real cluster, run:" }),
+      make("code", { text: selected.kubectl }),
+    );
+  }
+  if (selected.yaml) {
+    side.append(
+      make(
+        "details",
+        {},
+        make("summary", { text: "YAML" }),
+        make("pre", { tabindex: "0", text: selected.yaml }),
+      ),
+    );
+  }
+  const row = make("div", { class: "kl-row-of" });
+  for (const [text, what] of selected.actions ?? []) {
+    row.append(
+      button(text, () => send({ command: "do", what, kind: selected.kind, name: selected.name })),
+    );
+  }
+  if (selected.event) {
+    row.append(
+      button("Last change", () => send({ command: "jump", event: selected.event }), {
+        "aria-label": "Last change to this item",
+      }),
+    );
+  }
+  row.append(button("Close", () => send({ command: "select", kind: "" })));
+  side.append(row);
+  return side;
+}
+
+// The panel floats above the half of the picture that does not hold the selection.
+export function placePanel(root, parts) {
+  const area = parts.holder.getBoundingClientRect();
+  root.style.setProperty("--picture-top", `${parts.holder.offsetTop}px`);
+  const item = parts.holder.querySelector(".kl-selected")?.getBoundingClientRect();
+  if (!item) return;
+  parts.facts.dataset.side =
+    item.left + item.width / 2 < area.left + area.width * 0.55 ? "right" : "left";
+}
+// If the details are below the picture, scroll to them as long as the picture remains visible.
+export function revealPanel(box, holder) {
+  const tall = box.getBoundingClientRect().bottom - holder.getBoundingClientRect().top;
+  if (tall < window.innerHeight) box.scrollIntoView({ block: "nearest" });
+}

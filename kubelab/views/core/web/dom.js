@@ -1,0 +1,75 @@
+// Helpers that build elements.
+
+export const SVG = "http://www.w3.org/2000/svg";
+
+// A browser sometimes keeps an element of a closed view, whose listeners would keep the rest alive.
+const listenersByNode = new WeakMap();
+
+export function listen(node, type, listener) {
+  node.addEventListener(type, listener);
+  listenersByNode.set(node, [...(listenersByNode.get(node) ?? []), [type, listener]]);
+}
+
+// Remove the listeners that `listen` has added inside an element.
+export function removeListeners(root) {
+  for (const node of root.querySelectorAll("*")) {
+    for (const entry of listenersByNode.get(node) ?? []) node.removeEventListener(...entry);
+    listenersByNode.delete(node);
+  }
+}
+
+export function make(tag, attributes = {}, ...children) {
+  const node = document.createElement(tag);
+  for (const [name, value] of Object.entries(attributes)) {
+    if (name === "text") node.textContent = value;
+    else if (name.startsWith("on")) listen(node, name.slice(2), value);
+    else if (value !== null && value !== undefined && value !== false)
+      node.setAttribute(name, value);
+  }
+  node.append(...children);
+  return node;
+}
+
+export function button(text, act, extra = {}) {
+  return make("button", { type: "button", text, onclick: act, ...extra });
+}
+
+// Handle Enter explicitly, because some pages suppress the browser's default action.
+export function entered(field, act) {
+  listen(field, "keydown", (event) => {
+    if (event.key !== "Enter") return;
+    event.preventDefault();
+    event.stopPropagation();
+    act();
+  });
+}
+
+export function table(columns, rows) {
+  const head = make("tr", {}, ...columns.map((text) => make("th", { scope: "col", text })));
+  const body = rows.map((row) => make("tr", {}, ...row.map((text) => make("td", { text }))));
+  return make(
+    "table",
+    {},
+    ...(columns.length ? [make("thead", {}, head)] : []),
+    make("tbody", {}, ...body),
+  );
+}
+
+export function dot(actor) {
+  const mark = make("span", { class: "kl-dot", "aria-hidden": "true" });
+  mark.style.background = `var(--kl-${actor})`;
+  return mark;
+}
+
+// If a replaced element had the focus, move the focus to its replacement.
+export function put(box, ...children) {
+  const held = box.contains(document.activeElement)
+    ? (document.activeElement.getAttribute("aria-label") ?? document.activeElement.textContent)
+    : null;
+  box.replaceChildren(...children);
+  if (held === null) return;
+  const next = [...box.querySelectorAll("button, summary")].find(
+    (one) => (one.getAttribute("aria-label") ?? one.textContent) === held,
+  );
+  (next ?? box.closest(".kl")).focus({ preventScroll: true });
+}

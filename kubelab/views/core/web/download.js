@@ -1,0 +1,18 @@
+// Save a picture from the page.
+
+import { make } from "./dom.js";
+
+// Offer an SVG document as a file, converting it first if a PNG was requested.
+export async function download({ name, format, svg }) {
+  let blob = new Blob([svg], { type: "image/svg+xml" });
+  if (format === "png") {
+    const image = make("img", { src: `data:image/svg+xml,${encodeURIComponent(svg)}` });
+    await image.decode();
+    const canvas = make("canvas", { width: 2 * image.width, height: 2 * image.height });
+    canvas.getContext("2d").drawImage(image, 0, 0, canvas.width, canvas.height);
+    blob = await new Promise((resolve) => canvas.toBlob(resolve));
+  }
+  const url = URL.createObjectURL(blob);
+  make("a", { href: url, download: `${name}.${format === "png" ? "png" : "svg"}` }).click();
+  setTimeout(() => URL.revokeObjectURL(url), 60000);
+}

@@ -1,0 +1,61 @@
+// The view's keyboard shortcuts.
+
+const KEYS = {
+  ArrowRight: "step",
+  n: "step",
+  ArrowLeft: "back",
+  b: "back",
+  Home: "first",
+  End: "now",
+};
+
+// Return the command for a key, or null.
+export function command(key) {
+  return KEYS[key] ?? null;
+}
+
+export function watchKeys({ root, parts, open, send, toggle }, signal) {
+  const keys = {
+    w: () => toggle("why"),
+    t: () => toggle("table"),
+    p: () => toggle("projector"),
+    "?": () => toggle("help"),
+    r: () => toggle("revealed"),
+    f: () => send({ command: "fork" }),
+    c: () => send({ command: "zoom" }),
+    Escape: () => {
+      if (parts.tools.more.open) {
+        parts.tools.more.open = false;
+        return;
+      }
+      const panel = ["help", "details"].find((name) => open[name]);
+      if (panel) {
+        toggle(panel);
+        root.focus({ preventScroll: true });
+        return;
+      }
+      root.blur();
+      document.activeElement?.blur?.();
+    },
+  };
+  root.addEventListener(
+    "keydown",
+    (event) => {
+      if (event.ctrlKey || event.metaKey || event.altKey) return;
+      if (["INPUT", "SELECT", "TEXTAREA"].includes(event.target.tagName) && event.key !== "Escape")
+        return;
+      const verb = command(event.key);
+      if (verb) send({ command: verb });
+      else if (
+        event.key === " " &&
+        event.target.tagName !== "BUTTON" &&
+        event.target.tagName !== "SUMMARY"
+      )
+        parts.playback.toggle();
+      else if (keys[event.key]) keys[event.key]();
+      else return;
+      event.preventDefault();
+    },
+    { signal },
+  );
+}

@@ -1,0 +1,86 @@
+// Animate the messages of a step before its effects appear.
+
+import { SVG } from "./dom.js";
+
+// The duration of one beat. It is shorter if there are several, to keep a step within about 0.8 s.
+const beatMs = (beats) => (beats > 1 ? 270 : 380);
+export const LABELS = 3;
+
+// Return the progress of a beat's messages at a given time, from 0 to 1.
+export function progress(ms, beat, beats) {
+  return Math.max(0, Math.min(1, ms / beatMs(beats) - beat + 1));
+}
+
+const eased = (t) => t * t * (3 - 2 * t);
+
+export function createMotion(layers) {
+  let motion = null;
+  // Finish the current animation, and show its result immediately.
+  function rest() {
+    const last = motion;
+    motion = null;
+    if (!last) return;
+    cancelAnimationFrame(last.clock);
+    for (const traveller of last.travellers) traveller.group.remove();
+    last.landed();
+  }
+  // Animate messages over the old picture. When the last one arrives, `landed` draws the new picture.
+  function travel(after, slow, landed) {
+    rest();
+    const travellers = after.order
+      .map((key) => after.pieces[key])
+      .filter((piece) => piece.way)
+      .map((piece) => {
+        const group = document.createElementNS(SVG, "g");
+        group.innerHTML = piece.body;
+        group.dataset.travels = piece.key;
+        group.setAttribute("visibility", "hidden");
+        group.setAttribute("transform", `translate(${piece.x} ${piece.y})`);
+        layers[piece.layer].append(group);
+        const path = document.createElementNS(SVG, "path");
+        path.setAttribute("d", piece.way);
+        return { piece, group, path, length: path.getTotalLength(), half: (piece.w ?? 0) / 2 };
+      });
+    const beats = Math.max(0, ...travellers.map(({ piece }) => piece.beat));
+    if (!beats) {
+      landed();
+      return;
+    }
+    const begin = performance.now();
+    const frame = (now) => {
+      const ms = (now - begin) / slow;
+      for (const traveller of travellers)
+        show(traveller, progress(ms, traveller.piece.beat, beats), after.width);
+      if (ms >= beats * beatMs(beats)) rest();
+      else motion.clock = requestAnimationFrame(frame);
+    };
+    motion = { travellers, landed, clock: requestAnimationFrame(frame) };
+  }
+  function show({ piece, group, path, length, half }, t, width) {
+    const hidden = t === 0 || (t === 1 && piece.passing);
+    group.setAttribute("visibility", hidden ? "hidden" : "visible");
+    if (hidden) return;
+    const gone = eased(t) * Math.max(length - (piece.rest ?? 0), 1);
+    if (piece.layer === LABELS) {
+      const at = path.getPointAtLength(gone);
+      const x = Math.max(half + 1, Math.min(width - half - 1, at.x));
+      group.setAttribute("transform", `translate(${x.toFixed(1)} ${at.y.toFixed(1)})`);
+      return;
+    }
+    const run = t < 1 ? eased(t) * length : length;
+    for (const line of group.querySelectorAll(".way")) {
+      line.dataset.dash ??= line.getAttribute("stroke-dasharray") ?? "";
+      // The rest of the path is one long gap. The pattern needs equal numbers of dashes and gaps.
+      const dashes = line.dataset.dash
+        ? `${`${line.dataset.dash} `.repeat(Math.ceil(run / 9))}0`
+        : run;
+      line.setAttribute(
+        "stroke-dasharray",
+        t < 1 ? `${dashes} ${length + 9}` : line.dataset.dash || "none",
+      );
+    }
+    for (const tip of group.querySelectorAll(".tip"))
+      tip.setAttribute("visibility", t < 1 ? "hidden" : "visible");
+  }
+  return { travel, rest };
+}

@@ -1,0 +1,50 @@
+// Play and Pause. Play reports the passing time to the kernel, and lingers on each new step.
+
+import { button, make } from "./dom.js";
+
+const LINGER_MS = 2200,
+  FRAME_MS = 100,
+  MAX_FRAME_MS = 1000;
+const SPEEDS = [0.25, 0.5, 1, 2, 4, 8];
+
+export function createPlayback(send) {
+  let timer = null,
+    lastTick = 0;
+  const speed = make(
+    "select",
+    { "aria-label": "Speed", title: "Speed", hidden: "" },
+    ...SPEEDS.map((value) => make("option", { value, text: `${value}×`, selected: value === 1 })),
+  );
+  const isPlaying = () => !speed.hidden;
+  const getSpeed = () => (isPlaying() ? Number(speed.value) : 1);
+  function tick() {
+    const now = performance.now();
+    const ms = lastTick ? Math.min(now - lastTick, MAX_FRAME_MS) : FRAME_MS;
+    lastTick = now;
+    send({ command: "tick", seconds: (ms / 1000) * getSpeed() });
+  }
+  function setPlaying(playing) {
+    clearTimeout(timer);
+    lastTick = 0;
+    speed.hidden = !playing;
+    control.textContent = playing ? "Pause" : "Play";
+  }
+  function toggle() {
+    setPlaying(!isPlaying());
+    if (isPlaying()) tick();
+  }
+  // Only a picture schedules the next tick, so a slow kernel never builds up a backlog.
+  function onPicture(head) {
+    if (!isPlaying()) return;
+    clearTimeout(timer);
+    const isOver = head.by === "chapter" && head.chapters?.items[head.chapters.at]?.[0] === "Done";
+    if (isOver || head.is_last || head.alert || (head.question && !head.question.guess))
+      setPlaying(false);
+    else {
+      if (!head.between_steps) lastTick = 0;
+      timer = setTimeout(tick, head.between_steps ? FRAME_MS : LINGER_MS / getSpeed());
+    }
+  }
+  const control = button("Play", toggle, { class: "kl-play" });
+  return { control, speed, toggle, setPlaying, getSpeed, onPicture };
+}

@@ -1,0 +1,50 @@
+// The chapter strip. It names as many chapters as fit, and numbers the others.
+
+import { make, put } from "./dom.js";
+
+export function createStrip(send) {
+  const box = make("div", { class: "kl-strip", role: "group", "aria-label": "Chapters" });
+  let layout = "";
+  function build({ items, at, open }) {
+    const chips = items.map(([label, title, kind], index) =>
+      make(
+        "button",
+        {
+          type: "button",
+          title,
+          "data-chapter": kind,
+          "data-number": index + 1,
+          "aria-label": `Chapter ${index + 1}: ${title}`,
+          "aria-current": index === at && "step",
+          onclick: () => send({ command: "chapter", index }),
+        },
+        make("span", { text: label }),
+        make("small"),
+      ),
+    );
+    const rest = { class: "kl-next", text: "…", title: "Press Step to see what happens next" };
+    put(box, ...chips, ...(open ? [make("span", rest)] : []));
+    return chips;
+  }
+  function squeeze(chips, at) {
+    const distance = (chip) => Math.abs(chip.dataset.number - 1.1 - at);
+    const farthestFirst = [...chips].sort((a, b) => distance(b) - distance(a));
+    const nearest = farthestFirst.pop();
+    for (const chip of farthestFirst)
+      if (box.scrollWidth > box.clientWidth) chip.dataset.short = "";
+    if (nearest) box.scrollLeft = nearest.offsetLeft - (box.clientWidth - nearest.offsetWidth) / 2;
+  }
+  function show({ chapters }) {
+    box.hidden = !chapters;
+    if (!chapters) return;
+    // Keep the buttons while only time passes, so that Play does not swallow a click.
+    const next = JSON.stringify([{ ...chapters, progress: 0 }, box.clientWidth]);
+    const chips = next === layout ? null : build(chapters);
+    layout = next;
+    const current = box.querySelector("[aria-current]");
+    current?.style.setProperty("--done", `${100 * chapters.progress}%`);
+    if (current) current.lastChild.textContent = chapters.note;
+    if (chips) squeeze(chips, chapters.at);
+  }
+  return { box, show };
+}

@@ -1,0 +1,197 @@
+// The browser side of every view. It displays the pictures and text that Python sends, and sends
+// commands back. It knows nothing about Kubernetes.
+
+import { openConnection } from "./connection.js";
+import { make, removeListeners } from "./dom.js";
+import { download } from "./download.js";
+import { drawing } from "./drawing.js";
+import { inputs } from "./inputs.js";
+import { watchKeys } from "./keyboard.js";
+import { createPlayback } from "./playback.js";
+import { quiz } from "./quiz.js";
+import { buildSections, showSections } from "./sections.js";
+import { createSizing } from "./sizing.js";
+import { controls } from "./toolbar.js";
+import { applied } from "./updates.js";
+
+// The sections that the kernel sends only while they are open, and its name for each.
+const SENT = { table: "tables", passed: "passed" };
+
+export function render({ model, el, signal }) {
+  const root = make("div", {
+    class: "kl",
+    tabindex: "0",
+    role: "group",
+    "data-lm-suppress-shortcuts": "true",
+  });
+  const calm = matchMedia("(prefers-reduced-motion: reduce)");
+  let shown = null,
+    asked = false;
+  const connection = openConnection(model, {
+    onMessage: (message) => heard(message),
+    onBusy: (isBusy) =>
+      isBusy ? root.setAttribute("aria-busy", "true") : root.removeAttribute("aria-busy"),
+    onLost: (text) => {
+      parts.alert.textContent = text;
+      playback.setPlaying(false);
+    },
+  });
+  const send = (message) => {
+    if (["step", "tick"].includes(message.command) && parts.quiz.advance()) {
+      playback.setPlaying(false);
+      return;
+    }
+    if (["back", "chapter"].includes(message.command)) playback.setPlaying(false);
+    // All views of a cluster share the selection, but only the clicked one opens its details.
+    asked = ["select", "point"].includes(message.command) && !["", "tab"].includes(message.kind);
+    if (asked) document.dispatchEvent(new CustomEvent("kl-select", { detail: root }));
+    connection.send(message);
+  };
+  const open = {
+    why: false,
+    table: false,
+    apply: false,
+    request: false,
+    break: false,
+    help: false,
+    passed: false,
+    attention: false,
+    details: false,
+    projector: null,
+    revealed: false,
+  };
+  const toggle = (name) => {
+    if (name === "fullScreen") {
+      screen(true);
+      return;
+    }
+    open[name] = name === "projector" ? !large() : !open[name];
+    if (name === "projector") screen(open.projector);
+    if (name === "table" || name === "passed")
+      send({ command: "open", name: SENT[name], open: open[name] });
+    if (shown) words(shown.head);
+    if (name === "projector") fit();
+    if (name === "why" && open.why) parts.why.scrollIntoView({ block: "nearest" });
+  };
+  const large = () => open.projector ?? Boolean(shown?.head.projector);
+  const playback = createPlayback(send);
+  const parts = {
+    playback,
+    tools: controls(send, toggle, playback),
+    stage: drawing(send),
+    inputs: inputs(send),
+    quiz: quiz(send, () => words(shown.head)),
+  };
+  const sizing = createSizing({ root, parts, send }, large);
+  const { screen, fit } = sizing;
+  const view = { root, parts, open, send, toggle, sizing };
+  buildSections(view);
+  function words(head) {
+    showSections(view, head, asked);
+    asked = false;
+  }
+  // A new step arrives as two pictures: the state before it, with the actor highlighted, and the
+  // state after its messages have arrived.
+  function take(update, start) {
+    parts.stage.rest();
+    const before = start ? applied(shown, start) : shown;
+    const next = before || !start ? applied(before, update) : null;
+    if (!next) {
+      send({ command: "whole" });
+      return;
+    }
+    if (next.head.focus !== shown?.head.focus || next.head.part !== shown?.head.part)
+      open.revealed = false;
+    shown = next;
+    const land = () => {
+      parts.stage.draw(next);
+      delete root.dataset.moving;
+    };
+    if (start && !calm.matches) {
+      root.dataset.moving = "true";
+      parts.stage.draw({ ...before, head: next.head });
+      parts.stage.travel(next, Number(root.dataset.slow || 1) / playback.getSpeed(), land);
+    } else land();
+    words(next.head);
+    // Step has not found the next stop yet. Continue the search while the page shows time passing.
+    if (next.head.searching) {
+      send({ command: "step" });
+      return;
+    }
+    playback.onPicture(next.head);
+  }
+  const heard = (message) => {
+    if (message.update) take(message.update, message.start);
+    if (message.story) {
+      parts.story.hidden = false;
+      parts.story.textContent = message.story;
+    }
+    if (message.download)
+      download(message.download).catch((error) => {
+        parts.alert.textContent = `The image could not be saved: ${error.message}`;
+      });
+    if (message.fork) beside(message.fork);
+    if (message.alert) parts.alert.textContent = message.alert;
+  };
+  // A fork is a separate widget, shown next to the view that it was forked from.
+  async function beside(id) {
+    const child = await model.widget_manager.get_model(id);
+    const view = await model.widget_manager.create_view(child);
+    parts.fork?.remove();
+    parts.fork = make("div", { class: "kl-beside" });
+    parts.fork.append(view.el);
+    el.append(parts.fork);
+    // The new view has no height until it has been drawn.
+    requestAnimationFrame(() =>
+      requestAnimationFrame(() => parts.fork?.scrollIntoView({ block: "nearest" })),
+    );
+  }
+  document.addEventListener("kl-hover", (event) => parts.stage?.hover(event.detail), { signal });
+  document.addEventListener(
+    "kl-select",
+    (event) => {
+      if (event.detail !== root && open.details && shown) toggle("details");
+    },
+    { signal },
+  );
+  document.addEventListener(
+    "pointerdown",
+    (event) => {
+      if (parts.tools && !parts.tools.more.contains(event.target)) parts.tools.more.open = false;
+    },
+    { signal },
+  );
+  document.addEventListener(
+    "fullscreenchange",
+    () => {
+      if (!document.fullscreenElement && open.projector && shown) {
+        open.projector = false;
+        words(shown.head);
+        fit();
+      }
+    },
+    { signal },
+  );
+  watchKeys(view, signal);
+  el.classList.add("kl-row");
+  el.append(root);
+  // A widget opens with an empty state, so the picture may be missing. The response to "here"
+  // contains it in any case.
+  const whole = model.get("whole");
+  if (whole?.order) take({ ...whole, base: 0 });
+  sizing.start();
+  return () => {
+    playback.setPlaying(false);
+    sizing.stop();
+    parts.stage.rest();
+    connection.close();
+    // The page never releases a widget, so drop everything that this one refers to.
+    removeListeners(root);
+    root.replaceChildren();
+    root.remove();
+    for (const name of Object.keys(parts)) delete parts[name];
+    shown = null;
+  };
+}
+
+export default { render };

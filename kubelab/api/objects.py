@@ -14,7 +14,7 @@ from collections.abc import Callable
 from functools import wraps
 from typing import Any, TypeVar
 
-from kubelab.sim.cache import clear_if_full
+from kubelab.sim.cache import clear_if_full, create_memo
 from kubelab.sim.tree import (
     EMPTY,
     NOTHING,
@@ -62,7 +62,7 @@ def memoize_by_identities(function: Callable[..., T]) -> Callable[..., T]:
 
     The cache depends only on the arguments, so it is not part of any simulation's state.
     """
-    results: dict[tuple[int, ...], tuple[Any, T]] = {}
+    results: dict[tuple[int, ...], tuple[Any, T]] = create_memo()
 
     @wraps(function)
     def memoized(*given: Any) -> T:

@@ -46,6 +46,7 @@ MAX_REVISION_DIGITS = 19
 class CacherMixin(EtcdClientMixin, aggregation.AggregationMixin):
     """The `APIServer` mixin that maintains the watch caches."""
 
+    old_revision: int
     caches: dict[str, WatchCache]
     grants: RuleResolver
     relations: NodeGraph

@@ -69,6 +69,9 @@ def test_a_component_is_explained_stopped_and_opened(stage, cluster):
     stage.show(views.architecture(cluster))
     stage.click("scheduler")
     assert "filters and scores" in stage.root.locator(".kl-side").inner_text()
+    # The details are a bar below the map, so that they cover none of it.
+    picture, bar = (stage.root.locator(part).bounding_box() for part in (".kl-drawing", ".kl-side"))
+    assert bar["y"] >= picture["y"] + picture["height"]
     assert stage.layout_problems() == []
     stage.press("Stop")
     assert stage.root.locator("g[data-name=scheduler]").get_attribute("data-state") == "stopped"

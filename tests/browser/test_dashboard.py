@@ -69,7 +69,7 @@ def test_a_what_if_stands_beside_and_marks_what_differs(lab: Lab, page: Any) -> 
     view = page.locator(".kl[data-view=dashboard]").first
     lab.press(page, view, "Back", 3)
     before = view.get_attribute("data-event")
-    stops = view.get_by_label("Position in the history").get_attribute("max")
+    stops = view.get_attribute("data-stops")
     lab.press(page, view, "Fork: what if")
     page.wait_for_selector(".kl[data-mode=fork]")
     other = page.locator(".kl[data-mode=fork]")
@@ -83,4 +83,4 @@ def test_a_what_if_stands_beside_and_marks_what_differs(lab: Lab, page: Any) -> 
     assert differing.evaluate_all("all => all.map(g => g.dataset.name)") == ["node-1"]
     assert view.get_attribute("data-mode") == "past"
     assert view.get_attribute("data-event") == before
-    assert view.get_by_label("Position in the history").get_attribute("max") == stops
+    assert view.get_attribute("data-stops") == stops

@@ -75,9 +75,9 @@ def test_eight_steps_and_eight_backs(lab: Lab, tour: Any) -> None:
     at = view.get_attribute("data-event")
     lab.press(tour, view, "Step", 8)
     size = view.get_attribute("data-event")
-    stops = view.get_by_label("Position in the history").get_attribute("max")
+    stops = view.get_attribute("data-stops")
     lab.press(tour, view, "Back", 8)
-    assert view.get_by_label("Position in the history").get_attribute("max") == stops
+    assert view.get_attribute("data-stops") == stops
     assert view.get_attribute("data-event") == at
     assert view.get_attribute("data-mode") == "past"
     assert view.locator("svg").evaluate(drawn) == before

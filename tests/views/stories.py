@@ -57,6 +57,16 @@ def delete_namespace(cluster, replicas):
     cluster.kubectl("delete namespace shop --wait=false")
 
 
+class Notes:
+    kinds = ("Deployment", "ConfigMap")
+
+    def reconcile(self, api, key):
+        owner = api.get("Deployment", key)
+        if owner is not None and not api.list("ConfigMap", owner=owner):
+            note = {"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": "notes"}}
+            api.create(note, owner=owner)
+
+
 CLAIM = {
     "metadata": {"name": "data"},
     "spec": {"accessModes": ["ReadWriteOnce"], "resources": {"requests": {"storage": "1Gi"}}},
@@ -118,6 +128,11 @@ STORIES = {
     "missing Secret": (
         workload(pod=SECRET, volumeMounts=[{"name": "keys", "mountPath": "/keys"}]),
         'cannot start|Stuck|"keys" not found',
+    ),
+    "full disk": (lambda c, n: c.faults.fill_disk("node-2"), "fill the disk|DiskPressure"),
+    "own controller": (
+        lambda c, n: c.add_operator("notes", Notes),
+        "Notes|ConfigMap|created by controller notes|Done",
     ),
     "etcd stops": (
         lambda c, n: c.faults.stop("etcd-1"),

@@ -132,6 +132,7 @@ def test_the_leader_of_etcd_is_marked_and_changes():
 def test_an_expired_lease_is_not_drawn_as_a_request():
     for seed in (1, 0):
         view = views.architecture(random_world(seed, [worlds.lease_expiry]).cluster)
+        view.scrub(view.stops.ids[-1])
         assert arrows(view.picture()) == []
         assert [get_role(key) for key in lit(view.picture())] == ["etcd"]
         assert view.frame["objects"][0]["status"] == "lease expired"

@@ -180,5 +180,6 @@ def test_a_changed_pod_is_drawn_among_failing_ones() -> None:
     cluster.kubectl("run web --image=redis")
     cluster.run_until("pod/web condition=Ready")
     view = views.cluster(cluster)
+    view.scrub(view.stops.ids[-1])
     assert "default/web" not in view.frame["doing"]
     assert "po/default/web" in [one.key for one in view.picture().pieces]

@@ -160,6 +160,7 @@ def test_what_is_deleted_is_seen_going() -> None:
     cluster.delete("Pod", pod)
     cluster.settle()
     view = views.owners(cluster)
+    view.scrub(view.stops.ids[-1])
     while (view.frame["who"] or {}).get("text") != "delete":
         view.back()
     assert view.frame["who"]["target"] == f"own/Pod/default/{pod}"

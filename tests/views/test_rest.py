@@ -26,14 +26,14 @@ def test_heartbeats_alone_are_not_waited_for(cluster: Any) -> None:
     assert (cluster.now, len(cluster.trace)) == before
 
 
-def test_the_last_step_is_played_once_more(cluster: Any) -> None:
-    """In a settled cluster, Step replays the last step and says that nothing follows."""
+def test_the_summary_stays_when_nothing_follows(cluster: Any) -> None:
+    """In a settled cluster, Step says that nothing follows, and animates no old step."""
     cluster.run(70)
     cluster.settle()
     view = views.cluster(cluster)
     before = view.picture().svg()
     view.step()
-    assert view.fresh and view.before_step() is not None
+    assert not view.fresh and view.before_step() is None
     assert view.alert and view.picture().svg() == before
 
 

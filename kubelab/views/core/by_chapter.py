@@ -59,6 +59,8 @@ def locate(view: Navigation) -> tuple[list[Chapter], int]:
 
 def _get_place(view: Navigation) -> Position:
     cursor = view.cursor
+    if cursor.shows == STEP and view.by == BY_CHAPTER and not view.kind.stages:
+        return cursor.event, 0, CHAPTER
     if cursor.shows == STEP:
         return cursor.focus or cursor.event, cursor.part, CHAPTER if view.kind.stages else STEP
     return get_position(cursor)

@@ -41,7 +41,7 @@ def _on_back(live: LiveView, content: Content) -> None:
     """Step back. A summary does not show the latest step, so that step comes first."""
     view, cursor = live.view, live.view.cursor
     is_hidden = cursor.shows == STATE and view.by != BY_CHAPTER
-    if is_hidden and cursor.focus and view.moment(cursor.focus) < cursor.event:
+    if is_hidden and cursor.focus:
         view.scrub(cursor.focus)
     else:
         view.back()

@@ -52,8 +52,9 @@ def describe_moment(view: View) -> dict[str, str]:
         what, why = join_clauses([summary.counts]), f"For now, {troubles}." if troubles else ""
         if wait is not None:
             what = wait.describe(now_ns)
-            if len(why) + len(wait.timer.why) < MAX_REASON_LENGTH:
-                why = f"{wait.timer.why} {why}".strip()
+            if len(why) + len(wait.timer.why) > MAX_REASON_LENGTH:
+                why = f"For now, {summary.describe_troubles(1)}."
+            why = f"{wait.timer.why} {why}".strip()
         elif index and len(why) + len(chapters[index - 1].title) < MAX_REASON_LENGTH:
             why = f"Latest: {to_lower(chapters[index - 1].title)}. {why}".strip()
     actor = get_actor(wait.holder) if wait and wait.holder else "you"

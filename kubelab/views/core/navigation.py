@@ -28,6 +28,8 @@ MAX_STEP_EVENTS, MAX_EVENTS_PER_UPDATE = 8_000, 1_000
 CHOOSE_RUN = "Each panel shows one outcome. Click a panel to step through its run."
 # The timeout for `until`, in simulated seconds.
 UNTIL_TIMEOUT_SECONDS = 600
+# The time within which a command returns.
+COMMAND_NS = SECOND // 100
 
 W = TypeVar("W", bound="Navigation")
 
@@ -528,7 +530,12 @@ class Navigation:
         kind, trace = self.kind, self.cluster.trace
         if event == focus or kind.stages or not kind.has_chapters:
             return False
-        return kind.summarizes or (focus > 0 and trace[event - 1].ns - trace[focus - 1].ns > SECOND)
+        age_ns = trace[event - 1].ns - trace[focus - 1].ns if focus else 0
+        if not kind.summarizes:
+            return age_ns > SECOND
+        # A command that has only just returned is still what is happening.
+        root = trace[trace.get_causal_chain(focus)[0] - 1] if focus else None
+        return not (root and is_user_action(root) and trace[event - 1].ns - root.ns < COMMAND_NS)
 
     def _find_previous_step(self, focus: int) -> tuple[int, int]:
         """Return the moment before a stop's step, and the stop that was shown at that moment."""

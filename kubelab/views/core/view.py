@@ -357,12 +357,15 @@ class View(Navigation, PublicApi):
             if self.by == SWEEP and self.kind.sweep is not None:
                 return self._compute_sweep()
             cursor = self.cursor
-            if self.kind.summarizes and not self._shows_messages():
-                cursor = cursor._replace(focus=0, since=cursor.event, told=0)
-            frame = self.kind.frame(self.cluster, cursor, self.options)
-            if (wait := headline.find_wait(self)) and wait.holder:
+            frame = self._build_frame(cursor, has_step=self._shows_messages())
+            if self.kind.summarizes and (wait := headline.find_wait(self)) and wait.holder:
                 frame["waits"] = [wait.to_json(get_time_ns(self.cluster.trace, cursor))]
             return frame
+
+    def _build_frame(self, cursor: Cursor, *, has_step: bool) -> dict[str, Any]:
+        if self.kind.summarizes and not has_step:
+            cursor = cursor._replace(focus=0, since=cursor.event, told=0)
+        return self.kind.frame(self.cluster, cursor, self.options)
 
     def _shows_messages(self) -> bool:
         """Check whether the last step belongs to the moment shown."""
@@ -429,9 +432,9 @@ class View(Navigation, PublicApi):
         baseline.
         """
         since = min(self.desk.since or 0, len(self.cluster.trace))
-        place = (since, self.desk.selection, repr(sorted(self.options.items())))
+        place = (since, self.cursor.shows, self.desk.selection, repr(sorted(self.options.items())))
         if self._since is None or self._since[0] != place:
-            then = self.kind.frame(self.cluster, self.get_cursor_at(since), self.options)
+            then = self._build_frame(self.get_cursor_at(since), has_step=self._shows_messages())
             self._since = place, draw_frame(self.kind, then, self.width)
         differ, lost = (
             find_changed_keys(self._since[1], picture),

@@ -27,8 +27,8 @@ class Summary(NamedTuple):
     problems: list[str]
     faults: list[str]
 
-    def describe_troubles(self) -> str:
-        troubles = [*self.problems[:MAX_PROBLEMS], *self.faults[:MAX_PROBLEMS]]
+    def describe_troubles(self, most: int = MAX_PROBLEMS) -> str:
+        troubles = [*self.problems[:most], *self.faults[:most]]
         rest = len(self.problems) + len(self.faults) - len(troubles)
         return "; ".join(troubles) + (f"; and {plural(rest, 'more problem')}" if rest else "")
 

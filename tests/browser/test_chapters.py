@@ -1,0 +1,66 @@
+"""The chapter strip, Play, scrolling lists and projector quizzes in a browser."""
+
+from __future__ import annotations
+
+from dataclasses import replace
+
+import pytest
+
+from kubelab import views
+from kubelab.views.core.picture import Picture, draw_text
+from kubelab.views.core.quiz import ACTORS
+from kubelab.views.core.scrolling import add_scrolling_list
+from tests.views.stories import build_cluster
+from tests.views.test_chapters import begin, step_until
+
+pytestmark = [pytest.mark.browser, pytest.mark.slow]
+
+
+def test_the_strip_goes_to_a_chapter_and_opens_it(stage):
+    view = step_until(begin("rollout"))
+    assert stage.show(view).layout_problems() == []
+    assert stage.root.locator(".kl-strip button").count() == len(view.chapters)
+    stage.press(f"Chapter 4: {view.chapters[3].title}")
+    assert view.chapters[3].title in stage.root.locator(".kl-what").inner_text()
+    stage.press("Zoom in")
+    assert stage.root.locator("[aria-current]").inner_text().startswith("Scheduled1/")
+    stage.press("Step")
+    assert stage.root.locator("[aria-current]").inner_text().startswith("Scheduled2/")
+
+
+def test_replay_plays_through_a_wait_at_the_chosen_speed(stage):
+    stage.show(begin("scheduler returns").run(30)).press("Replay")
+    stage.root.locator(".kl-what", has_text="waits another").wait_for()
+    stage.root.get_by_label("Speed").select_option("8")
+    stage.root.get_by_role("button", name="Play", exact=True).wait_for()
+    assert stage.root.locator("[aria-current]").inner_text() == "Done" and not stage.errors
+
+
+def test_a_list_scrolls_by_button_wheel_and_key(stage):
+    def draw(data, width):
+        def add_row(index, y):
+            picture.put(f"{index}", 0, y, 90, 20, draw_text(0, 14, "row"), name=f"{index}")
+
+        picture = Picture(0, width=width)
+        add_scrolling_list(
+            picture, "list", (0, 0, 200, 80), count=9, row_height=20, add_row=add_row
+        )
+        return picture
+
+    view = views.owners(build_cluster())
+    view.kind = replace(view.kind, draw=draw)
+    stage.show(view).root.locator('[data-scroll="3"]').click()
+    stage.root.get_by_text("4–6 of 9").wait_for()
+    stage.page.mouse.wheel(0, 20)
+    stage.root.get_by_text("5–7 of 9").wait_for()
+    stage.root.locator('g[data-name="6"]').press("ArrowDown")
+    assert stage.root.locator("g:focus").get_attribute("data-name") == "7"
+    stage.press("Back")
+    rows = stage.root.locator("g[data-name]")
+    assert rows.evaluate_all("rows => rows.map(row => row.dataset.name)") == ["5", "6", "7"]
+
+
+def test_a_projector_shows_every_option_of_a_quiz(stage):
+    stage.show(views.architecture(build_cluster(), play=True), "projector")
+    assert stage.root.get_by_role("radio").count() == len(ACTORS)
+    assert stage.layout_problems() == []

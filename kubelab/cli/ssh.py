@@ -18,7 +18,6 @@ import subprocess
 import sys
 import tempfile
 import threading
-import time
 from pathlib import Path
 from typing import Any
 
@@ -158,7 +157,7 @@ def _respond(update: dict[str, Any], tty: bool) -> dict[str, object]:
     if update["request"]:
         return {"reply": _edit_locally(*update["request"][1:])}
     if update["prompt"] is None:
-        time.sleep(POLL_SECONDS)
+        threading.Event().wait(POLL_SECONDS)
         return {}
     try:
         return {"keys": _read_line(update["prompt"] if tty else "") + "\n"}

@@ -5,6 +5,7 @@ from __future__ import annotations
 from functools import partial
 
 from kubelab.runtime.filesystem.disk import normalize_path
+from kubelab.runtime.host_shell import Command
 from kubelab.runtime.shell import builtins, commands, control
 from kubelab.runtime.shell.options import NotSimulated, Syntax
 from kubelab.runtime.shell.shell import Script
@@ -51,7 +52,7 @@ def su(script: Script, args: list[str]) -> int:
 
 
 # Exam habits set up completion after logging in, but a node has no Tab key to configure.
-COMMANDS = {
+COMMANDS: dict[str, Command] = {
     **{name: partial(edit, name) for name in EDITORS},
     "su": su,
     "complete": builtins.accept_completion_setup,

@@ -49,3 +49,5 @@ def test_a_task_is_solved_on_the_page(notebook: Notebook) -> None:
     assert app in press("What you did")
     view = notebook.play("p.watch()")
     assert notebook.said(view)
+    # A view's style sheet must not cut off the output, which would then cover the command line.
+    assert cell.get_by_role("log").evaluate("log => log.scrollHeight <= log.clientHeight")

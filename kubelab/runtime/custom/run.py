@@ -145,8 +145,10 @@ class BuildScript(Script):
     ) -> None:
         self.last_error, self.foreground = "", ()
         super().do_run(words, redirects, assigned, is_tested)
-        if not (self.status and self.last_error and self.may_succeed_in_docker(self.last_error)):
-            return
+        if self.status and self.last_error and self.may_succeed_in_docker(self.last_error):
+            self._skip_failed_command()
+
+    def _skip_failed_command(self) -> None:
         if self.foreground[:1] in (("cd",), ("pushd",)):
             # The commands that follow must not act on the wrong directory.
             path = self.variables["PWD"] = normalize_path(self.foreground[-1], self.directory)

@@ -108,6 +108,8 @@ def trap(script: Script, args: list[str]) -> int:
         return 2
     for name in args[1:]:
         signal = {**SIGNAL_NAMES, "0": "EXIT"}.get(name, name.upper().removeprefix("SIG"))
+        if signal in ("DEBUG", "RETURN"):
+            raise NotSimulated(f"the {signal} trap")
         if args[0] == "-":
             script.traps.pop(signal, None)
         else:

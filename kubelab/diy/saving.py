@@ -17,7 +17,7 @@ from kubelab import storage
 from kubelab.diy.catalog import LABS, find_lab
 from kubelab.diy.extraction import extract_source
 from kubelab.diy.lab import Lab
-from kubelab.diy.tester import test
+from kubelab.diy.tester import submit_class, test
 from kubelab.kubectl.results import CommandOutput
 
 FOLDER = "my-kubernetes"
@@ -77,6 +77,9 @@ def _find_problem(lab: Lab, program: type, source: str) -> str | None:
         return f"{type(error).__name__}: {error}"
     if draft is None or draft.__name__ != program.__name__:
         return "its file would load a different class"
+    if submit_class.get():
+        # The grader marks the class that was tested last, which must not be the draft.
+        return None
     failed = [stage.number for stage in test(draft, runs=1).stages if stage.outcome == "failed"]
     return f"it fails stage {failed[0]} there" if failed else None
 

@@ -92,5 +92,5 @@ def test_a_cell_run_again_closes_its_earlier_view(notebook: Notebook, page: Any)
     assert notebook.python(COUNT) == "2"
 
 
-COUNT = """sum(type(x).__name__ == "Stage"
+COUNT = """sum(isinstance(x, __import__("kubelab").views.core.widget.get_widget_class())
     for x in __import__("ipywidgets").widgets.widget._instances.values())"""

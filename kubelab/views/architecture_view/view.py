@@ -26,7 +26,7 @@ def architecture(
         cluster: The cluster.
         by: The size of a step. `decision` stops at each decision and at the write that follows
             it. `message` also stops at each request and watch event. `outcome` runs the cluster
-            until it has settled.
+            until it has settled. `chapter` goes to the next named part of the story.
         play: Whether to ask you to predict each step before showing it.
         projector: Whether to use larger text for presenting.
 

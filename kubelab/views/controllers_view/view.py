@@ -63,7 +63,7 @@ def controllers(
     Args:
         cluster: The cluster.
         controller: Show only this controller.
-        by: The size of a step: `message`, `decision` or `outcome`.
+        by: The size of a step: `message`, `decision`, `chapter` or `outcome`.
         play: Whether to ask you to predict each step before showing it.
         projector: Whether to use larger text for presenting.
 

@@ -42,7 +42,7 @@ def dashboard(
 
     Args:
         cluster: The cluster.
-        by: The size of a step: `message`, `decision` or `outcome`.
+        by: The size of a step: `message`, `decision`, `chapter` or `outcome`.
         play: Whether to ask you to predict each step before showing it.
         projector: Whether to use larger text for presenting.
 

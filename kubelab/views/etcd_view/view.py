@@ -36,7 +36,7 @@ def etcd(
         prefix: Show only keys with this prefix. The default is all of the API server's keys, or all
             keys of a standalone etcd.
         noise: Whether to include heartbeats and Events.
-        by: The size of a step: `message`, `decision` or `outcome`.
+        by: The size of a step: `message`, `decision`, `chapter` or `outcome`.
         play: Whether to ask you to predict each step before showing it.
         projector: Whether to use larger text for presenting.
 

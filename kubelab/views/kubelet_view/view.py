@@ -47,7 +47,7 @@ def kubelet(
         cluster: The cluster.
         pod: The pod, as `web`, `pod/web` or `shop/web`. The default is all pods.
         namespace: The namespace of the pod, if its name does not include one.
-        by: The size of a step: `message`, `decision` or `outcome`.
+        by: The size of a step: `message`, `decision`, `chapter` or `outcome`.
         play: Whether to ask you to predict each step before showing it.
         projector: Whether to use larger text for presenting.
 

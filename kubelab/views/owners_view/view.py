@@ -76,7 +76,7 @@ def owners(
     Args:
         cluster: The cluster.
         namespace: The namespace. The default is all except the system namespaces.
-        by: The size of a step: `message`, `decision` or `outcome`.
+        by: The size of a step: `message`, `decision`, `chapter` or `outcome`.
         play: Whether to ask you to predict each step before showing it.
         projector: Whether to use larger text for presenting.
 

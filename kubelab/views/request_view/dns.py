@@ -69,7 +69,7 @@ def dns(
         pod: The pod that does the lookup.
         namespace: The namespace of the pod, if its name does not include one.
         type: The record type.
-        by: The size of a step: `message`, `decision` or `outcome`.
+        by: The size of a step: `message`, `decision`, `chapter` or `outcome`.
         play: Whether to ask you to predict each step before showing it.
         projector: Whether to use larger text for presenting.
 

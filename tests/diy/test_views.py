@@ -96,7 +96,7 @@ def test_the_kubelet_view_names_the_class_and_skips_idle_syncs(deployed):
     c.run(30)
     view = views.kubelet(c, "client")
     assert "SimpleKubelet on node-" in get_markup(view)
-    assert get_sentence(view).startswith("SimpleKubelet on node-")
+    assert get_sentence(view.scrub(view.stops.ids[-1])).startswith("SimpleKubelet on node-")
     assert "Running" in get_sentence(view)
 
 

@@ -4,12 +4,15 @@ from __future__ import annotations
 
 import json
 import os
+import random
 import re
 
 import pytest
 
 from kubelab import Cluster, views
 from kubelab.etcd import EtcdCluster
+from kubelab.playground import worker
+from kubelab.playground.session import Playground
 from kubelab.sim.kernel import SECOND
 from kubelab.views.core.export import record_view
 from kubelab.views.core.picture import Picture, draw_text
@@ -200,6 +203,56 @@ def test_an_export_has_one_frame_for_each_chapter():
     view = step_until(begin("scale down"))
     steps = json.loads(json.dumps(record_view(view)))[0]["steps"]
     assert [land["head"]["chapters"]["at"] for _, land in steps] == list(range(len(view.chapters)))
+
+
+@pytest.mark.parametrize("seed", range(60 if os.environ.get("KUBELAB_EVERY") else 8))
+def test_the_controls_work_in_any_order(seed):
+    chance = random.Random(seed)
+    names = [
+        "architecture",
+        "cluster",
+        "etcd",
+        "raft",
+        "scheduler",
+        "owners",
+        "kubelet",
+        "dashboard",
+    ]
+    other = begin(chance.choice(list(STORIES)))
+    view = getattr(views, names[seed % len(names)])(other.cluster, by="chapter")
+    page = connect(view)
+    commands = ["step", "tick"] * 4 + ["back", "zoom", "replay", "now", "mine", "run", "rewind"]
+    for command in chance.choices(commands, k=25):
+        head = page.press(command, seconds=2)["update"]["head"]
+        assert not head["alert"].startswith("Error") and get_sentence(other), (
+            command,
+            head["alert"],
+        )
+
+
+@pytest.mark.parametrize("value", ["junk", '{"kind":"Pod","metadata":{},"spec":3,"status":[1]}'])
+def test_a_damaged_object_in_etcd_does_not_break_the_story(value):
+    cluster = build_cluster()
+    cluster.faults.stop("apiserver-1")
+    cluster.etcd.put("/registry/pods/default/odd", value)
+    view = views.etcd(cluster).run(12)
+    assert "You create key /registry/pods/default/odd".lower() in str(view.chapters).lower()
+    assert "stopped" in get_sentence(view)
+
+
+def test_a_playground_link_replays_a_step_across_a_long_wait(monkeypatch):
+    page = Playground(worker.create_cluster())
+    monkeypatch.setattr(worker, "page", page)
+    command = "kubectl create cronjob tick --image=busybox --schedule='0 * * * *' -- true"
+    page.on_terminal("feed", [command])
+    page.on_tick(70)
+    widget = page.widgets[page.on_open("map")["id"]]
+    for command in ["tick"] * 3 + ["step"] * 12:
+        page.command_view(widget, {"command": command, "seconds": 0.01})
+    last = page.cluster.trace[-1]
+    assert page.cluster.moment().list("Job")
+    assert not page.on_restore(json.loads(json.dumps(page.on_state())))["differs"]
+    assert page.cluster.trace[-1] == last
 
 
 def test_a_static_list_counts_the_rows_that_it_omits():

@@ -83,7 +83,8 @@ def test_controllers_are_labeled_as_controllers_and_taints_are_shown():
     cluster.kubectl("taint node node-1 gpu=yes:NoSchedule")
     cluster.apply(deployment("web"))
     cluster.settle()
-    picture = views.cluster(cluster).picture()
+    view = views.cluster(cluster)
+    picture = view.scrub(view.stops.ids[-1]).picture()
     assert ">ReplicaSet controller<" in picture.piece("actor/controller/replicaset").body
     assert "taint: gpu" in picture.piece("no/node-1").body
 

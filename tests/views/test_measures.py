@@ -81,7 +81,7 @@ class Counted:
     """A trace wrapper that counts how many events are read."""
 
     def __init__(self, trace: Any) -> None:
-        self.trace, self.reads = trace, 0
+        self.trace, self.reads, self.begins = trace, 0, trace.begins
 
     def __len__(self) -> int:
         return len(self.trace)

@@ -171,9 +171,15 @@ def _read_step(
 ) -> dict[str, Any]:
     """Return the objects that a step involves and the messages that were sent during it."""
     if not cursor.focus:
+        workloads = [
+            (kind, story.get_full_name(obj))
+            for kind in ("Deployment", "StatefulSet", "DaemonSet", "Job", "Pod")
+            for obj in moment.list(kind)
+            if obj["metadata"].get("namespace") != "kube-system"
+            and not obj["metadata"].get("ownerReferences")
+        ]
         return {
-            "records": [],
-            "others": None,
+            **_read_records(moment, before, workloads, None, read_at),
             "sent": [],
             "heard": [],
             "acts": "",
@@ -207,6 +213,29 @@ def _read_step(
     own = next(
         ((write.kind, write.name) for write in visible_writes if write.event in own_writes), None
     )
+    return {
+        **_read_records(moment, before, about, own, read_at),
+        "sent": [_describe_write(moment, before, write) for write in written],
+        "heard": notifications,
+        "acts": acts,
+        "also": [story.get_actor_name(trace, other) for other in same[1:]],
+        "same": [story.name_decision_subject(other) for other in same[1:]],
+        "doing": actions,
+        "doing_facts": cite_fields(event, "status") if event.target.startswith("tools/") else [],
+        "hands": story.list_fault_targets(event),
+        **_describe_rejection(trace, event),
+        "ends": _cite_arrows(trace, same, written),
+    }
+
+
+def _read_records(
+    moment: Any,
+    before: Any,
+    about: list[tuple[str, str]],
+    own: tuple[str, str] | None,
+    read_at: tuple[sources.ReadAt, sources.ReadAt],
+) -> dict[str, Any]:
+    """Describe as many of the objects as fit inside the API server, and count the others."""
     kept, left = story.choose_objects(moment, before, about, own)
     records: list[dict[str, Any]] = []
     for kind, name, obj in kept:
@@ -233,16 +262,6 @@ def _read_step(
     return {
         "records": records,
         "others": story.summarize_objects(left, {**read_at[0], **deleted}),
-        "sent": [_describe_write(moment, before, write) for write in written],
-        "heard": notifications,
-        "acts": acts,
-        "also": [story.get_actor_name(trace, other) for other in same[1:]],
-        "same": [story.name_decision_subject(other) for other in same[1:]],
-        "doing": actions,
-        "doing_facts": cite_fields(event, "status") if event.target.startswith("tools/") else [],
-        "hands": story.list_fault_targets(event),
-        **_describe_rejection(trace, event),
-        "ends": _cite_arrows(trace, same, written),
     }
 
 

@@ -531,7 +531,7 @@ class Navigation:
         if event == focus or kind.stages or not kind.has_chapters:
             return False
         age_ns = trace[event - 1].ns - trace[focus - 1].ns if focus else 0
-        if not kind.summarizes:
+        if not kind.summarizes or (focus and getattr(self.cluster, "followed", False)):
             return age_ns > SECOND
         # A command that has only just returned is still what is happening.
         root = trace[trace.get_causal_chain(focus)[0] - 1] if focus else None

@@ -7,7 +7,8 @@ from typing import Any
 from kubelab.api.clusterlike import ClusterLike
 from kubelab.sim.kernel import Event
 from kubelab.views.core.chapters.stages import Stages
-from kubelab.views.scheduler_view.model import count_steps, get_event_pod
+from kubelab.views.scheduler_view.model import count_steps
+from kubelab.views.scheduler_view.record import get_event_pod
 
 
 def get_stages(cluster: ClusterLike, event: Event, options: dict[str, Any]) -> Stages:

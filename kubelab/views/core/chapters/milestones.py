@@ -192,8 +192,13 @@ def _read_object(cluster: ClusterLike, revision: int, key: str) -> Obj | None:
             value = freeze(json.loads(value))
         except (ValueError, RecursionError):
             return None
-    is_object = isinstance(value, Obj) and isinstance(value.get("metadata"), dict)
-    return value if is_object and get(value, "kind") else None
+    return value if isinstance(value, Obj) and is_well_formed(value) else None
+
+
+def is_well_formed(obj: Obj) -> bool:
+    """Check the outline of an object, because a direct write to etcd can store anything."""
+    has_parts = all(isinstance(obj.get(part, {}), dict) for part in ("metadata", "spec", "status"))
+    return has_parts and bool(obj.get("kind") and get(obj, "metadata", "name"))
 
 
 def _find_request(trace: Trace, write: Event) -> Event:

@@ -171,8 +171,8 @@ class Story:
             is_new = wait.until_ns >= patience and wait.timer not in self.outline.timers
             return self._build_pause(trace, wait) if is_new else None
         is_early = world.now < patience and idle.is_disturbed(world)
-        start = trace[self.start - 1]
-        is_early |= start.target == "faults" and world.now < start.ns + FAULT_DETECTION_NS
+        action = trace[self.start - 1]
+        is_early |= action.target == "faults" and world.now < action.ns + FAULT_DETECTION_NS
         if is_early or idle.has_work_before(world, world.now + waits.BRIEF_NS + 1):
             return None
         summary = summarize(cluster, self.seen)

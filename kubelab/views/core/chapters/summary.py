@@ -11,7 +11,7 @@ from kubelab.api.podstatus import PodSummary, is_true
 from kubelab.sim.kernel import Event
 from kubelab.sim.templates import format_subject
 from kubelab.views.core.chapters import transitions
-from kubelab.views.core.chapters.milestones import get_workload
+from kubelab.views.core.chapters.milestones import get_workload, is_well_formed
 from kubelab.views.core.chapters.titles import shorten_note, to_lower
 from kubelab.views.core.desk import index_of
 from kubelab.views.core.facts import get_replica_failure
@@ -49,7 +49,7 @@ def summarize(cluster: ClusterLike, event: int) -> Summary:
     snapshot = cluster.at(event=event)
     if "apiserver-1" not in cluster.world.components:
         return Summary(f"etcd is at revision {snapshot.revision}", [], faults)
-    nodes, pods = snapshot.list("Node"), snapshot.list("Pod")
+    nodes, pods = _list(snapshot, "Node"), _list(snapshot, "Pod")
     unready = [name_of(node) for node in nodes if not is_true(node.get("status"), "Ready")]
     faults += _state([name for name in unready if name not in off], "NotReady")
     faults += _state(
@@ -68,6 +68,10 @@ def summarize(cluster: ClusterLike, event: int) -> Summary:
         counts += ", and there are no application pods"
     problems = [*_iter_pod_problems(snapshot, pods, unready), *_iter_other_problems(snapshot)]
     return Summary(counts if nodes else "the cluster has no nodes yet", problems, faults)
+
+
+def _list(snapshot: SnapshotLike, kind: str) -> list[Obj]:
+    return list(filter(is_well_formed, snapshot.list(kind)))
 
 
 def _state(names: list[str], state: str) -> list[str]:
@@ -167,24 +171,24 @@ def _describe_finalizers(obj: Obj) -> str:
 
 
 def _iter_other_problems(snapshot: SnapshotLike) -> Iterator[str]:
-    for obj in snapshot.list("ReplicaSet"):
+    for obj in _list(snapshot, "ReplicaSet"):
         if reason := get_replica_failure(obj):
             yield f"ReplicaSet {name_of(obj)} cannot create pods ({shorten_note(reason)})"
     for kind in ("Deployment", "StatefulSet", "DaemonSet"):
-        for obj in snapshot.list(kind):
+        for obj in _list(snapshot, kind):
             if get(obj, "metadata", "generation") != get(obj, "status", "observedGeneration"):
                 yield f"no controller has acted on the latest change to {kind} {name_of(obj)}"
     for kind in ("Namespace", "PersistentVolumeClaim", "ConfigMap"):
-        for obj in snapshot.list(kind):
+        for obj in _list(snapshot, kind):
             if get(obj, "metadata", "deletionTimestamp"):
                 yield f"{kind} {name_of(obj)} is {_describe_finalizers(obj) or 'Terminating'}"
             elif get(obj, "status", "phase") == "Pending":
                 yield f"{kind} {name_of(obj)} is Pending"
     served = {
         (namespace_of(obj), get(obj, "metadata", "labels", "kubernetes.io/service-name"))
-        for obj in snapshot.list("EndpointSlice")
+        for obj in _list(snapshot, "EndpointSlice")
         if any(get(row, "conditions", "ready") is not False for row in obj.get("endpoints") or ())
     }
-    for obj in snapshot.list("Service"):
+    for obj in _list(snapshot, "Service"):
         if get(obj, "spec", "selector") and (namespace_of(obj), name_of(obj)) not in served:
             yield f"Service {name_of(obj)} has no ready endpoints"

@@ -58,8 +58,8 @@ def describe_user_write(old: Obj | None, new: Obj | None, subresource: str) -> T
     fields = _list_changed_fields(old, new) or ["the status"]
     if "restartedAt" in fields[0]:
         return Transition("Restart", "You restart {who}", topic=USER)
-    if len(fields) == 1 and _has_changed(old, new, "spec", "replicas"):
-        return Transition("Scale", "You scale {who} to {notes}", str(new["spec"]["replicas"]), USER)
+    if len(fields) == 1 and fields[0].startswith("spec.replicas="):
+        return Transition("Scale", "You scale {who} to {notes}", fields[0].split("=")[1], USER)
     return Transition("Edit", "You change {who}: {notes}", join_names(fields, 2), USER)
 
 

@@ -332,8 +332,8 @@ class Playground(worker.Page):
                 "scene": self.scene,
                 "options": self._get_view_options(),
                 "by": view.by,
-                # JavaScript would round the time, and the event implies it closely enough.
-                "cursor": list(view.cursor._replace(ns=0)),
+                # JavaScript would round the time if it were a number.
+                "cursor": [*view.cursor[:-1], str(view.cursor.ns)],
                 "past": view.is_past,
                 "selection": view.desk.selection,
             }

@@ -11,12 +11,13 @@ from kubelab.views.core.bundling import bundle_module
 from kubelab.views.core.palette import build_theme_css
 
 HERE = Path(__file__).parent
+MODULE = HERE / "web" / "view.js"
 
 
 @lru_cache(maxsize=1)
 def load_module() -> str:
     """Return the ES module that all views use."""
-    return bundle_module(HERE / "web" / "view.js")
+    return bundle_module(MODULE)
 
 
 @lru_cache(maxsize=1)

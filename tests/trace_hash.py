@@ -1,6 +1,6 @@
 """Print a hash of the complete trace of a small cluster.
 
-`python -m tests.trace_hash` builds three nodes with seed 7, applies the guestbook, lets the cluster
+`python -m tests.trace_hash` builds three nodes with seed 7, applies the noticeboard, lets it
 settle and hashes every event. Use the output to compare two runs or two Python versions.
 """
 
@@ -11,7 +11,7 @@ import hashlib
 from kubelab import Cluster
 from tests.tidy import ROOT
 
-GUESTBOOK = ROOT / "tests" / "manifests" / "guestbook.yaml"
+NOTICEBOARD = ROOT / "tests" / "manifests" / "noticeboard.yaml"
 
 
 def trace_hash(cluster: Cluster) -> str:
@@ -23,14 +23,14 @@ def trace_hash(cluster: Cluster) -> str:
     return digest.hexdigest()
 
 
-def guestbook() -> Cluster:
+def noticeboard() -> Cluster:
     """Build the cluster whose trace must be identical on every Python version."""
     cluster = Cluster(nodes=3, seed=7)
-    cluster.apply(str(GUESTBOOK))
+    cluster.apply(str(NOTICEBOARD))
     cluster.settle()
     return cluster
 
 
 if __name__ == "__main__":
-    cluster = guestbook()
+    cluster = noticeboard()
     print(f"{trace_hash(cluster)} {len(cluster.trace)} events")

@@ -1,4 +1,4 @@
-"""Third-party manifests pass decoding, defaulting and validation without changes."""
+"""Realistic manifests pass decoding, defaulting and validation without changes."""
 
 from __future__ import annotations
 

@@ -30,12 +30,12 @@ def ready(*manifests: Any) -> Cluster:
 
 
 @pytest.fixture(scope="module")
-def guestbook() -> Cluster:
-    """Return a cluster that runs the guestbook, for tests to fork."""
-    return ready(str(MANIFESTS / "guestbook.yaml"))
+def noticeboard() -> Cluster:
+    """Return a cluster that runs the noticeboard, for tests to fork."""
+    return ready(str(MANIFESTS / "noticeboard.yaml"))
 
 
-@pytest.mark.parametrize("name", ["guestbook", "voting-app", "online-boutique"])
+@pytest.mark.parametrize("name", ["noticeboard", "weather-station", "city-library"])
 def test_every_service_port_is_reachable_by_dns_name(name: str) -> None:
     cluster = ready(str(MANIFESTS / f"{name}.yaml"))
     services = [s for s in cluster.list("Service") if s["metadata"]["name"] != "kubernetes"]
@@ -47,13 +47,13 @@ def test_every_service_port_is_reachable_by_dns_name(name: str) -> None:
             assert (done.error, bool(done.pod)) == ("", True), (host, port)
 
 
-def test_fork_chooses_the_same_endpoint(guestbook: Cluster) -> None:
-    one, two = guestbook.fork(), guestbook.fork()
+def test_fork_chooses_the_same_endpoint(noticeboard: Cluster) -> None:
+    one, two = noticeboard.fork(), noticeboard.fork()
     assert one.curl(CURL, "http://frontend/") == two.curl(CURL, "http://frontend/")
 
 
-def test_stopping_coredns_breaks_names_but_not_cluster_ips(guestbook: Cluster) -> None:
-    cluster = guestbook.fork()
+def test_stopping_coredns_breaks_names_but_not_cluster_ips(noticeboard: Cluster) -> None:
+    cluster = noticeboard.fork()
     address = cluster.get("Service", "frontend")["spec"]["clusterIP"]
     cluster.faults.stop("coredns")
     assert cluster.dns.resolve("frontend", pod=CURL).rcode == "REFUSED"
@@ -64,8 +64,8 @@ def test_stopping_coredns_breaks_names_but_not_cluster_ips(guestbook: Cluster) -
     assert cluster.dns.resolve("frontend", pod=CURL).rcode == "NOERROR"
 
 
-def test_stopped_proxy_routes_to_old_pod_addresses(guestbook: Cluster) -> None:
-    cluster = guestbook.fork()
+def test_stopped_proxy_routes_to_old_pod_addresses(noticeboard: Cluster) -> None:
+    cluster = noticeboard.fork()
     node = cluster.get("Pod", "client")["spec"]["nodeName"]
     cluster.faults.stop(f"kube-proxy/{node}")
     for pod in cluster.list("Pod", namespace="default"):
@@ -81,8 +81,8 @@ def test_stopped_proxy_routes_to_old_pod_addresses(guestbook: Cluster) -> None:
     assert cluster.curl(CURL, "http://frontend/").status == 200
 
 
-def test_node_port_is_open_on_every_node(guestbook: Cluster) -> None:
-    cluster = guestbook.fork()
+def test_node_port_is_open_on_every_node(noticeboard: Cluster) -> None:
+    cluster = noticeboard.fork()
     (port,) = cluster.get("Service", "frontend")["spec"]["ports"]
     for node in cluster.list("Node"):
         address = node["status"]["addresses"][0]["address"]

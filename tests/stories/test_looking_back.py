@@ -12,12 +12,12 @@ from kubelab import Cluster
 from kubelab.api.objects import name_of
 from tests.sim.test_history import changeable
 
-MANIFEST = Path(__file__).parent.parent / "manifests" / "guestbook.yaml"
+MANIFEST = Path(__file__).parent.parent / "manifests" / "noticeboard.yaml"
 
 
 @pytest.fixture(scope="module")
 def story() -> Cluster:
-    """A guestbook cluster that has recovered from a fault."""
+    """A noticeboard cluster that has recovered from a fault."""
     c = Cluster(nodes=3, seed=5)
     c.apply(MANIFEST)
     c.settle()
@@ -31,7 +31,7 @@ def story() -> Cluster:
 
 @pytest.fixture(scope="module")
 def future(story: Cluster) -> Cluster:
-    """The same guestbook two minutes later."""
+    """The same noticeboard two minutes later."""
     forward = story.fork()
     forward.run(120)
     return forward

@@ -1,4 +1,4 @@
-"""Third-party manifests run unmodified, and every Service is reachable by name."""
+"""Realistic manifests run unmodified, and every Service is reachable by name."""
 
 from __future__ import annotations
 
@@ -28,7 +28,7 @@ def ready(pod: dict[str, object]) -> bool:
 
 @pytest.mark.parametrize(
     ("name", "pods", "services"),
-    [("guestbook", 6, 3), ("voting-app", 5, 4), ("online-boutique", 12, 12)],
+    [("noticeboard", 6, 3), ("weather-station", 5, 4), ("city-library", 12, 12)],
 )
 def test_unmodified_manifest_becomes_ready_and_reachable(
     name: str, pods: int, services: int, capsys: pytest.CaptureFixture[str]

@@ -1,9 +1,8 @@
-"""Extract the allowed values of enum fields, and their descriptions, for `schema.py`.
+"""Extract the allowed values of enum fields for `schema.py`.
 
-For a field whose Go type is marked `+enum`, an API server publishes the allowed values and appends
-a line about each to the description. The OpenAPI files in the Kubernetes repository have neither.
-The npm package `kubernetes-models` is generated from a running 1.36 API server, so its TypeScript
-declarations have both, with types such as `"SCTP" | "TCP" | "UDP"`.
+For a field whose Go type is marked `+enum`, an API server publishes the allowed values, but the
+OpenAPI files in the Kubernetes repository do not. The npm package `kubernetes-models` is generated
+from a running 1.36 API server, so its TypeScript declarations have types such as `"TCP" | "UDP"`.
 
 Upstream: kube-openapi/pkg/generators/enum.go.
 """
@@ -13,9 +12,8 @@ from __future__ import annotations
 import re
 import tarfile
 from pathlib import Path
-from typing import Any, NamedTuple
+from typing import Any
 
-HEADING = "Possible enum values:"
 # Matches the name under which the package exports a definition's interface.
 _NAMED = re.compile(r"export type \{ I\w+ as I(\w+),")
 _INTERFACE = re.compile(r"^export interface .*?^\}", re.MULTILINE | re.DOTALL)
@@ -26,14 +24,7 @@ _FIELD = re.compile(
 _VALUES = re.compile(r'(?:Array<|\{\s*\[key: string\]: )?("[^"]*"(?: \| "[^"]*")*)>?')
 
 
-class Enumeration(NamedTuple):
-    """A field's sorted values and their description, which is empty for lists and maps."""
-
-    values: list[str]
-    about: str
-
-
-Enumerations = dict[str, dict[str, Enumeration]]
+Enumerations = dict[str, dict[str, list[str]]]
 
 
 def read(package: Path) -> Enumerations:
@@ -49,23 +40,19 @@ def read(package: Path) -> Enumerations:
     return found
 
 
-def _fields(interface: str) -> dict[str, Enumeration]:
+def _fields(interface: str) -> dict[str, list[str]]:
     found = {}
     for comment, field, type_ in _FIELD.findall(interface):
         values = _VALUES.fullmatch(type_.rstrip())
         # Skip apiVersion and kind, which have a single value and no comment.
         if values and comment:
-            lines = [line[7:].replace("\\*", "*") for line in comment.splitlines()]
-            about = "\n".join(lines[lines.index(HEADING) :]) if HEADING in lines else ""
-            found[field] = Enumeration(re.findall(r'"([^"]*)"', values[1]), about)
+            found[field] = re.findall(r'"([^"]*)"', values[1])
     return found
 
 
 def add(name: str, schema: dict[str, Any], known: Enumerations) -> None:
     """Add the enums to a definition, such as `io.k8s.api.core.v1.ContainerPort`."""
     alias = "".join(part[0].upper() + part[1:] for part in re.split("[.-]", name))
-    for field, (values, about) in known.get(alias, {}).items():
+    for field, values in known.get(alias, {}).items():
         held = schema["properties"][field]
-        if about:
-            held["description"] = f"{held['description']}\n\n{about}"
         (held.get("items") or held.get("additionalProperties") or held)["enum"] = values

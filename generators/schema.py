@@ -8,8 +8,8 @@
 The first package contains Kubernetes' OpenAPI definitions, converted to strict JSON Schema. It may
 be a wheel or an unpacked folder. The second adds enum values (see `enumerations.py`). This script
 selects the definitions that the supported kinds use and converts them back to the form that an API
-server publishes. It writes the descriptions to `descriptions.json.z` and everything else to
-`definitions.json.z`.
+server publishes. It writes them to `definitions.json.z` without their descriptions, which
+`descriptions.py` adds when the package is built.
 
 Upstream: api/openapi-spec/v3, which kube-openapi generates from the Go types.
 """
@@ -47,8 +47,6 @@ SPECIAL: dict[str, dict[str, Any]] = {
         "oneOf": [{"type": "integer"}, {"type": "string"}],
     },
 }
-# The package also drops their descriptions. These are the ones that kube-apiserver publishes.
-SPECIAL_DESCRIPTIONS = Path(__file__).with_name("special_descriptions.json")
 # Published defaults that affect the keys of list items.
 DEFAULTS = {
     ("io.k8s.api.core.v1.ContainerPort", "protocol"): "TCP",
@@ -161,21 +159,13 @@ def main(source: Path, models: Path) -> None:
     definitions = read(source)
     values = enumerations.read(models)
     bare: dict[str, Any] = {}
-    texts: dict[str, Any] = {}
     for name in reachable(definitions, roots(definitions)):
         restored_schema = restored(definitions[name])
         enumerations.add(name, restored_schema, values)
-        bare[name], found = split(name, restored_schema)
-        if found:
-            texts[name] = found
+        bare[name], _ = split(name, restored_schema)
         bare[name].update(SPECIAL.get(name, {}))
-    for name, text in json.loads(SPECIAL_DESCRIPTIONS.read_text(encoding="utf-8")).items():
-        texts[name] = {"": text}
-    sizes = [
-        write(DATA / "definitions.json.z", bare),
-        write(DATA / "descriptions.json.z", texts),
-    ]
-    sys.stdout.write(f"{len(bare)} definitions, {sizes[0]} and {sizes[1]} bytes\n")
+    size = write(DATA / "definitions.json.z", bare)
+    sys.stdout.write(f"{len(bare)} definitions, {size} bytes\n")
 
 
 if __name__ == "__main__":

@@ -106,6 +106,7 @@ THIRD_PARTY = {
     "pandas": "kubelab/",
     "dns": "kubelab/dns/",
     "fontTools": "generators/regexp.py",
+    "hatchling": "generators/descriptions.py",
     "jupytext": "generators/notebook_text.py",
     # The generators are not part of the installed package.
     "generators": "generators/",

@@ -79,7 +79,7 @@ def test_malformed_autoscaler_annotations_are_ignored(annotation, text):
 def test_openapi_describes_quantities(c):
     schemas = get_(c, "/openapi/v3/api/v1", {"Accept": "application/json"})["components"]["schemas"]
     assert schemas["io.k8s.apimachinery.pkg.api.resource.Quantity"]["description"].startswith(
-        "Quantity is a fixed-point"
+        "A quantity is a number with an optional suffix"
     )
 
 

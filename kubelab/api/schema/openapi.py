@@ -21,6 +21,7 @@ Schema = dict[str, Any]
 
 DEFINITIONS, DESCRIPTIONS = "definitions.json.z", "descriptions.json.z"
 NO_SCHEMA: Schema = {}
+NOT_INSTALLED = "kubelab: this checkout has no field descriptions; install it again to get them."
 
 
 @cache
@@ -28,7 +29,8 @@ def compute_schema_hash() -> str:
     """Return a hash of the schema files, which clients use as a cache key."""
     digest = hashlib.sha256()
     for name in (DEFINITIONS, DESCRIPTIONS):
-        digest.update(Path(__file__).with_name(name).read_bytes())
+        if (path := Path(__file__).with_name(name)).exists():
+            digest.update(path.read_bytes())
     return digest.hexdigest()
 
 
@@ -49,6 +51,8 @@ def load_descriptions() -> dict[str, dict[str, str]]:
     """Return each definition's field descriptions. The empty key describes the definition
     itself.
     """
+    if not Path(__file__).with_name(DESCRIPTIONS).exists():
+        return {name: {"": NOT_INSTALLED} for name in load_definitions()}
     result: dict[str, dict[str, str]] = _load_file(DESCRIPTIONS)
     return result
 

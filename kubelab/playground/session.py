@@ -37,7 +37,8 @@ from kubelab.terminal.session import TerminalSession
 from kubelab.views.core import widget as live
 from kubelab.views.core.cursor import Cursor
 
-LINK_VERSION = 2
+# Version 3 added the `skip` action and more fields of the cursor, so version 2 needs no conversion.
+LINK_VERSION = 3
 # Limits on what a shared link can request.
 MAX_NODES, MAX_ACTIONS, MAX_EVENTS = 100, 2000, 300_000
 # The most simulated time that one command can skip. A day takes a browser several seconds.
@@ -413,7 +414,7 @@ class Playground(worker.Page):
 
 def _migrate(link: dict[str, Any]) -> dict[str, Any]:
     """Convert a link of version 1, whose manifest becomes a file."""
-    if link.get("version", 1) == LINK_VERSION:
+    if link.get("version", 1) in (2, LINK_VERSION):
         return link
     if "version" in link:
         raise LinkRefusedError("it was made by a newer version of kubelab")

@@ -86,6 +86,7 @@ def test_an_opened_cluster_has_nothing_to_repair(options, reopen):
     c.run(115)
     c.kubectl("exec cache -- redis-cli set visits 7")
     c.kubectl("exec web -- sh -c 'echo été > /usr/share/nginx/html/index.html'")
+    c.kubectl("exec web -- rm /etc/nginx/nginx.conf")
     events = len(c.trace)
 
     opened = reopen(check_round_trip(c, is_quiet=True))

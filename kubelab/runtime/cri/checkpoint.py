@@ -177,6 +177,9 @@ def resume_program(runtime: Runtime, saved: SavedContainer) -> None:
         container.status = container.status._replace(started_ns=saved.status.started_ns)
         if container.running:
             container.status = saved.status
+        elif saved.files is not None:
+            # It may have started before one of its files was changed.
+            resume_program(runtime, saved._replace(files=None))
 
 
 def restore_contents(runtime: Runtime, saved: SavedContainer) -> None:

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import os
-import sys
 from pathlib import Path
 
 from kubelab import storage
@@ -19,7 +18,7 @@ def get_path() -> Path:
 def create(path: Path) -> None:
     """Create the folder. Raises OSError if another user could change what is in it."""
     path.mkdir(mode=0o700, parents=True, exist_ok=True)
-    if sys.platform != "win32":
+    if hasattr(os, "getuid"):
         status = path.stat()
         if status.st_uid != os.getuid() or status.st_mode & 0o002:
             raise OSError(

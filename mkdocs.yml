@@ -63,6 +63,7 @@ nav:
   - Teaching: [teaching/README.md]
   - Reference:
       - reference/api.md
+      - Public names: reference/public-names.md
       - reference/cli.md
       - reference/magics.md
       - reference/images.md

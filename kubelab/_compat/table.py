@@ -1,6 +1,7 @@
 """The compatibility table: where the modules and names of earlier releases are now.
 
-When you move or rename something that a release has offered, add a line here.
+The old names are frozen. When code moves, update the entries that point to it. Add an entry only
+for a public name (see docs/reference/public-names.md), because internal names need no alias.
 """
 
 # Old module path: current module path. A package's entry also covers its submodules.

@@ -1,6 +1,7 @@
-"""The modules and module-level names of the released versions can still be imported.
+"""The aliases in the frozen compatibility table keep working.
 
-`b8b38ae.txt` lists each module of that release with the public names that it defined.
+`b8b38ae.txt` lists the names of that release that are reached through an alias. For the names that
+releases offered to users, see `tests/public_api/test_declared.py`.
 """
 
 import importlib
@@ -20,25 +21,6 @@ ROWS = [
 ]
 RELEASED = {module: names.split() for module, names in ROWS}
 
-# Internal modules that were deleted outright.
-DELETED = {
-    "kubelab.former",
-    "kubelab.learn.incidents.machines",
-    "kubelab.learn.incidents.repairs",
-    "kubelab.learn.incidents.rollouts",
-    "kubelab.learn.incidents.services",
-    "kubelab.learn.incidents.workloads",
-    "kubelab.sim.saved",
-    "kubelab.sim.fingerprints",
-    "kubelab.sim.collecting",
-    "kubelab.views.etcd.readers",
-    "kubelab.views.etcd.revisions",
-    "kubelab.views.scheduler.frame",
-    "kubelab.views.scheduler.funnel",
-    "kubelab.views.scheduler.table",
-    "kubelab.views.request.packets",
-    "kubelab.views.request.way",
-}
 NOTEBOOK_IMPORTS = Path(__file__).with_name("notebook_imports.txt").read_text().splitlines()
 
 pytestmark = pytest.mark.native
@@ -51,14 +33,18 @@ def is_kubelab_class(cls):
 def test_every_released_name_still_resolves():
     missing = []
     for path, names in RELEASED.items():
-        if path not in DELETED:
-            module = importlib.import_module(path)
-            missing += [f"{path}:{name}" for name in names if not hasattr(module, name)]
-    assert sorted(set(missing) - DELETED) == []
+        module = importlib.import_module(path)
+        missing += [f"{path}:{name}" for name in names if not hasattr(module, name)]
+    assert missing == []
+
+
+def test_the_table_is_frozen():
+    sizes = len(table.MOVED), len(table.SPLIT), sum(map(len, table.RENAMED.values()))
+    assert sizes == (474, 49, 5695), "keep every alias, and add one only for a public name"
 
 
 def test_an_old_path_gives_the_current_module_and_not_a_copy():
-    for path in sorted({*RELEASED, *table.MOVED} - DELETED):
+    for path in sorted({*RELEASED, *table.MOVED}):
         module = importlib.import_module(path)
         assert module.__name__ == importer.current_path(path)
         assert module is sys.modules[module.__name__]

@@ -17,7 +17,8 @@ from typing import Any
 
 from kubelab.api.kinds import Kind
 from kubelab.api.objects import Obj, get
-from kubelab.sim.kernel import World
+from kubelab.api.status_conditions import get_condition
+from kubelab.sim.kernel import World, parse_timestamp
 
 
 def find_root_cause(world: World, number: int | None) -> int:
@@ -39,6 +40,17 @@ def find_write_event(world: World, revision: int) -> int | None:
         if index < len(written) and written[index][0] == revision:
             return int(written[index][1])
     return None
+
+
+def was_bound_before_history(world: World, pod: Obj | None) -> bool:
+    """Check whether a pod got its node before the cluster was opened or its history was trimmed."""
+    trace = world.trace
+    if not get(pod, "spec", "nodeName") or not (trace.begins or world.is_reopened):
+        return False
+    assert pod is not None
+    scheduled = get_condition(pod, "PodScheduled").get("lastTransitionTime")
+    first = trace[min(trace.begins, len(trace) - 1)]
+    return bool(scheduled and parse_timestamp(scheduled) <= first.ns)
 
 
 def get_stored_version(world: World, kind: Kind, namespace: str, name: str) -> str | None:

@@ -12,11 +12,13 @@ from kubelab.sim.kernel import Event
 from kubelab.sim.templates import Table, default_sentence
 from kubelab.sim.templates import tell as from_table
 
+DEPOSED = "{who} stops leading and restarts because it could not renew its Lease in time."
 CLIENT: Table = {
     "start": {"": "{who} starts and begins to list and watch its resources on the API server."},
     "elect": {
-        "leads": "{who} renews its leader election Lease.",
-        "": "{who} checks the leader election Lease.",
+        "deposed": DEPOSED,
+        "leads": "{who} tries to renew its leader election Lease.",
+        "": "{who} tries to read the leader election Lease.",
     },
     "response": {
         "listed": ("{who} lists {kind} objects and gets {listed} at revision {revision}."),
@@ -24,7 +26,7 @@ CLIENT: Table = {
         "refused_watch": "{who} cannot watch {watching} objects: {message:…}.",
         "watching": "{who} starts watching {watching} objects.",
         "elected": "{who} acquires the Lease and becomes the leader.",
-        "deposed": "{who} stops leading and restarts because it could not renew its Lease in time.",
+        "deposed": DEPOSED,
         "holder": "{who} stays on standby because {holder} holds the Lease.",
         "message": "{who} receives an error for its request to {request}: {message:…}.",
         "request": "{who} gets confirmation that its request to {request} succeeded.",

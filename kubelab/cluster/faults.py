@@ -83,7 +83,7 @@ class FaultInjector(LinkFaultInjector):
         self.stops_and_starts: list[int] = []
 
     def list_lasting_events(self) -> list[int]:
-        return self.stops_and_starts
+        return [*self.stops_and_starts, self.cut or 0, self.mended or 0]
 
     def partition(self, groups: tuple[tuple[str, ...], ...]) -> None:
         for group in groups:

@@ -8,6 +8,7 @@ from typing import TYPE_CHECKING
 
 from kubelab.api import references
 from kubelab.api.objects import Obj, freeze, get, name_of, namespace_of
+from kubelab.api.origins import was_bound_before_history
 from kubelab.apiserver.storage.snapshot import Moment
 from kubelab.scheduler.config.configuration import load_settings, read_configuration
 from kubelab.scheduler.scheduler import Scheduler
@@ -83,7 +84,8 @@ class SchedulerClient(PublicApi):
             The decision, with each node's filter results and scores.
 
         Raises:
-            LookupError: The scheduler has not tried to schedule the pod yet.
+            LookupError: The scheduler has not tried to schedule the pod yet, or its decision
+                predates the history of a reopened or long-running cluster.
 
         Example:
             >>> c.scheduler.explain("client").node == c.get("pod/client")["spec"]["nodeName"]
@@ -92,6 +94,13 @@ class SchedulerClient(PublicApi):
         key = self._get_pod_key(pod, namespace)
         decision = self.component().explain(key)
         if decision is None:
+            namespace, _, name = key.partition("/")
+            for obj in self._cluster.moment().list("Pod", namespace):
+                if name_of(obj) == name and was_bound_before_history(self._cluster.world, obj):
+                    raise LookupError(
+                        f"pod {key} is on {obj['spec']['nodeName']}, but that decision predates "
+                        "this cluster's history; create a new pod to see one"
+                    )
             raise LookupError(f"the scheduler has not decided on pod {key}")
         return decision
 

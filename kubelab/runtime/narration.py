@@ -144,6 +144,9 @@ PROGRAMS: Table = {
     "resolved": {
         "error": "{program} fails because it could not resolve {name}.",
         "connects": ("{program} resolves {name} to {connects} and connects on port {port}."),
+        "no_ipv6": "{program} learns that {name} exists but has no IPv6 address.",
+        "missing_type": "{program} learns that {name} exists but has no {missing_type} record.",
+        "unanswered": "{program} fails to resolve {name} because no DNS server replied.",
         "found": "{program} receives the DNS answer for {name}.",
         "": "{program} fails to resolve {name} because the lookup returned {rcode}.",
     },
@@ -202,6 +205,7 @@ def describe_program_event(event: Event) -> str:
         "program": program,
         "place": place,
         "where": f"in pod {pod}" if pod else f"on {place}",
+        "no_ipv6": event.detail.get("missing_type") == "AAAA",
         "found": event.detail.get("rcode") == "NOERROR",
     }
     if event.actor == "load" or event.detail.get("for_load"):

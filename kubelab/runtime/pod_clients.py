@@ -19,6 +19,7 @@ from kubelab.network import resolvconf
 from kubelab.network.addresses import is_address
 from kubelab.network.kernel import Kernel
 from kubelab.network.payloads import (
+    NO_REPLY,
     Exchange,
     Hop,
     HttpRequest,
@@ -241,6 +242,10 @@ class PodClients(Component):
         if errand is None:
             return
         self.note(name=errand.host, rcode=resolution.rcode, program=errand.program)
+        if resolution.rcode == "NOERROR" and not resolution.answers:
+            self.note(missing_type=resolution.type)
+        elif resolution.rcode in NO_REPLY and resolution.reply != resolution.rcode:
+            self.note(unanswered=True)
         self._note_load(errand)
         if errand.program == "resolve":
             del self.errands[number]

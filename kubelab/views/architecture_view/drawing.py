@@ -2,9 +2,11 @@
 
 from __future__ import annotations
 
+from itertools import pairwise
+
 from kubelab.views.architecture_view import nodes
 from kubelab.views.architecture_view.flows import draw_flows
-from kubelab.views.architecture_view.frame import Frame
+from kubelab.views.architecture_view.frame import CONTROL_PLANE, Frame
 from kubelab.views.architecture_view.layout import Box, Layout
 from kubelab.views.architecture_view.nodes import add_component, is_acting
 from kubelab.views.architecture_view.steps import Hop
@@ -50,6 +52,8 @@ def draw(data: Frame, width: float) -> Picture:
     picture = Picture(layout.height, width=width)
     plane = layout.boxes["plane"]
     body = diagram.draw_panel(plane.w, plane.h, "control plane")
+    if data["no_quorum"]:
+        body += draw_label(122, 16, "red: no quorum", 110, size=11, bold=True, fill="deep-alarm")
     picture.put("plane", plane.x, plane.y, plane.w, plane.h, body, "component", layer=GROUND)
     nodes.draw_nodes(picture, layout, data)
     _draw_links(picture, layout, data)
@@ -60,13 +64,15 @@ def draw(data: Frame, width: float) -> Picture:
     for name in layout.replicas["apiserver"]:
         _draw_api_server(picture, layout, data, name)
     _draw_etcd(picture, layout, data)
+    _draw_partition(picture, layout, data)
+    _draw_waits(picture, layout, data)
     draw_flows(picture, layout, data["flows"])
     _draw_messages(picture, layout, data)
     return picture
 
 
 def _draw_links(picture: Picture, layout: Layout, data: Frame) -> None:
-    """Draw every connection faintly, and cross out those that a partition has cut."""
+    """Draw every connection faintly."""
     boxes = [box for box in layout.boxes.values() if not box.key.startswith("tile/")]
     servers = [layout.boxes[name] for name in layout.replicas["apiserver"]]
     members = [layout.boxes[name] for name in layout.replicas["etcd"]]
@@ -92,6 +98,40 @@ def _draw_links(picture: Picture, layout: Layout, data: Frame) -> None:
         )
         picture.add("network", 18, layout.network + 4, caption)
 
+
+def _draw_waits(picture: Picture, layout: Layout, data: Frame) -> None:
+    """Draw each running timer as a bar on its holder, with its name and the time that is left."""
+    for wait in data.get("waits", ()):
+        holder, words = wait["holder"], f"{wait['label']}: {wait['text']} left"
+        if (box := layout.find(holder)) is None:
+            continue
+        tone = get_actor(holder)
+        if holder in layout.replicas["controller-manager"]:
+            group = layout.boxes["group/controller-manager"]
+            x, y, room = group.cx, group.y + 33, group.w - 8
+        else:
+            # The holder is too small for the text, which goes where its messages' labels would.
+            _, (x, y), room = layout.place_label(box, box)
+            words = f"{holder.rpartition('/')[2]} · {words}"
+        w = min(diagram.measure_pill(words, bold=True), room)
+        x = min(max(x - w / 2, 0), picture.width - w)
+        body = diagram.draw_pill(x, y - 10, words, tone=tone, solid=True, room=w + 1)
+        share, top = wait["left"] / (wait["total"] or 1), box.bottom - (16 if box.h > 60 else 3)
+        body += diagram.draw_meter(box.x + 6, top, box.w - 12, share, tone=get_deep_shade(tone))
+        picture.add(f"wait/{holder}", 0, 0, body, label=words, facts=(constant(words),))
+
+
+def _draw_partition(picture: Picture, layout: Layout, data: Frame) -> None:
+    """Draw a line between replicas that cannot reach each other, and mark the isolated side."""
+    sides = data["sides"]
+    for role in CONTROL_PLANE:
+        for left, right in pairwise(layout.replicas[role]):
+            if left in sides and right in sides and sides[left] != sides[right]:
+                box = layout.boxes[right]
+                line = draw_path(
+                    f"M0 -12V{format_number(box.h + 4)}", stroke="alarm", width=2.5, dash="4 2"
+                )
+                picture.put(f"divide/{right}", box.x - 2, box.y, 0, 0, line, "partition")
     for name in data["isolated"]:
         box = layout.find(name) or layout.find(f"kubelet/{name}")
         if (
@@ -139,7 +179,8 @@ def _draw_replicas(picture: Picture, layout: Layout, data: Frame, role: str, act
         )
         facts = (constant(position), *([replica["leader"]] if leads else []))
         state = "leader" if leads else ""
-        add_component(picture, data, box, title, actor, size=11, facts=facts, state=state)
+        tone = "alarm" if replica["name"] in data["no_quorum"] else actor
+        add_component(picture, data, box, title, tone, size=11, facts=facts, state=state)
 
 
 def _draw_group(picture: Picture, box: Box, title: str, actor: str, extra: str = "") -> None:
@@ -162,6 +203,8 @@ def _draw_controller_manager(picture: Picture, layout: Layout, data: Frame) -> N
     current = data["controller"] if active else ""
     if current and current not in rows:
         rows[-1] = current
+    if any(wait["holder"] == names[0] for wait in data.get("waits", ())):
+        rows = []
     extra = ""
     for at, row in enumerate(rows):
         y = 33 + 15 * at

@@ -8,17 +8,20 @@ from kubelab.api.clusterlike import ClusterLike
 from kubelab.api.objects import Obj, get
 from kubelab.api.status_conditions import get_condition
 from kubelab.controllers.narration import ACTORS
-from kubelab.sim.kernel import Event
+from kubelab.runtime.cri.api import RUNNING
+from kubelab.sim.kernel import Event, World
 from kubelab.views.architecture_view import steps, store
 from kubelab.views.architecture_view.flows import find_flows, is_finished_request
 from kubelab.views.architecture_view.layout import MAX_DETAILED_NODES
 from kubelab.views.architecture_view.steps import get_role
-from kubelab.views.cluster_view.frame import get_pod_state, list_stopped_components
+from kubelab.views.cluster_view.frame import get_pod_state
 from kubelab.views.core.cursor import Cursor, Index
 from kubelab.views.core.desk import get_desk, index_of
 from kubelab.views.core.evidence import Fact, cite, cite_object, compute
+from kubelab.views.core.past import inspect_at
 from kubelab.views.core.stand_ins import get_stand_in_names
 from kubelab.views.core.words import get_natural_sort_key
+from kubelab.views.outages import Outages
 
 Frame = dict[str, Any]
 
@@ -34,8 +37,6 @@ def _get_event_topic(event: Event) -> str:
         return "write"
     if "leads" in detail or ("role" in detail and event.target.startswith("etcd")):
         return f"role/{event.target}"
-    if event.target == "faults" and event.verb in ("partition", "heal"):
-        return "links"
     return "request" if is_finished_request(event) else ""
 
 
@@ -54,7 +55,6 @@ def build_frame(cluster: ClusterLike, cursor: Cursor, options: dict[str, Any]) -
         "hops": [steps.describe_hop(trace, message) for message in messages],
         "stages": {server: stages},
         "flows": find_flows(trace, index, cursor.event),
-        "isolated": _find_isolated(cluster, index, cursor.event),
         **_read_state(cluster, index, cursor.event, event),
     }
     if stand_ins := get_stand_in_names(cluster, cursor.event):
@@ -74,7 +74,8 @@ def get_in_transit_frame(data: Frame) -> Frame | None:
 
 def _read_state(cluster: ClusterLike, index: Index, moment: int, event: Event | None) -> Frame:
     snapshot = cluster.at(event=moment)
-    pods, stopped = snapshot.list("Pod"), list_stopped_components(cluster, moment)
+    pods, outages = snapshot.list("Pod"), Outages(cluster, moment)
+    stopped = outages.stopped
     subject, written = store.find_subject(cluster, event) if event else (None, None)
     has_happened = event is not None and event.id <= moment
     rows = store.list_rows(snapshot, pods, subject, written if has_happened else None)
@@ -94,7 +95,12 @@ def _read_state(cluster: ClusterLike, index: Index, moment: int, event: Event | 
         pod for pod in pods_by_node.get("", ()) if not pod["metadata"].get("deletionTimestamp")
     ]
     last_write = index.find_last("write", moment)
-    return {
+    state = {
+        "isolated": outages.list_isolated(),
+        "sides": outages.links.groups,
+        "no_quorum": [
+            name for name in outages.members if name not in stopped and not outages.has_quorum(name)
+        ],
         "revision": snapshot.revision,
         "last_write": _cite_newest_revision(cluster, index, moment) if last_write else None,
         "objects": rows,
@@ -107,6 +113,44 @@ def _read_state(cluster: ClusterLike, index: Index, moment: int, event: Event | 
             for node in nodes
             for name in [node["metadata"]["name"]]
         ],
+    }
+    if stopped or outages.groups:
+        _mark_silent_nodes(cluster, moment, state, outages)
+    return state
+
+
+def _mark_silent_nodes(cluster: ClusterLike, moment: int, state: Frame, outages: Outages) -> None:
+    """Show what really runs on the nodes that have power, but whose kubelets cannot report."""
+    for node in state["nodes"]:
+        kubelet = f"kubelet/{node['name']}"
+        is_cut_off = kubelet in outages.links.groups and all(
+            outages.links.is_partitioned(kubelet, server) for server in outages.servers
+        )
+        if f"kernel/{node['name']}" in outages.stopped or not (
+            is_cut_off or kubelet in outages.stopped
+        ):
+            continue
+        if is_cut_off:
+            reported = node["status"]
+            node["status"], node["failed"] = f"cut off, API says {reported}", True
+            node["short_statuses"] = [f"cut off, API: {reported}", f"API: {reported}"]
+        for pod in node["pods"]:
+            if pod["state"] in ("leaving", "unready", "unknown"):
+                if (node["name"], pod["name"]) in inspect_at(cluster, moment, _list_running_pods):
+                    pod["state"], pod["status"] = (
+                        "unreported",
+                        f"still running, API says {pod['status']}",
+                    )
+
+
+def _list_running_pods(world: World) -> set[tuple[str, str]]:
+    """Return the node and the name of each pod that has a running container."""
+    return {
+        (name.partition("/")[2], container.pod)
+        for name, runtime in world.components.peek_items()
+        if name.startswith("runtime/")
+        for container in getattr(runtime, "containers", {}).values()
+        if container.status.state == RUNNING
     }
 
 
@@ -211,16 +255,7 @@ def _list_components(cluster: ClusterLike, index: Index, moment: int) -> dict[st
                 fact = cite(
                     cluster.trace[number - 1], "role" if get_role(name) == "etcd" else "leads"
                 )
-                leader = fact if fact["value"] in ("leader", True) else None
+                is_deposed = cluster.trace[number - 1].detail.get("act") == "stop leading"
+                leader = fact if fact["value"] in ("leader", True) and not is_deposed else None
             groups[get_role(name)].append({"name": name, "leader": leader})
     return groups
-
-
-def _find_isolated(cluster: ClusterLike, index: Index, moment: int) -> list[str]:
-    """List the components that a network partition separates from the first API server."""
-    number = index.find_last("links", moment)
-    groups = cluster.trace[number - 1].detail.get("groups") or () if number else ()
-    if not any("apiserver-1" in group for group in groups):
-        # The API server reaches everyone, so mark the minority, such as a single etcd member.
-        return sorted(min(groups, key=len, default=()))
-    return sorted(name for group in groups if "apiserver-1" not in group for name in group)

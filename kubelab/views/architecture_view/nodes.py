@@ -25,6 +25,7 @@ TEMPLATE_HASH = re.compile(r"-[b-df-hj-np-tv-z2-9]{8,10}(?=-\w{5}$)")
 # The color and the style of a pod's heptagon in each state. The default is pending.
 POD_STYLES = {
     "ready": ("api", "solid"),
+    "unreported": ("api", "solid"),
     "unready": ("api", "outline"),
     "failed": ("alarm", "outline"),
     "stopped": ("muted", "solid"),
@@ -168,6 +169,11 @@ def _draw_pod(picture: Picture, data: Frame, box: Box, pod: Frame, node: str) ->
     body += diagram.draw_heptagon(
         box.h / 2, box.h / 2 + r * 0.05, "Pod", r=r, tone=tone, style=style
     )
+    if pod["state"] == "unreported":
+        body += draw_rect(
+            0, 0, box.w, box.h - 1, stroke=get_deep_shade("alarm"), width=1, dash="3 2"
+        )
+        picture.shapes["unreported"] = None
     room = box.w - box.h - 4
     if room > 30:
         # The name of a static pod ends with the name of its node.
@@ -177,10 +183,10 @@ def _draw_pod(picture: Picture, data: Frame, box: Box, pod: Frame, node: str) ->
         body += draw_label(box.h + 2, 12.5, title, room, size=11, bold=True)
         if box.h >= 28:
             ink = get_deep_shade("alarm") if tone == "alarm" else "muted"
-            fits = measure_text(pod["status"], 11) <= room or pod["state"] != "ready"
-            body += draw_label(
-                box.h + 2, 25.5, pod["status"] if fits else "ready", room, size=11, fill=ink
-            )
+            status = pod["status"]
+            if measure_text(status, 11) > room:
+                status = {"ready": "ready", "unreported": "still running"}.get(pod["state"], status)
+            body += draw_label(box.h + 2, 25.5, status, room, size=11, fill=ink)
     add_box(
         picture,
         data,

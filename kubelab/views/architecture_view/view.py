@@ -58,6 +58,8 @@ def describe_frame(data: Frame) -> Words:
         alt += f" Stopped: {join_names(data['stopped'])}."
     if data["isolated"]:
         alt += f" Cut off by a network partition: {join_names(data['isolated'])}."
+    if data["no_quorum"]:
+        alt += f" Without a quorum: {join_names(data['no_quorum'])}."
     components = tuple(
         (
             one["name"],

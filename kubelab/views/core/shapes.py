@@ -190,6 +190,17 @@ LEGEND: dict[str, tuple[int, str, str]] = {
         diagram.draw_heptagon(11, 12, r=9, style="dashed"),
         "pending or terminating",
     ),
+    "unreported": (
+        30,
+        diagram.draw_heptagon(11, 11, r=7)
+        + draw_rect(1, 2, 28, 18, stroke="alarm", width=1, dash="3 2"),
+        "still running, although the API says that it is not ready or is terminating",
+    ),
+    "partition": (
+        10,
+        draw_path("M5 1V21", stroke="alarm", width=2.5, dash="4 2"),
+        "a network partition",
+    ),
     "component": (
         30,
         translate_markup(1, 3, diagram.draw_component(28, 16, "", "kubelet")),

@@ -9,8 +9,10 @@ from __future__ import annotations
 
 from typing import Any
 
+from kubelab.api.objects import Obj, get
+from kubelab.api.status_conditions import get_condition, is_ready
 from kubelab.sim.kernel import Event
-from kubelab.views.core.evidence import Fact, cite, cite_fields, compute
+from kubelab.views.core.evidence import Fact, cite, cite_fields, cite_object, compute
 
 STAGES = (
     "bound",
@@ -65,18 +67,59 @@ class PodLifecycle:
         self.waits = ""
         self.wait_facts: list[Fact] = []
         self.failing = False
+        self.is_restored = False
         self.station = ""
-        # Maps each completed stage to the event that completed it.
+        # Maps each completed stage to the event that completed it, or to 0 if that is unknown.
         self.done: dict[str, int] = {}
         self.containers: dict[str, dict[str, Any]] = {}
         self.calls: list[dict[str, Any]] = []
         # The statuses that the kubelet reported to the API server.
         self.reports: list[dict[str, Any]] = []
 
+    def restore(self, pod: Obj, event: int) -> None:
+        """Start from the pod's stored status after an event, for lack of earlier events."""
+        status = pod["status"]
+        self.is_restored, self.node = True, pod["spec"].get("nodeName", "")
+        self.phase, self.address = status.get("phase", ""), status.get("podIP", "")
+        has_sandbox = (
+            self.address or get_condition(pod, "PodReadyToStartContainers").get("status") == "True"
+        )
+        self.station = "pull" if has_sandbox else "secrets, volumes"
+        for field in ("initContainerStatuses", "containerStatuses"):
+            for index, container in enumerate(status.get(field) or ()):
+                path = ("status", field, index, "restartCount")
+                self._restore_container(container, cite_object(pod, *path, event=event, kind="Pod"))
+        if is_ready(pod):
+            self.station = "ready"
+        completed = STAGES.index(self.station) + (self.station in ("start", "ready"))
+        self.done = dict.fromkeys(STAGES[:completed], 0)
+        if pod["metadata"].get("deletionTimestamp"):
+            self.station, self.waits = "stopping", ""
+
+    def _restore_container(self, status: Obj, restarts: Fact) -> None:
+        row, state = self._get_container(status["name"]), status.get("state") or {}
+        row["facts"]["restarts"] = compute("or zero", restarts)
+        row["restarts"], row["image"] = restarts["value"] or 0, status.get("image", "")
+        reason = get(state, "waiting", "reason", default="")
+        if "running" in state:
+            row["state"], row["word"] = "ready", "running"
+        elif ended := state.get("terminated"):
+            row["state"] = "failed" if ended.get("exitCode") else "stopped"
+            row["word"] = f"terminated: {ended.get('reason', 'Unknown')}"
+        elif reason:
+            row["word"] = f"waiting: {reason}"
+        if reason not in ("", "ContainerCreating", "PodInitializing"):
+            row["state"], self.failing = "failed", True
+            self.waits = f"container {row['name']}: {reason}"
+            stage = "create" if reason.startswith("CreateContainer") else "start"
+            self.station = "pull" if "Image" in reason else stage
+        elif row["state"] != "waiting" and not self.waits:
+            self.station = "start"
+
     def apply_event(self, event: Event) -> None:
         """Update the state with the pod's next event."""
         detail, verb = event.detail, event.verb
-        if detail.get("arrives"):
+        if detail.get("arrives") and not self.is_restored:
             self.begin()
             self.node = event.target.partition("/")[2]
             self._complete_stage("bound", event)
@@ -106,6 +149,9 @@ class PodLifecycle:
             self._complete_stage("gone", event)
         if detail.get("status"):
             self._record_status(event)
+        if "gone" in self.done and "stopping" in self.done:
+            # The kubelet stops the sandbox once more when it cleans up after a deleted pod.
+            self.station = "gone"
 
     def _complete_stage(self, name: str, event: Event) -> None:
         if name == "pull" and name in self.done:
@@ -224,6 +270,11 @@ class PodLifecycle:
         elif "ready" in self.done and self.station != "stopping":
             del self.done["ready"]
             self.station = "start"
+        if self.is_restored:
+            # The history may begin after a container was created, but before it started.
+            for row in self.containers.values():
+                if row["state"] == "waiting":
+                    row["state"], row["word"] = "ready", "running"
         for name, reason in (status.get("waiting") or {}).items():
             row = self._get_container(name)
             row["state"] = "failed" if reason.endswith(("BackOff", "Error")) else "waiting"

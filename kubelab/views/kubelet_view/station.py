@@ -15,6 +15,7 @@ from kubelab.runtime.cri.runtimes import RUNTIME_CLASSES
 from kubelab.views.core.arguments import Misuse
 from kubelab.views.core.causes import format_elapsed
 from kubelab.views.core.cursor import Cursor
+from kubelab.views.kubelet_view.strip import is_restored
 from kubelab.views.sweeps import make_what_if_view
 
 if TYPE_CHECKING:
@@ -96,7 +97,7 @@ def list_inputs(data: dict[str, Any], options: dict[str, Any]) -> list[dict[str,
     if not options.get("pod"):
         return []
     out: list[dict[str, Any]] = [{"type": "button", "name": "all", "label": "All pods"}]
-    if data["node"] and data["flavour"]:
+    if data["node"] and data["flavour"] and not is_restored(data):
         names = list(dict.fromkeys([data["flavour"], *RUNTIMES]))
         out.append(
             {
@@ -118,6 +119,8 @@ def handle_input(view: View, name: str, value: str) -> View:
         raise Misuse(f"the kubelet view has no input {name!r} that accepts {value!r}")
     data = view.frame
     done = {row["name"]: row["event"] for row in data["stations"]}
+    if is_restored(data):
+        raise Misuse("the history does not include this pod's startup; choose a newer pod")
     if not done["bound"]:
         raise Misuse("no kubelet has received this pod yet; press Step first")
     fork = view.cluster.fork()

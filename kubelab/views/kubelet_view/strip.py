@@ -35,6 +35,14 @@ GAP, MAX_CONTAINERS, MAX_CALLS = 54.0, 6, 4
 MAX_HEIGHT = HEIGHT - ROW_HEIGHT
 # The pod's symbol for each state of its current stage.
 POD_SYMBOLS = {"ready": "working", "working": "working", "waiting": "waiting", "failed": "failed"}
+RESTORED = (
+    "The history does not include this pod's startup, so earlier stages come from its status."
+)
+
+
+def is_restored(data: dict[str, Any]) -> bool:
+    """Check whether the pod reached its node before the events that the view can show."""
+    return bool(data["node"]) and not data["stations"][0]["event"]
 
 
 def draw(data: dict[str, Any], width: float) -> Picture:
@@ -61,6 +69,8 @@ def explain_missing_pod(data: dict[str, Any]) -> str:
     """Explain why there is nothing to show for a pod, and what to do next."""
     if not data["exists"]:
         return format_missing_pod(data["pod"], data["alike"], "Apply it, or choose All pods")
+    if data["bound"]:
+        return f"Pod {data['pod']} is bound to {data['bound']}, whose kubelet has not seen it yet."
     return f"Pod {data['pod']} is not bound to a node yet. Press Step."
 
 
@@ -86,10 +96,10 @@ def _draw_stages(picture: Picture, data: dict[str, Any]) -> float:
             else "ink"
             if is_current
             else "edge"
-            if row["event"]
+            if row["event"] or row["state"] == "ready"
             else "rule",
             width=3 if failed or is_current else 1,
-            dash="" if row["event"] or is_current else "4 3",
+            dash="" if row["state"] == "ready" or is_current else "4 3",
         )
         if not narrow:
             body += _draw_stage_name(row, w, is_current)
@@ -127,6 +137,8 @@ def _draw_stages(picture: Picture, data: dict[str, Any]) -> float:
     _draw_pod_summary(picture, data, x)
     top = 38 + h
     caption = ([data["station"]] if narrow else []) + [data["waits"]] * bool(data["waits"])
+    if is_restored(data) and not data["waits"]:
+        caption.append(RESTORED)
     lines = wrap_text(": ".join(caption), width - 24, 12, True)
     limit = 8 if narrow else 2
     if len(lines) > limit:
@@ -146,7 +158,7 @@ def _draw_stages(picture: Picture, data: dict[str, Any]) -> float:
 def _draw_stage_name(row: dict[str, Any], w: float, is_current: bool) -> str:
     """Draw a stage's name, with a note if the stage was skipped."""
     lines = wrap_text(row["name"], w - 6, 12, is_current)[:2]
-    lines = [lines[0], row["note"]] if row["note"] else lines
+    lines = [lines[0].rstrip(","), row["note"]] if row["note"] else lines
     ink = "ink" if row["event"] or is_current else "muted"
     out = ""
     for at, caption in enumerate(lines):

@@ -1,7 +1,7 @@
 """Collect the frames of the kubelet view.
 
 The lifecycle is reconstructed from the events of the pod's kubelet and runtime, so the view also
-works for a pod that has been deleted.
+works for a pod that has been deleted. If the history lacks its startup, its stored status fills in.
 """
 
 from __future__ import annotations
@@ -24,7 +24,7 @@ from kubelab.views.core.stand_ins import get_stand_in_name
 from kubelab.views.core.view import Kind, View
 from kubelab.views.core.words import Table, Words, plural
 from kubelab.views.kubelet_view import lives, station, strip
-from kubelab.views.kubelet_view.life import STAGES, PodLifecycle, to_cri_name
+from kubelab.views.kubelet_view.life import CALLS, STAGES, PodLifecycle, to_cri_name
 
 # CRI calls that only query state.
 QUERY_CALLS = ("pod_sandbox_status", "image_status")
@@ -143,17 +143,20 @@ def build_frame(cluster: ClusterLike, cursor: Cursor, options: dict[str, Any]) -
             "pods": lives.read_progress(moment, now, cursor.event),
         }
     numbers = index_of(cluster, "pods", get_pod).list_until(pod, cursor.event)
-    life = _replay_lifecycle(cluster, pod, numbers)
+    life = _replay_lifecycle(cluster, pod, numbers, cursor.event)
+    obj = find_object(moment, "Pod", pod)
     data = {
         "revision": moment.revision,
         "pod": pod,
-        "exists": find_object(moment, "Pod", pod) is not None,
+        "exists": obj is not None,
         "alike": find_similar_pods(moment, pod),
         "focus": cursor.focus,
         **life,
         "sends": [],
         "was": None,
     }
+    if not life["node"]:
+        data["bound"] = get(obj, "spec", "nodeName", default="")
     runtime = cluster.world.components.get(f"runtime/{life['node']}")
     if name := get_stand_in_name(cluster, "kubelet", cursor.event):
         data["stand_in"] = name
@@ -161,15 +164,32 @@ def build_frame(cluster: ClusterLike, cursor: Cursor, options: dict[str, Any]) -
     data["chain"] = list(getattr(runtime, "chain", ()))
     if cursor.focus and get_pod(cluster.trace[cursor.focus - 1]) == pod:
         data["sends"] = build_messages(cluster.trace[cursor.focus - 1])
-        data["was"] = _replay_lifecycle(cluster, pod, [n for n in numbers if n < cursor.focus])
+        earlier = [number for number in numbers if number < cursor.focus]
+        data["was"] = _replay_lifecycle(cluster, pod, earlier, cursor.focus - 1)
     return data
 
 
-def _replay_lifecycle(cluster: ClusterLike, pod: str, numbers: Iterable[int]) -> dict[str, Any]:
-    """Apply the given events to a new lifecycle, and return it as plain data."""
-    life = PodLifecycle(pod)
-    for number in numbers:
-        life.apply_event(cluster.trace[number - 1])
+def _changes_pod(event: Event) -> bool:
+    detail = event.detail
+    is_ending = detail.get("ends") or detail.get("ended") or detail.get("type") == "DELETED"
+    return bool(event.verb in CALLS or detail.get("status") or is_ending)
+
+
+def _replay_lifecycle(
+    cluster: ClusterLike, pod: str, numbers: Iterable[int], until: int
+) -> dict[str, Any]:
+    """Return the lifecycle after the event `until` as plain data, given the pod's events."""
+    life, events = PodLifecycle(pod), [cluster.trace[number - 1] for number in numbers]
+    arrivals = [at for at, event in enumerate(events) if event.detail.get("arrives")]
+    events = events[max(arrivals, default=0) :]
+    # A kubelet that has just started lists its pods, which may have been running for a long time.
+    if not arrivals or events[0].verb != "watched":
+        start = next((event.id - 1 for event in events if _changes_pod(event)), until)
+        stored = find_object(cluster.at(event=start), "Pod", pod)
+        if stored is not None and get(stored, "status", "containerStatuses"):
+            life.restore(stored, start)
+    for event in events:
+        life.apply_event(event)
     at, last = life.station, max([STAGES.index(name) for name in life.done], default=0)
     return {
         "node": life.node,
@@ -277,6 +297,8 @@ def _describe_stage(life: PodLifecycle, name: str, at: str, last: int) -> dict[s
     """Describe a stage. `last` is the index of the furthest completed stage."""
     state = _stage_state(life, name, at)
     note = "not needed" if STAGES.index(name) < last and name not in life.done else ""
+    if life.done.get(name) == 0:
+        note = "earlier"
     return {"name": name, "state": state, "event": life.done.get(name, 0), "note": note}
 
 
@@ -302,6 +324,8 @@ def describe_frame(data: dict[str, Any]) -> Words:
         f"{data['phase'] or 'No phase'}, IP address {data['address'] or 'none'}, "
         f"{plural(len(data['containers']), 'container')}, {plural(restarts, 'restart')}."
     )
+    if strip.is_restored(data):
+        alt += f" {strip.RESTORED}"
     stations = tuple(
         (row["name"], _format_stage_state(row, data["station"])) for row in data["stations"]
     )

@@ -117,7 +117,7 @@ def has_periodic_traffic(cluster: ClusterLike, by: str, options: dict[str, Any])
 def build_frame(cluster: ClusterLike, cursor: Cursor, options: dict[str, Any]) -> dict[str, Any]:
     """Return the members, their logs, and whether they have a quorum."""
     event = cluster.trace[cursor.focus - 1] if cursor.focus else None
-    message = _describe_message(event) if event is not None else None
+    message = _describe_message(event) if event is not None and _involves_etcd(event) else None
     group = inspect_at(cluster, cursor.event, get_members)
     previous = None
     if message is not None and cursor.since and cursor.event == cursor.focus:
@@ -130,6 +130,13 @@ def build_frame(cluster: ClusterLike, cursor: Cursor, options: dict[str, Any]) -
         "was": previous,
         "stand_in": get_stand_in_name(cluster, "raft", cursor.event),
     }
+
+
+def _involves_etcd(event: Event) -> bool:
+    """Check whether the ring can show an event. "Why?" can lead to any event in the cluster."""
+    if event.target == "faults" or event.target.startswith("etcd-"):
+        return True
+    return event.actor.startswith("etcd-") or (event.actor, event.target) == ("you", "you/etcd")
 
 
 def _find_changed_entries(

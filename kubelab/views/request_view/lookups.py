@@ -71,11 +71,13 @@ class LookupStepFilter:
             self.members[event.id] = event.id
             return True
         root = self.members.get(event.cause or 0)
-        if root is None:
+        if root is None or is_side_effect(event):
             return False
         if event.verb == "resolved":
             return True
         self.members[event.id] = root
+        if event.verb == "needed":
+            return False
         if event.verb == "next_round":
             return not event.detail.get("late")
         return event.verb in MILESTONES or (self.by == "message" and not self._is_repeat(event))
@@ -97,6 +99,20 @@ class LookupStepFilter:
             return True
         client = find_client(self.trace, event)
         return event.detail.get("name") == options["name"] and client in (options["pod"], "")
+
+
+def is_side_effect(event: Event) -> bool:
+    """Check whether an event that a packet caused is not on the packet's path.
+
+    In a large cluster, the first packet to a node starts its components, which then call the API
+    server. The packet itself continues from the `needed` event.
+    """
+    if event.target.startswith("apiserver"):
+        return event.actor.startswith(("kubelet", "kube-proxy/", "kube-network-policies/"))
+    is_agent = event.target.startswith(("kubelets", "kube-proxy/", "kube-network-policies/"))
+    return event.verb in ("start", "announce") or (
+        is_agent and event.verb not in ("needed", "received")
+    )
 
 
 def find_client(trace: Any, lookup: Event) -> str:
@@ -169,7 +185,11 @@ class Lookup:
         self._read_resolver(root)
         for index in range(root.id, focus):
             event = cluster.trace[index]
-            if event.cause in self._owners and event.verb != "resolved":
+            if (
+                event.cause in self._owners
+                and event.verb != "resolved"
+                and not is_side_effect(event)
+            ):
                 self._read(event)
 
     def _read(self, event: Event) -> None:
@@ -177,7 +197,7 @@ class Lookup:
         self.current = self.current if owner is None else owner
         if event.target.startswith("resolver/"):
             self._read_resolver(event, owner)
-        elif owner is not None:
+        elif owner is not None and event.verb != "needed":
             self.paths[owner].append(event)
 
     def _find_owner(self, event: Event) -> int | None:
@@ -213,7 +233,9 @@ class Lookup:
             self.end = event
             # An empty AAAA response often arrives last, but the records are what matters.
             answered = (index for index, query in enumerate(self.queries) if query["answers"])
-            self.current = next(answered, self.current)
+            # Without any records, a name that exists says more than those that do not.
+            existing = (at for at, query in enumerate(self.queries) if query["rcode"] == "NOERROR")
+            self.current = next(answered, next(existing, self.current))
 
     def _close(self, index: int, event: Event) -> None:
         query, detail = self.queries[index], event.detail

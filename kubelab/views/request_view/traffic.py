@@ -32,7 +32,12 @@ from kubelab.views.entries import get_last_rule_change
 from kubelab.views.request_view import play
 from kubelab.views.request_view.chapters import get_request_stages
 from kubelab.views.request_view.hops import OUTSIDE, describe_refusal, read_gates
-from kubelab.views.request_view.lookups import describe_event, describe_rcode, find_root
+from kubelab.views.request_view.lookups import (
+    describe_event,
+    describe_rcode,
+    find_root,
+    is_side_effect,
+)
 from kubelab.views.request_view.scene import Moment, Scene, build_scene, find_host, list_endpoints
 from kubelab.views.request_view.shapes import describe_drop
 from kubelab.views.request_view.traffic_drawing import draw_scene
@@ -118,10 +123,10 @@ class RequestStepFilter:
             self.members[event.id] = False
             return "error" in event.detail
         in_lookup = self.members.get(event.cause or 0)
-        if in_lookup is None or event.verb == "finished":
+        if in_lookup is None or event.verb == "finished" or is_side_effect(event):
             return False
         in_lookup = self.members[event.id] = _is_in_lookup(event, in_lookup)
-        if in_lookup:
+        if in_lookup or event.verb == "needed":
             return self.by == "message" and event.verb == "lookup"
         return self.by == "message" or event.verb in ("resolved", "transmit", "answered")
 
@@ -257,7 +262,7 @@ def _split_events(
     members = {root.id: False}
     for index in range(root.id, focus):
         event = cluster.trace[index]
-        if event.cause not in members:
+        if event.cause not in members or is_side_effect(event):
             continue
         members[event.id] = _is_in_lookup(event, members[event.cause])
         is_client = event.target.startswith("tools/")

@@ -13,6 +13,7 @@ from typing import Any
 
 from kubelab.api.clusterlike import ClusterLike
 from kubelab.api.objects import EMPTY, get
+from kubelab.api.origins import was_bound_before_history
 from kubelab.sim.kernel import Event
 from kubelab.sim.templates import format_subject
 from kubelab.views.core.arguments import find_similar_pods
@@ -148,6 +149,15 @@ def build_frame(cluster: ClusterLike, cursor: Cursor, options: dict[str, Any]) -
     }
     if record is None:
         data |= _describe_stand_in(cluster, cursor, pod)
+        if data["bound"]:
+            data["predates"] = was_bound_before_history(cluster.world, obj)
+        for entry in data["waiting"][:1]:
+            pending = (
+                find_object(moment, "Pod", entry["name"]) if pod in ("", entry["name"]) else None
+            )
+            if pending and (obstacle := queue.find_obstacle(cluster, cursor.event, pending)):
+                data["obstacle"] = data["sentence"] = obstacle
+                entry["state"] = "unattended"
     if record is None and scene.pod is not None:
         spec = scene.cite(scene.pod, "spec")
         requests = {

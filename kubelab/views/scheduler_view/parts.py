@@ -33,7 +33,10 @@ def _describe_status(data: dict[str, Any]) -> str:
     if not data["decided"]:
         if data["winner"] and not data["bound"]:
             return f"assigned to {data['winner']}"
-        return f"bound to {data['bound']}" if data["bound"] else "in the queue"
+        if data["bound"]:
+            return f"bound to {data['bound']}"
+        state = next((row["state"] for row in data["waiting"] if row["name"] == data["pod"]), "")
+        return "in the queue" if state in ("active", "backoff") else "Pending"
     if not data["done"]:
         return "filtering"
     if data["winner"]:

@@ -12,8 +12,11 @@ from __future__ import annotations
 from typing import Any
 
 from kubelab.api import devices
-from kubelab.api.objects import get, key_of, name_of, namespace_of
+from kubelab.api.clusterlike import ClusterLike
+from kubelab.api.objects import Obj, get, key_of, name_of, namespace_of
+from kubelab.scheduler.scheduler import Scheduler
 from kubelab.views.core.arguments import format_missing_pod
+from kubelab.views.outages import Outages
 
 # The number of events to search for pods that were requeued.
 LOOK_BACK = 5_000
@@ -23,6 +26,7 @@ STATES = {
     "unschedulable": "unschedulable",
     "gated": "held by a scheduling gate",
     "unclaimed": "waiting for its ResourceClaim",
+    "unattended": "no scheduler can take it",
 }
 
 
@@ -61,6 +65,35 @@ def list_pending_pods(trace: Any, event: int, moment: Any, shown: str) -> list[d
     return rows
 
 
+def find_obstacle(cluster: ClusterLike, event: int, pod: Obj) -> str:
+    """Explain why no scheduler can bind a pod, or return an empty string if one can."""
+    components = cluster.world.components
+    parts = (components[name] for name in components if "/" not in name)
+    schedulers = [part for part in parts if isinstance(part, Scheduler)]
+    if not schedulers or cluster.history.followed:
+        return ""
+    wanted = pod["spec"].get("schedulerName") or "default-scheduler"
+    names = [
+        part.name
+        for part in schedulers
+        if wanted in (getattr(part, "profiles", None) or part.settings.build_profiles())
+    ]
+    if not names:
+        return (
+            f"The pod asks for the scheduler {wanted}, but no scheduler has that name. "
+            "Add one, or recreate the pod without spec.schedulerName."
+        )
+    outages = Outages(cluster, event)
+    running = [name for name in names if name not in outages.stopped]
+    if not running:
+        return "The scheduler is stopped, so the pod stays Pending until you start it."
+    if not any(outages.list_reachable(name, outages.servers) for name in running):
+        return "The scheduler cannot reach an API server, so it cannot bind the pod."
+    if not any(map(outages.can_write, running)):
+        return "The API server cannot write to etcd, so the scheduler cannot bind the pod."
+    return ""
+
+
 def _find_requeued(trace: Any, until: int) -> set[str]:
     """Find the pods that have been requeued since the scheduler last tried them."""
     is_requeued: dict[str, bool] = {}
@@ -92,6 +125,13 @@ def explain_missing_decision(data: dict[str, Any]) -> str:
             f"{data['stand_in']} picked {data['winner']} for this pod. Filters and scores are "
             "shown only for "
             "the built-in scheduler."
+        )
+    if data.get("obstacle"):
+        return str(data["obstacle"])
+    if data.get("predates"):
+        return (
+            f"This pod is on {data['bound']}, but that decision predates this cluster's history. "
+            "Create a new pod to see one."
         )
     if data["bound"]:
         return f"This pod was already assigned to {data['bound']} when the scheduler first saw it."

@@ -110,7 +110,7 @@ def read_cluster(
         only_namespace: Read only that namespace, and no cluster-scoped resources.
 
     Raises:
-        Unreadable: The server cannot be reached, or nothing useful can be listed.
+        UnreadableClusterError: The server cannot be reached, or nothing useful can be listed.
     """
     reading = ClusterReader(server, namespace or server.namespace)
     try:
@@ -239,7 +239,7 @@ def format_nodes_error(url: str, error: RequestRefusedError) -> str:
 def list_resource(
     server: ReadOnlyClient, resource: ServedResource, accept: str = JSON
 ) -> tuple[list[Obj], str]:
-    """List a resource and return its objects and resourceVersion. Raises Refused or
+    """List a resource and return its objects and resourceVersion. Raises RequestRefusedError or
     UnreadableClusterError.
     """
     for _ in range(MAX_RESTARTS):

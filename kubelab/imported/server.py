@@ -72,7 +72,7 @@ class ReadOnlyClient:
         return {"Accept": accept, "Accept-Encoding": "gzip", "User-Agent": agent}
 
     def get(self, path: str, accept: str = "application/json") -> dict[str, Any]:
-        """Fetch a JSON object. Raises Refused or UnreadableClusterError on failure."""
+        """Fetch a JSON object. Raises RequestRefusedError or UnreadableClusterError on failure."""
         if path.partition("?")[0].endswith("/secrets"):
             raise ValueError("kubelab never reads Secrets")
         try:
@@ -89,7 +89,7 @@ class ReadOnlyClient:
         )
 
     def decode_response(self, status: int, form: str, body: bytes) -> dict[str, Any]:
-        """Decode a response body. Raises Refused or UnreadableClusterError for an error
+        """Decode a response body. Raises RequestRefusedError or UnreadableClusterError for an error
         response.
         """
         try:

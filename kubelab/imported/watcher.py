@@ -150,8 +150,9 @@ class WatchRunner:
                 pause = min(2 * pause, MAX_BACKOFF_SECONDS)
 
     def _iter_events(self, resource: ServedResource) -> Iterator[dict[str, Any]]:
-        """Yield the events of one watch. Raises Refused, OSError, ConfigError or a parsing
-        error.
+        """Yield the events of one watch.
+
+        Raises RequestRefusedError, OSError, ConfigError or a parsing error.
         """
         seconds = random.randint(MIN_WATCH_SECONDS, MAX_WATCH_SECONDS)
         transport = Transport(self.server.cluster, self.server.user, seconds + 30)

@@ -77,13 +77,13 @@ def on_machine(files: MachineFiles) -> Iterator[None]:
 
 
 def is_directory(path: str) -> bool:
-    """Check whether a path is a directory. Raises Failed if it is outside the sandbox."""
+    """Check whether a path is a directory. Raises CommandError if it is outside the sandbox."""
     machine = _MACHINE.get()
     return machine.is_directory(path) if machine else os.path.isdir(resolve_path(path))
 
 
 def is_file(path: str) -> bool:
-    """Check whether a path is a file. Raises Failed if it is outside the sandbox."""
+    """Check whether a path is a file. Raises CommandError if it is outside the sandbox."""
     machine = _MACHINE.get()
     if machine is None:
         return os.path.isfile(resolve_path(path))
@@ -94,7 +94,7 @@ def is_file(path: str) -> bool:
 
 
 def exists(path: str) -> bool:
-    """Check whether a path exists. Raises Failed if it is outside the sandbox."""
+    """Check whether a path exists. Raises CommandError if it is outside the sandbox."""
     machine = _MACHINE.get()
     if machine is None:
         return os.path.exists(resolve_path(path))
@@ -102,13 +102,13 @@ def exists(path: str) -> bool:
 
 
 def list_directory(path: str) -> list[str]:
-    """Return a directory's sorted entries. Raises Failed if it is outside the sandbox."""
+    """Return a directory's sorted entries. Raises CommandError if it is outside the sandbox."""
     machine = _MACHINE.get()
     return sorted(machine.list_names(path) if machine else os.listdir(resolve_path(path)))
 
 
 def read_file(path: str) -> bytes:
-    """Read the file at a user-supplied path. Raises OSError or Failed."""
+    """Read the file at a user-supplied path. Raises OSError or CommandError."""
     machine = _MACHINE.get()
     if machine is None:
         return read_bytes(resolve_path(path))
@@ -119,7 +119,7 @@ def read_file(path: str) -> bytes:
 
 
 def resolve_path(path: str) -> str:
-    """Resolve a user-supplied path. Raises Failed if it is outside the sandbox."""
+    """Resolve a user-supplied path. Raises CommandError if it is outside the sandbox."""
     machine = _MACHINE.get()
     if isinstance(machine, ExportableFiles):
         return machine.export_path(path)
@@ -153,7 +153,7 @@ def _check_exported(path: str) -> None:
 
 
 def check_in_sandbox(path: str) -> str:
-    """Return an already resolved path, or raise Failed if it is outside the sandbox."""
+    """Return an already resolved path, or raise CommandError if it is outside the sandbox."""
     _check_exported(path)
     fence = _FENCE.get()
     if fence is not None:
@@ -167,7 +167,7 @@ def check_in_sandbox(path: str) -> str:
 
 
 def read_bytes(path: str) -> bytes:
-    """Read the file at a resolved path. Raises OSError or Failed."""
+    """Read the file at a resolved path. Raises OSError or CommandError."""
     _check_exported(path)
     fence = _FENCE.get()
     if fence is not None and not os.path.isfile(check_in_sandbox(path)):
@@ -194,7 +194,7 @@ def read_bytes(path: str) -> bytes:
 
 
 def read_manifest(path: str) -> str:
-    """Read a manifest from a user-supplied path. Raises OSError, Failed or ManifestError."""
+    """Read a manifest from a user-supplied path. Raises OSError, CommandError or ManifestError."""
     return (
         read_manifest_text(resolve_path(path))
         if _MACHINE.get() is None
@@ -203,7 +203,7 @@ def read_manifest(path: str) -> str:
 
 
 def read_manifest_text(path: str) -> str:
-    """Read a manifest from a resolved path. Raises OSError, Failed or ManifestError."""
+    """Read a manifest from a resolved path. Raises OSError, CommandError or ManifestError."""
     _check_exported(path)
     if _FENCE.get() is None:
         return manifests.read_file(path)
@@ -211,7 +211,7 @@ def read_manifest_text(path: str) -> str:
 
 
 def download_manifest(url: str) -> str:
-    """Download a manifest from a URL. Raises Failed or ManifestError."""
+    """Download a manifest from a URL. Raises CommandError or ManifestError."""
     if isinstance(_MACHINE.get(), ExportableFiles):
         raise CommandError(
             f"kubelab: this terminal has no internet access, so it cannot download {url}. Save the "
@@ -239,7 +239,7 @@ def download_manifest(url: str) -> str:
 
 
 def check_writes_allowed(what: str) -> None:
-    """Raise Failed if writing files and starting programs is not allowed here."""
+    """Raise CommandError if writing files and starting programs is not allowed here."""
     if _FENCE.get() is not None or _MACHINE.get() is not None:
         raise make_command_error(
             f"{what} is not allowed here, because commands may only change the simulated cluster"

@@ -175,7 +175,7 @@ class Flags:
         return int(self.values.get(name, default))
 
     def require(self, *names: str) -> None:
-        """Raise Failed unless all of the flags were given."""
+        """Raise CommandError unless all of the flags were given."""
         missing = [f'"{name}"' for name in names if name not in self.values]
         if missing:
             raise CommandError(f"error: required flag(s) {', '.join(missing)} not set")

@@ -99,9 +99,10 @@ class PredictionQuestion:
 class Exercise:
     """A task whose solution is a cluster, a function or a manifest, as specified by `takes`.
 
-    `judge(thing, seed)` returns a summary of what it verified, or raises `Failed` or `Refused`.
-    `ways` lists the checking methods that it uses. `form` says how much of the solution is provided
-    (worked, half, open or transfer). `names` lists the parameters of the learner's function.
+    `judge(thing, seed)` returns a summary of what it verified, or raises `CheckFailedError` or
+    `CannotGradeError`. `ways` lists the checking methods that it uses. `form` says how much of the
+    solution is provided (worked, half, open or transfer). `names` lists the parameters of the
+    learner's function.
     """
 
     id: str

@@ -40,7 +40,9 @@ def expand_permissions(entries: Iterable[str]) -> Iterator[Permission]:
 
 
 def require_access(runner: Runner, subject: str, entries: Iterable[str], *, allowed: bool) -> None:
-    """Raise `Failed` unless the API server allows (or denies) every one of the permissions."""
+    """Raise `CheckFailedError` unless the API server allows (or denies) every one of the
+    permissions.
+    """
     expected = "yes" if allowed else "no"
     for permission in expand_permissions(entries):
         resource, _, subresource = permission.resource.partition("/")
@@ -53,7 +55,7 @@ def require_access(runner: Runner, subject: str, entries: Iterable[str], *, allo
 
 
 def require_limit(runner: Runner, start: Runner, subject: str, entries: Iterable[str]) -> None:
-    """Raise `Failed` if the subject has gained a permission that the entries do not name."""
+    """Raise `CheckFailedError` if the subject has gained a permission that is not listed."""
     limit = set(expand_permissions(entries))
     for namespace in map(name_of, runner.cluster.moment().list("Namespace")):
         original = set(_list_permissions(start, subject, namespace))

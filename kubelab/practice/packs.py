@@ -98,7 +98,7 @@ def read_pack(folder: Path, name: str = "") -> Pack:
 
 
 def _require_inside(path: Path) -> None:
-    """Raise Wrong if a file is a symbolic link that leads out of its folder."""
+    """Raise PackError if a file is a symbolic link that leads out of its folder."""
     try:
         if path.is_symlink():
             paths.resolve_inside(path.parent, path.name)
@@ -137,7 +137,7 @@ def is_item(path: Path) -> bool:
 
 
 def load_pack(what: str | os.PathLike[str]) -> Pack:
-    """Load a pack by name, folder, archive or URL. Raises Unknown or PackError."""
+    """Load a pack by name, folder, archive or URL. Raises NotFoundError or PackError."""
     text = os.fspath(what)
     if text in find_installed_packs():
         return _load_from_package(text)
@@ -168,7 +168,7 @@ def _fetch_pack(text: str) -> tuple[Pack, str]:
 
 
 def load_unpacked(folder: Path) -> Pack:
-    """Load the pack in an unpacked folder or its subfolders. Raises Unknown or PackError."""
+    """Load the pack in an unpacked folder or its subfolders. Raises NotFoundError or PackError."""
     pack = read_pack(folder)
     if not pack.files:
         # A repository may keep its packs in subfolders.
@@ -194,7 +194,7 @@ def _locate_item_file(path: Path) -> tuple[Pack, str]:
 def resolve_location(what: str | os.PathLike[str]) -> tuple[Pack, str]:
     """Resolve an ID or path to a pack and an item name, which is empty for a whole pack.
 
-    Raises NotFoundError if it does not exist, and Wrong if the pack is invalid.
+    Raises NotFoundError if it does not exist, and PackError if the pack is invalid.
     """
     text = os.fspath(what)
     if (hook := grading_hook.get()) and (assigned := hook.resolve_location(text)):

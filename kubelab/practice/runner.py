@@ -70,7 +70,7 @@ class Runner:
         self.done: list[CommandResult] = []
 
     def run(self, script: Script, *, strict: bool = True) -> None:
-        """Run a script. If `strict` is true, raise Stopped when a command fails."""
+        """Run a script. If `strict` is true, raise CommandFailedError when a command fails."""
         self.limit_events()
         for step in script.steps:
             done = self.step(step)

@@ -134,7 +134,7 @@ class Stage:
         """Copy the item's files into the learner's folder, with the `vary` values filled in.
 
         Raises:
-            Unfit: If a file cannot be copied, or its source or target is outside its folder.
+            SetupError: If a file cannot be copied, or its source or target is outside its folder.
         """
         size = 0
         try:

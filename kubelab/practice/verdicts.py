@@ -42,7 +42,7 @@ def fork_cluster(cluster: Cluster) -> Any:
 
 
 def require(holds: object, looked_at: str, saw: object, wanted: object) -> None:
-    """Raise Failed unless a condition is true."""
+    """Raise CheckFailedError unless a condition is true."""
     if not holds:
         raise CheckFailedError(looked_at, truncate_value(saw), truncate_value(wanted))
 

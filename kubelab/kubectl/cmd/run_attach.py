@@ -24,7 +24,7 @@ STILL_RUNNING = (
 
 
 def should_attach(flags: Flags) -> bool:
-    """Return whether to attach to the pod. Raises Failed if the flags conflict."""
+    """Return whether to attach to the pod. Raises CommandError if the flags conflict."""
     attached = flags.on("attach", default=flags.on("stdin") or flags.on("tty"))
     if flags.on("tty") and not flags.on("stdin"):
         raise make_command_error("-i/--stdin is required for containers with -t/--tty=true")
@@ -71,7 +71,7 @@ def attach_or_print_log(session: Session, pod: Obj, restart: str) -> None:
 
 
 def _wait_for_exit(session: Session, where: tuple[Any, str, str]) -> None:
-    """Wait for the pod to finish. Raises Failed if its exit code is not zero."""
+    """Wait for the pod to finish. Raises CommandError if its exit code is not zero."""
 
     def has_exited(obj: Obj | None) -> bool:
         return obj is None or get(obj, "status", "phase") in ("Succeeded", "Failed")

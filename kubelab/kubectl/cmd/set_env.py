@@ -30,7 +30,7 @@ class EnvChange(NamedTuple):
 
 
 def get_pod_spec(target: Target, obj: Any, *, local: bool = False) -> Any:
-    """Return an object's pod spec. Raises Failed if it has none."""
+    """Return an object's pod spec. Raises CommandError if it has none."""
     pod = get(obj, *PATHS.get(target.kind.kind, TEMPLATE))
     if not pod or "containers" not in pod:
         kind = target.kind
@@ -100,7 +100,7 @@ def _get_variables_from(session: Session, text: str) -> list[Any]:
 
 
 def update_env(session: Session, changes: EnvChange, target: Target, obj: Any) -> None:
-    """Set and remove variables in the selected containers. Raises Failed on a conflict."""
+    """Set and remove variables in the selected containers. Raises CommandError on a conflict."""
     pod, pattern = get_pod_spec(target, obj), session.flags.get_string("containers", "*")
     rows = select_containers(pod, pattern)
     if not rows:

@@ -55,7 +55,7 @@ class Node(NamedTuple):
 
 
 def validate_template(template: str) -> None:
-    """Raise Failed if the template cannot be parsed."""
+    """Raise CommandError if the template cannot be parsed."""
     _parse(template)
 
 

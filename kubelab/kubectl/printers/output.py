@@ -116,7 +116,7 @@ def without_managed_fields(obj: Obj) -> Obj:
 def render(
     obj: Obj, form: str, *, managed: bool = False, missing: bool = True, as_sent: bool = False
 ) -> str:
-    """Render an object or List in an `-o` format. Raises Failed if the format is unknown.
+    """Render an object or List in an `-o` format. Raises CommandError if the format is unknown.
 
     Set `as_sent` for typed objects, whose JSON fields are in declaration order.
     """

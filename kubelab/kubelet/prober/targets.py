@@ -54,7 +54,7 @@ class ProbeTarget(NamedTuple):
 
 
 def resolve_target(spec: Obj, ip: str, container: Obj) -> ProbeTarget:
-    """Resolve the target of a probe or hook. Raises BadPort or NoSuchHostError."""
+    """Resolve the target of a probe or hook. Raises InvalidPortError or NoSuchHostError."""
     action: Obj = spec.get("httpGet") or spec.get("tcpSocket") or spec.get("grpc") or EMPTY
     host, port = action.get("host") or ip, resolve_container_port(action.get("port"), container)
     result = ProbeTarget(host, port)

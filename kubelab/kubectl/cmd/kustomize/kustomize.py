@@ -77,7 +77,10 @@ def run(session: Session, args: list[str]) -> None:
 
 
 def build(folder: str) -> tuple[list[Obj], list[str]]:
-    """Build a kustomization and return its objects and warnings. Raises Failed on an error."""
+    """Build a kustomization and return its objects and warnings.
+
+    Raises CommandError on an error.
+    """
     real = filesystem.resolve_path(folder)
     if not os.path.isdir(real):
         exists = os.path.exists(real)

@@ -1,6 +1,7 @@
-"""Each line of gnu_tools.txt gives the same stdout, status and files as with the real tools."""
+"""Each line of the tables gives the same stdout, status and files as with the real tools."""
 
 import os
+import shutil
 import subprocess
 import sys
 from pathlib import Path
@@ -9,7 +10,7 @@ import pytest
 
 from tests.runtime.machine import Machine
 
-LINES = Path(__file__).with_name("gnu_tools.txt").read_text(encoding="utf-8").splitlines()
+FOLDER = Path(__file__).parent
 SETUP = r"""
 umask 022; mkdir -p work/k/sub; cd work
 printf '%s\n' 'NAME READY STATUS RESTARTS AGE' 'web-1 1/1 Running 0 5m' 'web-10 0/1 Error 12 2h' \
@@ -21,7 +22,13 @@ printf '10\n9\n100\n9\n-1\n2.5\n' > n.txt
 printf 'A=1\n# c\nB="two words"\n' > e.env
 echo 'image: a' > k/a.yaml; echo 'image: b' > k/sub/b.yml; echo h > k/.hid
 """
-SCRIPT = rf"""{SETUP}
+SETUPS = {"gnu_tools": SETUP, "everyday_lines": (FOLDER / "everyday_setup.txt").read_text("utf-8")}
+CASES = [
+    pytest.param(setup, line, id=f"{table}-{number}")
+    for table, setup in SETUPS.items()
+    for number, line in enumerate((FOLDER / f"{table}.txt").read_text("utf-8").splitlines(), 1)
+]
+SCRIPT = r"""
 bash -c "$1" 2>/dev/null
 echo "status $?"
 find . | sort | xargs -d '\n' stat -c '%A %n'
@@ -34,10 +41,13 @@ pytestmark = [
 ]
 
 
-@pytest.mark.parametrize("line", LINES, ids=range(1, len(LINES) + 1))
-def test_line_behaves_as_with_the_real_tools(line, tmp_path):
+@pytest.mark.parametrize(("setup", "line"), CASES)
+def test_line_behaves_as_with_the_real_tools(setup, line, tmp_path):
+    if "jq " in line and not shutil.which("jq"):
+        pytest.skip("needs jq")
+    script = setup + SCRIPT
     real = subprocess.run(
-        ["bash", "-c", SCRIPT, "bash", line],
+        ["bash", "-c", script, "bash", line],
         cwd=tmp_path,
         env={"PATH": os.defpath, "HOME": str(tmp_path), "LC_ALL": "C.UTF-8"},
         stdin=subprocess.DEVNULL,
@@ -46,5 +56,5 @@ def test_line_behaves_as_with_the_real_tools(line, tmp_path):
     )
     machine = Machine()
     container = machine.start("debian:12", command=("sleep", "inf"))
-    result = machine.answer("exec_sync", container, ("bash", "-c", SCRIPT, "bash", line)).value
+    result = machine.answer("exec_sync", container, ("bash", "-c", script, "bash", line)).value
     assert result.output == real.stdout.decode("utf-8", "surrogateescape"), line

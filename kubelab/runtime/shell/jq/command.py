@@ -3,11 +3,13 @@
 from __future__ import annotations
 
 import json
+import re
 from typing import TYPE_CHECKING, Any
 
 from kubelab.runtime.shell import control
 from kubelab.runtime.shell.inputs import is_waiting, read_files, split_lines
 from kubelab.runtime.shell.jq.evaluator import MAX_STEPS, Evaluator, LimitExceeded
+from kubelab.runtime.shell.jq.input_errors import describe_error
 from kubelab.runtime.shell.jq.parser import JqSyntaxError
 from kubelab.runtime.shell.jq.values import JqError, is_true, normalize_number, to_json, to_text
 from kubelab.runtime.shell.options import Options, Syntax
@@ -22,6 +24,7 @@ JQ = Syntax(
     harmless="C|color-output M|monochrome-output unbuffered",
 )
 USAGE_ERROR, COMPILE_ERROR, NO_OUTPUT, RUNTIME_ERROR = 2, 3, 4, 5
+VALUE_START = re.compile(r"\S")
 
 
 def jq(script: Script, args: list[str]) -> Any:
@@ -64,19 +67,17 @@ def _read_inputs(script: Script, options: Options, names: list[str]) -> tuple[li
         list[Any](),
         json.JSONDecoder(parse_float=lambda word: normalize_number(float(word))),
     )
-    while text := text.lstrip():
+    end = 0
+    while match := VALUE_START.search(text, end):
         try:
-            value, end = decoder.raw_decode(text)
+            value, end = decoder.raw_decode(text, match.start())
         except json.JSONDecodeError as error:
             if is_waiting(script, names):
-                script.heard.append(text)
+                script.heard.append(text[match.start() :])
                 break
-            script.error(
-                f"jq: parse error: {error.msg} at line {error.lineno}, column {error.colno}"
-            )
+            script.error(f"jq: parse error: {describe_error(error)}")
             return inputs, RUNTIME_ERROR
         inputs.append(value)
-        text = text[end:]
     return [inputs] if "s" in options else inputs, USAGE_ERROR * missing
 
 

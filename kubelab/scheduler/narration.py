@@ -251,6 +251,10 @@ def _find_runner_up(detail: Any) -> dict[str, Any]:
         for plugin, column in detail["scores"].items()
     }
     cause = max(gaps, key=lambda name: gaps[name])
+    tied = list(scores.values()).count(score)
+    if best == score and tied > 1:
+        is_truncated = tied == len(scores) < detail["feasible"] - 1
+        rival = f"{'at least ' * is_truncated}{tied} other nodes"
     return {"rival": rival, "best": best, "mine": score, "cause": cause, "tied": best == score}
 
 

@@ -20,6 +20,7 @@ from kubelab.sim.kernel import Event
 from kubelab.views.core.changes import read_key_at
 from kubelab.views.core.desk import index_of
 from kubelab.views.core.palette import get_label
+from kubelab.views.etcd_view.authors import list_authors
 from kubelab.views.etcd_view.leases import describe_remaining_ttl
 from kubelab.views.request_view import rules
 
@@ -44,7 +45,11 @@ def describe_key(cluster: ClusterLike, event: int, name: str) -> dict[str, Any]:
     rows = [[label, str(number)] for label, number in numbers.items()]
     if kv.lease:
         rows.append(["lease", describe_remaining_ttl(cluster, event, kv.lease)])
-    return out | {"rows": rows, "yaml": _format_value(kv.value)}
+    return out | {
+        "rows": rows,
+        "yaml": _format_value(kv.value),
+        "authors": list_authors(cluster, event, name),
+    }
 
 
 def _format_value(value: Any) -> str:

@@ -187,6 +187,7 @@ def find_problems(cluster, picture, moment, *, original=None):
                 f"no fact supports the {shown} in {words!r}"
                 for shown in NUMBER.findall(words)
                 if not is_backed(shown, piece.facts)
+                and not (piece.scroll and int(shown) == piece.scroll.total - piece.scroll.size)
             ]
         yield from (f"{piece.key}: {problem}" for problem in problems)
 

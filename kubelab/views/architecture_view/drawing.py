@@ -79,6 +79,15 @@ def _draw_links(picture: Picture, layout: Layout, data: Frame) -> None:
     pairs = [
         (box, server) for box in (*(b for b in boxes if b.spur), *members) for server in servers
     ]
+    ends_of_step = {hop[end]["value"] for hop in data["hops"] for end in ("sender", "receiver")}
+    clients = (
+        name
+        for role in ("controller-manager", "scheduler", "add-ons")
+        for name in layout.replicas[role]
+    )
+    if not layout.stacked and ends_of_step.intersection(clients):
+        # Their labels stand where kubectl's link runs, and would seem to belong to it.
+        pairs = [pair for pair in pairs if pair[0].key != "you"]
     pairs += [
         (box, layout.boxes[box.key.replace("kubelet/", "runtime/", 1)])
         for box in boxes
@@ -415,6 +424,22 @@ def _draw_messages(picture: Picture, layout: Layout, data: Frame) -> None:
         if hop["watch"] and diagram.measure_pill(words, bold=True) > room:
             # The object's name is highlighted in etcd anyway.
             words = words.partition("/")[0]
+        client = source if source.spur else target
+        if (
+            strip == "client"
+            and words
+            and client.spur
+            and client.key != "you"
+            and not layout.stacked
+        ):
+            # The arrow is shorter than its label, so a line ties them together.
+            x, y = client.spur[-1]
+            center = x + 8 - min(diagram.measure_pill(words, bold=True), room) / 2, center[1]
+            tone = get_deep_shade("alarm" if hop["failed"] else get_actor(hop["sender"]["value"]))
+            tie = draw_path(
+                diagram.build_route_path([(x - 4, center[1]), (x - 4, y)]), stroke=tone, width=1
+            )
+            picture.add(f"tie/{at}", 0, 0, tie, layer=GROUND)
         if strip == "network":
             half = min(diagram.measure_pill(words, bold=True), room) / 2
             xs = [x for *_, route in arrows for x, _ in route]

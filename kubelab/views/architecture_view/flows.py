@@ -72,3 +72,4 @@ def draw_flows(picture: Picture, layout: Layout, flows: list[Flow]) -> None:
             state = "failed" if flow["failed"] else "ready"
             facts = (flow["client"], flow["server"])
             picture.add(key, 0, 0, body, layer=LINES, kind="flow", state=state, facts=facts)
+            picture.shapes["flow"] = None

@@ -131,7 +131,7 @@ def _mark_silent_nodes(cluster: ClusterLike, moment: int, state: Frame, outages:
         ):
             continue
         if is_cut_off:
-            reported = node["status"]
+            reported = "NotReady" if node["failed"] else "Ready"
             node["status"], node["failed"] = f"cut off, API says {reported}", True
             node["short_statuses"] = [f"cut off, API: {reported}", f"API: {reported}"]
         for pod in node["pods"]:
@@ -200,11 +200,19 @@ def _describe_node(node: Obj, pods: list[Obj], stopped: set[str], *, detailed: b
     status = f"powered off, API says {reported}" if is_off else reported
     if status == "Ready" and get(node, "spec", "unschedulable"):
         status = "cordoned"
+    short = [f"off, API says {reported}", f"off, API: {reported}"] if is_off else []
+    taints = [taint["key"].rpartition("/")[2] for taint in get(node, "spec", "taints") or ()]
+    if status == "Ready" and taints:
+        status, short = (
+            f"Ready, taint {', '.join(taints)}",
+            [f"taint {', '.join(taints)}", "tainted"],
+        )
     pods = sorted(pods, key=lambda pod: str(pod["metadata"].get("creationTimestamp")))
     row = {
         "name": name,
         "status": status,
-        "short_statuses": [f"off, API says {reported}", f"off, API: {reported}"] if is_off else [],
+        "short_statuses": short,
+        "taints": taints,
         "failed": is_off or not is_ready,
         "zone": get(node, "metadata", "labels", ZONE, default=""),
         "detailed": detailed,

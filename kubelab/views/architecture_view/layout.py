@@ -213,6 +213,9 @@ class Layout:
         if area.w < 110 or len(pods) > columns * (area.h // pitch_y):
             pitch_y = 17
         if len(pods) > columns * (area.h // pitch_y):
+            columns = max(int(area.w // 66), 1)
+            pitch_x = area.w / columns
+        if len(pods) > columns * (area.h // pitch_y):
             pitch_x = pitch_y = fit_grid(len(pods), area.w - 4, area.h - 4, largest=30)
             columns = int((area.w - 4) // pitch_x)
         for at, pod in enumerate(pods):

@@ -13,7 +13,13 @@ from kubelab.views.architecture_view.layout import NODE_PARTS, Box, Layout, fit_
 from kubelab.views.core import diagram
 from kubelab.views.core.diagram import draw_label, get_deep_shade, get_tint
 from kubelab.views.core.evidence import Fact, compute, constant
-from kubelab.views.core.fonts import measure_text, shorten_host_name, shorten_name
+from kubelab.views.core.fonts import (
+    clip_end,
+    get_workload_name,
+    measure_text,
+    shorten_host_name,
+    shorten_name,
+)
 from kubelab.views.core.palette import get_actor
 from kubelab.views.core.picture import GROUND, Picture, draw_path, draw_rect, format_number
 from kubelab.views.core.words import get_natural_sort_key, plural
@@ -157,6 +163,19 @@ def format_pod_title(name: str, room: float) -> str:
     return title if measure_text(title, 11, True) <= room else shorten_name(name, room, 11, True)
 
 
+def _name_pod(name: str, room: float) -> str:
+    """Name a pod on its node. If space is short, its workload and its ordinal matter most."""
+    title, workload = format_pod_title(name, room), get_workload_name(name)
+    if title.startswith(workload) and measure_text(title, 11, True) <= room:
+        return title
+    if workload.startswith("kube-") and measure_text(workload, 11, True) > room:
+        workload = workload.removeprefix("kube-")
+    stem, _, ordinal = workload.rpartition("-")
+    if stem and ordinal.isdecimal() and len(ordinal) < 4:
+        return clip_end(stem, room, 11, True, tail=ordinal)
+    return clip_end(workload, room, 11, True)
+
+
 def _draw_pod(picture: Picture, data: Frame, box: Box, pod: Frame, node: str) -> None:
     tone, style = get_pod_style(pod)
     body = ""
@@ -178,7 +197,7 @@ def _draw_pod(picture: Picture, data: Frame, box: Box, pod: Frame, node: str) ->
     if room > 30:
         # The name of a static pod ends with the name of its node.
         name = pod["title"].removesuffix(f"-{node}")
-        title = format_pod_title(name, room) if room > 60 else name.rpartition("-")[2]
+        title = _name_pod(name, room)
         title = ("coredns" if room > 52 else "dns") if pod["component"] else title
         body += draw_label(box.h + 2, 12.5, title, room, size=11, bold=True)
         if box.h >= 28:
@@ -192,7 +211,7 @@ def _draw_pod(picture: Picture, data: Frame, box: Box, pod: Frame, node: str) ->
         data,
         box,
         body,
-        shapes="object object-unready object-pending",
+        shapes="object object-unready object-pending object-leaving",
         kind="component" if pod["component"] else "Pod",
         name=pod["component"] or pod["name"],
         state=pod["state"],
@@ -245,6 +264,8 @@ def place_tiles(data: Frame, fleet: Box) -> Iterator[tuple[str, Box, list[tuple[
 def _draw_fleet(picture: Picture, layout: Layout, data: Frame) -> None:
     fleet = layout.boxes["fleet"]
     add_box(picture, data, fleet, "", layer=GROUND)
+    if any(node["taints"] for node in data["nodes"]):
+        picture.shapes["tainted"] = None
     as_pieces = len(data["nodes"]) <= MAX_TILE_PIECES
     for zone, box, tiles in place_tiles(data, fleet):
         count = compute("count", *(node["facts"][0] for node, _ in tiles))
@@ -298,6 +319,12 @@ def _draw_tiles(tiles: list[tuple[Frame, Box, float, float]], subject: str) -> s
             1.5 if node["detailed"] else 1 if tile.h > 6 else 0.4,
         )
         frames.setdefault(style, []).append(outline)
+        if node["taints"] and not node["failed"]:
+            side = format_number(min(tile.h / 2, 9))
+            corner = (
+                f"M{format_number(x + tile.w)} {format_number(y + tile.h)}h-{side}l{side} -{side}z"
+            )
+            frames.setdefault(("deep-etcd", "", 2), []).append(corner)
         inset = min(3, tile.h / 8)
         w, h, count = tile.w - 2 * inset, tile.h - 2 * inset, len(node["pods"])
         if tile.h >= 24 and (not count or fit_grid(count, w, h - 12, largest=8) >= 3):
@@ -314,8 +341,11 @@ def _draw_tiles(tiles: list[tuple[Frame, Box, float, float]], subject: str) -> s
         for at, pod in enumerate(node["pods"]):
             tone, shape = get_pod_style(pod)
             tone = "ink" if pod["name"] == subject else get_deep_shade(tone)
-            # A pod that is not ready is a smaller dot, so that color is not the only difference.
+            # A pod that is not ready is smaller and a failing one larger, so that
+            # color is not the only difference.
             size = round(pitch * (0.82 if shape == "solid" or tone == "ink" else 0.5), 1)
+            if pod["state"] == "failed":
+                size = round(max(pitch * 1.2, 4), 1)
             center = (
                 x + inset + (at % columns + 0.5) * pitch,
                 y + inset + (at // columns + 0.5) * pitch,

@@ -128,13 +128,19 @@ def list_rows(
 def count_hidden(snapshot: SnapshotLike, pods: list[Obj], rows: list[Row]) -> Hidden | None:
     """Count the workloads, Services and pods that did not get a row.
 
-    A system object counts only if its owner has a row, which would otherwise look complete.
+    A system object counts only if one of its owners has a row, which would otherwise look complete.
     """
     shown = {(row["kind"], *row["name"].rpartition("/")[::2]) for row in rows}
+    objects = _collect_objects(snapshot, pods)
+    owners = shown | {
+        identity
+        for identity, obj in objects.items()
+        if _is_system_object(identity) and _get_owner(obj) in shown
+    }
     hidden = [
         obj
-        for identity, obj in _collect_objects(snapshot, pods).items()
-        if identity not in shown and (not _is_system_object(identity) or _get_owner(obj) in shown)
+        for identity, obj in objects.items()
+        if identity not in shown and (not _is_system_object(identity) or _get_owner(obj) in owners)
     ]
     if not hidden:
         return None

@@ -18,6 +18,7 @@ from kubelab.views.capacity import format_amount, measure_cpu
 from kubelab.views.core.changes import BOOKKEEPING, diff_fields, read_key_at
 from kubelab.views.core.descriptions import describe_component
 from kubelab.views.core.palette import get_label
+from kubelab.views.etcd_view.authors import list_authors
 
 MAX_CHANGES_SHOWN, MAX_VALUE_LENGTH = 8, 120
 HEAL = ["Heal all links", "heal"]
@@ -138,8 +139,14 @@ def describe_selection(
         out["rows"][:0] = [] if used is None else [["cpu used", format_amount("cpu", used)]]
     out["yaml"] = _format_yaml(obj)
     out["actions"] = _list_actions(cluster, kind, name)
-    out["event"] = _find_last_change(cluster, event, kind, name)
+    out["event"], key = _find_last_change(cluster, event, kind, name)
     out["changes"] = _list_changes(cluster, focus, out["event"])
+    if key and get(obj, "spec", "template"):
+        # A workload's latest write is usually its controller's report on an earlier change.
+        out["authors"] = list_authors(cluster, event, key)
+        reports = ("status", "metadata.annotations.deployment.kubernetes.io/")
+        edits = (one.event for one in out["authors"] if not one.field.startswith(reports))
+        out["event"] = next(edits, 0) or out["event"]
     return out
 
 
@@ -321,10 +328,11 @@ def _describe_component(cluster: ClusterLike, event: int, name: str) -> dict[str
     }
 
 
-def _find_last_change(cluster: ClusterLike, event: int, kind: str, name: str) -> int:
-    """Return the event that last wrote an object, according to `Cluster.why`."""
+def _find_last_change(cluster: ClusterLike, event: int, kind: str, name: str) -> tuple[int, str]:
+    """Return the event that last wrote an object, and its key, according to `Cluster.why`."""
     try:
         chain = cluster.why(f"{kind.lower()}/{name}")
     except Exception:
-        return 0
-    return next((item.id for item in reversed(chain) if item.id <= event), 0)
+        return 0, ""
+    last = next((item.id for item in reversed(chain) if item.id <= event), 0)
+    return last, str(chain[-1].detail.get("key", "")) if chain else ""

@@ -7,6 +7,7 @@ checks that text is never wider on the page than it is measured here.
 
 from __future__ import annotations
 
+import re
 from functools import lru_cache
 
 FAMILY = (
@@ -31,6 +32,8 @@ _BOLD_ASCII_WIDTHS = (
 PREFIX_LENGTHS = (7, 6, 5, 4, 3)
 _SYMBOL_WIDTHS = {"…": 100, "→": 84, "·": 38, "–": 50, "×": 84, "−": 84, "“": 66, "”": 66, "’": 38}
 _FALLBACK_WIDTH = 104
+# What a controller appends to a workload's name: an optional template hash and a random suffix.
+GENERATED_SUFFIX = re.compile(r"(-[b-df-hj-np-tv-z2-9]{6,10})?-[b-df-hj-np-tv-z24-9]{5}$")
 
 WIDTHS = {chr(32 + at): width for at, width in enumerate(_REGULAR_ASCII_WIDTHS)} | _SYMBOL_WIDTHS
 BOLD_WIDTHS = {chr(32 + at): width for at, width in enumerate(_BOLD_ASCII_WIDTHS)} | _SYMBOL_WIDTHS
@@ -45,23 +48,44 @@ def measure_text(words: str, size: float = 14, bold: bool = False, mono: bool = 
     return sum(table.get(letter, _FALLBACK_WIDTH) for letter in words) * size / 100
 
 
+def get_workload_name(pod: str) -> str:
+    """Remove the generated part of a pod's name. A StatefulSet's pod keeps its ordinal."""
+    return GENERATED_SUFFIX.sub("", pod)
+
+
+def clip_end(
+    words: str, room: float, size: float = 14, bold: bool = False, *, tail: str = ""
+) -> str:
+    """Keep as much of the start of a text as fits, followed by an ellipsis and `tail`."""
+    if not tail and measure_text(words, size, bold) <= room:
+        return words
+    while words and measure_text(f"{words}…{tail}", size, bold) > room:
+        words = words[:-1]
+    return f"{words}…{tail}"
+
+
 def shorten_names(names: list[str], room: float, size: float = 14, bold: bool = False) -> list[str]:
     """Abbreviate pod names in the same way, using the longest form in which all of them fit.
 
-    The template hash is removed first (`coredns-…-d4pk7`), then as much of the prefix as necessary
-    (`cored…d4pk7`), and finally everything but the unique suffix (`…d4pk7`). The suffix is never
-    shortened.
+    The template hash is removed first (`coredns-…-d4pk7`), then most of a random suffix
+    (`coredns…k7`), and then the end of the workload's name (`core…k7`). Any other suffix, such as
+    an ordinal, is never shortened, and neither is one that is needed to tell the pods apart.
     """
+    for form in (names, [_elide_hash(name) for name in names]):
+        if all(measure_text(name, size, bold) <= room for name in form):
+            return form
+    if all(map(GENERATED_SUFFIX.search, names)):
+        workloads = {name: get_workload_name(name) for name in names}
+        is_roomy = all(measure_text(f"{workloads[n]}…{n[-5:]}", size, bold) <= room for n in names)
+        for kept in (5,) if is_roomy else (2, 3):
+            form = [clip_end(workloads[n], room, size, bold, tail=n[-kept:]) for n in names]
+            if len(set(form)) == len(workloads) and not any(one[0] == "…" for one in form):
+                return form
     heads = [
         [name[:kept] + _keep_suffix(name) if "-" in name[kept:] else name for name in names]
         for kept in PREFIX_LENGTHS
     ]
-    forms = [
-        names,
-        [_elide_hash(name) for name in names],
-        *heads,
-        [_keep_suffix(name) for name in names],
-    ]
+    forms = [*heads, [_keep_suffix(name) for name in names]]
     for form in forms:
         if all(measure_text(name, size, bold) <= room for name in form):
             return form

@@ -188,7 +188,23 @@ LEGEND: dict[str, tuple[int, str, str]] = {
     "object-pending": (
         22,
         diagram.draw_heptagon(11, 12, r=9, style="dashed"),
-        "pending or terminating",
+        "pending",
+    ),
+    "object-leaving": (
+        22,
+        diagram.draw_heptagon(11, 12, r=9, tone="muted", style="dashed"),
+        "terminating",
+    ),
+    "tainted": (
+        26,
+        draw_rect(1, 3, 24, 16, radius=0, stroke="rule")
+        + draw_path("M25 19h-9l9 -9z", fill="deep-etcd"),
+        "a cordoned or tainted node",
+    ),
+    "flow": (
+        30,
+        "".join(draw_rect(x, 8, 6, 6, radius=3, fill="deep-controllers") for x in (1, 12, 23)),
+        "requests between pods, in red if they fail",
     ),
     "unreported": (
         30,

@@ -35,6 +35,7 @@ from kubelab.views.core.picture import (
     draw_rect,
     draw_text,
 )
+from kubelab.views.core.scrolling import add_scrolling_list
 from kubelab.views.core.words import plural
 from kubelab.views.etcd_view.drawing_panel import add_panel
 from kubelab.views.etcd_view.model import MAX_COLUMNS, MAX_ROWS
@@ -74,7 +75,11 @@ class Grid:
             self.left + LEFT_MARGIN + (n + 0.5) * self.pitch for n in range(len(self.columns))
         ]
         self.end = self.left + LEFT_MARGIN + max(len(self.columns), 1) * self.pitch
-        self.bottom = TOP + KEY_HEIGHT * (max(len(data["rows"]), 3) if is_stacked else MAX_ROWS) + 2
+        self.bottom = (
+            TOP
+            + KEY_HEIGHT * (min(max(len(data["rows"]), 3), MAX_ROWS) if is_stacked else MAX_ROWS)
+            + 2
+        )
         current = data["current"]
         self.current = (
             current if current and not data["expiry"] else {"key": "", "event": 0, "revision": 0}
@@ -99,9 +104,22 @@ def draw(data: dict[str, Any], width: float) -> Picture:
     total = PICTURE_HEIGHT - (2 * ROW_HEIGHT if data["since"] else 0)
     picture, grid = Picture(0 if is_stacked else total, width=width), Grid(data, width)
     _add_columns(picture, grid, data)
-    for index, row in enumerate(data["rows"]):
-        add_row = _add_folder if "folder" in row else _add_key
-        add_row(picture, grid, data, row, TOP + index * KEY_HEIGHT)
+    rows = data["rows"]
+
+    def add_row(index: int, y: float) -> None:
+        (_add_folder if "folder" in rows[index] else _add_key)(picture, grid, data, rows[index], y)
+
+    current = next((at for at, row in enumerate(rows) if row.get("key") == grid.current["key"]), 0)
+    box = (0, TOP, grid.width, grid.bottom - TOP)
+    add_scrolling_list(
+        picture,
+        "keys",
+        box,
+        count=len(rows),
+        row_height=KEY_HEIGHT,
+        add_row=add_row,
+        reveal=current,
+    )
     if not data["rows"]:
         body, height = draw_paragraph(
             0, 14, "There are no keys here yet.", grid.left - 8, fill="muted"
@@ -219,6 +237,8 @@ def _add_folder(
     root = data["prefix"][: data["prefix"].rfind("/") + 1]
     name = folder.removeprefix(root) or folder
     words = f"▸ {name} ({plural(count['value'], 'key')})" if count else f"▾ {name}"
+    if omitted := row.get("omitted"):
+        words += f" (+{omitted['value']} more)"
     # A folder has no dots, so its name may extend into the grid, up to the current column.
     room = min(
         (
@@ -229,7 +249,7 @@ def _add_folder(
         default=grid.right,
     )
     body = draw_label(12, 14, words, max(room, grid.left) - 16, size=11, mono=True, fill="muted")
-    facts = (constant(folder), *([count] if count else []))
+    facts = (constant(folder), *filter(None, (count, omitted)))
     key = f"{'folded' if count else 'folder'}/{folder}"
     picture.put(key, 0, y, grid.left, KEY_HEIGHT, body, kind="folder", name=folder, facts=facts)
 

@@ -19,6 +19,7 @@ from typing import Any, NamedTuple
 from kubelab.api import kinds
 from kubelab.api.clusterlike import ClusterLike
 from kubelab.sim.kernel import Event
+from kubelab.views.core.changes import Change
 from kubelab.views.core.cursor import MAX_SCANNED_EVENTS
 
 # The keys of heartbeats and Events, which are hidden by default.
@@ -108,6 +109,8 @@ class Journal:
         self.custom_kinds: dict[str, str] = {}
         # The stored values that watchers' selectors have been matched against.
         self.values: dict[tuple[str, int], Any] = {}
+        # For the updates that have been inspected, the previous version and the changed fields.
+        self.updates: dict[tuple[str, int], tuple[Any, list[Change]]] = {}
         self._open: dict[tuple[str, Any, bool], Watch] = {}
         self._applied: set[tuple[Any, ...]] = set()
         self._revision = self._compacted = 0

@@ -10,10 +10,19 @@ from typing import Any
 
 from kubelab.api.clusterlike import ClusterLike
 from kubelab.sim.kernel import Event
+from kubelab.views.core import scrolling
 from kubelab.views.core.changes import diff_fields, diff_keys
 from kubelab.views.core.cursor import Cursor
 from kubelab.views.core.desk import get_desk
-from kubelab.views.core.evidence import Fact, cite, cite_key, cite_revision, compute, constant
+from kubelab.views.core.evidence import (
+    Fact,
+    cite,
+    cite_key,
+    cite_revision,
+    compute,
+    constant,
+    count_rest,
+)
 from kubelab.views.core.stand_ins import get_stand_in_name
 from kubelab.views.etcd_view.journal import (
     NOISE,
@@ -195,13 +204,26 @@ def _choose_rows(
     for key in (neighbors or list(kvs))[:MAX_ROWS]:
         if _count_rows([*keys, key]) <= MAX_ROWS - 3:
             keys[key] = None
+    if len(kvs) < scrolling.MAX_ROWS and len({split_key(key)[0] for key in (*kvs, *keys)}) == 1:
+        # A single folder is listed in full. The keys without recent writes scroll into view.
+        rest = [key for key in kvs if key not in keys]
+    else:
+        rest = []
+    listed = [*sorted(keys, key=split_key), *rest]
     rows: list[dict[str, Any]] = []
     folders: set[str] = {""}
-    for key in sorted(keys, key=split_key):
+    for key in listed:
         folder, name = split_key(key)
         if folder not in folders:
             folders.add(folder)
             rows.append({"folder": folder, "count": None})
+            total = sum([other.startswith(folder) for other in kvs])
+            shown = sum(other.startswith(folder) and other in kvs for other in listed)
+            if total > shown:
+                count = cite_key(
+                    max(folder, data["prefix"], key=len), data["revision"], total, "count"
+                )
+                rows[-1]["omitted"] = count_rest(count, shown)
         kv = kvs.get(key)
         lease = describe_lease(cluster, event, kv.lease) if kv and kv.lease else None
         rows.append({"key": key, "name": name, "exists": kv is not None, "lease": lease})

@@ -347,7 +347,12 @@ def describe_frame(data: dict[str, Any]) -> Words:
         Table("Containers", ("container", "state", "restarts", "image", "probes"), lanes),
         Table("Runtime calls", ("call", "container", "steps"), calls),
     )
-    return Words(alt=alt, tables=tuple(table for table in tables if table.rows))
+    sentence = "" if data["focus"] else f"Pod {data['pod']} is {data['phase']} on {data['node']}."
+    return Words(
+        alt=alt,
+        sentence=sentence if data["phase"] else "",
+        tables=tuple(table for table in tables if table.rows),
+    )
 
 
 def _format_stage_state(row: dict[str, Any], at: str) -> str:

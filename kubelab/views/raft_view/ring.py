@@ -56,6 +56,8 @@ def draw(data: dict[str, Any], width: float) -> Picture:
         _draw_member(picture, data, member, places[member["name"]])
     if message and not data.get("still"):
         _draw_messages(picture, message, places, room)
+    if "playing_ns" in data:
+        _draw_flights(picture, data, places)
     if width >= BESIDE:
         left, top = RING + 36, 0.0
     else:
@@ -237,6 +239,27 @@ def _draw_client(picture: Picture, name: str, acts: bool) -> Place:
         label=label,
     )
     return w / 2, 14
+
+
+def _draw_flights(picture: Picture, data: dict[str, Any], places: dict[str, Place]) -> None:
+    """Draw each message in flight as a dot on its link. A reply is hollow."""
+    kinds: dict[str, None] = {}
+    for at, flight in enumerate(data["flights"]):
+        source, target = places[flight["source"]], places[flight["target"]]
+        (x1, y1), (x2, y2) = (
+            _get_edge_point(source, target, None),
+            _get_edge_point(target, source, None),
+        )
+        share = max(1 - (flight["arrival_ns"] - data["playing_ns"]) / flight["latency_ns"], 0)
+        dx, dy, is_reply = (x2 - x1) * share, (y2 - y1) * share, flight["verb"].endswith("_result")
+        body = draw_line(-dx, -dy, 0, 0, stroke="deep-etcd", width=2.5)
+        body += draw_rect(
+            -6, -6, 12, 12, radius=6, fill="paper" if is_reply else "etcd", stroke="ink"
+        )
+        picture.add(f"flight/{at}", x1 + dx, y1 + dy, body)
+        kinds[f"○ {flight['text']} reply" if is_reply else f"● {flight['text']}"] = None
+    for at, words in enumerate(kinds):
+        picture.add(f"flights/{at}", 0, 32 + 15 * at, draw_text(0, 0, words, size=11))
 
 
 def _draw_messages(

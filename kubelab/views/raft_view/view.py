@@ -14,7 +14,7 @@ from kubelab.api.clusterlike import ClusterLike
 from kubelab.sim.kernel import Event
 from kubelab.views import sweeps
 from kubelab.views.core.arguments import Misuse
-from kubelab.views.core.cursor import Cursor
+from kubelab.views.core.cursor import STEP, Cursor
 from kubelab.views.core.evidence import Fact, cite, cite_fields, cite_state, compute, constant
 from kubelab.views.core.kind import Side
 from kubelab.views.core.palette import get_actor
@@ -23,7 +23,7 @@ from kubelab.views.core.picture import Picture
 from kubelab.views.core.stand_ins import get_stand_in_name
 from kubelab.views.core.view import Kind, View
 from kubelab.views.core.words import Table, Words, join_names, plural
-from kubelab.views.raft_view import ring
+from kubelab.views.raft_view import motion, ring
 
 MAX_ENTRIES = 12
 HEARTBEAT_VERBS = ("heartbeat", "heartbeat_result", "heartbeat_timeout")
@@ -122,8 +122,22 @@ def build_frame(cluster: ClusterLike, cursor: Cursor, options: dict[str, Any]) -
     previous = None
     if message is not None and cursor.since and cursor.event == cursor.focus:
         previous = inspect_at(cluster, cursor.since, get_members)
+    flights = [
+        {**one, "text": MESSAGE_LABELS.get(one["verb"], one["verb"].replace("_", " "))}
+        for one in group["flights"]
+        if options.get("beats") or one["verb"] not in HEARTBEAT_VERBS
+    ]
+    if cursor.ns and cursor.shows == STEP:
+        # Play draws what is in flight, instead of the message that arrived last.
+        members = [motion.run_timer(member, cursor.ns) for member in group["members"]]
+        group, message, previous = (
+            {**group, "members": members, "playing_ns": cursor.ns},
+            None,
+            None,
+        )
     return {
         **group,
+        "flights": flights,
         "focus": cursor.focus,
         "message": message,
         "new": _find_changed_entries(previous, group),
@@ -210,6 +224,7 @@ def get_members(world: Any) -> dict[str, Any]:
         "facts": [compute("count false", *stopped), size, compute("majority", size)],
         "able": together >= quorum,
         "cut": cut,
+        "flights": motion.list_flights(world, [part.name for part in parts]),
         "groups": _find_partitions(running, cut) if cut else [],
     }
 
@@ -524,6 +539,7 @@ KIND = Kind(
     inputs=list_inputs,
     use=handle_input,
     cut=split_by_line,
+    pace=motion.get_pace,
     sweep=sweeps.MEMBER_COUNT,
     before=build_frame_before_step,
 )

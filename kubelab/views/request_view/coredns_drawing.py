@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from textwrap import wrap
 from typing import Any, TypedDict
 
 from kubelab.views.core.diagram import (
@@ -15,7 +16,7 @@ from kubelab.views.core.diagram import (
     get_tint,
 )
 from kubelab.views.core.evidence import Fact, compute, constant
-from kubelab.views.core.fonts import clip_text, measure_text, shorten_name
+from kubelab.views.core.fonts import measure_text, shorten_name
 from kubelab.views.core.picture import GROUND, Picture, draw_line, draw_rect
 from kubelab.views.core.words import plural
 from kubelab.views.request_view.hops import get_packet_patterns
@@ -326,9 +327,10 @@ def _add_response(picture: Picture, path: QueryPath, recorded: Recorded, box: Bo
     if max(total, 1) < capacity and "name" in recorded:
         body += draw_label(10, y, recorded["name"], box.w - 18, size=11, mono=True, bold=True)
         y += ROW
+    spare = capacity - len(shown) - (len(shown) < total) - (y > 33)
     for record, ttl in zip(shown, recorded.get("ttls", ()), strict=False):
-        body += _draw_record(recorded, record, ttl, y, box.w)
-        y += ROW
+        markup, lines = _draw_record(recorded, record, ttl, y, box.w, 1 + spare // len(shown))
+        body, y = body + markup, y + lines * ROW
     if len(shown) < total:
         facts.append(compute("difference", path["recorded"]["records"], constant(len(shown))))
         body += draw_label(
@@ -345,8 +347,10 @@ def _add_response(picture: Picture, path: QueryPath, recorded: Recorded, box: Bo
     picture.put("response", *box, body, state=rcode, facts=tuple(facts))
 
 
-def _draw_record(recorded: Recorded, record: str, ttl: int, y: float, w: float) -> str:
-    """Draw a record with its TTL and, if it came from an endpoint, the name of its pod."""
+def _draw_record(
+    recorded: Recorded, record: str, ttl: int, y: float, w: float, max_lines: int
+) -> tuple[str, int]:
+    """Draw a record with its TTL and the name of its pod, if any. Also count the lines used."""
     record_type, _, value = record.partition(" ")
     endpoints = (recorded.get("source") or {}).get("endpoints") or ()
     pod = next((name for name, address, _ in endpoints if address == value), "")
@@ -355,18 +359,31 @@ def _draw_record(recorded: Recorded, record: str, ttl: int, y: float, w: float) 
         "CNAME" if "CNAME" in str(recorded["answers"]) else record_type, 11, mono=True
     )
     room = w - x - 16 - measure_text(lifetime, 11)
-    if measure_text(value, 11, mono=True) > room and recorded.get("zone"):
-        value = value.replace(f".svc.{recorded['zone']}", "…")
-    value = clip_text(value, room, 11, mono=True)
+    columns = max(int(room / measure_text("m", 11, mono=True)), 1)
+    # Lines break after a dot if possible.
+    chunks = wrap(value.replace(" ", "\0").replace(".", ". "), columns, break_on_hyphens=False)
+    lines = (
+        [value]
+        if len(value) <= columns
+        else [one.replace(" ", "").replace("\0", " ") for one in chunks]
+    )
+    if len(lines) > max_lines:
+        # The first label is what tells the targets of a Service apart.
+        lines[max_lines - 1 :] = [lines[max_lines - 1].rstrip(".") + "…"]
+        if max_lines == 1 and len(value.partition(".")[0]) >= columns:
+            lines = [value.partition(".")[0] + "…"]
     body = draw_label(
         10, y, record_type, x - 12, size=11, mono=True, bold=True, fill=get_deep_shade("dns")
     )
-    body += draw_label(x, y, value, room, size=11, mono=True)
+    for at, line in enumerate(lines):
+        body += draw_label(x, y + at * ROW, line, room, size=11, mono=True)
     spare = room - measure_text(value, 11, mono=True) - 14
     if pod and spare > 36:
         name = shorten_name(pod, spare, 11)
         body += draw_label(x + room - 4, y, name, spare, size=11, anchor="end")
-    return body + draw_label(w - 8, y, lifetime, 80, size=11, fill="muted", anchor="end")
+    return body + draw_label(w - 8, y, lifetime, 80, size=11, fill="muted", anchor="end"), len(
+        lines
+    )
 
 
 def _explain_response(recorded: Recorded) -> str:

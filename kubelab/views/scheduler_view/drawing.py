@@ -19,8 +19,16 @@ from kubelab.views.core.diagram import (
     get_tint,
 )
 from kubelab.views.core.evidence import Fact, constant
-from kubelab.views.core.fonts import measure_text, wrap_text
-from kubelab.views.core.picture import GROUND, STACK_BELOW, Picture, draw_line, draw_rect, draw_text
+from kubelab.views.core.fonts import get_workload_name, measure_text, wrap_text
+from kubelab.views.core.picture import (
+    GROUND,
+    STACK_BELOW,
+    Picture,
+    draw_line,
+    draw_rect,
+    draw_text,
+    escape_text,
+)
 from kubelab.views.core.words import join_names, plural
 from kubelab.views.scheduler_view import queue
 from kubelab.views.scheduler_view.drawing_preemption import add_preemption
@@ -36,7 +44,7 @@ from kubelab.views.scheduler_view.requirements import format_amount
 
 HEADER_HEIGHT, FOOTER_HEIGHT = 40, 50
 MAX_ROW_HEIGHT = 76
-BAR_HEIGHT = 20
+BAR_HEIGHT = 14
 # How far the block of a pod that does not fit may stick out of its node.
 MAX_OVERFLOW = 12
 SCORE_COLORS = ("scheduler", "kubelet", "proxy", "fill")
@@ -69,9 +77,19 @@ class Layout:
         self.gate_x = [self.filter_x + sum(widths[:n]) + w / 2 for n, w in enumerate(widths)]
         self.score_x = self.filter_x + sum(widths) + 12
         self.score_width = width - self.score_x - 54
-        self.largest_node = max([row.get("capacity", 0) for row in data["rows"]] + [1])
+        self.largest_node = {
+            name: max(
+                [_get_usage(data, row, name)["capacity"] for row in data["rows"] if row["name"]]
+                + [1]
+            )
+            for name in RESOURCE_NAMES
+        }
         sums = (sum(part["value"] for part in row.get("parts", ())) for row in data["rows"])
         self.highest_score = max([*sums, 100])
+
+
+def _get_usage(data: dict[str, Any], row: dict[str, Any], resource: str) -> dict[str, Any]:
+    return row if resource == data["resource"] else dict(row["other"])
 
 
 def draw(data: dict[str, Any], width: float) -> Picture:
@@ -105,7 +123,7 @@ def _add_header(picture: Picture, layout: Layout, data: dict[str, Any], y: float
         8, 17, "Nodes, as the scheduler saw them" if data["decided"] else "Nodes", 300
     )
     body += draw_caption(
-        layout.bar_x, f"{RESOURCE_NAMES[data['resource']]} requests", layout.bar_width + 24
+        layout.bar_x, "CPU / memory" + " requests" * (layout.bar_width > 112), layout.bar_width + 24
     )
     body += draw_caption(layout.free_end, "Free", 40, "end")
     if layout.has_peers:
@@ -175,19 +193,25 @@ def _add_node(
     middle = height / 2
     body = draw_node_name(row["name"], row["labels"], indent, middle, layout.bar_x - indent - 4)
     has_caption = height > 46
-    body += _draw_bar(layout, data, row, middle - BAR_HEIGHT / 2 - 7 * has_caption)
+    facts: list[Fact] = []
+    for index, resource in enumerate(RESOURCE_NAMES):
+        top = middle - 7 * has_caption + (index - 1) * (BAR_HEIGHT + 1)
+        body += _draw_bar(layout, data, row, resource, top)
+        if free := _get_usage(data, row, resource)["free"]:
+            amount = format_amount(resource, max(free["value"], 0))
+            if resource == "memory" and free["value"] > 2**30:
+                amount = f"{round(free['value'] / 2**30, 1):g}Gi"
+            body += draw_label(layout.free_end, top + 11, amount, 48, size=11, anchor="end")
+            facts += [free, constant(0)] if free["value"] < 0 else [free]
     room = layout.free_end - layout.bar_x
     if has_caption:
-        words = _list_pod_names(row["blocks"])
-        body += draw_label(layout.bar_x, middle + 17, words, room, size=11, fill="muted")
+        words, omitted = _list_pod_names(row["blocks"], room)
+        body += draw_label(layout.bar_x, middle + 20, words, room, size=11, fill="muted")
+        facts += [constant(omitted)] if omitted else []
     baseline = middle + 4 - 7 * has_caption
-    if row["free"]:
-        free = format_amount(data["resource"], max(row["free"]["value"], 0))
-        body += draw_label(layout.free_end, baseline, free, 46, size=11, anchor="end")
     if row["peers"]["value"]:
         body += draw_heptagon(layout.peers_x - 8, baseline - 4, r=6)
         body += draw_label(layout.peers_x + 1, baseline, str(row["peers"]["value"]), 24, size=11)
-    floor = [constant(0)] if row["free"] and row["free"]["value"] < 0 else []
     picture.put(
         f"node/{row['name']}",
         0,
@@ -198,29 +222,36 @@ def _add_node(
         kind="Node",
         name=row["name"],
         state="ready" if is_winner else "failed" if is_rejected else "working",
-        facts=(*filter(None, [row["free"]]), row["peers"], *row["facts"], *floor),
+        facts=(*facts, row["peers"], *row["facts"]),
     )
 
 
-def _list_pod_names(blocks: list[dict[str, Any]]) -> str:
-    """List the pods of a node, with the terminating ones last."""
-    staying: list[str] = []
-    terminating: list[str] = []
-    for block in blocks:
-        if name := shorten_pod_name(block["pod"], 60):
-            (terminating if block.get("terminating") else staying).append(name)
-    parts = [", ".join(dict.fromkeys(staying))]
-    if terminating:
-        parts.append(f"{', '.join(dict.fromkeys(terminating))} terminating")
-    return " · ".join(filter(None, parts)) if blocks else "no pods"
+def _list_pod_names(blocks: list[dict[str, Any]], room: float) -> tuple[str, int]:
+    """List a node's workloads, terminating ones first, and count those that do not fit."""
+    pods = sorted((one for one in blocks if one["pod"]), key=lambda one: not one["terminating"])
+    names = list(
+        dict.fromkeys(
+            get_workload_name(one["pod"].rpartition("/")[2]) + " terminating" * one["terminating"]
+            for one in pods
+        )
+    )
+    shown = min(len(names), 12)
+    while shown > 1 and measure_text(", ".join(names[:shown]), 11) > room - 28:
+        shown -= 1
+    omitted = len(names) - shown
+    words = ", ".join(names[:shown]) + (f" +{omitted}" if omitted else "")
+    return words if blocks else "no pods", omitted
 
 
-def _draw_bar(layout: Layout, data: dict[str, Any], row: dict[str, Any], y: float) -> str:
+def _draw_bar(
+    layout: Layout, data: dict[str, Any], row: dict[str, Any], resource: str, y: float
+) -> str:
     """Draw a node's capacity, with a block for each pod and one for the pod being scheduled."""
-    if not row["capacity"]:
+    usage, request = _get_usage(data, row, resource), data["requests"][resource]
+    if not usage["capacity"]:
         return ""
-    width = max(layout.bar_width * row["capacity"] / layout.largest_node, 30)
-    scale, x = width / row["capacity"], layout.bar_x
+    width = max(layout.bar_width * usage["capacity"] / layout.largest_node[resource], 30)
+    scale, x = width / usage["capacity"], layout.bar_x
     end = x + width
     body = draw_rect(x, y, width, BAR_HEIGHT, fill="paper", stroke="edge", width=1)
 
@@ -228,14 +259,14 @@ def _draw_bar(layout: Layout, data: dict[str, Any], row: dict[str, Any], y: floa
         # The name stays inside the node, even if the block sticks out.
         inside = min(w, end - x)
         name = shorten_pod_name(pod, inside - 4)
-        markup = draw_rect(x, y + 1, w, BAR_HEIGHT - 2, radius=3, width=1, **style)
+        markup = draw_rect(x, y, w, BAR_HEIGHT, radius=3, width=1, **style)
         return markup + (
-            draw_text(x + inside / 2, y + 14, name, size=11, fill=ink, anchor="middle")
+            draw_text(x + inside / 2, y + 11, name, size=11, fill=ink, anchor="middle")
             if name
             else ""
         )
 
-    blocks = [entry for entry in row["blocks"] if entry["amount"]]
+    blocks = [entry for entry in usage["blocks"] if entry["amount"]]
     if len(blocks) > width / 4:
         blocks = [{"pod": "", "amount": sum(entry["amount"] for entry in blocks), "peer": False}]
     for entry in blocks:
@@ -246,7 +277,7 @@ def _draw_bar(layout: Layout, data: dict[str, Any], row: dict[str, Any], y: floa
         else:
             body += draw_block(entry["pod"], w, "ink", fill=fill, stroke=edge)
         x += w
-    w = min(max(data["request"] * scale, 4), end + MAX_OVERFLOW - x)
+    w = min(max(request * scale, 4), end + MAX_OVERFLOW - x)
     if row["name"] == data["winner"]:
         return body + draw_block(
             data["pod"],
@@ -255,8 +286,8 @@ def _draw_bar(layout: Layout, data: dict[str, Any], row: dict[str, Any], y: floa
             fill="scheduler",
             stroke=get_deep_shade("scheduler"),
         )
-    is_short = row["plugin"] == "NodeResourcesFit" and data["request"] > row["free"]["value"]
-    if data["request"] and (is_short or row["verdict"] in ("passing", "scored")):
+    is_short = row["plugin"] == "NodeResourcesFit" and request > usage["free"]["value"]
+    if request and (is_short or row["verdict"] in ("passing", "scored")):
         tone = "alarm" if is_short else "scheduler"
         body += draw_block(
             data["pod"],
@@ -370,6 +401,12 @@ def _add_score(
     is_winner = row["name"] == data["winner"]
     end, total = picture.width - 10 - layout.score_x, str(row["total"]["value"])
     body += draw_label(end, 5, total, 42, size=14, bold=is_winner, anchor="end")
+    terms = [
+        f"{_name_column(column)} {part['value']}"
+        for column, part in zip(columns, row["parts"], strict=True)
+    ]
+    tip = " + ".join([*terms, f"{data['points']['equal']['value']} on every node"])
+    body = f"<g><title>{escape_text(tip)} = {total}</title>{body}</g>"
     key = row["name"] or row["group"]
     picture.put(
         f"score/{key}",
@@ -390,6 +427,8 @@ def explain_lead(points: dict[str, Any]) -> str:
     """Explain the difference between the best node and the runner-up."""
     best, rival, lead = points["best"], points["rival"], points["lead"]["value"]
     if not lead:
+        if (count := points["tied"]["value"]) > 1:
+            rival = f"{'at least ' * points['more_may_tie']}{count} other nodes"
         return f"{best} ties with {rival}, and ties are broken at random."
     gaps = sorted(points["gaps"].items(), key=lambda entry: -entry[1]["value"])
     parts = [f"{SHORT_PLUGIN_NAMES.get(name, name)} {gap['value']:+}" for name, gap in gaps]
@@ -405,7 +444,7 @@ def _add_footer(picture: Picture, data: dict[str, Any], y: float, max_lines: flo
     if points := data["points"]:
         legend_height = _add_legend(picture, points, y)
         y, max_lines = y + legend_height, max_lines - 1
-        facts = [points["lead"], *points["gaps"].values()]
+        facts = [points["lead"], points["tied"], *points["gaps"].values()]
         notes.append(("lead", explain_lead(points), "ink", facts))
         equal = (
             f"Every total includes {points['equal']['value']} points from plugins that score "

@@ -18,7 +18,7 @@ from kubelab.views.core.diagram import (
 from kubelab.views.core.evidence import constant
 from kubelab.views.core.fonts import measure_text
 from kubelab.views.core.picture import STACK_BELOW, Picture, draw_path, draw_rect, draw_text
-from kubelab.views.core.words import plural
+from kubelab.views.core.words import join_names, plural
 from kubelab.views.scheduler_view.parts import (
     PICTURE_HEIGHT,
     RESOURCE_NAMES,
@@ -57,6 +57,16 @@ def add_preemption(picture: Picture, data: dict[str, Any], top: float) -> None:
         )
     picture.put("header", 0, top, width, 40, body, facts=(constant(3),))
     y = top + 40
+    if budgets := sorted(
+        {name for row in preemption["rows"] for name in row["protected"].values()}
+    ):
+        words = (
+            f"Underlined pods are protected by PodDisruptionBudget {join_names(budgets)}, "
+            "so they are spared first, whatever their priority."
+        )
+        body, height = draw_paragraph(8, 9, words, width - 16, size=11, fill="deep-controllers")
+        picture.put("budgets", 0, y, width, height, body, facts=(constant(join_names(budgets)),))
+        y += height
     pitch = min((PICTURE_HEIGHT - 44 - y - NOMINEE_HEIGHT) / len(preemption["rows"]), 76)
     largest = max([row["capacity"] for row in preemption["rows"]] + [1])
     for row in preemption["rows"]:
@@ -144,6 +154,10 @@ def _draw_pods(data: dict[str, Any], row: dict[str, Any], x: float, y: float, wi
             if row["chosen"]:
                 style["fill"], ink = "alarm", "on-alarm"
         body += _draw_block(x, y, w, block["pod"], str(block["priority"]), ink, **style)
+        if block["pod"] in row["protected"]:
+            body += draw_rect(
+                x + 1, y + BLOCK_HEIGHT - 4, w - 2, 4, radius=1, fill="deep-controllers"
+            )
         x += w
     if row["chosen"]:
         w = min(max(data["request"] * scale, 110), width)

@@ -28,6 +28,7 @@ from kubelab.views.scheduler_view.nodes import (
     Scene,
     describe_group,
     describe_node,
+    describe_usage,
     explain_rejection,
 )
 from kubelab.views.scheduler_view.preemption import describe_preemption, summarize_preemptions
@@ -122,6 +123,7 @@ def build_frame(cluster: ClusterLike, cursor: Cursor, options: dict[str, Any]) -
         scene = record.scene = record.scene or Scene(cluster, record.event.id, pod)
     else:
         scene = Scene(cluster, cursor.event, pod)
+    requested = scene.requirements.pod
     data: dict[str, Any] = {
         "revision": moment.revision,
         "pod": pod,
@@ -138,6 +140,9 @@ def build_frame(cluster: ClusterLike, cursor: Cursor, options: dict[str, Any]) -
         "step": ("", ""),
         "resource": "cpu",
         "request": scene.requirements.pod.requests.cpu if scene.requirements.pod else 0,
+        "requests": {
+            name: requested.requests.get_quantity(name) if requested else 0 for name in RESOURCES
+        },
         "gates": [],
         "winner": None,
         "scale": [],
@@ -223,7 +228,7 @@ def _describe_decision(scene: Scene, record: DecisionRecord, part: int | None) -
         remaining -= lost
         gates.append({"plugin": plugin, "title": title, "ask": question, "ran": ran, "lost": lost})
     requests = {name: record.cite("requests", index) for name, index in RESOURCES.items()}
-    # The bars show the resource that most nodes lack, or else one that the pod requests.
+    # Preemption shows the resource that most nodes lack, or else one that the pod requests.
     rejections = (record.get("rejected") or {}).values()
     short = Counter(name for rejection in rejections for name in rejection.get("short", ()))
     resource = max(RESOURCES, key=lambda name: (short[name], bool(requests[name]["value"])))
@@ -239,6 +244,7 @@ def _describe_decision(scene: Scene, record: DecisionRecord, part: int | None) -
         "remaining": remaining,
         "resource": resource,
         "request": requests[resource]["value"] or 0,
+        "requests": {name: fact["value"] or 0 for name, fact in requests.items()},
         "cpu": requests["cpu"]["value"] or 0,
         "largest_cpu": max([usage[1] for usage in (record.get("usage") or {}).values()] + [0]),
         "priority": get(scene.pod, "spec", "priority"),
@@ -248,6 +254,7 @@ def _describe_decision(scene: Scene, record: DecisionRecord, part: int | None) -
         "message_source": record.cite("message") if done else None,
         "victims": list(record.get("victims") or ()),
         "nominated": record.get("nominated") or "",
+        "changes": record.changes,
         "what_if": bool(record.changes),
         "recomputed": bool(record.event.detail.get("recomputed")),
         "kept": sorted(
@@ -267,6 +274,7 @@ def _compare_scores(record: DecisionRecord) -> dict[str, Any]:
     scores, totals = record.get("scores"), record.get("totals")
     ranking = sorted(totals, key=lambda name: (name != record.get("node"), -totals[name]))
     best, rival = ranking[0], ranking[min(1, len(ranking) - 1)]
+    tied = [name for name in ranking[1:] if totals[name] == totals[best]]
     ranges = {}
     for plugin, column in scores.items():
         points = [normalized * weight for _, normalized, weight in column.values()]
@@ -290,6 +298,9 @@ def _compare_scores(record: DecisionRecord) -> dict[str, Any]:
         "equal": compute("sum", *equal),
         "best": best,
         "rival": rival,
+        "tied": compute("count", *(record.cite("totals", name) for name in tied)),
+        # An old decision in a large cluster lists only its best nodes.
+        "more_may_tie": len(tied) + 1 == len(totals) < record.get("feasible"),
         "lead": compute("difference", record.cite("totals", best), record.cite("totals", rival)),
         "gaps": {plugin: gaps[plugin] for plugin in differing if gaps[plugin]["value"]},
     }
@@ -312,6 +323,8 @@ def _describe_row(
     }
     if row.node:
         result |= describe_node(scene, record, row.node, data["resource"])
+        other = "memory" if data["resource"] == "cpu" else "cpu"
+        result["other"] = describe_usage(scene, record, row.node, other)
         if row.node == data["nomination"]:
             result["labels"].insert(0, "nominated")
     else:

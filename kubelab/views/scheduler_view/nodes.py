@@ -35,6 +35,9 @@ class Scene:
         self.names = sorted(self.nodes, key=get_natural_sort_key)
         self.pod = find_object(moment, "Pod", pod) if pod else None
         self.requirements = read_requirements(moment, self.pod, event)
+        self.budgets: list[Obj] = moment.list("PodDisruptionBudget")
+        # The results of `describe_usage`, which all steps of a decision share.
+        self.usage: dict[tuple[str, str], dict[str, Any]] = {}
         self.pods: dict[str, list[Obj]] = {}
         for other in moment.list("Pod"):
             if key_of(other) == pod or get(other, "status", "phase") in ("Succeeded", "Failed"):
@@ -52,10 +55,12 @@ class Scene:
         return cite_object(obj, *path, event=self.event, kind=kind)
 
 
-def describe_node(
+def describe_usage(
     scene: Scene, record: DecisionRecord | None, name: str, resource: str
 ) -> dict[str, Any]:
-    """Describe a node's labels, and its pods by their requests for one resource."""
+    """Describe a node's capacity for one resource, and its pods by their requests for it."""
+    if (name, resource) in scene.usage:
+        return scene.usage[name, resource]
     node, pods = scene.nodes.get(name), scene.pods.get(name, [])
     blocks = [
         {
@@ -67,7 +72,6 @@ def describe_node(
         }
         for pod in pods
     ]
-    peers = [pod for pod, block in zip(pods, blocks, strict=True) if block["peer"]]
     capacity, free = 0, None
     if record is not None and record.get("usage", name):
         index = 2 * RESOURCES[resource]
@@ -80,12 +84,22 @@ def describe_node(
         allocatable = scene.cite(node, "status", "allocatable")
         capacity = to_node_units(parse_amounts(allocatable["value"])).get(resource, 0)
         free = compute(f"free {resource}", allocatable, *(scene.cite(pod, "spec") for pod in pods))
+    scene.usage[name, resource] = {"capacity": capacity, "free": free, "blocks": blocks}
+    return scene.usage[name, resource]
+
+
+def describe_node(
+    scene: Scene, record: DecisionRecord | None, name: str, resource: str
+) -> dict[str, Any]:
+    """Describe a node's labels, its peers and its usage of one resource."""
+    node, peers = (
+        scene.nodes.get(name),
+        filter(scene.requirements.is_peer, scene.pods.get(name, ())),
+    )
     return {
         "name": name,
         "labels": _describe_labels(node, scene.requirements) if node else [],
-        "capacity": capacity,
-        "free": free,
-        "blocks": blocks,
+        **describe_usage(scene, record, name, resource),
         "peers": compute("count", *(scene.cite(pod, "metadata", "name") for pod in peers)),
         "facts": [scene.cite(node, "metadata", "labels"), scene.cite(node, "spec", "taints")]
         if node

@@ -5,7 +5,8 @@ from __future__ import annotations
 from typing import Any
 
 from kubelab.scheduler.decision import MAX_TRIMMED_NODES
-from kubelab.scheduler.preemption.select_victims import CRITERIA, NO_VICTIMS
+from kubelab.scheduler.framework.pod_info import parse_pod
+from kubelab.scheduler.preemption.select_victims import CRITERIA, NO_VICTIMS, DisruptionBudget
 from kubelab.sim.kernel import Event
 from kubelab.views.core.evidence import cite, compute, constant
 from kubelab.views.core.words import get_natural_sort_key, join_names, plural
@@ -71,9 +72,22 @@ def summarize_preemptions(decisions: list[Event]) -> dict[str, Any] | None:
     return {"text": text, "facts": facts}
 
 
+def _find_protected(scene: Scene, node: str) -> dict[str, str]:
+    """Find the possible victims that a budget does not allow to all go, and name the budget."""
+    priority = scene.requirements.pod.priority if scene.requirements.pod else 0
+    protected: dict[str, str] = {}
+    for obj in scene.budgets:
+        budget, pods = DisruptionBudget(obj), map(parse_pod, scene.pods.get(node, ()))
+        covered = [pod.key for pod in pods if pod.priority < priority and budget.covers(pod)]
+        if len(covered) > budget.allowed:
+            protected |= dict.fromkeys(covered, obj["metadata"]["name"])
+    return protected
+
+
 def _describe_row(scene: Scene, record: DecisionRecord, name: str, resource: str) -> dict[str, Any]:
     row = describe_node(scene, record, name, resource)
     row["facts"] += [scene.cite(pod, "spec", "priority") for pod in scene.pods.get(name, ())]
+    row["protected"] = _find_protected(scene, name)
     row["chosen"] = name == record.get("nominated")
     path = ("preemption", "candidates", name)
     candidate = record.get(*path)

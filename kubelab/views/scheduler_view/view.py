@@ -12,7 +12,10 @@ from kubelab.views.core.cursor import Cursor
 from kubelab.views.core.view import Kind, View
 from kubelab.views.core.words import Table, Words, join_names, plural
 from kubelab.views.scheduler_view import drawing, model, needs, play, queue
+from kubelab.views.scheduler_view.arithmetic import explain_score
 from kubelab.views.scheduler_view.chapters import get_stages
+from kubelab.views.scheduler_view.drawing import SHORT_PLUGIN_NAMES
+from kubelab.views.scheduler_view.record import load_record
 from kubelab.views.scheduler_view.requirements import format_amount, format_resource
 from kubelab.views.scheduler_view.rows import MAX_ROWS
 
@@ -236,14 +239,20 @@ def build_details(
         cells = {row["plugin"]: row["cells"][node] for row in data["scale"] if node in row["cells"]}
         if plugin not in cells:
             return []
-        cell = cells.pop(plugin)
+        cell, record = cells.pop(plugin), load_record(cluster, data["event"], data["changes"])
+        terms = " + ".join(str(one["weighted"]) for one in (cell, *cells.values()))
         return [
             ["node", node],
+            [SHORT_PLUGIN_NAMES.get(plugin, plugin), explain_score(record, plugin, node)],
             ["raw points", str(cell["raw"])],
             ["normalized", f"{cell['normalized']} of 100"],
             ["weight", f"×{cell['weight']}"],
             ["counts", str(cell["weighted"])],
-            *([other, f"{one['normalized']} ×{one['weight']}"] for other, one in cells.items()),
+            *(
+                [SHORT_PLUGIN_NAMES.get(one, one), explain_score(record, one, node)]
+                for one in cells
+            ),
+            ["total", f"{terms} = {data['totals'][node]}; divisions round down"],
         ]
     row = next((row for row in data["rows"] if row["name"] == node), None)
     if kind != "verdict" or not node or row is None:

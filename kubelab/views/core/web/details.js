@@ -2,6 +2,28 @@
 
 import { button, make, table } from "./dom.js";
 
+function authors(send, fields) {
+  const items = fields.map(([field, text, event]) =>
+    make(
+      "li",
+      {},
+      make("span", { class: "kl-muted", text: field }),
+      ` ${text} `,
+      event
+        ? button("Show", () => send({ command: "jump", event }), {
+            "aria-label": `Show the last change to ${field}`,
+          })
+        : "",
+    ),
+  );
+  return make(
+    "details",
+    {},
+    make("summary", { text: "Who last changed each field" }),
+    make("ul", { class: "kl-changes" }, ...items),
+  );
+}
+
 export function facts(send, selected) {
   const side = make("aside", { class: "kl-side", "aria-label": "Selected item" });
   side.append(make("h4", { text: selected.title }));
@@ -20,6 +42,7 @@ export function facts(send, selected) {
       ),
     );
   }
+  if (selected.authors?.length) side.append(authors(send, selected.authors));
   if (selected.kubectl) {
     side.append(
       make("div", { class: "kl-muted", text: "On a real cluster, run:" }),

@@ -8,10 +8,12 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 
+from kubelab.api.ignored_settings import describe_ignored_setting
 from kubelab.dns.corefile import DEFAULT_COREFILE, CorefileError, parse
 from kubelab.dns.corefile import PATH as COREFILE
 from kubelab.dns.server import CoreDNS
 from kubelab.kubelet.kubelet import Kubelet
+from kubelab.proxy import config as proxy_config
 from kubelab.proxy.proxy import KubeProxy
 from kubelab.runtime.host_shell import Command
 from kubelab.runtime.process import Process
@@ -152,9 +154,20 @@ def make_metrics_adapter(process: Process) -> HostedProgram:
     return HostedProgram(start_metrics_adapter)
 
 
+def start_kube_proxy(process: Process) -> str:
+    """Log the settings that have no effect, and return the name of kube-proxy's component."""
+    path = f"/var/lib/kube-proxy/{proxy_config.FILE}"
+    try:
+        for setting in proxy_config.find_ignored(str(process.files.text(path) or "")):
+            process.log(describe_ignored_setting(setting, path))
+    except ValueError as error:
+        process.log(f"kubelab: {path} was not applied: {error}")
+    return get_kube_proxy_name(process)
+
+
 def make_kube_proxy(process: Process) -> HostedProgram | None:
     """Return the kube-proxy program, or None if the node runs kube-proxy outside of a pod."""
-    return StatefulHostedProgram(get_kube_proxy_name) if get_kube_proxy_name(process) else None
+    return StatefulHostedProgram(start_kube_proxy) if get_kube_proxy_name(process) else None
 
 
 def make_control_plane_program(process: Process) -> HostedProgram | None:

@@ -12,6 +12,7 @@ environment variables and settings that cannot affect a simulated response are n
 from __future__ import annotations
 
 import re
+from collections.abc import Iterator
 from typing import NamedTuple
 
 from kubelab.api.regexp.machine import RegexpError, compile_regexp
@@ -64,7 +65,34 @@ IGNORED_PLUGINS = (
     "metadata",
     "dns64",
     "acl",
+    "auto",
+    "cancel",
+    "chaos",
+    "dnssec",
+    "dnstap",
+    "etcd",
+    "file",
+    "grpc",
+    "header",
+    "import",
+    "k8s_external",
+    "multisocket",
+    "root",
+    "secondary",
+    "timeouts",
+    "tls",
+    "whoami",
 )
+# The settings in each plugin's block that take effect.
+SIMULATED_SETTINGS = {
+    "kubernetes": "pods ttl fallthrough endpoint_pod_names namespaces ignore noendpoints",
+    "forward": "max_concurrent",
+    "cache": "disable",
+    "health": "lameduck",
+    "hosts": "fallthrough ttl",
+    "rewrite": "name answer",
+    "transfer": "to",
+}
 PLUGIN_FLAGS = {
     "loadbalance": "balanced",
     "errors": "errors",
@@ -140,6 +168,8 @@ class ServerBlock(NamedTuple):
     max_concurrent: int = 0
     # How long the server keeps responding after it is asked to shut down.
     lameduck_seconds: float = 0.0
+    # The plugins and settings that have no effect.
+    ignored: tuple[str, ...] = ()
 
     def rewrite_name(self, name: str) -> str:
         """Apply the first rewrite rule that matches the name."""
@@ -169,7 +199,10 @@ def parse(text: str) -> tuple[ServerBlock, ...]:
             raise CorefileError(f"{PATH}:{number} - Error during parsing: Expected '{{'")
         position, lines = _parse_block(tokens, position + 1)
         zones = tuple(_parse_zone(word.rstrip(",")) for word in words[:-1])
-        blocks.append(_build_block(zones, lines))
+        block = _build_block(zones, lines)
+        ports = [f"the port of {word}" for word in words if re.search(r":(?!53\b)\d+", word)]
+        ignored = [setting for line in lines for setting in _find_ignored(line)]
+        blocks.append(block._replace(ignored=(*ports, *ignored)))
     return tuple(blocks)
 
 
@@ -280,6 +313,30 @@ def _build_block(zones: tuple[str, ...], lines: list[Directive]) -> ServerBlock:
         elif plugin not in IGNORED_PLUGINS:
             raise _make_parse_error(line, f"Unknown directive '{plugin}'")
     return block
+
+
+def _find_ignored(line: Directive) -> Iterator[str]:
+    """Yield the parts of a directive that have no effect."""
+    plugin, *words = line.words
+    is_default = line.words in (("ready",), ("prometheus", ":9153"))
+    if (plugin in IGNORED_PLUGINS and not is_default) or (
+        plugin == "rewrite" and not _parse_rewrite_rule(line)
+    ):
+        yield f"`{' '.join(line.words)}`"
+        return
+    unused = {
+        "cache": words[1:],
+        "hosts": words,
+        "log": words,
+        "reload": words,
+        "forward": words[:1],
+    }
+    yield from (
+        f"the argument {word} of {plugin}" for word in unused.get(plugin, ()) if word != "."
+    )
+    for name, *_ in line.inner if plugin != "template" else ():
+        if name not in SIMULATED_SETTINGS.get(plugin, "").split() and not is_address(name):
+            yield f"the setting {name} of {plugin}"
 
 
 def _parse_duration(text: str) -> float:

@@ -137,6 +137,8 @@ class CoreDNS(ForwardingMixin):
         self.note(reloaded=PATH)
         self.log(logs.format_config_checksum(text))
         self.log("[INFO] Reloading complete")
+        for line in logs.format_notices(self.blocks):
+            self.log(line)
         self.cache = ResponseCache()
         self._watch_pods_if_needed()
         self.schedule_loop_probes()

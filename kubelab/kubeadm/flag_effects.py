@@ -22,6 +22,8 @@ from collections.abc import Mapping
 from functools import cache
 from typing import Any
 
+from kubelab.api.ignored_settings import describe_ignored_setting, find_ignored_settings
+from kubelab.api.manifests import load_configuration
 from kubelab.kubeadm import flags, manifests
 from kubelab.network.addresses import is_address
 from kubelab.runtime.process import Process
@@ -38,6 +40,19 @@ EXTRA_SUPPORTED_FLAGS = (
     "node-monitor-grace-period",
     "cert-dir",
 )
+# The fields of the scheduler's configuration that take effect, and the values that it assumes.
+SCHEDULER_FIELDS = (
+    "apiVersion",
+    "kind",
+    "profiles",
+    "percentageOfNodesToScore",
+    "podInitialBackoffSeconds",
+    "podMaxBackoffSeconds",
+)
+SCHEDULER_DEFAULTS = {
+    "clientConnection": {"kubeconfig": "/etc/kubernetes/scheduler.conf"},
+    "leaderElection": {"leaderElect": True},
+}
 # The API server's error messages for missing files, where they add context.
 MISSING_FILE_ERRORS = {
     "audit-policy-file": "loading audit policy file: failed to read file path {0}: {1}",
@@ -129,7 +144,12 @@ def apply_flags(program: str, part: Any, given: Mapping[str, str], process: Proc
         part.select_controllers(given.get("controllers", "*").split(","))
         part.node_grace = parse_seconds(given.get("node-monitor-grace-period", ""))
     elif program == "kube-scheduler" and "config" in given:
-        part.configure(process.files.text(given["config"]) or "")
+        text = process.files.text(given["config"]) or ""
+        part.configure(text)
+        for name in find_ignored_settings(
+            load_configuration(text), SCHEDULER_DEFAULTS, SCHEDULER_FIELDS
+        ):
+            process.log(describe_ignored_setting(name, given["config"]))
     ignored = [
         name
         for name in given

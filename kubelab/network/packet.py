@@ -100,6 +100,7 @@ class ConntrackEntry(NamedTuple):
     original: Tuple5
     translated: Tuple5
     expires_ns: int
+    is_answered: bool = False
 
     def get_reply_tuple(self) -> Tuple5:
         """Return the 5-tuple of a reply as it arrives at this machine."""
@@ -191,7 +192,9 @@ def _apply_conntrack(kernel: Kernel, packet: Packet, connection: ConntrackEntry)
         destination_port=destination_port,
     )
     lifetime = TCP_NS if packet.protocol != "UDP" else UDP_NS if forward else UDP_ANSWERED_NS
-    refreshed = connection._replace(expires_ns=kernel.now + lifetime)
+    refreshed = connection._replace(
+        expires_ns=kernel.now + lifetime, is_answered=connection.is_answered or not forward
+    )
     kernel.connections[connection.original] = refreshed
     kernel.connections[connection.get_reply_tuple()] = refreshed
     description = "known connection" if forward else "reply on a known connection"

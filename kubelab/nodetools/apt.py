@@ -23,6 +23,7 @@ from kubelab.kubeadm.packages import (
     SOURCES,
     Package,
 )
+from kubelab.runtime.shell.options import NotSimulated, Options, Syntax
 
 READING_LISTS = "Reading package lists... Done\n"
 BUILDING_TREE = (
@@ -30,6 +31,10 @@ BUILDING_TREE = (
 )
 HELD_ERROR = "E: Held packages were changed and -y was used without --allow-change-held-packages."
 DOWNGRADE_ERROR = "E: Packages were downgraded and -y was used without --allow-downgrades."
+APT = Syntax(
+    "allow-change-held-packages allow-downgrades",
+    harmless="y|yes|assume-yes q|quiet no-install-recommends only-upgrade",
+)
 
 
 def _load_installed(script: Any) -> dict[str, Package]:
@@ -71,8 +76,8 @@ def _get_version_key(version: str) -> list[int]:
 
 def apt_get(script: Any, args: list[str]) -> int:
     """Run `apt-get update`, `apt-get install [-y] NAME[=VERSION]…` or `apt-get upgrade`."""
-    words = [word for word in args if not word.startswith("-")]
-    verb, names = (words or [""])[0], words[1:]
+    verb, rest = APT.require_subcommand(args, ("update", "install", "upgrade", "dist-upgrade"))
+    options = APT.parse(rest)
     if verb == "update":
         return _update_package_lists(script)
     if verb in ("upgrade", "dist-upgrade"):
@@ -87,10 +92,7 @@ def apt_get(script: Any, args: list[str]) -> int:
             f"{BUILDING_TREE}Calculating upgrade... Done\n{kept if held_packages else ''}{end}"
         )
         return 0
-    if verb != "install":
-        script.error(f"E: Invalid operation {verb}" if verb else "apt 3.0.3 (amd64)")
-        return 100
-    return _install_packages(script, names, [word for word in args if word.startswith("-")])
+    return _install_packages(script, options.operands, options)
 
 
 def _update_package_lists(script: Any) -> int:
@@ -118,15 +120,14 @@ def _is_held(package: Package) -> bool:
     return package["Status"].startswith("hold")
 
 
-def _install_packages(script: Any, names: list[str], options: list[str]) -> int:
+def _install_packages(script: Any, names: list[str], options: Options) -> int:
     """Install the requested or newest version of each package."""
     installed, chosen = _load_installed(script), dict[str, tuple[str, str]]()
     available = _get_available_versions(script)
     script.write(BUILDING_TREE)
     for name, _, wanted in (word.partition("=") for word in names):
         if name not in installed:
-            script.error(f"E: Unable to locate package {name}")
-            return 100
+            raise NotSimulated(f"the package {name}", verdict="unknown or not simulated")
         if name not in KUBERNETES_PACKAGES:
             script.write(f"{name} is already the newest version ({installed[name]['Version']}).\n")
             continue
@@ -148,7 +149,7 @@ def _install_packages(script: Any, names: list[str], options: list[str]) -> int:
 
 
 def _change_versions(
-    script: Any, installed: dict[str, Package], changed: dict[str, str], options: list[str]
+    script: Any, installed: dict[str, Package], changed: dict[str, str], options: Options
 ) -> int:
     """Replace installed packages with other versions."""
     older = [
@@ -169,8 +170,8 @@ def _change_versions(
     more = f"{len(older)} downgraded, " if older else ""
     script.write(f"{counts}{more}0 to remove and 0 not upgraded.\n")
     for wrong, flag, text in (
-        (held_packages, "--allow-change-held-packages", HELD_ERROR),
-        (older, "--allow-downgrades", DOWNGRADE_ERROR),
+        (held_packages, "allow-change-held-packages", HELD_ERROR),
+        (older, "allow-downgrades", DOWNGRADE_ERROR),
     ):
         if wrong and flag not in options:
             script.error(text)
@@ -189,16 +190,14 @@ def _change_versions(
 
 def apt_mark(script: Any, args: list[str]) -> int:
     """Run `apt-mark hold|unhold NAME…` or `apt-mark showhold`."""
-    verb, names = (args or [""])[0], args[1:]
+    verb, rest = Syntax().require_subcommand(args, ("hold", "unhold", "showhold"))
+    names = Syntax().parse(rest).operands
     installed = _load_installed(script)
     if verb == "showhold":
         script.write(
             "".join(f"{name}\n" for name in sorted(installed) if _is_held(installed[name]))
         )
         return 0
-    if verb not in ("hold", "unhold"):
-        script.error(f"E: Invalid operation {verb}")
-        return 100
     for name in names:
         if name not in installed:
             script.error(f"E: Unable to locate package {name}")
@@ -217,8 +216,10 @@ def apt_mark(script: Any, args: list[str]) -> int:
 
 def apt_cache(script: Any, args: list[str]) -> int:
     """Run `apt-cache madison NAME` or `apt-cache policy NAME`."""
-    verb, names = (args or [""])[0], [name for name in args[1:] if name in KUBERNETES_PACKAGES]
-    for name in names:
+    verb, rest = Syntax().require_subcommand(args, ("madison", "policy"))
+    for name in Syntax().parse(rest).operands:
+        if name not in KUBERNETES_PACKAGES:
+            raise NotSimulated(f"the repository of {name}")
         available = _get_available_versions(script)
         places = [packages.REPOSITORY.format(minor).rstrip("/") for _, minor in available]
         rows = list(zip(available, places, strict=True))
@@ -237,16 +238,19 @@ def apt_cache(script: Any, args: list[str]) -> int:
 def apt(script: Any, args: list[str]) -> int:
     """Run `apt list --installed`, or pass the command on to apt-get or apt-cache."""
     if args[:1] == ["list"]:
+        patterns = Syntax("installed").parse(args[1:]).operands or ["*"]
         for name, package in sorted(_load_installed(script).items()):
-            script.write(f"{name}/now {package['Version']} amd64 [installed]\n")
+            if any(fnmatch.fnmatchcase(name, pattern) for pattern in patterns):
+                script.write(f"{name}/now {package['Version']} amd64 [installed]\n")
         return 0
     return (apt_cache if args[:1] == ["policy"] else apt_get)(script, args)
 
 
 def dpkg(script: Any, args: list[str]) -> int:
     """Run `dpkg -l [NAME…]` or `dpkg -s NAME`."""
-    installed, names = _load_installed(script), [word for word in args if not word.startswith("-")]
-    if "-s" in args or "--status" in args:
+    options = Syntax("l|list s|status", harmless="no-pager").parse(args)
+    installed, names = _load_installed(script), options.operands
+    if "s" in options:
         for name in names:
             if name not in installed:
                 script.error(f"dpkg-query: package '{name}' is not installed")
@@ -284,7 +288,7 @@ def dpkg(script: Any, args: list[str]) -> int:
 
 def kubelet(script: Any, args: list[str]) -> int:
     """Run `kubelet --version`."""
-    if "--version" in args:
+    if "version" in Syntax("version").parse(args):
         script.write(f"Kubernetes {packages.get_installed_version(script.files.text(DPKG))}\n")
         return 0
     script.error(

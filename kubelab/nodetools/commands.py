@@ -6,33 +6,43 @@ Upstream: the programs that a node's packages install.
 from __future__ import annotations
 
 import re
+from functools import partial
 from typing import Any
 
 from kubelab.nodetools import apt, crictl, etcdctl, kubectl, login_commands, openssl, ssh, systemd
 from kubelab.nodetools.kubeadm import command as kubeadm
 from kubelab.runtime.host_shell import Command
-from kubelab.runtime.shell import commands
+from kubelab.runtime.shell import commands, processes
+from kubelab.runtime.shell.options import Syntax
 
 ASSIGNMENT = re.compile(r"[A-Za-z_]\w*=")
+SUDO = Syntax(harmless="u|user= g|group= E preserve-env=? H i|login s|shell n k v", stops_after=1)
+PAGER = Syntax("N|LINE-NUMBERS", harmless="R r S F X i e E c")
 
 
 def sudo(script: Any, args: list[str]) -> Any:
     """Run the command in `sudo [-u USER] [NAME=VALUE] COMMAND …`. The user is already root."""
-    words = [*args]
-    while words and (words[0].startswith("-") or ASSIGNMENT.match(words[0])):
-        del words[: 2 if words[0] in ("-u", "-g") else 1]
-    if not words and args in (["-i"], ["-s"]):
-        return login_commands.su(script, ["-"] * (args == ["-i"]))
+    options = SUDO.parse(args)
+    options.get_choice("u", ("root",))
+    words = options.operands
+    if not words and options.has("i", "s"):
+        return login_commands.su(script, ["-"] * ("i" in options))
+    if words and ASSIGNMENT.match(words[0]):
+        return commands.splice_command(script, ["env", *words])
     return commands.run_command(script, words) if words else 0
 
 
 def pager(script: Any, args: list[str]) -> Any:
     """Implement `less` and `more` by printing everything, because there is no terminal."""
-    return commands.run_command(script, ["cat", *args])
+    options = PAGER.parse(args)
+    return commands.run_command(
+        script, ["cat", *["-n"] * ("N" in options), "--", *options.operands]
+    )
 
 
 def do_nothing(script: Any, args: list[str]) -> int:
     """Succeed without doing anything. A simulated node has no swap and needs no kernel modules."""
+    Syntax(harmless="a|all v|verbose q|quiet").parse(args)
     return 0
 
 
@@ -41,6 +51,8 @@ COMMANDS: dict[str, Command] = {
     "systemctl": systemd.systemctl,
     "journalctl": systemd.journalctl,
     "ps": systemd.ps,
+    "pgrep": partial(processes.pgrep, table=systemd.NodeProcesses()),
+    "pidof": partial(processes.pidof, table=systemd.NodeProcesses()),
     "crictl": crictl.crictl,
     "openssl": openssl.openssl,
     "etcdctl": etcdctl.etcdctl,

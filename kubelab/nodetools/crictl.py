@@ -7,6 +7,7 @@ from __future__ import annotations
 
 import json
 from collections.abc import Callable
+from dataclasses import replace
 from typing import Any
 
 from kubelab.api import yamltext
@@ -23,61 +24,19 @@ from kubelab.runtime.cri.api import RUNNING, Sandbox
 from kubelab.runtime.cri.container import Container
 from kubelab.runtime.custom import store
 from kubelab.runtime.host_shell import HOST
+from kubelab.runtime.shell.options import Options, Syntax
 from kubelab.sim.tree import EMPTY
 
 RPC = "rpc error: code = "
-# The long names of the short flags that take a value.
-SHORT_VALUE_FLAGS = {
-    "-n": "--name",
-    "-s": "--state",
-    "-p": "--pod",
-    "-o": "--output",
-    "-l": "--label",
-}
-VALUE_FLAGS = (
-    *SHORT_VALUE_FLAGS.values(),
-    "--tail",
-    "--namespace",
-    "--image",
-    "--last",
-    "--since",
-    "--timeout",
+CRICTL = Syntax(
+    "v|version",
+    harmless="r|runtime-endpoint= i|image-endpoint= c|config= t|timeout=",
+    style="pflag",
+    stops_after=1,
 )
-GLOBAL_VALUE_FLAGS = ("-r", "--runtime-endpoint", "-i", "--image-endpoint", "-c", "--config", "-t")
+LISTING = "quiet|q latest|l last|n= name= namespace= id= state|s= label= output|o= no-trunc"
 # The minimum column width in crictl's tables.
 MIN_COLUMN_WIDTH = 20
-
-
-class CommandLine:
-    """A parsed command line: positional arguments, switches and flags with values."""
-
-    def __init__(self, args: list[str]) -> None:
-        self.words: list[str] = []
-        self.values: dict[str, str] = {}
-        self.on: dict[str, None] = {}
-        rest = list(args)
-        while rest:
-            word = rest.pop(0)
-            name, equals, held = word.partition("=")
-            name = SHORT_VALUE_FLAGS.get(name, name)
-            if self.words or not word.startswith("-"):
-                # Everything after the first argument belongs to the command in the container.
-                self.words.append(word)
-            elif name in VALUE_FLAGS and (equals or rest):
-                self.values[name] = held if equals else rest.pop(0)
-            elif word.startswith("--"):
-                self.on[word] = None
-            else:
-                # Short flags can be combined, as in `-aq`.
-                self.on.update(dict.fromkeys(f"-{letter}" for letter in word[1:]))
-
-    def has_switch(self, *names: str) -> bool:
-        """Check whether any of the given switches is set."""
-        return any(name in self.on for name in names)
-
-    def get_string(self, name: str) -> str:
-        """Return the value of a flag."""
-        return self.values.get(name, "")
 
 
 def _print_table(script: Any, rows: list[list[str]]) -> int:
@@ -85,9 +44,9 @@ def _print_table(script: Any, rows: list[list[str]]) -> int:
     return 0
 
 
-def _print_structured(script: Any, data: Any, line: CommandLine) -> int:
+def _print_structured(script: Any, data: Any, line: Options) -> int:
     """Print a value as JSON or YAML."""
-    if line.get_string("--output") == "yaml":
+    if line.get("output") == "yaml":
         script.write(yamltext.to_yaml(freeze(data)))
     else:
         script.write(f"{json.dumps(data, indent=2, sort_keys=True)}\n")
@@ -114,24 +73,33 @@ def _shorten_id(id_: str) -> str:
     return id_.rpartition(":")[2][:13]
 
 
-def ps(script: Any, line: CommandLine) -> int:
+def _matches(line: Options, owner: Container | Sandbox, state: str) -> bool:
+    """Check a container or a sandbox against the filters that `ps` and `pods` share."""
+    labels = crictl_inspect.build_labels(owner)
+    wanted = (text.partition("=") for text in line.get_list("label"))
+    return bool(
+        owner.id.startswith(line.get("id"))
+        and compile_pattern(line.get("name")).search(owner.config.name)
+        and compile_pattern(line.get("namespace")).search(labels["io.kubernetes.pod.namespace"])
+        and state.lower().startswith(line.get("state").lower())
+        and all(labels.get(key) == value for key, _, value in wanted)
+    )
+
+
+def ps(script: Any, line: Options) -> int:
     """Run `crictl ps [-a] [-q] [--latest] [--name NAME] [--state STATE] [--pod ID] [-o json]`."""
-    name, pod, state = (line.get_string(flag) for flag in ("--name", "--pod", "--state"))
-    newest = line.has_switch("-l", "--latest")
-    everything = line.has_switch("-a", "--all") or bool(state) or newest
     containers = [
         container
         for container in _list_containers(script)
-        if (container.status.state == RUNNING or everything)
-        and compile_pattern(name).search(container.config.name)
-        and container.sandbox.id.startswith(pod)
-        and container.status.state.lower().startswith(state.lower())
+        if (container.status.state == RUNNING or line.has("all", "state", "latest", "last"))
+        and container.sandbox.id.startswith(line.get("pod"))
+        and _matches(line, container, container.status.state)
     ]
-    containers = containers[:1] if newest else containers
-    if line.has_switch("-q", "--quiet"):
+    containers = containers[: 1 if "latest" in line else line.get_number("last", 0) or None]
+    if "quiet" in line:
         script.write("".join(f"{container.id}\n" for container in containers))
         return 0
-    if line.get_string("--output") in ("json", "yaml"):
+    if line.get("output") in ("json", "yaml"):
         rows = [crictl_inspect.describe_container(container)["status"] for container in containers]
         return _print_structured(script, {"containers": rows}, line)
     head = [
@@ -150,7 +118,7 @@ def ps(script: Any, line: CommandLine) -> int:
         status, config = container.status, container.sandbox.config
         table.append(
             [
-                _shorten_id(container.id),
+                container.id if "no-trunc" in line else _shorten_id(container.id),
                 _shorten_id(status.image_id),
                 _format_age(script, status.created_ns),
                 status.state.capitalize(),
@@ -164,26 +132,26 @@ def ps(script: Any, line: CommandLine) -> int:
     return _print_table(script, table)
 
 
-def pods(script: Any, line: CommandLine) -> int:
+def pods(script: Any, line: Options) -> int:
     """Run `crictl pods [-q] [--name NAME] [--namespace NAMESPACE] [--state STATE]`."""
     sandboxes = [
         sandbox
         for sandbox in reversed(list(script.process.runtime.sandboxes.values()))
-        if compile_pattern(line.get_string("--name")).search(sandbox.config.name)
-        and line.get_string("--namespace") in ("", sandbox.config.namespace)
-        and ("ready" if sandbox.ready else "notready").startswith(
-            line.get_string("--state").lower()
-        )
+        if _matches(line, sandbox, "ready" if sandbox.ready else "notready")
     ]
-    if line.has_switch("-q", "--quiet"):
+    sandboxes = sandboxes[: 1 if "latest" in line else line.get_number("last", 0) or None]
+    if "quiet" in line:
         script.write("".join(f"{sandbox.id}\n" for sandbox in sandboxes))
         return 0
+    if line.get("output") in ("json", "yaml"):
+        items = [crictl_inspect.describe_pod(sandbox)["status"] for sandbox in sandboxes]
+        return _print_structured(script, {"items": items}, line)
     rows = [["POD ID", "CREATED", "STATE", "NAME", "NAMESPACE", "ATTEMPT", "RUNTIME"]]
     for sandbox in sandboxes:
         config = sandbox.config
         rows.append(
             [
-                _shorten_id(sandbox.id),
+                sandbox.id if "no-trunc" in line else _shorten_id(sandbox.id),
                 _format_age(script, sandbox.created_ns),
                 "Ready" if sandbox.ready else "NotReady",
                 config.name,
@@ -195,10 +163,13 @@ def pods(script: Any, line: CommandLine) -> int:
     return _print_table(script, rows)
 
 
-def images(script: Any, line: CommandLine) -> int:
+def images(script: Any, line: Options) -> int:
     """Run `crictl images [-q]`."""
     stored = sorted(script.process.runtime.images.images.values())
-    if line.has_switch("-q", "--quiet"):
+    # `crictl image ls` is a common habit from Docker.
+    if names := [word for word in line.operands if word not in ("ls", "list")]:
+        stored = [image for image in stored if f"/{names[0]}:" in f"/{image.name}:"]
+    if "quiet" in line:
         script.write("".join(f"{image.id.rpartition('@')[2]}\n" for image in stored))
         return 0
     rows = [["IMAGE", "TAG", "IMAGE ID", "SIZE"]]
@@ -208,10 +179,10 @@ def images(script: Any, line: CommandLine) -> int:
     return _print_table(script, rows)
 
 
-def stats(script: Any, line: CommandLine) -> int:
+def stats(script: Any, line: Options) -> int:
     """Run `crictl stats [ID]`, which shows the resource usage of running containers."""
     rows = [["CONTAINER", "NAME", "CPU %", "MEM", "DISK", "INODES", "SWAP"]]
-    wanted = (line.words or [""])[0]
+    wanted = (line.operands or [""])[0]
     for container in _list_containers(script):
         if container.running and container.id.startswith(wanted) and container.process is not None:
             cpu = usage.get_cpu_nanocores(EMPTY, container) / 1e7
@@ -223,7 +194,7 @@ def stats(script: Any, line: CommandLine) -> int:
             size = sum(map(len, files.values())) / 1e3
             rows.append(
                 [
-                    _shorten_id(container.id),
+                    container.id if "no-trunc" in line else _shorten_id(container.id),
                     container.config.name,
                     f"{cpu:.2f}",
                     f"{memory:.4g}MB",
@@ -235,25 +206,25 @@ def stats(script: Any, line: CommandLine) -> int:
     return _print_table(script, rows)
 
 
-def logs(script: Any, line: CommandLine) -> int:
+def logs(script: Any, line: Options) -> int:
     """Run `crictl logs [--tail N] [-t] CONTAINER`."""
     container = _find_container(script, line)
     if container is None:
         return 1
     lines = list(container.process.lines) if container.process else []
-    tail = line.get_string("--tail")
-    shown = lines[-int(tail) :] if tail.isdigit() else lines
+    tail = line.get("tail")
+    shown = lines[max(len(lines) - int(tail), 0) :] if tail.isdigit() else lines
     for ns, text in shown:
-        stamp = (
-            f"{crictl_inspect.format_time(ns)} " if line.has_switch("-t", "--timestamps") else ""
-        )
+        stamp = f"{crictl_inspect.format_time(ns)} " if "timestamps" in line else ""
         script.write(f"{stamp}{text}\n")
+    if "follow" in line:
+        script.error("kubelab: --follow is not simulated; this is the output so far")
     return 0
 
 
-def stop(script: Any, line: CommandLine) -> int:
+def stop(script: Any, line: Options) -> int:
     """Run `crictl stop CONTAINER…`. The kubelet then starts replacements."""
-    for word in line.words:
+    for word in line.operands:
         container = _find_container(script, line, word)
         if container is None:
             return 1
@@ -262,7 +233,7 @@ def stop(script: Any, line: CommandLine) -> int:
     return 0
 
 
-def inspect(script: Any, line: CommandLine) -> int:
+def inspect(script: Any, line: Options) -> int:
     """Run `crictl inspect CONTAINER`."""
     container = _find_container(script, line)
     return (
@@ -272,7 +243,7 @@ def inspect(script: Any, line: CommandLine) -> int:
     )
 
 
-def inspect_pod(script: Any, line: CommandLine) -> int:
+def inspect_pod(script: Any, line: Options) -> int:
     """Run `crictl inspectp POD`."""
     sandbox = _find_sandbox(script, line)
     return (
@@ -282,7 +253,7 @@ def inspect_pod(script: Any, line: CommandLine) -> int:
     )
 
 
-def stop_pod(script: Any, line: CommandLine) -> int:
+def stop_pod(script: Any, line: Options) -> int:
     """Run `crictl stopp POD` or `crictl rmp POD`. The kubelet then recreates the sandbox."""
     sandbox = _find_sandbox(script, line)
     if sandbox is None:
@@ -309,9 +280,9 @@ def _find_image(script: Any, word: str) -> Any:
     return image
 
 
-def inspect_image(script: Any, line: CommandLine) -> int:
+def inspect_image(script: Any, line: Options) -> int:
     """Run `crictl inspecti IMAGE`."""
-    image = _find_image(script, (line.words or [""])[0])
+    image = _find_image(script, (line.operands or [""])[0])
     return (
         1
         if image is None
@@ -319,14 +290,14 @@ def inspect_image(script: Any, line: CommandLine) -> int:
     )
 
 
-def remove_images(script: Any, line: CommandLine) -> int:
+def remove_images(script: Any, line: Options) -> int:
     """Run `crictl rmi IMAGE…`, `crictl rmi --prune` or `crictl rmi --all`."""
     runtime = script.process.runtime
     used = {image.status.image: None for image in _list_containers(script)}
-    chosen = [_find_image(script, word) for word in line.words]
-    if line.has_switch("-q", "--prune"):
+    chosen = [_find_image(script, word) for word in line.operands]
+    if "prune" in line:
         chosen = [image for image in runtime.images.images.values() if image.name not in used]
-    if line.has_switch("-a", "--all"):
+    if "all" in line:
         chosen = list(runtime.images.images.values())
     for image in chosen:
         if image is None:
@@ -336,9 +307,9 @@ def remove_images(script: Any, line: CommandLine) -> int:
     return 0
 
 
-def pull(script: Any, line: CommandLine) -> Any:
+def pull(script: Any, line: Options) -> Any:
     """Run `crictl pull IMAGE`."""
-    runtime, word = script.process.runtime, (line.words or [""])[0]
+    runtime, word = script.process.runtime, (line.operands or [""])[0]
 
     def run(run: ProgramRun) -> int:
         def fetch_image() -> str:
@@ -370,14 +341,14 @@ def pull(script: Any, line: CommandLine) -> Any:
     return run_program(script, run)
 
 
-def execute(script: Any, line: CommandLine) -> Any:
+def execute(script: Any, line: Options) -> Any:
     """Run `crictl exec [-it] CONTAINER COMMAND…`."""
-    container = _find_container(script, line, (line.words or [""])[0])
+    container = _find_container(script, line, (line.operands or [""])[0])
     if container is None:
         return 1
 
     def run(run: ProgramRun) -> int:
-        answer = run.run_command(container.id, tuple(line.words[1:]))
+        answer = run.run_command(container.id, tuple(line.operands[1:]))
         if not answer.ok:
             script.error(f"FATA[0000] execing command in container: {answer.error}")
             return 1
@@ -389,7 +360,7 @@ def execute(script: Any, line: CommandLine) -> Any:
     return run_program(script, run)
 
 
-def version(script: Any, line: CommandLine) -> int:
+def version(script: Any, line: Options) -> int:
     """Run `crictl version`."""
     name, _, number = script.process.runtime.version.partition("://")
     script.write(
@@ -399,7 +370,7 @@ def version(script: Any, line: CommandLine) -> int:
     return 0
 
 
-def info(script: Any, line: CommandLine) -> int:
+def info(script: Any, line: Options) -> int:
     """Run `crictl info`, which shows whether the runtime and the network are ready."""
     kernel = script.process.runtime.kernel
     states = {"RuntimeReady": True, "NetworkReady": bool(kernel.pod_cidr)}
@@ -410,9 +381,9 @@ def info(script: Any, line: CommandLine) -> int:
     return _print_structured(script, {"status": {"conditions": rows}}, line)
 
 
-def _find_container(script: Any, line: CommandLine, word: str | None = None) -> Container | None:
+def _find_container(script: Any, line: Options, word: str | None = None) -> Container | None:
     """Find a container by ID prefix, by default from the first argument, or print an error."""
-    wanted = word if word is not None else (line.words or [""])[0]
+    wanted = word if word is not None else (line.operands or [""])[0]
     for container in _list_containers(script):
         if wanted and container.id.startswith(wanted):
             return container
@@ -422,8 +393,8 @@ def _find_container(script: Any, line: CommandLine, word: str | None = None) -> 
     return None
 
 
-def _find_sandbox(script: Any, line: CommandLine) -> Sandbox | None:
-    wanted = (line.words or [""])[-1]
+def _find_sandbox(script: Any, line: Options) -> Sandbox | None:
+    wanted = (line.operands or [""])[-1]
     for candidate in script.process.runtime.sandboxes.values():
         if wanted and candidate.id.startswith(wanted):
             sandbox: Sandbox = candidate
@@ -434,27 +405,45 @@ def _find_sandbox(script: Any, line: CommandLine) -> Sandbox | None:
     return None
 
 
-VERBS: dict[str, Callable[[Any, CommandLine], Any]] = {
+VERBS: dict[str, Callable[[Any, Options], Any]] = {
     "ps": ps, "pods": pods, "images": images, "image": images, "img": images, "logs": logs,
     "stop": stop, "rm": stop, "exec": execute, "inspect": inspect, "inspectp": inspect_pod,
     "inspecti": inspect_image, "stats": stats, "rmi": remove_images, "pull": pull,
     "stopp": stop_pod, "rmp": stop_pod, "version": version, "info": info,
 }  # fmt: skip
+OPTIONS: dict[object, Syntax] = {
+    ps: Syntax(f"{LISTING} all|a pod|p=", max_operands=0),
+    pods: Syntax(LISTING, max_operands=0),
+    images: Syntax("quiet|q"),
+    logs: Syntax("tail= timestamps|t follow|f", max_operands=1),
+    stop: Syntax(harmless="f|force", ignored="timeout|t="),
+    stop_pod: Syntax(harmless="f|force"),
+    execute: Syntax(harmless="i|interactive t|tty s|sync", stops_after=1),
+    remove_images: Syntax("prune|q all|a"),
+    **dict.fromkeys((inspect, inspect_pod, inspect_image, info), Syntax("output|o=")),
+}
 
 
 def crictl(script: Any, args: list[str]) -> Any:
     """Run `crictl [--runtime-endpoint SOCKET] COMMAND …`."""
-    runtime, rest = script.process.runtime, list(args)
-    while rest and rest[0].startswith("-"):
-        del rest[: 2 if rest[0] in GLOBAL_VALUE_FLAGS else 1]
-    verb = VERBS.get(rest[0] if rest else "")
-    if verb is None:
-        hint = f"supported commands: {', '.join(VERBS)}"
-        script.error(f"FATA[0000] command {(rest or ['help'])[0]!r} is not simulated; {hint}")
-        return 1
+    runtime, options = script.process.runtime, CRICTL.parse(args)
+    name, rest = Syntax().require_subcommand(
+        ["version"] if "v" in options else options.operands, VERBS
+    )
+    verb = VERBS[name]
+    syntax = replace(OPTIONS.get(verb, Syntax(max_operands=1)), style="pflag")
+    line = syntax.parse(rest)
+    line.get_choice("output", ("json", "yaml", *["table"] * (verb in (ps, pods))))
+    syntax.report_ignored(line, "crictl", script.error)
     if runtime.stopped:
         why = "dial unix /run/containerd/containerd.sock: connect: connection refused"
         text = f'connection error: desc = "transport: Error while dialing: {why}"'
         script.error(f"FATA[0000] {RPC}Unavailable desc = {text}")
         return 1
-    return verb(script, CommandLine(rest[1:]))
+    if verb not in (inspect, inspect_pod, inspect_image, stop_pod):
+        return verb(script, line)
+    status = 0
+    for word in line.operands or [""]:
+        line.operands = [word]
+        status |= verb(script, line)
+    return status

@@ -25,10 +25,14 @@ def get_pid(container: Container) -> int:
     return FIRST_PID + 13 * list(containers).index(container.id) if container.running else 0
 
 
-def _build_labels(container: Container) -> dict[str, str]:
-    config = container.sandbox.config
+def build_labels(owner: Container | Sandbox) -> dict[str, str]:
+    """Return the labels that the kubelet gives to a container or a sandbox."""
+    if isinstance(owner, Sandbox):
+        config, own = owner.config, dict(owner.config.labels)
+    else:
+        config, own = owner.sandbox.config, {"io.kubernetes.container.name": owner.config.name}
     return {
-        "io.kubernetes.container.name": container.config.name,
+        **own,
         "io.kubernetes.pod.name": config.name,
         "io.kubernetes.pod.namespace": config.namespace,
         "io.kubernetes.pod.uid": config.uid,
@@ -75,7 +79,7 @@ def describe_container(held: Container) -> dict[str, Any]:
             "id": held.id,
             "image": {"image": status.image},
             "imageRef": status.image_id,
-            "labels": _build_labels(held),
+            "labels": build_labels(held),
             "logPath": f"{pod_logs.PODS}/{pod_logs.get_log_path(held)}",
             "message": status.message,
             "metadata": {"attempt": config.attempt, "name": config.name},
@@ -95,6 +99,7 @@ def describe_pod(held: Sandbox) -> dict[str, Any]:
             "annotations": dict(config.annotations),
             "createdAt": format_time(held.created_ns),
             "id": held.id,
+            "labels": build_labels(held),
             "linux": {
                 "namespaces": {
                     "options": {

@@ -4,7 +4,7 @@ The kubelet exits immediately if a flag is invalid or if its configuration or cr
 missing. The error messages match the real ones, because users search the journal for them.
 
 Upstream: cmd/kubelet/app/server.go, pkg/kubelet/certificate/bootstrap, and the unit files in
-kubernetes/release. Most flags and fields have no effect; see `kubelet/config.py` for those that do.
+kubernetes/release. The journal lists the flags and fields that have no effect.
 """
 
 from __future__ import annotations
@@ -17,8 +17,10 @@ from typing import Any, NamedTuple
 from urllib.parse import urlsplit
 
 from kubelab.api import manifests, x509
+from kubelab.api.ignored_settings import describe_ignored_setting, find_ignored_settings
 from kubelab.api.objects import get
-from kubelab.kubeadm import certificates, flags
+from kubelab.kubeadm import certificates, flags, objects
+from kubelab.kubelet import config as kubelet_config
 from kubelab.runtime.filesystem.disk import Disk
 
 # The directories that contain unit files, in increasing order of precedence.
@@ -77,6 +79,8 @@ class KubeletSettings(NamedTuple):
     first: str = ""
     # The path of the kubelet's own kubeconfig.
     login: str = ""
+    # The journal's lines about flags and fields that have no effect.
+    notices: tuple[str, ...] = ()
 
 
 def get_unit_files(disk: Disk, unit: str) -> list[str]:
@@ -156,9 +160,26 @@ def load_settings(disk: Disk, text: str, now: datetime) -> KubeletSettings:
     path = options.get("config", "")
     if path:
         _check_config(disk, path)
+    notices = [
+        describe_ignored_setting(f"--{name}", "the kubelet's command line")
+        for name in options
+        if name not in ("config", "kubeconfig", "bootstrap-kubeconfig")
+    ]
+    notices += list_config_notices(disk, path)
     return KubeletSettings(
-        path, *_load_credentials(disk, options, now), options.get("kubeconfig", "")
+        path, *_load_credentials(disk, options, now), options.get("kubeconfig", ""), tuple(notices)
     )
+
+
+def list_config_notices(disk: Disk, path: str = kubelet_config.PATH) -> list[str]:
+    """Describe the fields of the configuration file that were changed but have no effect."""
+    try:
+        given = manifests.load_configuration(disk.text(path) or "")
+    except manifests.ManifestError as error:
+        return [f"kubelab: the kubelet uses its defaults, because {path} is invalid: {error}"]
+    defaults = objects.build_kubelet_configuration(objects.RUNTIME)
+    names = find_ignored_settings(given, defaults, kubelet_config.DEFAULTS)
+    return [describe_ignored_setting(name, path) for name in names]
 
 
 def _check_config(disk: Disk, path: str) -> None:

@@ -17,11 +17,28 @@ from ipaddress import ip_address
 from typing import Any
 
 from kubelab.api import signing, x509
+from kubelab.runtime.shell.options import Options, Syntax
 from kubelab.runtime.shell.textcommands import resolve_path
 from kubelab.sim.kernel import to_datetime
 
-FIELDS = ("-subject", "-issuer", "-startdate", "-enddate", "-dates", "-text", "-ext")
-UNSIMULATED_OPTIONS = ("-addext", "-extfile", "-extensions", "-config", "-passout", "-modulus")
+FIELDS = ("-subject", "-issuer", "-startdate", "-enddate", "-dates", "-text")
+OPENSSL = Syntax(
+    "out=", ignored="addext= extfile= extensions= config= passout= modulus", style="go"
+)
+OPTIONS = {
+    "genrsa": OPENSSL,
+    "rand": OPENSSL.extend("hex base64"),
+    "req": OPENSSL.extend(
+        "new newkey= x509 in= key= keyout= subj= days= subject text noout",
+        harmless="nodes noenc sha256 batch",
+    ),
+    "x509": OPENSSL.extend(
+        "req in= CA= CAkey= signkey|key= days= checkend= noout "
+        + " ".join(field[1:] for field in FIELDS),
+        harmless="CAcreateserial set_serial= sha256",
+        refused={"ext=": "Use -text."},
+    ),
+}
 # Dates are encoded with two-digit years, which end in 2049.
 LAST_YEAR = 2049
 MAX_RANDOM_BYTES = 4096
@@ -37,26 +54,17 @@ def _format_name(rows: tuple[tuple[str, str], ...]) -> str:
 
 def openssl(script: Any, args: list[str]) -> int:
     """Run `openssl genrsa|req|x509|rand …`."""
-    name, *rest = args or ["nothing"]
-    if name not in SUBCOMMANDS:
-        known = ", ".join(SUBCOMMANDS)
-        script.error(f"kubelab: of openssl's commands, only {known} are simulated, got {name!r}")
-        return 1
-    for option in UNSIMULATED_OPTIONS:
-        if option in rest:
-            script.error(f"kubelab: openssl's option {option} is not simulated and was ignored")
-    return SUBCOMMANDS[name](script, rest)
+    name, rest = Syntax().require_subcommand(args, SUBCOMMANDS)
+    options = OPTIONS[name].parse(rest)
+    OPENSSL.report_ignored(options, "openssl", script.error)
+    return SUBCOMMANDS[name](script, options)
 
 
-def _get_option(args: list[str], name: str, default: str = "") -> str:
-    return args[args.index(name) + 1] if name in args[:-1] else default
-
-
-def _read_input(script: Any, args: list[str], option: str) -> str:
+def _read_input(script: Any, options: Options, option: str) -> str:
     """Return the file that an option names. Without `-in`, return stdin. Raises ValueError."""
-    path = _get_option(args, option)
-    if not path and option != "-in":
-        raise ValueError(f"the option {option} is required")
+    path = options.get(option)
+    if not path and option != "in":
+        raise ValueError(f"the option -{option} is required")
     text: str | None = script.files.read(resolve_path(script, path)) if path else script.take_some()
     if text is None:
         raise ValueError(f'Can\'t open "{path}" for reading, No such file or directory')
@@ -71,9 +79,9 @@ def _write_output(script: Any, path: str, text: str) -> int:
     return 0
 
 
-def _get_validity(script: Any, args: list[str]) -> tuple[datetime, datetime]:
+def _get_validity(script: Any, options: Options) -> tuple[datetime, datetime]:
     """Return the start and the end of a certificate that is valid for `-days`."""
-    days, now = _get_option(args, "-days", "30"), to_datetime(script.process.now)
+    days, now = options.get("days", "30"), to_datetime(script.process.now)
     if not days.isdecimal():
         raise ValueError(f'Can\'t parse "{days}" as a number')
     last = datetime(LAST_YEAR, 12, 31, tzinfo=now.tzinfo)
@@ -90,86 +98,91 @@ def _generate_key(script: Any, bits: str) -> signing.RSAKey:
     return signing.derive_key(_draw_seed(script))
 
 
-def generate_rsa_key(script: Any, args: list[str]) -> int:
+def generate_rsa_key(script: Any, options: Options) -> int:
     """Run `openssl genrsa [-out FILE] [BITS]`."""
-    key = _generate_key(script, next((word for word in args if word.isdecimal()), "2048"))
-    return _write_output(script, _get_option(args, "-out"), x509.encode_private_key(key))
+    key = _generate_key(
+        script, next((word for word in options.operands if word.isdecimal()), "2048")
+    )
+    return _write_output(script, options.get("out"), x509.encode_private_key(key))
 
 
-def generate_random_bytes(script: Any, args: list[str]) -> int:
+def generate_random_bytes(script: Any, options: Options) -> int:
     """Run `openssl rand -hex|-base64 COUNT`."""
-    count = next((int(word) for word in args if word.isdecimal()), 0)
-    if not 0 < count <= MAX_RANDOM_BYTES or not {"-hex", "-base64"} & set(args):
+    count = next((int(word) for word in options.operands if word.isdecimal()), 0)
+    if not 0 < count <= MAX_RANDOM_BYTES or not options.has("hex", "base64"):
         script.error(
             f"kubelab: openssl rand needs -hex or -base64, and 1 to {MAX_RANDOM_BYTES} bytes"
         )
         return 1
     data = hashlib.shake_256(_draw_seed(script).encode()).digest(count)
-    text = data.hex() if "-hex" in args else base64.b64encode(data).decode()
-    return _write_output(script, _get_option(args, "-out"), f"{text}\n")
+    text = data.hex() if "hex" in options else base64.b64encode(data).decode()
+    return _write_output(script, options.get("out"), f"{text}\n")
 
 
-def run_req(script: Any, args: list[str]) -> int:
+def run_req(script: Any, options: Options) -> int:
     """Run `openssl req`, which creates a request or a self-signed certificate, or shows one."""
-    if not {"-new", "-newkey", "-x509"} & set(args):
-        text = _read_input(script, args, "-in")
+    if not options.has("new", "newkey", "x509"):
+        text = _read_input(script, options, "in")
         subject = _format_name(x509.read_request(text).subject)
-        script.write(f"subject={subject}\n" * ("-subject" in args))
+        script.write(f"subject={subject}\n" * ("subject" in options))
         script.write(
-            f"Certificate Request:\n    Data:\n        Subject: {subject}\n" * ("-text" in args)
+            f"Certificate Request:\n    Data:\n        Subject: {subject}\n" * ("text" in options)
         )
-        script.write("" if "-noout" in args else text)
+        script.write("" if "noout" in options else text)
         return 0
-    if "-subj" not in args:
+    if "subj" not in options:
         script.error("kubelab: openssl cannot prompt here, so add an option such as -subj /CN=NAME")
         return 1
-    pairs = (part.partition("=") for part in _get_option(args, "-subj").strip("/").split("/"))
+    pairs = (part.partition("=") for part in options.get("subj").strip("/").split("/"))
     name = tuple((kind, value) for kind, _, value in pairs if kind in x509.ATTRIBUTES.values())
     if not name:
         raise ValueError("subject name is expected to be in the format /type0=value0/type1=value1")
-    if "-key" in args:
-        key = x509.read_private_key(_read_input(script, args, "-key"))
+    if "key" in options:
+        key = x509.read_private_key(_read_input(script, options, "key"))
     else:
-        key = _generate_key(script, _get_option(args, "-newkey", "2048").removeprefix("rsa:"))
-        path = _get_option(args, "-keyout", "privkey.pem")
+        key = _generate_key(script, options.get("newkey", "2048").removeprefix("rsa:"))
+        path = options.get("keyout", "privkey.pem")
         _write_output(script, path, x509.encode_private_key(key))
-    if "-x509" in args:
-        issuer, validity = dict(name).get("CN", ""), _get_validity(script, args)
+    if "x509" in options:
+        issuer, validity = dict(name).get("CN", ""), _get_validity(script, options)
         text = x509.encode_certificate(
             x509.Certificate(name, issuer, *validity, authority=True), key, key
         )
     else:
         text = x509.create_request(name, key)
-    return _write_output(script, _get_option(args, "-out"), text)
+    return _write_output(script, options.get("out"), text)
 
 
-def _sign_request(script: Any, args: list[str]) -> int:
+def _sign_request(script: Any, options: Options) -> int:
     """Run `openssl x509 -req -in REQUEST` with `-CA FILE -CAkey FILE` or `-signkey FILE`."""
-    request = x509.read_request(_read_input(script, args, "-in"))
-    if "-signkey" in args:
-        key, issuer = x509.read_private_key(_read_input(script, args, "-signkey")), request.subject
+    request = x509.read_request(_read_input(script, options, "in"))
+    if "signkey" in options:
+        key, issuer = (
+            x509.read_private_key(_read_input(script, options, "signkey")),
+            request.subject,
+        )
     else:
-        authority = _read_input(script, args, "-CA")
-        key = x509.read_private_key(_read_input(script, args, "-CAkey"))
+        authority = _read_input(script, options, "CA")
+        key = x509.read_private_key(_read_input(script, options, "CAkey"))
         issuer = x509.parse_certificate(authority).subject
         if x509.read_public_key(authority) != signing.encode_public_key(key):
             raise ValueError("CA certificate and CA private key do not match")
-    begins, ends = _get_validity(script, args)
+    begins, ends = _get_validity(script, options)
     name = dict(issuer).get("CN", "")
     text = x509.issue_certificate(request, begins, ends, (), key, issuer=name)
     script.error(f"Certificate request self-signature ok\nsubject={_format_name(request.subject)}")
-    return _write_output(script, _get_option(args, "-out"), text)
+    return _write_output(script, options.get("out"), text)
 
 
-def run_x509(script: Any, args: list[str]) -> int:
+def run_x509(script: Any, options: Options) -> int:
     """Run `openssl x509`, which signs a request with `-req` and otherwise shows a certificate.
 
     The options for showing one are `-noout`, `-text`, `-subject`, `-issuer`, `-dates`,
     `-startdate`, `-enddate` and `-checkend SECONDS`.
     """
-    if "-req" in args:
-        return _sign_request(script, args)
-    path = args[args.index("-in") + 1] if "-in" in args[:-1] else ""
+    if "req" in options:
+        return _sign_request(script, options)
+    path = options.get("in")
     text = script.files.text(resolve_path(script, path)) if path else script.take_all()
     if text is None:
         script.error(f"Could not open file or uri for loading certificate from {path}")
@@ -179,20 +192,18 @@ def run_x509(script: Any, args: list[str]) -> int:
     except ValueError:
         script.error(f"Could not find certificate from {path or '<stdin>'}")
         return 1
-    if "-checkend" in args[:-1]:
-        deadline = to_datetime(script.process.now) + timedelta(
-            0, int(args[args.index("-checkend") + 1])
-        )
+    if "checkend" in options:
+        deadline = to_datetime(script.process.now) + timedelta(0, int(options.get("checkend")))
         script.write(
             "Certificate will expire\n"
             if certificate.ends < deadline
             else "Certificate will not expire\n"
         )
         return int(certificate.ends < deadline)
-    for word in args:
-        script.write(format_field(certificate, word))
-    if "-noout" not in args:
-        script.write(text)
+    for name, _ in options.sequence:
+        script.write(format_field(certificate, f"-{name}"))
+    if "noout" not in options:
+        _write_output(script, options.get("out"), text)
     return 0
 
 
@@ -241,7 +252,7 @@ def _format_text(certificate: x509.Certificate) -> str:
     return "\n".join(lines) + "\n"
 
 
-SUBCOMMANDS: dict[str, Callable[[Any, list[str]], int]] = {
+SUBCOMMANDS: dict[str, Callable[[Any, Options], int]] = {
     "genrsa": generate_rsa_key,
     "req": run_req,
     "x509": run_x509,

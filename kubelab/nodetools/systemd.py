@@ -13,8 +13,11 @@ from typing import Any
 from kubelab.narration import describe_event
 from kubelab.nodetools import kubelet_startup
 from kubelab.runtime.host_shell import HOST
+from kubelab.runtime.shell import processes
+from kubelab.runtime.shell.options import NotSimulated, Syntax
 from kubelab.runtime.shell.processes import get_process_title
-from kubelab.sim.kernel import Event, to_datetime
+from kubelab.runtime.shell.shell import Script
+from kubelab.sim.kernel import SECOND, Event, to_datetime
 
 UNITS = {
     "kubelet": ("kubelet: The Kubernetes Node Agent", "https://kubernetes.io/docs/", 812),
@@ -33,8 +36,6 @@ UNLOGGED_VERBS = (
     "response",
     "watched",
 )
-# Combined short flags for journalctl, the last of which takes a value.
-COMBINED_FLAGS = re.compile(r"-[a-mo-tv-z]*([un])(.*)")
 VERBS = (
     "status",
     "start",
@@ -50,6 +51,13 @@ VERBS = (
     "is-failed",
     "reset-failed",
 )
+SYSTEMCTL = Syntax("now q|quiet", harmless="no-pager l|full no-block system")
+JOURNALCTL = Syntax(
+    "u|unit= n|lines= r|reverse S|since= o|output=",
+    harmless="no-pager x|catalog e|pager-end l|full a|all q|quiet utc",
+    ignored="f|follow b|boot",
+    max_operands=0,
+)
 ENABLE_SYMLINK = "/etc/systemd/system/multi-user.target.wants/kubelet.service"
 
 
@@ -61,11 +69,17 @@ def get_unit_component(script: Any, unit: str) -> str:
 
 def systemctl(script: Any, args: list[str]) -> int:
     """Run `systemctl VERB UNIT…`."""
-    words = [word for word in args if not word.startswith("-")]
-    verb, units = (words or [""])[0], words[1:]
-    if verb not in VERBS:
-        script.error(f"Unknown command verb '{verb}'.")
-        return 1
+    verb, rest = SYSTEMCTL.require_subcommand(args, VERBS)
+    options = SYSTEMCTL.parse(rest)
+    is_silent = "q" in options and verb.startswith("is-")
+    script.redirect([(">", "/dev/null")] if is_silent else [], "/")
+    try:
+        return _apply_verb(script, verb, options.operands, now="now" in options)
+    finally:
+        script.restore()
+
+
+def _apply_verb(script: Script, verb: str, units: list[str], *, now: bool) -> int:
     if verb == "daemon-reload":
         if (systemd := get_systemd(script)) is not None:
             systemd.reload()
@@ -83,11 +97,20 @@ def systemctl(script: Any, args: list[str]) -> int:
                 return 4
             script.error(f"Failed to {verb} {full}: Unit {full} not found.")
             return 5
+        if verb == "reload":
+            raise NotSimulated("reloading a service", "Use `systemctl restart`.")
         systemd = get_systemd(script)
         if systemd is not None and name == systemd.kubelet:
-            code = _control_kubelet(script, verb, systemd, "--now" in args)
+            code = _control_kubelet(script, verb, systemd, now)
+        elif verb in ("cat", "disable", "is-failed"):
+            raise NotSimulated(f"`{verb}` for {unit} on this node")
         else:
-            code = _control_unit(script, verb, unit.removesuffix(".service"), name)
+            code = _control_unit(
+                script,
+                "start" if now and verb == "enable" else verb,
+                unit.removesuffix(".service"),
+                name,
+            )
         status = max(status, code)
     return status
 
@@ -109,6 +132,8 @@ def _control_kubelet(script: Any, verb: str, systemd: Any, now: bool) -> int:
         systemd.stop_kubelet()
     if verb in ("start", "restart") or (verb == "enable" and now):
         systemd.start_kubelet()
+        for notice in () if systemd.failure else systemd.notices:
+            script.error(notice)
     if verb in ("enable", "disable") and systemd.enabled != (verb == "enable"):
         systemd.enabled = verb == "enable"
         message = f"Created symlink '{ENABLE_SYMLINK}' → '/usr/lib/systemd/system/kubelet.service'."
@@ -138,6 +163,9 @@ def _control_unit(script: Any, verb: str, unit: str, name: str) -> int:
         world.stop_component(name, alone=True)
     if verb in ("start", "restart"):
         world.begin(name)
+        if unit == "kubelet":
+            for notice in kubelet_startup.list_config_notices(script.process.runtime.disk):
+                script.error(notice)
     if verb == "is-active":
         script.write("inactive\n" if component.stopped else "active\n")
         return 3 if component.stopped else 0
@@ -205,7 +233,7 @@ def _format_duration(seconds: int) -> str:
     return " ".join(named[:2]) or "0s"
 
 
-def read_journal(script: Any, unit: str) -> list[str]:
+def read_journal(script: Any, unit: str, since_ns: int = 0) -> list[str]:
     """Return a unit's journal lines, oldest first."""
     runtime, systemd = script.process.runtime, get_systemd(script) if unit == "kubelet" else None
     name, pid, trace = get_unit_component(script, unit), UNITS[unit][2], runtime.world.trace
@@ -227,6 +255,7 @@ def read_journal(script: Any, unit: str) -> list[str]:
     return [
         f"{to_datetime(ns):%b %d %H:%M:%S} {runtime.node} {text}"
         for ns, text in entries[-MAX_JOURNAL_LINES:]
+        if ns >= since_ns
     ]
 
 
@@ -253,51 +282,62 @@ def _get_line_time(line: tuple[int, str]) -> int:
     return line[0]
 
 
-def ps(script: Any, args: list[str]) -> int:
-    """Run `ps`, which lists the services and the main process of each container."""
-    runtime = script.process.runtime
-    rows = [(1, "/sbin/init")]
-    rows += [
-        (UNITS[unit][2], f"/usr/bin/{unit}")
-        for unit in reversed(UNITS)
-        if not runtime.world.components[get_unit_component(script, unit)].stopped
-    ]
-    for number, container in enumerate(runtime.containers.values()):
-        if container.running and container.process is not None and container.id != HOST:
-            rows.append((1200 + 13 * number, get_process_title(container.process)))
-    script.write("    PID TTY          TIME CMD\n")
-    script.write("".join(f"{pid:7} ?        00:00:00 {command}\n" for pid, command in rows))
-    return 0
+class NodeProcesses(processes.ProcessTable):
+    """A node's services, the main process of each container, and the shell's jobs."""
+
+    def list_rows(self, script: Script) -> list[processes.ProcessRow]:
+        runtime = script.process.runtime
+        rows = [(1, "/sbin/init")]
+        rows += [
+            (UNITS[unit][2], f"/usr/bin/{unit}")
+            for unit in reversed(UNITS)
+            if not runtime.world.components[get_unit_component(script, unit)].stopped
+        ]
+        for number, container in enumerate(runtime.containers.values()):
+            if container.running and container.process is not None and container.id != HOST:
+                rows.append((1200 + 13 * number, get_process_title(container.process)))
+        jobs = [row for row in super().list_rows(script) if row.is_target and row.pid != 1]
+        return [processes.ProcessRow(pid, "root", line) for pid, line in rows] + jobs
+
+    def format_rows(self, rows: list[processes.ProcessRow], *, is_full: bool) -> list[str]:
+        return [
+            "USER" * is_full + "    PID TTY          TIME CMD",
+            *(row.user * is_full + f"{row.pid:7} ?        00:00:00 {row.line}" for row in rows),
+        ]
+
+
+def ps(script: Script, args: list[str]) -> int:
+    """Run `ps` on a node."""
+    return processes.ps(script, args, NodeProcesses())
+
+
+def _parse_age(text: str) -> int:
+    """Convert a time such as `5 min ago` or `-1h` to nanoseconds before now."""
+    match = re.fullmatch(
+        r"-?([0-9]{1,9}) ?(s|m|h|d|(?:sec|second|min|minute|hour|day)s?)( ago)?", text
+    )
+    if match is None:
+        raise NotSimulated(f"the time '{text}'", "Use one such as '5 min ago'.")
+    return int(match[1]) * {"s": 1, "m": 60, "h": 3600, "d": 86400}[match[2][0]] * SECOND
 
 
 def journalctl(script: Any, args: list[str]) -> int:
     """Run `journalctl -u UNIT [-n LINES] [-r]`."""
-    unit, count, words = "", MAX_JOURNAL_LINES, [*args]
-    while words:
-        word = words.pop(0)
-        name, equals, value = word.partition("=")
-        if match := COMBINED_FLAGS.fullmatch(word):
-            # Short flags can be combined, as in `-xeu kubelet` or `-n20`.
-            name, equals, value = f"-{match[1]}", "=" if match[2] else "", match[2]
-        if name in ("-u", "--unit", "-n", "--lines"):
-            value = value if equals else words.pop(0) if words else ""
-            if name in ("-u", "--unit"):
-                unit = value.removesuffix(".service")
-            elif not value.isdigit():
-                script.error(f"Failed to parse lines '{value}'")
-                return 1
-            else:
-                count = int(value)
-    if unit and unit not in UNITS:
-        script.write("-- No entries --\n")
-        return 0
-    lines = (
-        sorted(line for service in UNITS for line in read_journal(script, service))
-        if not unit
-        else []
-    )
-    lines = (read_journal(script, unit) if unit else lines)[-count:]
-    if "-r" in args or "--reverse" in args:
+    options = JOURNALCTL.parse(args)
+    is_bare = options.get_choice("o", ("short", "cat")) == "cat"
+    count = options.get("n", str(MAX_JOURNAL_LINES))
+    if not count.isdecimal():
+        script.error(f"Failed to parse lines '{count}'")
+        return 1
+    since_ns = script.process.now - _parse_age(options.get("S")) if "S" in options else 0
+    JOURNALCTL.report_ignored(options, "journalctl", script.error)
+    units = [unit.removesuffix(".service") for unit in options.get_all("u")] or list(UNITS)
+    lines = [
+        line for unit in UNITS if unit in units for line in read_journal(script, unit, since_ns)
+    ]
+    lines = (sorted(lines) if units[1:] else lines)[max(len(lines) - int(count), 0) :]
+    lines = [line.partition(": ")[2] if is_bare else line for line in lines]
+    if "r" in options:
         lines.reverse()
     script.write("".join(f"{line}\n" for line in lines) or "-- No entries --\n")
     return 0

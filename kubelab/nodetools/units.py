@@ -53,6 +53,8 @@ class Systemd(Component):
         self.enabled = True
         self.journal: AppendOnlyLog[tuple[int, str, str]] = AppendOnlyLog()
         self.login_file = packages.KUBELET_KUBECONFIG
+        # What the kubelet reported at its last start about settings that have no effect.
+        self.notices: tuple[str, ...] = ()
 
     def start(self) -> None:
         kernel, component = (
@@ -124,6 +126,9 @@ class Systemd(Component):
             self._record_failure(end)
             return
         self.restarts = 0
+        self.notices = settings.notices
+        for notice in self.notices:
+            self.write(notice, f"kubelet[{self.process}]")
         version = packages.get_installed_version(self.disk.text(packages.DPKG))
         component.set_up(settings.config, self._resolve_servers(settings.server), version)
         self.login_file = settings.login

@@ -4,7 +4,7 @@ The configuration selects the proxy mode. An unknown mode or invalid YAML is an 
 prevent kube-proxy from starting.
 
 Upstream: KubeProxyConfiguration and its validation in pkg/proxy/apis/config. Fields that do not
-affect the simulated rules are ignored.
+affect the simulated rules are reported if they are changed.
 """
 
 from __future__ import annotations
@@ -13,12 +13,14 @@ from functools import lru_cache
 from typing import NamedTuple
 
 from kubelab.api import manifests
+from kubelab.api.ignored_settings import find_ignored_settings
 from kubelab.api.objects import Obj, get
 
 NAMESPACE, NAME, FILE = "kube-system", "kube-proxy", "config.conf"
 MODES = ("iptables", "ipvs", "nftables")
 SCHEDULERS = ("rr", "wrr", "lc", "wlc", "lblc", "lblcr", "sh", "dh", "sed", "nq", "mh")
 KIND = {"apiVersion": "kubeproxy.config.k8s.io/v1alpha1", "kind": "KubeProxyConfiguration"}
+SIMULATED = ("mode", "clusterCIDR", "ipvs.scheduler", *(f"{mode}.masqueradeAll" for mode in MODES))
 
 
 class Config(NamedTuple):
@@ -59,6 +61,15 @@ def parse(text: str) -> Config:
         )
     cidrs = tuple(part for part in str(fields.get("clusterCIDR") or "").split(",") if part)
     return Config(mode, scheduler, bool(section.get("masqueradeAll")), cidrs)
+
+
+@lru_cache(maxsize=8)
+def find_ignored(text: str) -> tuple[str, ...]:
+    """Return the changed fields that have no effect. Raises ValueError for an invalid file."""
+    if text == render("", ",".join(parse(text).cluster_cidrs)):
+        return ()
+    given, defaults = map(manifests.load_configuration, (text, render("", "")))
+    return tuple(find_ignored_settings(given, defaults, SIMULATED))
 
 
 def render(mode: str, cluster_cidr: str) -> str:

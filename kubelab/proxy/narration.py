@@ -43,6 +43,7 @@ KUBE_PROXY: Table = {
 CONFIG_CHANGE = {
     "mistake": "{who} keeps its old configuration because the new one has an error.",
     "before": "{who} restarts in {mode} mode because its configuration changed.",
+    "ignored": "{who} ignores {ignored} in its configuration, which kubelab does not simulate.",
 }
 
 POLICIES: Table = {

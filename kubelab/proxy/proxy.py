@@ -18,7 +18,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import Any
 
-from kubelab.api.objects import Obj, key_of, labels_of, namespace_of
+from kubelab.api.objects import Obj, get, key_of, labels_of, namespace_of
 from kubelab.client.sharedinformers import OnDemand
 from kubelab.network.addresses import get_ip_version
 from kubelab.network.kernel import Kernel
@@ -149,6 +149,8 @@ class KubeProxy(OnDemand):
         except ValueError as error:
             self.note(mistake=str(error))
             return
+        if ignored := config.find_ignored(get(new, "data", config.FILE, default="")):
+            self.note(ignored=", ".join(ignored))
         if new_config != self.config:
             self.note(mode=new_config.mode, before=self.config.mode)
             self.config = new_config

@@ -29,15 +29,17 @@ TOOL.advice |= {
 @TOOL.command(
     "build, image build, buildx build, builder build",
     "tag|t= file|f= build-arg= target= quiet|q push load no-cache pull rm force-rm platform= "
-    "progress= label= network= provenance= builder=",
-    ignores_unknown_flags=True,
+    "progress= network= provenance= builder=",
+    ignored="label= cache-from= cache-to= secret= ssh= sbom= add-host= compress squash memory|m=",
 )
 def build(session: Session) -> None:
     """Build an image from a Dockerfile."""
     get_image_commands(session).build()
 
 
-@TOOL.command("images, image ls, image list", "all|a quiet|q no-trunc digests format= filter|f=")
+@TOOL.command(
+    "images, image ls, image list", "all|a quiet|q no-trunc format= filter|f=", ignored="digests"
+)
 def list_images(session: Session) -> None:
     """List the images."""
     patterns = list(session.require_args(0, 1, "[REPOSITORY[:TAG]]"))

@@ -143,8 +143,8 @@ def _describe(session: Session, container: Container | Node) -> dict[str, Any]:
 @TOOL.command(
     "run, container run",
     "detach|d name= publish|p= publish-all|P env|e= env-file= rm interactive|i tty|t entrypoint= "
-    "workdir|w= user|u= volume|v= mount= network|net= restart= memory|m= cpus= platform= "
-    "hostname|h= label|l= pull= init",
+    "workdir|w= user|u= volume|v= mount= network|net= platform= init",
+    ignored="restart= memory|m= cpus= hostname|h= label|l= pull=",
     flags_end_after=1,
 )
 def run(session: Session) -> None:
@@ -312,7 +312,8 @@ def _matches(details: dict[str, Any], key: str, value: str) -> bool:
 
 @TOOL.command(
     "exec, container exec",
-    "interactive|i tty|t detach|d privileged user|u= env|e= workdir|w=",
+    "interactive|i tty|t privileged env|e= workdir|w=",
+    ignored="detach|d user|u=",
     flags_end_after=1,
 )
 def execute(session: Session) -> None:
@@ -365,7 +366,7 @@ def print_logs(session: Session) -> None:
         session.note("--follow is not simulated; this is the output so far.")
 
 
-@TOOL.command("stop, kill, container stop, container kill", "time|timeout|t= signal|s=")
+@TOOL.command("stop, kill, container stop, container kill", "time|timeout|t=", ignored="signal|s=")
 def stop(session: Session) -> None:
     """Stop containers, or power nodes off."""
     for name in session.require_args(1, None, "CONTAINER"):

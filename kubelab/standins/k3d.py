@@ -64,9 +64,10 @@ def _require_running(local: LocalCluster) -> LocalCluster:
 @TOOL.command(
     "cluster create",
     "agents|a= servers|s= port|p= config|c= image|i= k3s-arg= k3s-node-label= registry-create= "
-    "registry-use= api-port= volume|v= env|e= network= wait timeout= no-lb "
+    "registry-use= network= wait timeout= no-rollback no-image-volume "
     "kubeconfig-update-default kubeconfig-switch-context",
-    ignores_unknown_flags=True,
+    ignored="api-port= volume|v= env|e= no-lb agents-memory= servers-memory= registry-config= "
+    "subnet= token= gpus= host-alias= runtime-label= lb-config-override=",
 )
 def create_cluster(session: Session) -> None:
     """Create a cluster, optionally from a configuration file."""
@@ -86,9 +87,6 @@ def create_cluster(session: Session) -> None:
     names = [f"k3d-{name}-server-{number}" for number in range(servers)]
     names += [f"k3d-{name}-agent-{number}" for number in range(agents)]
     provisioning.note_version(session, session.get_flag("image"))
-    for flag in ("api-port", "volume", "env", "no-lb"):
-        if flag in session.flags:
-            session.note(f"--{flag} is not simulated and has no effect.")
     disabled = _parse_k3s_arguments(session)
     mappings = [
         m for text in session.flags.get("port", ()) for m in _parse_port(session, text, names)
@@ -239,7 +237,7 @@ def list_clusters(session: Session) -> None:
             own = [node for node in local.nodes if local.is_control_plane(node) == is_server]
             row |= {f"{role}Running": sum(map(local.is_powered_on, own)), f"{role}Count": len(own)}
         rows.append(row)
-    if session.get_flag("output") == "json":
+    if session.get_choice("output", "table", "json") == "json":
         session.print_json(rows)
         return
     cells = ("{name}", "{serversRunning}/{serversCount}", "{agentsRunning}/{agentsCount}", "true")

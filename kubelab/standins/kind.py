@@ -30,6 +30,14 @@ ROLES = ("control-plane", "worker")
 CLUSTER_FIELDS = ("kind", "apiVersion", "name", "nodes", "networking")
 NODE_FIELDS = ("role", "image", "labels", "extraPortMappings", "kubeadmConfigPatches")
 NETWORKING_FIELDS = ("kubeProxyMode", "disableDefaultCNI")
+PORT_FIELDS = ("containerPort", "hostPort", "listenAddress", "protocol")
+# The other fields that kind accepts, by the name of their Go type.
+IGNORED_FIELDS = {
+    "Cluster": "featureGates runtimeConfig kubeadmConfigPatches kubeadmConfigPatchesJSON6902 "
+    "containerdConfigPatches containerdConfigPatchesJSON6902",
+    "Node": "extraMounts kubeadmConfigPatchesJSON6902",
+    "Networking": "ipFamily apiServerPort apiServerAddress podSubnet serviceSubnet dnsSearch",
+}
 # The kubelet's node-labels argument, in the map and in the list syntax of kubeadm.
 NODE_LABELS = re.compile(r"""node-labels["']?(?::|\s+value:)[ \t]*["']?([^"'\n]*)""")
 
@@ -108,6 +116,19 @@ def create_cluster(session: Session) -> None:
     services.note_moved_ports(session, local)
 
 
+def _check_fields(
+    session: Session, fields: dict[str, Any], kind: str, known: Sequence[str]
+) -> None:
+    """Reject the fields that kind does not have, and report those that are not simulated."""
+    for name in fields:
+        if name not in (*known, *IGNORED_FIELDS.get(kind, "").split()):
+            raise CommandError(
+                "ERROR: failed to create cluster: unable to decode config: yaml: unmarshal "
+                f"errors:\n  field {name} not found in type v1alpha4.{kind}"
+            )
+    session.note_ignored_fields(fields, known)
+
+
 def _read_config(session: Session) -> dict[str, Any]:
     if not session.get_flag("config"):
         return {}
@@ -118,7 +139,7 @@ def _read_config(session: Session) -> dict[str, Any]:
             f"{API_VERSION} "
             f"and kind Cluster, got {config.get('apiVersion')} and {config.get('kind')}"
         )
-    session.note_ignored_fields(config, CLUSTER_FIELDS)
+    _check_fields(session, config, "Cluster", CLUSTER_FIELDS)
     return config
 
 
@@ -133,7 +154,7 @@ def _parse_nodes(
             raise CommandError(
                 f'ERROR: failed to create cluster: "{role}" is not a valid node role'
             )
-        session.note_ignored_fields(entry, NODE_FIELDS)
+        _check_fields(session, entry, "Node", NODE_FIELDS)
         number = roles[: index + 1].count(role)
         name = f"{cluster}-{role}{number if number > 1 else ''}"
         labels = {
@@ -156,8 +177,11 @@ def _parse_nodes(
 def _parse_patch(session: Session, patch: str) -> dict[str, str]:
     """Return the node labels that a kubeadm patch sets."""
     match = NODE_LABELS.search(patch)
-    if match is None:
+    keys = re.findall(r"([\w-]+):(?!\S)", NODE_LABELS.sub("", patch))
+    structure = ("apiVersion", "kind", "nodeRegistration", "kubeletExtraArgs", "name")
+    if match is None or any(key not in structure for key in keys):
         session.note("kubeadmConfigPatches are not simulated, except for node-labels.")
+    if match is None:
         return {}
     pairs = (pair.strip().partition("=") for pair in match[1].split(","))
     return {key: value for key, _, value in pairs if key}
@@ -165,6 +189,7 @@ def _parse_patch(session: Session, patch: str) -> dict[str, str]:
 
 def _parse_port_mapping(session: Session, row: Any, node: str) -> list[PortMapping]:
     protocol = get_field(row, "protocol", str).upper() or "TCP"
+    _check_fields(session, row, "PortMapping", PORT_FIELDS)
     node_port = parse_number(row.get("containerPort"), "containerPort", 1, 65535)
     if protocol != "TCP":
         session.note(f"the {protocol} mapping of port {node_port} is not simulated.")
@@ -175,7 +200,7 @@ def _parse_port_mapping(session: Session, row: Any, node: str) -> list[PortMappi
 
 def _parse_networking(session: Session, networking: dict[str, Any]) -> str:
     """Check the `networking` section and return the mode of kube-proxy."""
-    session.note_ignored_fields(networking, NETWORKING_FIELDS)
+    _check_fields(session, networking, "Networking", NETWORKING_FIELDS)
     if networking.get("disableDefaultCNI"):
         session.note(f"disableDefaultCNI is not simulated; {provisioning.NETWORK_NOTE}")
     mode: str = get_field(networking, "kubeProxyMode", str) or "iptables"

@@ -39,7 +39,8 @@ EXIT_STOPPED = 7
 MACHINE_FLAGS = (
     "driver|d|vm-driver= disk-size= force vm wait= wait-timeout= delete-on-failure embed-certs "
     "interactive install-addons base-image= image-mirror-country= image-repository= "
-    "insecure-registry= registry-mirror= network-plugin= preload cache-images"
+    "insecure-registry= registry-mirror= network-plugin= preload cache-images no-vtx-check "
+    "force-systemd iso-url= hyperv-virtual-switch= host-only-cidr= binary-mirror= cri-socket="
 )
 
 TOOL.advice |= {
@@ -52,8 +53,11 @@ TOOL.advice |= {
 @TOOL.command(
     "start",
     "nodes|n= cpus= memory= cni= kubernetes-version= container-runtime|c= addons= ports= ha "
-    + MACHINE_FLAGS,
-    ignores_unknown_flags=True,
+    "dry-run download-only " + MACHINE_FLAGS,
+    ignored="extra-config= feature-gates= mount mount-string= apiserver-ips= apiserver-name= "
+    "apiserver-names= apiserver-port= dns-domain= service-cluster-ip-range= listen-address= "
+    "network= subnet= static-ip= gpus|g= docker-env= docker-opt= bootstrapper|b= namespace= "
+    "enable-default-cni keep-context extra-disks= cert-expiration= disable-metrics output|o=",
 )
 def start(session: Session) -> None:
     """Create a cluster, or start one that is stopped."""
@@ -65,6 +69,14 @@ def start(session: Session) -> None:
             f"--cni={session.get_flag('cni')} is not simulated; {provisioning.NETWORK_NOTE}"
         )
     session.print(f"* minikube {MINIKUBE_VERSION}, simulated by kubelab")
+    if session.is_on("dry-run") or session.is_on("download-only"):
+        validate_cluster_name(name)
+        provisioning.check_node_count(session.get_number("nodes", 1, 1, 5000))
+        _parse_resources(session)
+        session.print(
+            f"* {'dry-run validation' if session.is_on('dry-run') else 'Download'} complete!"
+        )
+        return
     local = workstation.find_cluster("minikube", name)
     if local is None:
         local = _create_cluster(session, validate_cluster_name(name))
@@ -176,7 +188,7 @@ def show_status(session: Session) -> None:
     ]
     if any("Stopped" in row.values() for row in rows):
         session.status = EXIT_STOPPED
-    if session.get_flag("output") == "json":
+    if session.get_choice("output", "text", "json") == "json":
         session.print_json(rows if len(rows) > 1 else rows[0])
         return
     for row in rows:
@@ -330,14 +342,14 @@ def list_services(session: Session) -> None:
         urls = [f"http://{entry.address}" for entry in entries]
         rows.append({"Namespace": namespace, "Name": name, "URLs": urls})
         note_browser_urls(session, *urls)
-    if session.get_flag("output") == "json":
+    if session.get_choice("output", "table", "json") == "json":
         session.print_json(rows)
     else:
         cells = ((r["Namespace"], r["Name"], " ".join(r["URLs"]) or "No node port") for r in rows)
         session.print_table([("NAMESPACE", "NAME", "URL"), *cells])
 
 
-@TOOL.command("tunnel", "cleanup|c bind-address=")
+@TOOL.command("tunnel", "cleanup|c", ignored="bind-address=")
 def open_tunnel(session: Session) -> None:
     """Make LoadBalancer Services listen on their own ports on 127.0.0.1."""
     local = require_running(session)
@@ -347,7 +359,7 @@ def open_tunnel(session: Session) -> None:
     session.note("the tunnel stays open in the background, so it needs no terminal of its own.")
 
 
-@TOOL.command("dashboard", "url port=")
+@TOOL.command("dashboard", "url", ignored="port=")
 def open_dashboard(session: Session) -> None:
     """Open kubelab's overview of the cluster, which replaces the Kubernetes Dashboard."""
     url = session.workstation.open_dashboard(require_running(session))
@@ -477,7 +489,7 @@ def list_profiles(session: Session) -> None:
     """List the profiles."""
     clusters, active = session.workstation.list_clusters("minikube"), get_profile_name(session)
     states = [(local, "OK" if local.is_running else "Stopped") for local in clusters]
-    if session.get_flag("output") == "json":
+    if session.get_choice("output", "table", "json") == "json":
         valid = [{"Name": one.name, "Status": s, "Active": one.name == active} for one, s in states]
         session.print_json({"invalid": [], "valid": valid})
         return
@@ -507,6 +519,15 @@ def set_config(session: Session) -> None:
     """Set a default for `minikube start`, such as cpus or memory."""
     name, value = session.require_args(2, 2, "NAME VALUE")
     session.workstation.minikube_config[name] = value
+    if name not in (
+        "cpus",
+        "memory",
+        "container-runtime",
+        "kubernetes-version",
+        "profile",
+        "driver",
+    ):
+        session.note(f"the setting {name} is not simulated and has no effect.")
     session.log("! These changes will take effect upon a minikube delete and then a minikube start")
 
 

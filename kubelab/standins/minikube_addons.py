@@ -69,7 +69,7 @@ def _is_usable(local: LocalCluster, namespace: str) -> bool:
     return not get(local.find_object("Namespace", namespace), "metadata", "deletionTimestamp")
 
 
-@TOOL.command("addons enable", "force refresh images= registries=")
+@TOOL.command("addons enable", "force refresh", ignored="images= registries=")
 def enable(session: Session) -> None:
     """Enable an add-on, such as ingress or metrics-server."""
     (addon,) = session.require_args(1, 1, "ADDON")
@@ -96,7 +96,7 @@ def list_addons(session: Session) -> None:
     local = find_profile(session)
     profile, enabled = (local.name, local.addons) if local else ("minikube", [])
     states = {addon: "enabled" if addon in enabled else "disabled" for addon in ADDONS}
-    if session.get_flag("output") == "json":
+    if session.get_choice("output", "list", "json") == "json":
         session.print_json({a: {"Profile": profile, "Status": s} for a, s in states.items()})
     else:
         rows = [(addon, profile, state) for addon, state in states.items()]

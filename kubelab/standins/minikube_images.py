@@ -50,7 +50,7 @@ def build(session: Session) -> None:
 def list_images(session: Session) -> None:
     """List the images on the nodes."""
     present = sorted(_get_node_commands(session).list_images(), key=lambda image: image.name)
-    form = session.get_flag("format", "short")
+    form = session.get_choice("format", "short", "table", "json")
     if form == "table":
         rows = [
             (*i.name.rpartition(":")[::2], images.get_digest(i)[:13], images.format_size(i))

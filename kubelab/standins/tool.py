@@ -1,7 +1,6 @@
 """The command line handling that the stand-ins share: subcommands, flags, help and output.
 
-Flags are declared in a string such as `"nodes|n= url"`. A trailing `=` marks a flag that takes a
-value, and `|` separates its names.
+Flags are declared in a string such as `"nodes|n= url"`, as described in `runtime/shell/options.py`.
 
 Upstream: the flag syntax of github.com/spf13/cobra, which all four real programs use.
 """
@@ -11,6 +10,7 @@ from __future__ import annotations
 import json
 import re
 from collections.abc import Callable, Iterable, Mapping, Sequence
+from dataclasses import replace
 from typing import TYPE_CHECKING, Any, NamedTuple
 
 from kubelab.api import manifests
@@ -20,6 +20,7 @@ from kubelab.kubectl.errors import CommandError as TemplateError
 from kubelab.kubectl.errors import KubectlError
 from kubelab.kubectl.printers import go_template
 from kubelab.kubectl.printers.tabwriter import align_columns
+from kubelab.runtime.shell import options
 from kubelab.standins.invocation import CommandError, Handoff, Invocation, NotSimulated, Result
 
 if TYPE_CHECKING:
@@ -54,6 +55,13 @@ class Session:
     def get_number(self, name: str, default: int, minimum: int, maximum: int) -> int:
         """Return the value of an integer flag."""
         return parse_number(self.get_flag(name, str(default)), f"--{name}", minimum, maximum)
+
+    def get_choice(self, name: str, *choices: str) -> str:
+        """Return the value of a flag, which defaults to the first choice, and refuse any other."""
+        value = self.get_flag(name, choices[0])
+        if value not in choices:
+            raise NotSimulated(f"--{name}={value}", f"Use one of {', '.join(choices)}.")
+        return value
 
     def is_on(self, name: str) -> bool:
         return self.get_flag(name, "false").lower() not in ("false", "0")
@@ -174,35 +182,11 @@ def parse_number(text: object, what: str, minimum: int, maximum: int) -> int:
 Handler = Callable[[Session], None]
 
 
-class Flag(NamedTuple):
-    name: str
-    takes_value: bool
-
-
 class Command(NamedTuple):
-    """A subcommand.
-
-    Attributes:
-        flags_end_after: The number of arguments after which the remaining words are passed on
-            unparsed, or None if flags can appear anywhere.
-        ignores_unknown_flags: Whether an unknown flag causes a note rather than an error.
-    """
+    """A subcommand."""
 
     handler: Handler
-    flags: dict[str, Flag]
-    flags_end_after: int | None = None
-    ignores_unknown_flags: bool = False
-
-
-def parse_flag_definitions(text: str) -> dict[str, Flag]:
-    """Return the declared flags by each of their spellings, such as `--nodes` and `-n`."""
-    flags = {}
-    for definition in text.split():
-        names = definition.rstrip("=").split("|")
-        for name in names:
-            spelling = f"-{name}" if len(name) == 1 else f"--{name}"
-            flags[spelling] = Flag(names[0], definition.endswith("="))
-    return flags
+    syntax: options.Syntax
 
 
 class Tool:
@@ -210,7 +194,7 @@ class Tool:
 
     def __init__(self, name: str, global_flags: str = "") -> None:
         self.name = name
-        self.global_flags = parse_flag_definitions(f"help {global_flags}")
+        self.syntax = options.Syntax(global_flags, harmless="help|h", style="pflag")
         self.commands: dict[str, Command] = {}
         # What to do instead of the subcommands that are not simulated.
         self.advice: dict[str, str] = {}
@@ -220,18 +204,16 @@ class Tool:
         names: str,
         flags: str = "",
         *,
-        flags_end_after: int | None = None,
-        ignores_unknown_flags: bool = False,
+        flags_end_after: int = 0,
+        ignored: str = "",
     ) -> Callable[[Handler], Handler]:
         """Register a subcommand under comma-separated names. Its docstring is its help text."""
 
         def register(handler: Handler) -> Handler:
-            known = {"-h": Flag("help", False), **self.global_flags}
-            known |= parse_flag_definitions(flags)
-            for name in names.split(", "):
-                self.commands[name] = Command(
-                    handler, known, flags_end_after, ignores_unknown_flags
-                )
+            syntax = replace(
+                self.syntax.extend(flags), stops_after=flags_end_after, ignored=ignored
+            )
+            self.commands |= dict.fromkeys(names.split(", "), Command(handler, syntax))
             return handler
 
         return register
@@ -244,6 +226,10 @@ class Tool:
         except CommandError as error:
             session.log(str(error))
             session.status = error.status
+        except options.UnknownOption as error:
+            advice = f"Run `{session.name} --help` to see which flags are."
+            session.log(str(NotSimulated(f"the flag {error.option} of `{session.name}`", advice)))
+            session.status = 1
         except OSError as error:
             place = f"{error.filename}: " if error.filename else ""
             session.log(f"error: {place}{error.strerror or error}")
@@ -255,48 +241,29 @@ class Tool:
         return Result(session.status, *output, session.handoff)
 
     def _dispatch(self, session: Session, words: list[str]) -> None:
-        if words == ["--version"] or (words == ["-v"] and "-v" not in self.global_flags):
+        if words == ["--version"] or (words == ["-v"] and "v" not in self.syntax.declarations):
             words = ["version"]
         elif words[:1] == ["help"]:
             words = [*words[1:], "--help"]
-        name, rest = self._find_command(words)
+        name, rest = self.syntax.find_subcommand(words, self.commands)
         command = self.commands.get(name)
         if command is None:
             self._handle_unknown_command(session, name, rest)
             return
         session.name = f"{self.name} {name}"
-        _parse_arguments(session, command, rest)
+        parsed = command.syntax.parse(rest)
+        session.args, session.flags = parsed.operands, parsed.values
+        command.syntax.report_ignored(parsed, self.name, session.log)
         if session.is_on("help"):
-            flags = dict.fromkeys(flag for flag in command.flags if flag.startswith("--"))
+            flags = [flag for flag in command.syntax.list_accepted() if len(flag) > 2]
             session.print(_summarize(command), "", f"Flags that kubelab accepts: {' '.join(flags)}")
         else:
             command.handler(session)
 
-    def _find_command(self, words: list[str]) -> tuple[str, list[str]]:
-        """Split a command line into the longest subcommand or group name and the other words."""
-        name, skipped, index = "", [], 0
-        while index < len(words):
-            word = words[index]
-            flag = self.global_flags.get(word.partition("=")[0])
-            longer = f"{name} {word}".strip()
-            if flag is not None and name not in self.commands:
-                count = 2 if flag.takes_value and "=" not in word else 1
-                skipped += words[index : index + count]
-                index += count
-            elif any(f"{known} ".startswith(f"{longer} ") for known in self.commands):
-                name, index = longer, index + 1
-            else:
-                break
-        return name, skipped + words[index:]
-
     def _handle_unknown_command(self, session: Session, group: str, words: list[str]) -> None:
         """Print the help of a group, or report that the subcommand is not simulated."""
-        index = 0
-        while index < len(words) and words[index].startswith("-"):
-            flag = self.global_flags.get(words[index])
-            index += 2 if flag is not None and flag.takes_value else 1
-        if index < len(words):
-            name = f"{group} {words[index]}".strip()
+        if operands := replace(self.syntax, stops_after=1).parse(words).operands:
+            name = f"{group} {operands[0]}".strip()
             advice = self.advice.get(name, f"Run `{self.name} --help` to see what is.")
             raise NotSimulated(f"`{self.name} {name}`", advice)
         session.print(
@@ -315,42 +282,3 @@ class Tool:
 
 def _summarize(command: Command) -> str:
     return (command.handler.__doc__ or "").partition("\n")[0]
-
-
-def _parse_arguments(session: Session, command: Command, words: list[str]) -> None:
-    """Sort the words of a command line into the session's flags and positional arguments."""
-    pending = list(reversed(words))
-    while pending:
-        word = pending.pop()
-        is_flag = word.startswith("-") and word != "-"
-        limit = command.flags_end_after
-        if word == "--":
-            session.args += reversed(pending)
-            return
-        if not is_flag:
-            session.args.append(word)
-            if limit is not None and len(session.args) >= limit:
-                session.args += reversed(pending)
-                return
-            continue
-        spelling, equals, value = word.partition("=")
-        if not word.startswith("--") and len(spelling) > 2:
-            # Either a short flag with its value (`-p80:80`) or several short flags (`-it`).
-            spelling, remainder = word[:2], word[2:]
-            if spelling in command.flags and command.flags[spelling].takes_value:
-                equals, value = "=", remainder
-            elif spelling in command.flags:
-                pending.append(f"-{remainder}")
-                equals = ""
-        flag = command.flags.get(spelling)
-        if flag is None:
-            if not command.ignores_unknown_flags:
-                advice = f"Run `{session.name} --help` to see which flags are."
-                raise NotSimulated(f"the flag {spelling} of `{session.name}`", advice)
-            session.note(f"{spelling} is not simulated and has no effect.")
-            continue
-        if not equals:
-            if flag.takes_value and not pending:
-                raise CommandError(f"error: flag needs an argument: {spelling}")
-            value = pending.pop() if flag.takes_value else "true"
-        session.flags.setdefault(flag.name, []).append(value)

@@ -43,13 +43,12 @@ UNAVAILABLE = {
         f"{REAL_SHELL} if you need it."
     ),
     "kubeadm crictl etcdctl systemctl journalctl": "Run it on a node, after `ssh NODE`.",
-    " ".join([*nodecommands.COMMANDS, "nslookup dig hey ab stress stress-ng"]): (
+    " ".join([*nodecommands.COMMANDS, "nslookup dig host hey ab stress stress-ng"]): (
         "Run it in a pod with `kubectl exec`, or on a node after `ssh NODE`."
     ),
 }
 ADVICE = {name: advice for names, advice in UNAVAILABLE.items() for name in names.split()}
 WATCH = Syntax("n|interval= t|no-title x|exec", "c|color d differences=? p|precise", stops_after=1)
-SUDO = Syntax(harmless="u|user= g|group= E preserve-env=? H i|login s|shell n k v", stops_after=1)
 
 
 def report_unavailable(name: str, script: Script, args: list[str]) -> int:
@@ -143,7 +142,7 @@ def open_url(script: Script, args: list[str]) -> int:
 
 def sudo(script: Script, args: list[str]) -> int:
     """Run `sudo COMMAND`. The learner may already do everything."""
-    words = SUDO.parse(args).operands
+    words = node_commands.SUDO.parse(args).operands
     return commands.splice_command(script, ["env", *words]) if words else 0
 
 

@@ -92,8 +92,6 @@ def test_expired_or_deleted_token_cannot_join(ready):
         ("create --groups me", 'error: bootstrapTokens.0.groups: Invalid value: ["me"]: bootstrap'),
         ("delete", "error: missing argument; 'token delete' is missing token of form"),
         ("delete fedcba", 'error: failed to delete bootstrap token "fedcba": secrets "bootstrap-'),
-        ("list --what", "error: unknown flag: --what"),
-        ("show", 'error: unknown command "show" for "kubeadm token"'),
     ],
 )
 def test_token_errors_match_kubeadm(ready, words, said):

@@ -77,7 +77,7 @@ def test_every_command_has_help_and_survives_bad_arguments(laptop, tool):
         assert laptop.run(f"{tool.name} {name} --help").stdout.splitlines()[0].endswith(".")
         if name in ("start", "create cluster", "cluster create") and tool is not docker.TOOL:
             continue
-        flags = [(flag, "{{") for flag in command.flags]
+        flags = [(flag, "{{") for flag in command.syntax.list_accepted()]
         for words in [(), ("",), ("A:b/", "-"), ("x", "y", "z"), *flags]:
             argv = (tool.name, *name.split(), *words)
             result = standins.run(laptop.workstation, standins.Invocation(argv, laptop))

@@ -75,6 +75,7 @@ def test_kind_follows_its_configuration(laptop):
         (f"{HEADER}nodes: [{{role: boss}}]", "not a valid node role"),
         (f"{HEADER}nodes: [{{role: worker}}]", "at least one control-plane"),
         (f"{HEADER}nodes: [{{}}, {{}}]", "not simulated"),
+        (f"{HEADER}nodes: [{{extraPortMapping: []}}]", "not found in type v1alpha4.Node"),
         (f"{HEADER}nodes: [{{labels: {{a b: c}}}}]", "invalid node label"),
         (f"{HEADER}nodes: [{{extraPortMappings: [{{containerPort: 70000}}]}}]", "from 1 to 65535"),
         (f"{HEADER}name: ../x", "not a valid cluster name"),

@@ -107,3 +107,10 @@ def test_a_sheet_that_assumes_minikube_uses_the_existing_cluster_but_cannot_dele
     laptop.run("minikube stop", status=85)
     laptop.run("minikube delete --all")
     assert laptop.cluster is c
+
+
+def test_a_dry_run_or_a_misspelled_flag_creates_no_cluster(laptop):
+    result = laptop.run("minikube start --dry-run --feature-gates A=true")
+    assert "--feature-gates is not simulated" in result.stderr
+    assert "the flag --node of" in laptop.run("minikube start --node 2", status=1).stderr
+    assert not laptop.workstation.clusters

@@ -53,7 +53,7 @@ PHASES = {
 
 def check_expiration(run: ProgramRun, args: list[str]) -> int:
     """kubeadm certs check-expiration"""
-    options = common.parse_flags(args, "output= cert-dir=")
+    options = common.parse_flags(args, "")
     output = common.format_reading_config_message("check-expiration")
     try:
         common.fetch_cluster_configuration(common.connect_as_admin(run, options))
@@ -65,19 +65,19 @@ def check_expiration(run: ProgramRun, args: list[str]) -> int:
 
 def renew(run: ProgramRun, args: list[str]) -> int:
     """kubeadm certs renew NAME"""
-    options = common.parse_flags(args, "cert-dir=")
-    if not options.words:
+    options = common.parse_flags(args, "")
+    if not options.operands:
         raise build_exit_error("subcommand is required")
-    return _renew_certificates(run, describe_control_plane_node(run), options.words[0])
+    return _renew_certificates(run, describe_control_plane_node(run), options.operands[0])
 
 
 def init_phase(run: ProgramRun, args: list[str]) -> int:
     """kubeadm init phase control-plane NAME, kubeadm init phase etcd local"""
-    options = common.parse_flags(args, "cert-dir= kubernetes-version= apiserver-advertise-address=")
+    options = common.parse_flags(args, "")
     machine = describe_control_plane_node(run)
-    if options.words[:1] == ["control-plane"] and len(options.words) == 2:
-        return _write_manifests(run.script, machine, options.words[1])
-    if options.words[:2] == ["etcd", "local"]:
+    if options.operands[:1] == ["control-plane"] and len(options.operands) == 2:
+        return _write_manifests(run.script, machine, options.operands[1])
+    if options.operands[:2] == ["etcd", "local"]:
         return _write_manifests(run.script, machine, "etcd")
     raise build_exit_error("the only simulated init phases are control-plane NAME and etcd local")
 

@@ -7,7 +7,6 @@ from __future__ import annotations
 
 import json
 from collections.abc import Callable
-from functools import partial
 from typing import Any
 
 from kubelab.api import yamltext
@@ -38,11 +37,11 @@ COMMANDS: dict[str, Callable[[ProgramRun, list[str]], int]] = {
 
 def version(run: ProgramRun, args: list[str]) -> int:
     """kubeadm version [-o short|json|yaml]"""
-    options = common.parse_flags(args, "output=")
+    options = common.parse_flags(args, "output|o=")
     release = get_installed_version(run)
     major, minor = release.removeprefix("v").split(".")[:2]
     info = {"gitVersion": release, "major": major, "minor": minor, "platform": "linux/amd64"}
-    form = options.get_string("output")
+    form = options.get("output")
     if form == "short":
         run.script.write(f"{release}\n")
     elif form == "json":
@@ -69,10 +68,8 @@ def get_installed_version(run: ProgramRun) -> str:
 
 def list_images(run: ProgramRun, args: list[str]) -> int:
     """kubeadm config images list"""
-    options = common.parse_flags(args, "kubernetes-version= image-repository= cri-socket=")
-    version_ = (
-        f"v{options.get_string('kubernetes-version', get_installed_version(run)).lstrip('v')}"
-    )
+    options = common.parse_flags(args, "kubernetes-version=")
+    version_ = f"v{options.get('kubernetes-version', get_installed_version(run)).lstrip('v')}"
     etcd_image, *programs = manifests.list_images(version_)
     for image in (*programs, DNS_IMAGE, PAUSE_IMAGE, etcd_image):
         run.script.write(f"{image}\n")
@@ -88,29 +85,8 @@ COMMANDS |= {
 
 def kubeadm(script: Any, args: list[str]) -> Any:
     """Run `kubeadm COMMAND …`."""
-    words = [word for word in args if not word.startswith("-")]
-    names = (" ".join(words[:size]) for size in range(len(words), 0, -1))
-    name = next((name for name in names if name in COMMANDS), "")
-    if not name:
-        return run_program(script, partial(_fail_unknown_command, words))
-    rest = list(args)
-    for word in name.split():
-        rest.remove(word)
+    name, rest = common.KUBEADM.require_subcommand(args, COMMANDS)
     if {"-h", "--help"} & {*rest}:
         script.write(f"Usage:\n  {COMMANDS[name].__doc__}\n")
         return 0
     return run_program(script, lambda run: COMMANDS[name](run, rest))
-
-
-def _fail_unknown_command(words: list[str], run: ProgramRun) -> int:
-    group = next((name for name in COMMANDS if words and name.startswith(f"{words[0]} ")), "")
-    if not words:
-        raise build_exit_error(
-            f"a command is required; supported commands: {', '.join(sorted(COMMANDS))}"
-        )
-    if group and len(words) == 1:
-        inner = sorted(name for name in COMMANDS if name.startswith(f"{words[0]} "))
-        raise build_exit_error(f"subcommand is required; supported commands: {', '.join(inner)}")
-    raise build_exit_error(
-        f'unknown command "{words[-1]}" for "kubeadm{"".join(f" {w}" for w in words[:-1])}"'
-    )

@@ -16,14 +16,15 @@ from kubelab.kubeadm.manifests import KUBERNETES_DIR
 from kubelab.kubectl import flags as durations
 from kubelab.nodetools import api_client
 from kubelab.nodetools.requests import ProgramExit, ProgramRun
+from kubelab.runtime.shell.options import Options, Syntax
 from kubelab.sim.kernel import SECOND, to_datetime
 
 ADMIN = f"{KUBERNETES_DIR}/admin.conf"
 STACK_TRACE_HINT = "To see the stack trace of this error execute with --v=5 or higher"
-SHORT_FLAGS = {"f": "force", "y": "yes", "v": "v", "o": "output", "h": "help"}
-# Flags that every command accepts. Those that take a value end with `=`.
-GLOBAL_FLAGS = "kubeconfig= dry-run help rootfs= v= vmodule= config= ignore-preflight-errors= "
+GLOBAL_FLAGS = "kubeconfig= ignore-preflight-errors="
+KUBEADM = Syntax(GLOBAL_FLAGS, harmless="v= vmodule= cri-socket=", style="pflag")
 CONFIG_MAPS = "/api/v1/namespaces/kube-system/configmaps"
+Flags = Options
 
 
 def build_exit_error(text: str, status: int = 1) -> ProgramExit:
@@ -31,42 +32,9 @@ def build_exit_error(text: str, status: int = 1) -> ProgramExit:
     return ProgramExit(f"error: {text}\n{STACK_TRACE_HINT}", status)
 
 
-class Flags(dict[str, list[str]]):
-    """The values of each flag, with the positional arguments in `words`."""
-
-    words: list[str]
-
-    def get_string(self, name: str, default: str = "") -> str:
-        """Return the last value of a flag."""
-        return self[name][-1] if name in self else default
-
-    def get_list(self, name: str) -> list[str]:
-        """Return all values of a flag, splitting them at commas."""
-        return [part for value in self.get(name, ()) for part in value.split(",") if part]
-
-
-def parse_flags(args: Sequence[str], known: str) -> Flags:
-    """Parse a command line. Raises ProgramExit for an unknown flag or a missing value."""
-    names = {name.rstrip("="): name.endswith("=") for name in (GLOBAL_FLAGS + known).split()}
-    result, rest = Flags(), list(args)
-    result.words = []
-    while rest:
-        word = rest.pop(0)
-        if not word.startswith("-") or word == "-":
-            result.words.append(word)
-            continue
-        name, equals, value = word.lstrip("-").partition("=")
-        if not word.startswith("--"):
-            name, value = SHORT_FLAGS.get(name[:1], name), value or name[1:]
-            equals = equals or value
-        if name not in names:
-            raise build_exit_error(f"unknown flag: --{name}")
-        if names[name] and not equals:
-            if not rest:
-                raise build_exit_error(f"flag needs an argument: --{name}")
-            value = rest.pop(0)
-        result.setdefault(name, []).append(value)
-    return result
+def parse_flags(args: Sequence[str], known: str, harmless: str = "") -> Flags:
+    """Parse the flags of a command, along with those that every command has."""
+    return KUBEADM.extend(known, harmless).parse(args)
 
 
 def parse_duration(text: str, flag: str) -> float:
@@ -84,7 +52,7 @@ def format_warning(run: ProgramRun, where: str, text: str) -> str:
 
 def connect_as_admin(run: ProgramRun, given: Flags, path: str = "") -> api_client.Server:
     """Connect to the API server with the admin kubeconfig. Raises ProgramExit."""
-    path = given.get_string("kubeconfig", path or ADMIN)
+    path = given.get("kubeconfig", path or ADMIN)
     machine = api_client.NodeEnvironment(run.script)
     if not run.call_once(lambda: machine.read_text(path) is not None):
         raise build_exit_error(

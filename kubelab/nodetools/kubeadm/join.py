@@ -23,15 +23,17 @@ from kubelab.kubeadm.manifests import KUBERNETES_DIR, PKI
 from kubelab.kubeadm.objects import RUNTIME
 from kubelab.nodetools import api_client
 from kubelab.nodetools.kubeadm import common
-from kubelab.nodetools.kubeadm.common import Flags, build_exit_error
+from kubelab.nodetools.kubeadm.common import build_exit_error
 from kubelab.nodetools.kubeadm.tokens import compute_ca_cert_hash
 from kubelab.nodetools.requests import ProgramExit, ProgramRun
+from kubelab.runtime.shell.options import Options
 
 FLAGS = (
-    "apiserver-advertise-address= apiserver-bind-port= certificate-key= control-plane cri-socket= "
-    "discovery-file= discovery-token= discovery-token-ca-cert-hash= node-name= patches= "
-    "discovery-token-unsafe-skip-ca-verification skip-phases= tls-bootstrap-token= token="
+    "control-plane discovery-token= discovery-token-ca-cert-hash= node-name= token= "
+    "discovery-token-unsafe-skip-ca-verification tls-bootstrap-token="
 )
+# These matter only on a control plane node, which cannot join.
+CONTROL_PLANE_FLAGS = "apiserver-advertise-address= apiserver-bind-port= certificate-key="
 CLUSTER_INFO_PATH = "/api/v1/namespaces/kube-public/configmaps/cluster-info"
 # Timeouts for discovery, the kubelet's health check and the TLS bootstrap.
 DISCOVERY_SECONDS, KUBELET_SECONDS, TLS_BOOTSTRAP_SECONDS = 300.0, 240.0, 300.0
@@ -77,10 +79,10 @@ Please ensure that:
 
 def join(run: ProgramRun, args: list[str]) -> int:
     """kubeadm join ENDPOINT --token TOKEN --discovery-token-ca-cert-hash HASH"""
-    options = common.parse_flags(args, FLAGS)
+    options = common.parse_flags(args, FLAGS, CONTROL_PLANE_FLAGS)
     endpoint, discovery_token, bootstrap_token = _parse_join_arguments(options)
     node = run.script.process.runtime.node
-    if options.get_string("node-name", node) != node:
+    if options.get("node-name", node) != node:
         raise build_exit_error(
             f"a simulated node cannot be renamed; omit the flag or use --node-name={node}"
         )
@@ -103,13 +105,13 @@ def join(run: ProgramRun, args: list[str]) -> int:
     return 0
 
 
-def _parse_join_arguments(options: Flags) -> tuple[str, str, str]:
+def _parse_join_arguments(options: Options) -> tuple[str, str, str]:
     """Return the endpoint, the discovery token and the TLS bootstrap token. Raises ProgramExit."""
-    if not options.words:
+    if not options.operands:
         raise build_exit_error('discovery: Invalid value: "": bootstrapToken or file must be set')
-    both = options.get_string("token")
-    discovery_token = options.get_string("discovery-token", both)
-    bootstrap_token = options.get_string("tls-bootstrap-token", both)
+    both = options.get("token")
+    discovery_token = options.get("discovery-token", both)
+    bootstrap_token = options.get("tls-bootstrap-token", both)
     errors = []
     if not options.get_list("discovery-token-ca-cert-hash") and (
         "discovery-token-unsafe-skip-ca-verification" not in options
@@ -124,7 +126,7 @@ def _parse_join_arguments(options: Flags) -> tuple[str, str, str]:
             errors.append(f"{prefix}: the bootstrap token is invalid")
     if errors:
         raise build_exit_error(errors[0] if len(errors) == 1 else f"[{', '.join(errors)}]")
-    return options.words[0].removeprefix("https://"), discovery_token, bootstrap_token
+    return options.operands[0].removeprefix("https://"), discovery_token, bootstrap_token
 
 
 def _run_preflight_checks(run: ProgramRun) -> list[tuple[str, str]]:
@@ -161,7 +163,7 @@ def _make_client(run: ProgramRun, url: str, authority: str, token: str = "") -> 
 
 
 def _discover_cluster(
-    run: ProgramRun, endpoint: str, token: str, options: Flags
+    run: ProgramRun, endpoint: str, token: str, options: Options
 ) -> tuple[Any, str]:
     """Fetch and verify `cluster-info`, and return its data and the CA certificate. Raises
     ProgramExit.

@@ -34,7 +34,7 @@ For information on how to perform this cleanup manually, please see:
 
 def reset(run: ProgramRun, args: list[str]) -> int:
     """kubeadm reset [-f]"""
-    options = common.parse_flags(args, "cert-dir= cleanup-tmp-dir cri-socket= force skip-phases=")
+    options = common.parse_flags(args, "force|f", harmless="cleanup-tmp-dir")
     script = run.script
     if "force" not in options:
         answer = run.call_once(lambda: script.take_all() or "")

@@ -19,8 +19,9 @@ from kubelab.kubeadm.objects import BOOTSTRAP_GROUP
 from kubelab.kubectl.printers import tabwriter
 from kubelab.nodetools import api_client
 from kubelab.nodetools.kubeadm import common
-from kubelab.nodetools.kubeadm.common import Flags, build_exit_error
+from kubelab.nodetools.kubeadm.common import build_exit_error
 from kubelab.nodetools.requests import ProgramRun
+from kubelab.runtime.shell.options import Options
 from kubelab.sim.kernel import SECOND, format_timestamp, parse_timestamp
 
 SECRETS = "/api/v1/namespaces/kube-system/secrets"
@@ -45,12 +46,12 @@ def generate_token(run: ProgramRun) -> str:
 def create(run: ProgramRun, args: list[str]) -> int:
     """kubeadm token create [TOKEN]"""
     options = common.parse_flags(
-        args, "certificate-key= description= groups= print-join-command ttl= usages="
+        args, "certificate-key= description= dry-run groups= print-join-command ttl= usages="
     )
-    token = options.words[0] if options.words else generate_token(run)
+    token = options.operands[0] if options.operands else generate_token(run)
     if not tokens.TOKEN_PATTERN.fullmatch(token):
         raise build_exit_error(f'the bootstrap token "{token}" was not of the form "{TOKEN}"')
-    ttl = common.parse_duration(options.get_string("ttl", DEFAULT_TTL), "ttl")
+    ttl = common.parse_duration(options.get("ttl", DEFAULT_TTL), "ttl")
     usages, groups = (
         options.get_list("usages") or [*USAGES],
         options.get_list("groups") or [BOOTSTRAP_GROUP],
@@ -60,7 +61,7 @@ def create(run: ProgramRun, args: list[str]) -> int:
     data = {
         "token-id": token_id,
         "token-secret": word,
-        "description": options.get_string("description"),
+        "description": options.get("description"),
         "expiration": format_timestamp(run.now + round(ttl * SECOND)) if ttl else "",
         **{f"usage-bootstrap-{usage}": "true" for usage in usages},
         "auth-extra-groups": ",".join(groups),
@@ -82,7 +83,7 @@ def create(run: ProgramRun, args: list[str]) -> int:
         raise build_exit_error(f'a token with id "{token_id}" already exists')
     if not response.ok:
         raise build_exit_error(response.message)
-    key, output = options.get_string("certificate-key"), token
+    key, output = options.get("certificate-key"), token
     if "print-join-command" in options:
         more = f" --control-plane --certificate-key {key}" if key else " "
         output = f"{join_command(server, token)}{more}"
@@ -145,11 +146,11 @@ def _build_token_row(secret: Obj, now_ns: int) -> tuple[str, ...]:
 
 def list_tokens(run: ProgramRun, args: list[str]) -> int:
     """kubeadm token list"""
-    options = common.parse_flags(args, "output=")
+    options = common.parse_flags(args, "output|o=")
     server, now = common.connect_as_admin(run, options), run.now
     secrets = common.request_or_fail(server, "GET", f"{SECRETS}?fieldSelector=type%3D{tokens.TYPE}")
     rows = [_build_token_row(secret, now) for secret in secrets["items"]]
-    form = options.get_string("output", "text")
+    form = options.get_choice("output", ("text", "json"))
     if form == "json":
         run.script.write("".join(f"{json.dumps(_row_to_json(row), indent=4)}\n" for row in rows))
     elif rows:
@@ -177,13 +178,13 @@ def _row_to_json(row: tuple[str, ...]) -> dict[str, Any]:
 
 def delete(run: ProgramRun, args: list[str]) -> int:
     """kubeadm token delete TOKEN…"""
-    options: Flags = common.parse_flags(args, "")
-    if not options.words:
+    options: Options = common.parse_flags(args, "")
+    if not options.operands:
         raise build_exit_error(
             f'missing argument; \'token delete\' is missing token of form "{TOKEN}" or "{ID}"'
         )
     server = common.connect_as_admin(run, options)
-    for word in options.words:
+    for word in options.operands:
         token_id = word.partition(".")[0]
         if not re.fullmatch(r"[a-z0-9]{6}", word) and not tokens.TOKEN_PATTERN.fullmatch(word):
             raise build_exit_error(f'given token didn\'t match pattern "{TOKEN}" or "{ID}"')

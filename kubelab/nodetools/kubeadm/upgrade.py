@@ -46,21 +46,21 @@ connection
 def apply(run: ProgramRun, args: list[str]) -> int:
     """kubeadm upgrade apply VERSION"""
     options, script = common.parse_flags(args, FLAGS), run.script
-    if not options.words:
+    if not options.operands:
         raise build_exit_error(
             "missing one or more required arguments. Required arguments: [version]"
         )
     server, machine = create_client(run, options), certs.describe_control_plane_node(run)
     config = common.fetch_cluster_configuration(server)
     current = parse_release(str(config["kubernetesVersion"])) or get_installed_release(run)
-    wanted = parse_release(options.words[0])
+    wanted = parse_release(options.operands[0])
     output = common.format_reading_config_message("upgrade")
     output += (
         "[upgrade/preflight] Running preflight checks\n[upgrade] Running cluster health checks\n"
     )
     try:
         if wanted is None:
-            raise build_exit_error(f'couldn\'t parse Kubernetes version "{options.words[0]}"')
+            raise build_exit_error(f'couldn\'t parse Kubernetes version "{options.operands[0]}"')
         if "yes" not in options and "force" not in options:
             _confirm_upgrade(run)
         output += (
@@ -189,7 +189,7 @@ def upgrade_node(run: ProgramRun, args: list[str]) -> int:
     is_control_plane = run.call_once(
         lambda: script.files.is_file(f"{KUBERNETES_DIR}/manifests/kube-apiserver.yaml")
     )
-    path = options.get_string(
+    path = options.get(
         "kubeconfig", common.ADMIN if is_control_plane else packages.KUBELET_KUBECONFIG
     )
     server = common.connect_as_admin(run, options, path)

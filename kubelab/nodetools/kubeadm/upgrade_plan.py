@@ -15,14 +15,13 @@ from kubelab.kubectl.printers import tabwriter
 from kubelab.network.resolvconf import DNS_IMAGE
 from kubelab.nodetools import api_client
 from kubelab.nodetools.kubeadm import certs, common
-from kubelab.nodetools.kubeadm.common import Flags, build_exit_error
+from kubelab.nodetools.kubeadm.common import build_exit_error
 from kubelab.nodetools.kubeadm.versions import Release, get_latest_patch_release, parse_release
 from kubelab.nodetools.kubeadm.versions import get_installed_release as own_release
 from kubelab.nodetools.requests import ProgramExit, ProgramRun
+from kubelab.runtime.shell.options import Options
 
-FLAGS = "allow-experimental-upgrades allow-release-candidate-upgrades certificate-renewal= "
-FLAGS += "etcd-upgrade= force output= patches= print-config show-diff skip-phases= yes"
-FLAGS += " allow-missing-template-keys context-lines= "
+FLAGS = "allow-experimental-upgrades allow-release-candidate-upgrades force|f yes|y"
 # The components in upgrade order, each with its certificates.
 PROGRAMS = {
     "kube-apiserver": (
@@ -67,9 +66,11 @@ def plan(run: ProgramRun, args: list[str]) -> int:
         parse_release(str(common.fetch_cluster_configuration(server)["kubernetesVersion"])) or own
     )
     wanted = (
-        parse_release(options.words[0]) if options.words else get_latest_patch_release(own.minor)
+        parse_release(options.operands[0])
+        if options.operands
+        else get_latest_patch_release(own.minor)
     )
-    series = wanted if options.words else get_latest_patch_release(current.minor)
+    series = wanted if options.operands else get_latest_patch_release(current.minor)
     output += "[upgrade] Running cluster health checks\n[upgrade] Fetching available versions to "
     output += f"upgrade to\n[upgrade/versions] Cluster version: {str(current)[1:]}\n"
     output += f"[upgrade/versions] kubeadm version: {own}\n"
@@ -97,13 +98,13 @@ def plan(run: ProgramRun, args: list[str]) -> int:
     return 0
 
 
-def create_client(run: ProgramRun, given: Flags) -> api_client.Server:
+def create_client(run: ProgramRun, given: Options) -> api_client.Server:
     """Connect to the API server. Raises ProgramExit."""
     try:
         return common.connect_as_admin(run, given)
     except ProgramExit as end:
         why = str(end).removeprefix("error: ").partition("\n")[0]
-        path = given.get_string("kubeconfig", common.ADMIN)
+        path = given.get("kubeconfig", common.ADMIN)
         raise build_exit_error(
             f'couldn\'t create a Kubernetes client from file "{path}": {why}'
         ) from None
@@ -154,9 +155,9 @@ def diff(run: ProgramRun, args: list[str]) -> int:
     options = common.parse_flags(args, FLAGS)
     server, machine = create_client(run, options), certs.describe_control_plane_node(run)
     config = common.fetch_cluster_configuration(server)
-    wanted = parse_release((options.words or [str(config["kubernetesVersion"])])[0])
+    wanted = parse_release((options.operands or [str(config["kubernetesVersion"])])[0])
     if wanted is None:
-        raise build_exit_error(f'couldn\'t parse Kubernetes version "{options.words[0]}"')
+        raise build_exit_error(f'couldn\'t parse Kubernetes version "{options.operands[0]}"')
     upgraded = manifests.create_manifests(machine._replace(version=str(wanted)))
     run.script.write(common.format_reading_config_message("upgrade/diff"))
     for program in PROGRAMS:

@@ -61,6 +61,7 @@ class SandboxConfig(NamedTuple):
     handler: str = ""
     # Kernel parameters that apply only to this pod.
     sysctls: tuple[tuple[str, str], ...] = ()
+    labels: Obj = EMPTY
 
 
 class Sandbox(NamedTuple):

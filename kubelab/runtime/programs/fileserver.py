@@ -13,10 +13,12 @@ from kubelab.network.payloads import HttpRequest, HttpResponse
 from kubelab.runtime.filesystem.disk import normalize_path
 from kubelab.runtime.process import Process, Program, Refuse
 from kubelab.runtime.programs.webserver import MIME_TYPES
-from kubelab.runtime.shell.options import parse_arguments
+from kubelab.runtime.shell.options import Syntax
 from kubelab.sim.kernel import to_datetime
 
 HTML = (("Content-Type", "text/html"),)
+PYTHON = Syntax("b|bind= d|directory=", harmless="p|protocol=", max_operands=1)
+HTTPD = Syntax("p= h=", harmless="f", ignored="v c= u=")
 
 
 class FileServer(Program):
@@ -24,28 +26,27 @@ class FileServer(Program):
 
     steady = True
 
-    def __init__(self, port: str, directory: str, host: str, *, is_python: bool) -> None:
-        self.port, self.directory, self.host, self.is_python = port, directory, host, is_python
+    def __init__(self, args: tuple[str, ...], *, is_python: bool) -> None:
+        self.args, self.is_python = args, is_python
+        self.port = self.directory = self.host = ""
 
-    @classmethod
-    def from_python(cls, args: tuple[str, ...]) -> FileServer:
-        """Create the server for `python -m http.server [-b HOST] [-d DIRECTORY] [PORT]`."""
-        arguments = parse_arguments(list(args), ("-b", "--bind", "-d", "--directory"))
-        return cls(
-            (arguments.operands or ("8000",))[0],
-            arguments.get("-d", "--directory", default="."),
-            arguments.get("-b", "--bind", default="0.0.0.0"),
-            is_python=True,
-        )
-
-    @classmethod
-    def from_busybox(cls, args: tuple[str, ...]) -> FileServer:
-        """Create the server for `httpd -f [-p [HOST:]PORT] [-h DIRECTORY]`."""
-        arguments = parse_arguments(list(args), ("-p", "-h", "-c", "-u"))
-        host, _, port = arguments.get("-p", default="80").rpartition(":")
-        return cls(port, arguments.get("-h", default="."), host, is_python=False)
+    def _read_options(self, process: Process) -> None:
+        if self.is_python:
+            options = PYTHON.parse(self.args)
+            self.host, self.port = options.get("b", "0.0.0.0"), "".join(options.operands) or "8000"
+        else:
+            options = HTTPD.parse(self.args)
+            HTTPD.report_ignored(options, "httpd", process.log)
+            self.host, _, self.port = options.get("p", "80").rpartition(":")
+        self.directory = options.get("d" if self.is_python else "h", ".")
 
     def start(self, process: Process) -> None:
+        try:
+            self._read_options(process)
+        except ValueError as problem:
+            process.log(f"kubelab: {'http.server' if self.is_python else 'httpd'}: {problem}")
+            process.exit(2)
+            return
         if not self.port.isdecimal() or len(self.port) > 5 or not 0 < int(self.port) < 65536:
             process.log(f"error: invalid port: {self.port!r}")
             process.exit(2)

@@ -3,8 +3,8 @@
 A directive is a list of words that ends with a semicolon or with a block of nested directives.
 `include` is replaced by the contents of the named files.
 
-Upstream: ngx_conf_file.c and ngx_http_core_module.c in nginx. Most directives are parsed but have
-no effect.
+Upstream: ngx_conf_file.c and ngx_http_core_module.c in nginx. `nginx_directives.py` lists the
+directives that are simulated.
 """
 
 from __future__ import annotations
@@ -20,7 +20,9 @@ from kubelab.api.regexp.backtracking import BoundedPattern, match_or_give_up
 if TYPE_CHECKING:
     from kubelab.runtime.filesystem.files import FileSystem
 
-_TOKEN = re.compile(r"""#[^\n]*|'(?:\\.|[^'])*'|"(?:\\.|[^"])*"|[{};]|(?:\\.|[^\s{};'"#])+|\n""")
+_TOKEN = re.compile(
+    r"""#[^\n]*|'(?:\\.|[^'])*'|"(?:\\.|[^"])*"|[{};]|(?:\\.|\$\{\w+\}|[^\s{};])+|\n"""
+)
 
 
 class BadConfiguration(ValueError):
@@ -33,6 +35,8 @@ class Directive(NamedTuple):
     name: str
     words: tuple[str, ...]
     body: tuple[Directive, ...] = ()
+    # The file and the line.
+    place: str = ""
 
 
 def read(files: FileSystem, path: str) -> Iterator[Directive]:
@@ -93,8 +97,9 @@ class ConfigParser:
                 self._fail('unexpected "}"')
             elif token in (";", "{"):
                 if words:
+                    place = f"{self.path}:{self.line}"
                     body = self.blocks(inner=True) if token == "{" else ()
-                    directives.append(Directive(words[0], tuple(words[1:]), body))
+                    directives.append(Directive(words[0], tuple(words[1:]), body, place))
                 else:
                     self._fail(f'unexpected "{token}"')
                 words = []
@@ -115,6 +120,12 @@ def _unquote(token: str) -> str:
     if token[0] not in "'\"":
         return token
     return token[1:-1].replace("\\n", "\n").replace(f"\\{token[0]}", token[0])
+
+
+def list_files(body: Sequence[Directive]) -> list[str]:
+    """Return the paths of the files that the directives come from."""
+    groups = ((block.place.rpartition(":")[0], *list_files(block.body)) for block in body)
+    return list(dict.fromkeys(path for group in groups for path in group))
 
 
 def find_directive(body: Sequence[Directive], name: str) -> tuple[str, ...]:

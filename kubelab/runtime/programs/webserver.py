@@ -2,20 +2,21 @@
 
 They serve the files under `/usr/share/nginx/html` and `/usr/local/apache2/htdocs`, so a volume
 mounted there replaces the welcome page. nginx reads `/etc/nginx/nginx.conf` and its includes at
-startup and on `nginx -s reload`. It supports ports, roots, locations, `return` and `proxy_pass`.
+startup and on `nginx -s reload`. It logs a notice for each directive that is not simulated.
 The hostnames in `proxy_pass` must resolve at startup, and the server must be able to write its
 temporary files and its PID file.
 
-Upstream: the official nginx and httpd images. Not simulated: all other directives, TLS, conditions
-and rewrites.
+Upstream: the official nginx and httpd images. Not simulated: TLS, conditions and rewrites.
 """
 
 from __future__ import annotations
 
 import re
 from contextlib import suppress
+from ipaddress import ip_address, ip_network
 from typing import Any, NamedTuple
 
+from kubelab.network.addresses import is_address
 from kubelab.network.payloads import Exchange, HttpRequest, HttpResponse, Resolution
 from kubelab.runtime.filesystem import base_images
 from kubelab.runtime.filesystem.base_images import CONFIGURATION, DOCUMENT_ROOTS
@@ -24,6 +25,7 @@ from kubelab.runtime.process import Forward, Process, Server
 from kubelab.runtime.programs import nginx_config
 from kubelab.runtime.programs.generic import find_configured_ports
 from kubelab.runtime.programs.nginx_config import BadConfiguration, Directive, find_directive
+from kubelab.runtime.programs.nginx_directives import check_directives
 from kubelab.sim.kernel import to_datetime
 
 SOFTWARE = {"nginx": "nginx/1.29.1", "httpd": "Apache/2.4.65 (Unix)"}
@@ -51,6 +53,10 @@ MIME_TYPES = {
 }
 
 
+# The directives of a location, of its server and of the `http` block.
+Scopes = tuple[tuple[Directive, ...], ...]
+
+
 class ServerBlock(NamedTuple):
     """A `server` block of the configuration."""
 
@@ -59,24 +65,34 @@ class ServerBlock(NamedTuple):
     body: tuple[Directive, ...]
 
 
+def get_software(name: str, process: Process) -> str:
+    """Return the server's name and version, which follows the tag of its image."""
+    version = process.env.get(f"{name.upper()}_VERSION", "")
+    match = re.match(r"\d+\.\d+(\.\d+)?", version if process.custom else process.image.tag)
+    if match is None or f"/{match[0]}." in SOFTWARE[name]:
+        return SOFTWARE[name]
+    return re.sub(r"[\d.]+", match[0] if match[1] else f"{match[0]}.0", SOFTWARE[name])
+
+
 class WebServer(Server):
     """The program for both images."""
 
     steady = True
 
     def __init__(self, name: str) -> None:
-        self.name = name
+        self.name, self.software = name, SOFTWARE[name]
         self.sites: tuple[ServerBlock, ...] = (ServerBlock((80,), (), ()),)
         # The server of each `upstream` block, by name.
         self.upstreams: dict[str, str] = {}
         # The hostnames that must still be resolved before the server can start.
         self.unknown: list[str] = []
-        # The directives that say where nginx writes its temporary files and its PID file.
+        # The directives at the top level and in the `http` block, such as the paths that it writes.
         self.paths: tuple[Directive, ...] = ()
 
     # Startup.
 
     def start(self, process: Process) -> None:
+        self.software = get_software(self.name, process)
         if self.name == "nginx" and not self.load_config(process):
             process.exit(1)
             return
@@ -155,6 +171,8 @@ class WebServer(Server):
         """Load nginx's configuration. If it is invalid, log the error and return False."""
         try:
             read = tuple(nginx_config.read(process.files, CONFIGURATION))
+            for notice in list(check_directives(process.files, read)):
+                process.log(notice)
         except BadConfiguration as problem:
             process.log(f"nginx: [emerg] {problem}")
             return False
@@ -234,26 +252,43 @@ class WebServer(Server):
             "server_port": str(port),
             "request_method": request.method,
         }
-        return_args = find_directive(body, "return") or find_directive(site.body, "return")
+        scopes = (body, site.body, self.paths)
+        answer = self._run_handler(process, request, prefix, scopes, values)
+        for directive in _inherit(scopes, "add_header"):
+            name, text, *always = directive.words
+            if isinstance(answer, Forward):
+                process.log(f"kubelab: add_header {name} has no effect on a proxied response")
+            elif always or answer.status < 400:
+                header = (name, _substitute_variables(text, values))
+                answer = answer._replace(headers=(*answer.headers, header))
+        return answer
+
+    def _run_handler(
+        self,
+        process: Process,
+        request: HttpRequest,
+        prefix: str,
+        scopes: Scopes,
+        values: dict[str, str],
+    ) -> HttpResponse | Forward:
+        """Apply `return` and the access rules, and then proxy the request or serve a file."""
+        body, path = scopes[0], values["uri"]
+        return_args = find_directive(_inherit(scopes, "return"), "return")
         if return_args:
             return self._handle_return(
                 [_substitute_variables(word, values) for word in return_args]
             )
+        if _is_denied(scopes, process.peer[0]):
+            return self.problem(403)
         target = find_directive(body, "proxy_pass")
         if target:
             return self._handle_proxy_pass(
                 _substitute_variables(target[0], values), prefix, request
             )
         alias = find_directive(body, "alias")
-        root = (
-            find_directive(body, "root")
-            or find_directive(site.body, "root")
-            or (DOCUMENT_ROOTS[self.name],)
-        )[0]
+        root = (find_directive(_inherit(scopes, "root"), "root") or (DOCUMENT_ROOTS[self.name],))[0]
         place = alias[0] + (path[len(prefix) :] if prefix else "") if alias else root + path
-        index = (
-            find_directive(body, "index") or find_directive(site.body, "index") or ("index.html",)
-        )
+        index = find_directive(_inherit(scopes, "index"), "index") or ("index.html",)
         return self._serve_file(process, place, path, index)
 
     def _handle_return(self, words: list[str]) -> HttpResponse:
@@ -295,7 +330,7 @@ class WebServer(Server):
         title = f"{code} {REASON_PHRASES.get(code, 'Unknown')}"
         body = (
             f"<html>\n<head><title>{title}</title></head>\n<body>\n<center><h1>{title}</h1>"
-            f"</center>\n<hr><center>{SOFTWARE[self.name]}</center>\n</body>\n</html>\n"
+            f"</center>\n<hr><center>{self.software}</center>\n</body>\n</html>\n"
         )
         return HttpResponse(code, body)
 
@@ -303,7 +338,7 @@ class WebServer(Server):
         """Add the standard headers to a response."""
         timestamp = to_datetime(process.now).strftime("%a, %d %b %Y %H:%M:%S GMT")
         headers = {
-            "Server": SOFTWARE[self.name],
+            "Server": self.software,
             "Date": timestamp,
             "Content-Type": "text/html",
             "Content-Length": str(len(answer.body.encode("utf-8", "surrogateescape"))),
@@ -320,6 +355,24 @@ class WebServer(Server):
         line = f'{process.peer[0]} - - [{timestamp}] "{request.method} {request.path} HTTP/1.1" '
         line += f"{answer.status} {len(answer.body)}"
         return f'{line} "-" "{agent}" "-"' if self.name == "nginx" else line
+
+
+def _inherit(scopes: Scopes, *names: str) -> list[Directive]:
+    """Return the directives with these names from the innermost block that has any."""
+    levels = ([directive for directive in body if directive.name in names] for body in scopes)
+    return next(filter(None, levels), [])
+
+
+def _is_denied(scopes: Scopes, client: str) -> bool:
+    """Check whether the first `allow` or `deny` that matches a client's address denies it."""
+    for rule in _inherit(scopes, "allow", "deny"):
+        source = rule.words[0]
+        is_comparable = source != "unix:" and is_address(client)
+        if source == "all" or (
+            is_comparable and ip_address(client) in ip_network(source, strict=False)
+        ):
+            return rule.name == "deny"
+    return False
 
 
 def _try_to_create(process: Process, path: str, *, is_directory: bool) -> str:

@@ -11,16 +11,38 @@ import re
 from functools import partial
 from typing import Any, NoReturn
 
+from kubelab.runtime.programs import fileserver
 from kubelab.runtime.pyapp.library import servers
 from kubelab.runtime.pyapp.library.system import OUTPUT
 from kubelab.runtime.pyapp.tasks import ExitOutcome, NotSimulated, get_current_run
+from kubelab.runtime.shell.options import Options, Syntax
 
 _APP = re.compile(r"([\w./-]+)(?::(\w+)(\(\))?)?")
-# Options that take no value. All others do.
-_SWITCHES = (
-    "--debug --no-debug --reload --no-reload --debugger --no-debugger --with-threads "
-    "--without-threads --preload --capture-output --call -R"
-)
+# An app runs as one process whose files do not change, so workers and reloading make no difference.
+_OPTIONS = {
+    "python": Syntax("m c", harmless="u B O E s S I q b W= X=", stops_after=1),
+    "flask": Syntax(
+        "app|A= host|h= port|p= debug",
+        harmless="no-debug reload no-reload debugger no-debugger with-threads without-threads "
+        "extra-files= exclude-patterns=",
+        ignored="env-file|e= cert= key=",
+    ),
+    "gunicorn": Syntax(
+        "bind|b= config|c= chdir= access-logfile=",
+        harmless="workers|w= threads= worker-class|k= worker-connections= worker-tmp-dir= preload "
+        "reload capture-output R|enable-stdio-inheritance keep-alive= backlog= name|n= "
+        "max-requests= max-requests-jitter= error-logfile|log-file= forwarded-allow-ips=",
+        ignored="timeout|t= graceful-timeout= log-level= log-config= logger-class= env|e= user|u= "
+        "group|g= pid|p= access-logformat= pythonpath= certfile= keyfile= limit-request-line= "
+        "limit-request-field_size= statsd-host=",
+    ),
+    "waitress-serve": Syntax(
+        "host= port= listen= call",
+        harmless="threads= backlog= connection-limit=",
+        ignored="url-scheme= url-prefix= channel-timeout=",
+    ),
+    "http.server": fileserver.PYTHON,
+}
 
 
 def launch(argv: tuple[str, ...]) -> None:
@@ -33,23 +55,21 @@ def launch(argv: tuple[str, ...]) -> None:
     if name.startswith("python"):
         _launch_python(args)
     elif name in _COMMANDS:
-        _COMMANDS[name](*_parse(args))
+        _COMMANDS[name](_parse(name, args))
     else:
         raise NotSimulated(f"{name} is not simulated; use Flask or http.server")
 
 
-def _parse(args: list[str]) -> tuple[dict[str, str], list[str]]:
-    """Split arguments into options and operands."""
-    options, operands, words = {}, [], iter(args)
-    for word in words:
-        name, has_value, value = word.partition("=")
-        if not word.startswith("-"):
-            operands.append(word)
-        elif not word.startswith("--") and len(name) > 2:
-            options[word[:2]] = word[2:]
-        else:
-            options[name] = value if has_value or name in _SWITCHES.split() else next(words, "")
-    return options, operands
+def _parse(name: str, args: list[str]) -> Options:
+    """Parse a launcher's command line, and log the options that have no effect."""
+    if name == "gunicorn":
+        args = get_current_run().interpreter.env.get("GUNICORN_CMD_ARGS", "").split() + args
+    try:
+        options = _OPTIONS[name].parse(args)
+    except ValueError as problem:
+        raise NotSimulated(f"{name}: {problem}") from None
+    _OPTIONS[name].report_ignored(options, name, lambda line: OUTPUT.write(f"{line}\n"))
+    return options
 
 
 def _exit_with_error(code: int, message: str) -> NoReturn:
@@ -58,14 +78,14 @@ def _exit_with_error(code: int, message: str) -> NoReturn:
 
 def _launch_python(args: list[str]) -> None:
     interpreter = get_current_run().interpreter
-    while args and args[0].startswith("-") and args[0] not in ("-m", "-c"):
-        del args[: 2 if args[0] in ("-W", "-X") else 1]
+    options = _parse("python", args)
+    args = options.operands
     if not args:
         return
-    if args[0] == "-c":
+    if "c" in options:
         raise NotSimulated("`python -c` is not supported; copy a script into the image instead")
-    if args[0] == "-m":
-        _python_module("".join(args[1:2]), args[2:])
+    if "m" in options:
+        _python_module(args[0], args[1:])
         return
     path = interpreter.resolve_path(args[0])
     if interpreter.read_code(path) is None:
@@ -79,7 +99,7 @@ def _launch_python(args: list[str]) -> None:
 def _python_module(name: str, args: list[str]) -> None:
     interpreter = get_current_run().interpreter
     if name in _COMMANDS:
-        _COMMANDS[name](*_parse(args))
+        _COMMANDS[name](_parse(name, args))
         return
     path = interpreter.find(f"{name}.__main__") or interpreter.find(name)
     if path is None or path.endswith(("/", "/__init__.py")):
@@ -122,49 +142,46 @@ def _is_flask(value: object) -> bool:
     return hasattr(type(value), "wsgi_app")
 
 
-def _launch_flask(options: dict[str, str], operands: list[str]) -> None:
+def _launch_flask(options: Options) -> None:
     interpreter = get_current_run().interpreter
     env = interpreter.env
-    if operands != ["run"]:
+    if options.operands != ["run"]:
         raise NotSimulated("`flask run` is the only flask command that is simulated")
     interpreter.import_simulated("flask")
     from kubelab.runtime.pyapp.library import flask_app
 
     env["FLASK_RUN_FROM_CLI"] = "true"
-    if "--debug" in options:
+    if "debug" in options:
         env["FLASK_DEBUG"] = "1"
-    target = options.get("--app") or options.get("-A") or env.get("FLASK_APP")
+    target = options.get("app") or env.get("FLASK_APP")
     target = target or next((name for name in ("wsgi", "app") if interpreter.find(name)), None)
     if target is None:
         _exit_with_error(
             2, "Error: Could not locate a Flask application. Use the 'flask --app' option."
         )
     app = _load_app(target, ("app", "application", "create_app", "make_app"))
-    host = options.get("--host") or options.get("-h") or env.get("FLASK_RUN_HOST") or "127.0.0.1"
-    port = options.get("--port") or options.get("-p") or env.get("FLASK_RUN_PORT") or 5000
+    host = options.get("host") or env.get("FLASK_RUN_HOST") or "127.0.0.1"
+    port = options.get("port") or env.get("FLASK_RUN_PORT") or 5000
     flask_app.run_development_server(app, host, int(port))
 
 
-def _launch_gunicorn(options: dict[str, str], operands: list[str]) -> None:
+def _launch_gunicorn(options: Options) -> None:
     interpreter = get_current_run().interpreter
-    options = _parse(interpreter.env.get("GUNICORN_CMD_ARGS", "").split())[0] | options
-    path = interpreter.resolve_path(
-        options.get("-c") or options.get("--config") or "gunicorn.conf.py"
-    )
+    path = interpreter.resolve_path(options.get("config") or "gunicorn.conf.py")
     has_settings = interpreter.read_code(path) is not None
     settings = vars(interpreter.execute_module("__config__", path)) if has_settings else {}
-    if directory := options.get("--chdir") or settings.get("chdir"):
+    if directory := options.get("chdir") or settings.get("chdir"):
         interpreter.path[0] = interpreter.settings["directory"] = interpreter.resolve_path(
             directory
         )
     port = interpreter.env.get("PORT")
-    bind = options.get("-b") or options.get("--bind") or settings.get("bind")
+    bind = options.get("bind") or settings.get("bind")
     bind = bind or (f"0.0.0.0:{port}" if port else "127.0.0.1:8000")
     bind = bind if isinstance(bind, str) else bind[0]
     host, _, port = (bind if ":" in bind else f"{bind}:8000").rpartition(":")
     if not port.isdecimal():
         _exit_with_error(1, f"Error: {port!r} is not a valid port number.")
-    target = operands[0] if operands else settings.get("wsgi_app")
+    target = options.operands[0] if options.operands else settings.get("wsgi_app")
     if not target:
         _exit_with_error(1, "Error: No application module specified.")
     OUTPUT.write(f"[1] [INFO] Starting gunicorn\n[1] [INFO] Listening at: http://{bind} (1)\n")
@@ -175,22 +192,22 @@ def _launch_gunicorn(options: dict[str, str], operands: list[str]) -> None:
             3, f"{interpreter.format_exception(error)}[1] [ERROR] Reason: Worker failed to boot."
         )
     get_current_run().drains = True
-    has_log = options.get("--access-logfile", settings.get("accesslog")) == "-"
+    has_log = options.get("access-logfile", settings.get("accesslog", "")) == "-"
     access_log = (lambda line: OUTPUT.write(f"{line}\n")) if has_log else None
     servers.serve_wsgi(app, host.strip("[]"), int(port), "", access_log)
 
 
-def _launch_waitress(options: dict[str, str], operands: list[str]) -> None:
-    app = _load_app("".join(operands[:1]) + ("()" if "--call" in options else ""), ("app",))
-    default = f"{options.get('--host', '0.0.0.0')}:{options.get('--port', 8080)}"
-    host, _, port = options.get("--listen", default).rpartition(":")
+def _launch_waitress(options: Options) -> None:
+    app = _load_app("".join(options.operands[:1]) + ("()" if "call" in options else ""), ("app",))
+    default = f"{options.get('host', '0.0.0.0')}:{options.get('port', '8080')}"
+    host, _, port = options.get("listen", default).rpartition(":")
     servers.serve_wsgi(app, host, int(port), "", None)
 
 
-def _http_server(options: dict[str, str], operands: list[str]) -> None:
-    host = options.get("-b") or options.get("--bind") or "0.0.0.0"
-    port = int(operands[0]) if operands else 8000
-    directory = options.get("-d") or options.get("--directory")
+def _http_server(options: Options) -> None:
+    host = options.get("b") or "0.0.0.0"
+    port = int(options.operands[0]) if options.operands else 8000
+    directory = options.get("d") or None
     OUTPUT.write(f"Serving HTTP on {host} port {port} (http://{host}:{port}/) ...\n")
     handler = partial(servers.SimpleHTTPRequestHandler, directory=directory)
     servers.HTTPServer((host, port), handler).serve_forever()

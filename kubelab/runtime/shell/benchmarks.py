@@ -17,6 +17,7 @@ from urllib.parse import urlsplit
 
 from kubelab.api import durations
 from kubelab.runtime.shell.control import WAIT
+from kubelab.runtime.shell.options import NotSimulated, Syntax
 from kubelab.runtime.work import (
     MAX_CONNECTIONS,
     MAX_RPS,
@@ -32,15 +33,13 @@ if TYPE_CHECKING:
 
 MAX_REQUESTS = 10_000_000
 MAX_SECONDS = 86_400
-# For each tool, the options that take a value and those that do not.
-HEY_OPTIONS = (
-    ("n", "c", "q", "z", "t", "m", "H", "host", "d", "D", "T", "A", "a", "cpus"),
-    ("disable-keepalive", "disable-compression", "disable-redirects", "h2"),
+HEY = Syntax(
+    "n= c= q= z= t= m= H= host= disable-keepalive",
+    harmless="cpus= disable-compression disable-redirects",
+    ignored="d= D= T= A= a= h2",
+    style="go",
 )
-AB_OPTIONS = (
-    ("n", "c", "t", "s", "m", "H", "T", "A", "C", "p"),
-    ("k", "r", "q", "l", "d", "S", "i"),
-)
+AB = Syntax("n= c= t= s= m= H= p= k i", harmless="r q l d S", ignored="T= A= C=")
 HEY_USAGE = (
     "Usage: hey [-n requests] [-c workers] [-q rate] [-z duration] [-t timeout] [-m method] "
     "[-H header] [-host host] [-disable-keepalive] <url>"
@@ -69,27 +68,13 @@ NOT_SIMULATED = "kubelab does not simulate load on this server"
 class BenchmarkOptions:
     """The options and the URL of a command line. Raises ValueError for invalid ones."""
 
-    def __init__(self, args: list[str], valued: tuple[str, ...], flags: tuple[str, ...]) -> None:
-        self.values: dict[str, str] = {}
-        self.headers: list[tuple[str, str]] = []
-        urls, words = [], iter(args)
-        for word in words:
-            name, equals, value = word.lstrip("-").partition("=")
-            if not word.startswith("-"):
-                urls.append(word)
-                continue
-            if name not in (*valued, *flags) and re.fullmatch(r"[nctsq][0-9]+", name):
-                name, equals, value = name[0], "=", name[1:]
-            if name not in (*valued, *flags):
-                raise ValueError(f"the option {word} is unknown or not simulated by kubelab")
-            if name in valued and not equals and not (value := next(words, "")):
-                raise ValueError(f"the option {word} needs a value")
-            self.values[name] = value
-            if name in ("H", "host"):
-                header, _, text = (
-                    f"Host:{value}".partition(":") if name == "host" else value.partition(":")
-                )
-                self.headers.append((header.strip(), text.strip()))
+    def __init__(self, script: Script, tool: str, syntax: Syntax, args: list[str]) -> None:
+        options = syntax.parse(args)
+        syntax.report_ignored(options, tool, script.error)
+        self.values, urls = {name: options.get(name) for name in options.values}, options.operands
+        lines = options.get_all("H") + [f"Host:{host}" for host in options.get_all("host")]
+        pairs = (line.partition(":") for line in lines)
+        self.headers = [(name.strip(), text.strip()) for name, _, text in pairs]
         if len(urls) != 1:
             raise ValueError(f"expected one URL, got {len(urls)}")
         self.url = check_url(urls[0])
@@ -113,7 +98,9 @@ def _start(script: Script, benchmark: Benchmark) -> type[WAIT]:
 def hey(script: Script, args: list[str]) -> int | type[WAIT]:
     """Run `hey [OPTIONS] URL`."""
     try:
-        options = BenchmarkOptions(args, *HEY_OPTIONS)
+        options = BenchmarkOptions(
+            script, "hey", HEY, [re.sub(r"^(-[nctq])(?=[0-9]+$)", r"\1=", word) for word in args]
+        )
         workers = int(options.get_number("c", 50, 1, MAX_CONNECTIONS))
         requests = int(options.get_number("n", 200, 1, MAX_REQUESTS))
         seconds = durations.parse_go(options.values.get("z", "0")) / SECOND
@@ -134,6 +121,8 @@ def hey(script: Script, args: list[str]) -> int | type[WAIT]:
             method=options.values.get("m", "GET").upper(),
             headers=tuple(options.headers),
         )
+    except NotSimulated:
+        raise
     except ValueError as error:
         script.error(f"hey: {error}\n{HEY_USAGE}")
         return 1
@@ -143,7 +132,7 @@ def hey(script: Script, args: list[str]) -> int | type[WAIT]:
 def ab(script: Script, args: list[str]) -> int | type[WAIT]:
     """Run `ab [OPTIONS] URL`."""
     try:
-        options = BenchmarkOptions(args, *AB_OPTIONS)
+        options = BenchmarkOptions(script, "ab", AB, args)
         values = options.values
         seconds = options.get_number("t", 0, 0, MAX_SECONDS)
         requests = int(options.get_number("n", 50_000 if seconds else 1, 1, MAX_REQUESTS))
@@ -163,6 +152,8 @@ def ab(script: Script, args: list[str]) -> int | type[WAIT]:
             method=values.get("m", "POST" if "p" in values else "HEAD" if "i" in values else "GET"),
             headers=tuple(options.headers),
         )
+    except NotSimulated:
+        raise
     except ValueError as error:
         script.error(f"ab: {error}\n{AB_USAGE}")
         return 22
@@ -178,6 +169,11 @@ def print_report(script: Script, result: BenchmarkResult, tool: str, url: str, w
     if result.problem:
         script.error(f"{tool}: {result.problem}")
         return 1
+    if result.statuses:
+        script.error(
+            "kubelab: the pods log only a few sample requests, so their logs do not show how this "
+            "load was balanced"
+        )
     if tool == "hey":
         script.write("\n".join(_hey_report(result, url)) + "\n")
         return 0

@@ -12,10 +12,11 @@ import re
 from typing import TYPE_CHECKING, Any, cast
 
 from kubelab.runtime.filesystem import base_images
-from kubelab.runtime.programs import mounttest, nginx_config, python
+from kubelab.runtime.programs import mounttest, nginx_config, nginx_directives, python, webserver
 from kubelab.runtime.programs.agnhost import PORTS
 from kubelab.runtime.shell import availability, dbclients
 from kubelab.runtime.shell.control import AGAIN, WAIT
+from kubelab.runtime.shell.options import Syntax
 from kubelab.runtime.shell.textcommands import resolve_path
 from kubelab.runtime.shell.variablecommands import build_environment
 from kubelab.sim.kernel import SECOND
@@ -119,21 +120,27 @@ def _run_snippet(script: Script, snippet: python.SnippetProgram) -> int | type[A
 
 def nginx(script: Script, args: list[str]) -> int:
     """Run `nginx -s quit|stop|reload`, `nginx -t` or `nginx -v`."""
-    process, configuration = script.process, base_images.CONFIGURATION
-    if "-v" in args or "-V" in args:
-        script.error("nginx version: nginx/1.29.1")
+    options = Syntax("v|V t T q s= c=", harmless="g=", max_operands=0).parse(args)
+    process, configuration = script.process, options.get("c", base_images.CONFIGURATION)
+    if "v" in options:
+        script.error(f"nginx version: {webserver.get_software('nginx', process)}")
         return 0
     try:
-        list(nginx_config.read(script.files, configuration))
+        directives = list(nginx_config.read(script.files, configuration))
+        for notice in list(nginx_directives.check_directives(script.files, directives)):
+            script.error(notice)
     except nginx_config.BadConfiguration as problem:
         script.error(f"nginx: [emerg] {problem}")
         return 1
-    if "-s" not in args:
-        script.error(f"nginx: the configuration file {configuration} syntax is ok")
-        script.error(f"nginx: configuration file {configuration} test is successful")
+    if "s" not in options:
+        if "q" not in options:
+            script.error(f"nginx: the configuration file {configuration} syntax is ok")
+            script.error(f"nginx: configuration file {configuration} test is successful")
+        for path in nginx_config.list_files(directives) if "T" in options else ():
+            script.write(f"# configuration file {path}:\n{script.files.text(path)}\n")
         return 0
     signals = {"reload": "SIGHUP", "reopen": "SIGUSR1", "quit": "SIGQUIT", "stop": "SIGTERM"}
-    name = "".join(args[args.index("-s") + 1 :][:1])
+    name = options.get("s")
     if name not in signals:
         script.error(f'nginx: invalid option: "-s {name}"')
         return 1
@@ -147,11 +154,12 @@ def agnhost(script: Script, args: list[str]) -> Any:
     if result is not None:
         script.write(result[0])
         return result[1]
-    words = [word for word in args[1:] if not word.startswith("-")]
-    host, _, port = (words or [""])[0].rpartition(":")
-    if args[:1] != ["connect"] or not port.isdigit():
-        script.error(f'Error: unknown command "{(args or [""])[0]}" for "app"')
-        return 1
+    _, rest = Syntax().require_subcommand(args, ("connect",))
+    options = Syntax("protocol=", harmless="timeout=", style="pflag", max_operands=1).parse(rest)
+    options.get_choice("protocol", ("tcp",))
+    host, _, port = "".join(options.operands).rpartition(":")
+    if not port.isdecimal():
+        raise ValueError("usage: agnhost connect HOST:PORT")
     script.pending = ("connect", "agnhost", host)
     script.process.runtime.ask(script.process, script.key, "connect", host, int(port), "TCP", None)
     return WAIT
@@ -171,12 +179,9 @@ _PERL = re.compile(r"""print\s+(?:bpi\((\d+)\)|"([^"]*)"|'([^']*)')|exit\s*\(?(\
 
 def perl(script: Script, args: list[str]) -> int:
     """Run `perl -e 'print …'`, which can print strings and bignum's `bpi(N)`."""
-    flags = "".join(word for word in args if re.fullmatch(r"-\w+", word))
-    text = (
-        args[-1]
-        if args and "e" in flags
-        else script.files.text(resolve_path(script, args[-1])) or ""
-    )
+    flags = Syntax("e|E= l", harmless="w M=", stops_after=1).parse(args)
+    path = resolve_path(script, "".join(flags.operands[:1]))
+    text = "\n".join(flags.get_all("e")) or script.files.text(path) or ""
     if not _PERL.search(text):
         script.error("kubelab: this Perl program was not run; only print and exit are simulated")
     end = "\n" if "l" in flags else ""

@@ -19,7 +19,7 @@ from urllib.parse import unquote, urlsplit
 from kubelab.runtime.programs import databases, redis_protocol
 from kubelab.runtime.programs.databases import Login, LoginResult
 from kubelab.runtime.shell.control import AGAIN, READ
-from kubelab.runtime.shell.options import Arguments, parse_arguments
+from kubelab.runtime.shell.options import NotSimulated, Options, Syntax
 from kubelab.runtime.shell.variablecommands import build_environment
 
 if TYPE_CHECKING:
@@ -31,47 +31,36 @@ class ClientProgram(NamedTuple):
     """A client program, with its output on success and its output and exit code on failure."""
 
     port: int
-    host_option: str
-    port_option: str
     works: str
     fails: str
     code: int = 1
 
 
-_PG = ("-h", "-p")
 _PSQL = 'psql: error: connection to server at "{host}", port {port} failed: '
 _MYSQL = "ERROR 2003 (HY000): Can't connect to MySQL server on '{host}:{port}' (111)"
 CLIENTS = {
     "pg_isready": ClientProgram(
-        5432, *_PG, "{host}:{port} - accepting connections\n", "{host}:{port} - no response", 2
+        5432, "{host}:{port} - accepting connections\n", "{host}:{port} - no response", 2
     ),
-    "psql": ClientProgram(5432, *_PG, "", _PSQL + "{reason}", 2),
+    "psql": ClientProgram(5432, "", _PSQL + "{reason}", 2),
     "mysqladmin": ClientProgram(
-        3306, "-h", "-P", "mysqld is alive\n", "mysqladmin: connect to server at '{host}' failed"
+        3306, "mysqld is alive\n", "mysqladmin: connect to server at '{host}' failed"
     ),
-    "healthcheck.sh": ClientProgram(3306, "-h", "-P", "", "healthcheck connect failed"),
-    "mysql": ClientProgram(3306, "-h", "-P", "", _MYSQL),
-    "mongosh": ClientProgram(
-        27017, "--host", "--port", "", "MongoNetworkError: connect ECONNREFUSED {host}:{port}"
-    ),
+    "healthcheck.sh": ClientProgram(3306, "", "healthcheck connect failed"),
+    "mysql": ClientProgram(3306, "", _MYSQL),
+    "mongosh": ClientProgram(27017, "", "MongoNetworkError: connect ECONNREFUSED {host}:{port}"),
     "rabbitmq-diagnostics": ClientProgram(
         5672,
-        "-n",
-        "--port",
         "Ping succeeded\n",
         "Error: unable to perform an operation on node",
         69,
     ),
     "etcdctl": ClientProgram(
         2379,
-        "--host",
-        "--port",
         "{host}:{port} is healthy: successfully committed proposal: took = 1.8ms\n",
         "{host}:{port} is unhealthy",
     ),
-    "redis-cli": ClientProgram(
-        6379, "-h", "-p", "", "Could not connect to Redis at {host}:{port}: {reason}"
-    ),
+    "redis-cli": ClientProgram(6379, "", "Could not connect to Redis at {host}:{port}: {reason}"),
 }
 UNKNOWN_HOST = {
     "psql": (
@@ -86,16 +75,45 @@ ALIASES = {
     "mongo": "mongosh",
     "rabbitmqctl": "rabbitmq-diagnostics",
 }
-# The options that take a value, besides those for the host and the port.
-_POSTGRES_OPTIONS = "-U --username -d --dbname -c --command -f --file -t -v"
-_MYSQL_OPTIONS = "-u --user -D --database -e --execute"
+_POSTGRES = Syntax("host|h= port|p= user|U|username= database|d|dbname=")
+_MYSQL_LOGIN = Syntax(
+    "host|h= port|P= user|u= password|p=?",
+    harmless="protocol= S|socket= connect-timeout|connect_timeout= s|silent skip-ssl ssl-mode= "
+    "default-character-set= no-defaults",
+    ignored="defaults-file= defaults-extra-file= wait|w=?",
+)
 OPTIONS = {
-    "psql": _POSTGRES_OPTIONS.replace(" -t", ""),
-    "pg_isready": _POSTGRES_OPTIONS,
-    "mysql": _MYSQL_OPTIONS,
-    "mysqladmin": _MYSQL_OPTIONS,
-    "mongosh": "-u --username -p --password --eval --authenticationDatabase",
-    "redis-cli": "-a --pass -n -u --user",
+    "psql": _POSTGRES.extend(
+        "command|c= file|f= tuples-only|t W|password l|list A|no-align",
+        harmless="q|quiet w|no-password X|no-psqlrc v|set|variable= 1|single-transaction",
+    ),
+    "pg_isready": _POSTGRES.extend("quiet|q", harmless="t|timeout="),
+    "mysql": _MYSQL_LOGIN.extend(
+        "database|D= execute|e= skip-column-names|N", harmless="B|batch r|raw f|force"
+    ),
+    "mysqladmin": _MYSQL_LOGIN,
+    "healthcheck.sh": Syntax(harmless="connect innodb_initialized su-mysql su= no-defaults"),
+    "mongosh": Syntax(
+        "host= port= user|u|username= password|p= eval= file|f=",
+        harmless="quiet norc authenticationDatabase= disableImplicitSessions",
+    ),
+    "rabbitmq-diagnostics": Syntax("host|n|node= port=", harmless="q|quiet s|silent t|timeout="),
+    "etcdctl": Syntax(
+        "host|endpoints= port=",
+        harmless="cacert= cert= key= dial-timeout= command-timeout=",
+        style="pflag",
+    ),
+    "redis-cli": Syntax(
+        "host|h= port|p= password|a|pass= u= n= user= raw",
+        harmless="no-auth-warning c",
+        stops_after=1,
+    ),
+}
+# The commands of the administration tools that only check whether the server responds.
+HEALTH_CHECKS = {
+    "etcdctl": "endpoint health",
+    "mysqladmin": "ping|status|version",
+    "rabbitmq-diagnostics": r"ping|status|await_startup|is_running|node_health_check|check_.*",
 }
 # The prompts of the clients that run statements.
 PROMPTS = {
@@ -120,6 +138,8 @@ class Session:
     is_interactive: bool = False
     # Whether to print values without headings, as `psql -t` and `mysql -N` do.
     is_bare: bool = False
+    is_quiet: bool = False
+    is_unaligned: bool = False
     is_connected: bool = False
     has_prompted: bool = False
     databases: tuple[str, ...] = ()
@@ -128,24 +148,26 @@ class Session:
 def _start_session(script: Script, name: str, args: list[str]) -> Session:
     """Read a client's options, its URL and its environment variables. Raises ValueError."""
     client, env = CLIENTS[name], build_environment(script)
-    with_value = (client.host_option, client.port_option, "--host", "--port")
-    arguments = parse_arguments(
-        args,
-        (*with_value, *OPTIONS.get(name, "").split()),
-        attached=("-p",) if name.startswith("mysql") else (),
-        stops_at_operand=name == "redis-cli",
-    )
+    arguments = OPTIONS[name].parse(args)
+    command = " ".join(arguments.operands)
+    if name in HEALTH_CHECKS and not re.fullmatch(HEALTH_CHECKS[name], command):
+        advice = "Run it on the node." if name == "etcdctl" else "Only health checks are."
+        raise NotSimulated(f"the command '{command}'", advice)
+    OPTIONS[name].report_ignored(arguments, name, script.error)
+    if name == "redis-cli" and arguments.get("n", "0") != "0":
+        script.error("kubelab: this Redis has a single database, so -n was ignored")
     operands = [word for word in arguments.operands if "://" not in word]
     url = urlsplit(next((word for word in args if re.match(r"[\w+]+://", word)), ""))
-    host, _, port = arguments.get(client.host_option, "--host").partition(":")
+    host, _, port = arguments.get("host").partition(",")[0].rpartition("://")[2].partition(":")
     host = host or url.hostname or ""
-    port = arguments.get(client.port_option, "--port") or port or str(url.port or "")
+    port = arguments.get("port") or port or str(url.port or "")
     login = Login(unquote(url.username or ""), unquote(url.password or ""), url.path.strip("/"))
     login = _read_login(name, arguments, operands, login, env)
     if name in ("psql", "pg_isready"):
         host, port = host or env.get("PGHOST", ""), port or env.get("PGPORT", "")
-    statements = arguments.get_all("-c", "--command", "-e", "--execute", "--eval")
-    statements += [f"\\i {path}" for path in arguments.get_all("-f", "--file")]
+    statements = [text for key, text in arguments.sequence if key in ("command", "execute", "eval")]
+    statements += ["\\l"] * ("l" in arguments)
+    statements += [f"\\i {path}" for path in arguments.get_all("file")]
     if name == "redis-cli":
         statements = [shlex.join(operands)] if operands else []
     is_local = host in ("", "localhost") or host.startswith("/") or "@" in host
@@ -156,31 +178,32 @@ def _start_session(script: Script, name: str, args: list[str]) -> Session:
         login._replace(is_local=is_local),
         statements,
         is_local=is_local,
-        asks_password=not login.password
-        and arguments.has(*(("-p", "--password") if name == "mysql" else ("-W",))),
+        asks_password=not login.password and arguments.has("password" if name == "mysql" else "W"),
         is_interactive=not statements,
-        is_bare=arguments.has("-t", "--tuples-only", "-N", "--skip-column-names"),
+        is_bare=arguments.has("tuples-only", "skip-column-names", "raw"),
+        is_quiet="quiet" in arguments,
+        is_unaligned="A" in arguments,
     )
 
 
 def _read_login(
-    name: str, arguments: Arguments, operands: list[str], url: Login, env: dict[str, str]
+    name: str, arguments: Options, operands: list[str], url: Login, env: dict[str, str]
 ) -> Login:
     """Combine the credentials in a client's options, URL and environment."""
     first, second, *_ = (*operands, "", "")
     if name == "psql":
-        user = arguments.get("-U", "--username") or url.user or second or env.get("PGUSER", "root")
-        database = url.database or arguments.get("-d", "--dbname") or first
+        user = arguments.get("user") or url.user or second or env.get("PGUSER", "root")
+        database = url.database or arguments.get("database") or first
         database = "" if "://" in database else database
         password = url.password or env.get("PGPASSWORD", "")
         return Login(user, password, database or env.get("PGDATABASE", user))
     if name == "redis-cli":
-        password = arguments.get("-a", "--pass") or url.password or env.get("REDISCLI_AUTH", "")
+        password = arguments.get("password") or url.password or env.get("REDISCLI_AUTH", "")
         return Login(password=password)
-    user = arguments.get("-u", "--user", "--username") or url.user
-    password = arguments.get("-p", "--password") or url.password
+    user = arguments.get("user") or url.user
+    password = arguments.get("password") or url.password
     if name == "mysql":
-        database = arguments.get("-D", "--database") or first
+        database = arguments.get("database") or first
         return Login(user or "root", password or env.get("MYSQL_PWD", ""), database)
     return Login(user, password)
 
@@ -247,6 +270,8 @@ def on_response(script: Script, exchange: Exchange, session: Session) -> int | N
     """Print a server's response. Return the client's exit code, or None if it goes on."""
     client, name, result = CLIENTS[session.name], session.name, exchange.payload
     host = "/var/run/postgresql" if name == "pg_isready" and session.is_local else session.host
+    if name == "pg_isready" and session.is_quiet:
+        return client.code if exchange.error else 0
     if exchange.error and not exchange.address and name in UNKNOWN_HOST:
         script.error(UNKNOWN_HOST[name].format(host=host))
         return client.code
@@ -258,9 +283,9 @@ def on_response(script: Script, exchange: Exchange, session: Session) -> int | N
         script.write(client.works.format(host=host, port=session.port))
         return 0
     if name == "redis-cli":
-        reply = str(result)
+        reply, is_typed = str(result), script.terminal and not session.is_bare
         script.write(
-            f"{_format_for_terminal(reply) if script.terminal else databases.format_reply(reply)}\n"
+            f"{_format_for_terminal(reply) if is_typed else databases.format_reply(reply)}\n"
         )
     elif not isinstance(result, LoginResult):
         script.error("kubelab: this server is a stand-in, so the password was not checked")
@@ -310,6 +335,7 @@ def _print_column(script: Script, session: Session, heading: str, rows: tuple[st
         width = max(map(len, (heading, *rows)))
         lines = [f" {heading:^{width}} ", "-" * (width + 2)]
         lines += [f" {row.rjust(width) if row.isdecimal() else row}" for row in rows]
+        lines = [heading, *rows] if session.is_unaligned else lines
         lines += [f"({len(rows)} {'row' if len(rows) == 1 else 'rows'})", ""]
     else:
         lines = [heading, *rows]

@@ -1,4 +1,4 @@
-"""The DNS commands dig and nslookup.
+"""The DNS commands dig, host and nslookup.
 
 dig queries the name as given, or follows the search path with `+search`, and prints the response
 message. nslookup prints addresses. Both use the pod's name servers unless another server is
@@ -22,6 +22,7 @@ from kubelab.api.objects import Obj, freeze
 from kubelab.network.addresses import is_address
 from kubelab.network.payloads import DnsQueryStep, Resolution, ResourceRecord
 from kubelab.runtime.shell.control import WAIT
+from kubelab.runtime.shell.options import NotSimulated, Syntax
 
 if TYPE_CHECKING:
     from kubelab.runtime.shell.shell import Script
@@ -48,6 +49,23 @@ OLD_BUSYBOX_VERSIONS = re.compile(r"1\.([01]?\d|2[0-8])(\..*)?")
 SECTIONS = ("cmd", "comments", "question", "answer", "authority", "additional", "stats")
 # dig's default timeout, number of attempts and EDNS buffer size.
 DIG_OPTIONS = ("timeout:5", "attempts:3", "edns:1232")
+DIG = Syntax("x= t= q= p= c=", harmless="4 r")
+# The query options of dig that are implemented or that are its defaults.
+DIG_QUERY_OPTION = re.compile(
+    rf"\+((no)?({'|'.join(SECTIONS)}|all|short|search|tcp|vc|edns|cookie)|recurse"
+    r"|(time|timeout|tries|ndots)=[0-9]{1,3})"
+)
+NSLOOKUP = Syntax(
+    "type|query|querytype|q|ty=", ignored="timeout= retry= debug", style="go", max_operands=2
+)
+HOST = Syntax("t=", harmless="4", max_operands=2)
+HOST_PHRASES = {
+    "A": "has address",
+    "AAAA": "has IPv6 address",
+    "CNAME": "is an alias for",
+    "PTR": "domain name pointer",
+    "TXT": "descriptive text",
+}
 
 
 def _start_lookup(
@@ -77,13 +95,11 @@ def reverse_name(address: str) -> str:
 
 def nslookup(script: Script, args: list[str]) -> Any:
     """Run `nslookup [-type=TYPE] NAME [SERVER]`."""
-    words = [word for word in args if not word.startswith("-")]
+    options = NSLOOKUP.parse(args)
+    words, type_ = options.operands, options.get("type").upper()
     if not words:
-        return 1
-    type_ = ""
-    for word in args:
-        if word.startswith(("-type=", "-query=", "-querytype=", "-q=")):
-            type_ = word.partition("=")[2].upper()
+        raise NotSimulated("the interactive mode", "Use `nslookup NAME`.")
+    NSLOOKUP.report_ignored(options, "nslookup", script.error)
     name, server = words[0], words[1] if len(words) > 1 else ""
     if is_address(name):
         name, type_ = reverse_name(name), "PTR"
@@ -101,6 +117,34 @@ def nslookup(script: Script, args: list[str]) -> Any:
     name = f"{name}." if type_ == "PTR" else name
     words = ["old" if old else "nslookup", words[0]]
     return _start_lookup(script, tuple(words), name, type_ or "A", _with_server(script, server))
+
+
+def host(script: Script, args: list[str]) -> type[WAIT]:
+    """Run `host [-t TYPE] NAME [SERVER]`. Without a type, it asks only for IPv4 addresses."""
+    options = HOST.parse(args)
+    if not options.operands:
+        raise ValueError("usage: host [-t type] hostname [server]")
+    name, server = (*options.operands, "")[:2]
+    type_ = options.get("t", "A").upper()
+    if is_address(name):
+        name, type_ = f"{reverse_name(name)}.", "PTR"
+    return _start_lookup(script, ("host", name, type_), name, type_, _with_server(script, server))
+
+
+def _finish_host(script: Script, result: Resolution, name: str, type_: str) -> int:
+    if not result.steps or not result.steps[-1].flags:
+        script.write(";; no servers could be reached\n")
+        return 1
+    if result.rcode != "NOERROR":
+        number = {"NXDOMAIN": 3, "NOTIMP": 4, "REFUSED": 5}.get(result.rcode, 2)
+        script.write(f"Host {name} not found: {number}({result.rcode})\n")
+        return 1
+    for record in result.answers:
+        phrase = HOST_PHRASES.get(record.type, f"has {record.type} record")
+        script.write(f"{record.name.rstrip('.')} {phrase} {record.data}\n")
+    if not result.answers:
+        script.write(f"{name} has no {type_} record\n")
+    return 0
 
 
 def _with_server(script: Script, server: str) -> dict[str, Any]:
@@ -125,26 +169,37 @@ def dig(script: Script, args: list[str]) -> Any:
     +[no]SECTION]`.
     """
     conf = _get_resolv_conf(script)
-    words = [word for word in args if word[0] not in "-+@" and word.upper() not in ("IN", "CH")]
+    parsed = DIG.parse(args)
+    parsed.get_choice("p", ("53",))
+    parsed.get_choice("c", ("IN", "in"))
+    for word in parsed.operands:
+        if word == "+showsearch":
+            script.error("kubelab: dig shows only the last query of a search")
+        elif word.startswith("+") and not DIG_QUERY_OPTION.fullmatch(word):
+            raise NotSimulated(f"option {word}", verdict="unknown or not simulated")
+    words = [*parsed.get_all("t"), *parsed.get_all("q"), *parsed.operands]
+    words = [word for word in words if word[:1] not in "+@" and word.upper() not in ("IN", "CH")]
     types = [word.upper() for word in words if word.upper() in TYPES]
     names = [word for word in words if word.upper() not in TYPES]
+    if names[1:]:
+        raise NotSimulated(f"a second query, for {names[1]},")
     name = names[0] if names else "."
     type_ = types[0] if types else "A" if names else "NS"
-    if "-x" in args[:-1] and is_address(address := args[args.index("-x") + 1]):
+    if address := parsed.get("x"):
         name, type_ = reverse_name(address), "PTR"
     options = [option for option in conf.get("options") or () if option.startswith("ndots")]
     options += [
         option for option in DIG_OPTIONS if not (option[:4] == "edns" and "+noedns" in args)
     ]
     for word in args:
-        if word.startswith(("+time=", "+timeout=", "+tries=")):
-            key = "attempts" if word.startswith("+tries") else "timeout"
+        if word.startswith(("+time=", "+timeout=", "+tries=", "+ndots=")):
+            key = {"+tries": "attempts", "+ndots": "ndots"}.get(word[:6], "timeout")
             options = [option for option in options if not option.startswith(key)]
             options.append(f"{key}:{word.partition('=')[2]}")
     if {"+tcp", "+vc"} & set(args):
         options.append("use-vc")
     servers = [word[1:] for word in args if word.startswith("@")]
-    if "+search" not in args and not name.endswith("."):
+    if not {"+search", "+showsearch"} & set(args) and not name.endswith("."):
         name += "."
     query_conf = {
         "nameservers": servers[:1] or list(conf.get("nameservers") or ()),
@@ -160,6 +215,8 @@ def on_resolved(script: Script, result: Resolution, tool: str, *words: str) -> A
         return _continue_old_nslookup(script, result, *words)
     if tool == "busybox":
         return _continue_busybox_nslookup(script, result, *words)
+    if tool == "host":
+        return _finish_host(script, result, *words)
     if tool == "dig":
         return _finish_dig(script, result, words)
     return _finish_nslookup(script, result, words[0])

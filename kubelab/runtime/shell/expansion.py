@@ -87,7 +87,10 @@ class ExpansionMixin(VariablesMixin):
         if part.kind in ("output", "file"):
             return self.slots.get(part.text, "")
         if part.kind == "sum":
-            return evaluate_arithmetic(self, self.expand_text(part.operands[0]))
+            text = self.expand_text(part.operands[0])
+            # Only bash has the old form `$[…]`.
+            is_literal = part.text == "$[" and self.shell != "bash"
+            return f"$[{text}]" if is_literal else evaluate_arithmetic(self, text)
         if part.kind == "assignment":
             return "=".join(map(self.expand_text, part.operands))
         if part.kind == "array":

@@ -15,6 +15,7 @@ _PARAMETER = re.compile(r"([#!](?=[\w@*])|!(?=#))?([A-Za-z_]\w*|\d+|[?#@*$!-])",
 _PARAMETER_OPERATOR = re.compile(r":?[-=+?]|%%?|##?|/[/#%]?|\^\^?|,,?|[:@*]")
 _REDIRECT = re.compile(r"(\d?|&)(>>|>\||>|<<<|<<-?|<>|<)(?!\()&?")
 _ARRAY_START = re.compile(r"[A-Za-z_]\w*\+?=")
+_OLD_ARITHMETIC = re.compile(r"\$\[((?:[^][\n\"]|\[[^][]*\])+)\]")
 _ESCAPE = re.compile(r"\\(x[0-9a-fA-F]{1,2}|u[0-9a-fA-F]{1,4}|0?[0-7]{1,3}|.)", re.DOTALL)
 ESCAPES = dict(zip("ntr\\aebfv'\"", "\n\t\r\\\a\x1b\b\f\v'\"", strict=True))
 _WORD_ENDS = " \t\r\n;&|()<>"
@@ -284,6 +285,9 @@ class Lexer:
             expression = self._read_arithmetic(start + 3)
             if expression is not None:
                 return WordPart("sum", "", quoted, operands=(expression,))
+        if match := _OLD_ARITHMETIC.match(text, start):
+            self.at = match.end()
+            return WordPart("sum", "$[", quoted, operands=(read_expansions(match[1]),))
         if text.startswith("$(", start):
             return WordPart("output", self._read_script(start + 2), quoted)
         if text.startswith("${", start):

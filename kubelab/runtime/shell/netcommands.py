@@ -1,30 +1,52 @@
-"""Shell commands for networking: wget, curl and nc. See `dnscommands.py` for dig, and `ping.py`.
+"""Shell commands for networking: wget and curl. See also `dnscommands.py`, `nc.py` and `ping.py`.
 
 Each command sends a request to the node's network tools and waits. When the result arrives,
 `on_network_result` prints what the real tool would print and returns its exit code.
 
-Upstream: BusyBox wget and nc, and curl.
+Upstream: BusyBox wget, and curl.
 """
 
 from __future__ import annotations
 
 import base64
-import itertools
+import posixpath
 import re
 from contextlib import suppress
 from typing import TYPE_CHECKING, Any
-from urllib.parse import urljoin, urlsplit
+from urllib.parse import quote_plus, urljoin, urlsplit
 
 from kubelab.network.addresses import join_host_port
 from kubelab.network.payloads import Exchange, Resolution
-from kubelab.runtime.filesystem.files import ReadOnly
-from kubelab.runtime.shell import benchmarks, clients, dnscommands, nc_listen, ping
+from kubelab.runtime.shell import benchmarks, clients, dnscommands, ping
 from kubelab.runtime.shell.control import READ, WAIT, parse_seconds
-from kubelab.runtime.shell.options import parse_arguments
+from kubelab.runtime.shell.nc import finish_nc, nc
+from kubelab.runtime.shell.operands import describe_error, write_file
+from kubelab.runtime.shell.options import NotSimulated, Syntax
 from kubelab.runtime.shell.textcommands import NO_SUCH_FILE, resolve_path
 
 if TYPE_CHECKING:
     from kubelab.runtime.shell.shell import Script
+
+
+MAX_REDIRECTS = 50
+# Like BusyBox, wget accepts a number of tries but makes only one.
+WGET = Syntax(
+    "q|quiet S|server-response O|output-document= P|directory-prefix= U|user-agent= spider "
+    "T|timeout|connect-timeout|read-timeout= header= post-data= no-check-certificate",
+    harmless="t|tries= no-verbose v|verbose no-cache no-proxy Y|proxy= 4|inet4-only",
+    ignored="o|output-file= c|continue retry-connrefused waitretry=",
+)
+CURL = Syntax(
+    "s|silent S|show-error f|fail I|head i|include v|verbose k|insecure L|location O|remote-name "
+    "o|output= m|max-time= connect-timeout= H|header= X|request= w|write-out= url= resolve= G|get "
+    "d|data|data-binary= data-raw= data-urlencode= json= cacert= E|cert= key= u|user= "
+    "A|user-agent= b|cookie= e|referer= D|dump-header=",
+    harmless="4|ipv4 g|globoff N|no-buffer #|progress-bar q|disable no-progress-meter compressed "
+    "http1.1 noproxy= no-keepalive tlsv1.2 tlsv1.3",
+    ignored="retry= retry-delay= retry-max-time= retry-connrefused retry-all-errors max-redirs= "
+    "c|cookie-jar= http2",
+)
+CURL_HEADERS = {"A": "User-Agent", "b": "Cookie", "e": "Referer"}
 
 
 def _send_request(
@@ -36,26 +58,27 @@ def _send_request(
 
 
 def wget(script: Script, args: list[str]) -> Any:
-    """Run `wget [-qS] [-O FILE] [-T SECONDS] [--header HEADER] [--post-data DATA] [--spider]
-    URL`.
-    """
-    arguments = parse_arguments(args, WGET_OPTIONS)
-    if not arguments.operands:
-        script.error("wget: missing URL")
-        return 1
-    url = _with_scheme(arguments.operands[0])
-    headers = "headers" if arguments.has("-S", "--server-response") else ""
+    """Run `wget [OPTIONS] URL`."""
+    options = WGET.parse(["--no-verbose" if word == "-nv" else word for word in args])
+    if not options.operands:
+        raise ValueError("missing URL")
+    if options.operands[1:]:
+        script.error("kubelab: wget requests only its first URL here")
+    WGET.report_ignored(options, "wget", script.error)
+    url = _with_scheme(options.operands[0])
+    headers = "headers" if "S" in options else ""
     # BusyBox does not verify certificates.
-    trusts = arguments.has("--no-check-certificate") or not script.process.system.gnu
-    output = arguments.get("-O", "--output-document")
-    output = output or urlsplit(url).path.rpartition("/")[2] or "index.html"
-    mode = "quiet" if arguments.has("-q", "--quiet") else "spider" * arguments.has("--spider")
-    if arguments.has("--spider") and mode == "quiet":
+    trusts = "no-check-certificate" in options or not script.process.system.gnu
+    name = urlsplit(url).path.rpartition("/")[2] or "index.html"
+    output = options.get("O") or posixpath.join(options.get("P"), name)
+    mode = "quiet" if "q" in options else "spider" * ("spider" in options)
+    if "spider" in options:
         output = "/dev/null"
-    seconds = parse_seconds(arguments.get("-T", "--timeout")) or 0.0
-    method = "POST" if arguments.has("--post-data") else "GET"
-    sent = _parse_headers(arguments.get_all("--header"))
-    more = (method, sent, arguments.get("--post-data"), seconds, trusts)
+    seconds = parse_seconds(options.get("T")) or 0.0
+    method = "POST" if "post-data" in options else "GET"
+    agents = [f"User-Agent: {agent}" for agent in options.get_all("U")]
+    sent = _parse_headers(agents + options.get_all("header"))
+    more = (method, sent, options.get("post-data"), seconds, trusts)
     return _send_request(script, "curl", url, "wget", url, output, headers, mode, more=more)
 
 
@@ -72,42 +95,45 @@ def _parse_headers(lines: list[str]) -> tuple[tuple[str, str], ...]:
     )
 
 
+def _encode_field(text: str) -> str:
+    """Encode the `NAME=VALUE` of `--data-urlencode`."""
+    name, equals, value = text.partition("=")
+    if not name or not equals:
+        raise NotSimulated("--data-urlencode without NAME=")
+    return f"{name}={quote_plus(value, errors='surrogateescape')}"
+
+
 def curl(script: Script, args: list[str]) -> Any:
-    """Run `curl [-sSfIivkLO] URL`, with the options in `CURL_VALUES`."""
-    arguments = parse_arguments(args, (*CURL_VALUES, *CURL_UNSIMULATED))
-    values: dict[str, list[str]] = {kind: [] for kind in CURL_VALUES.values()}
-    letters = ""
-    for name, value in arguments.options:
-        if name in CURL_VALUES:
-            values[CURL_VALUES[name]].append(value)
-        elif name in CURL_LONG or name in CURL_SWITCHES:
-            letters += CURL_LONG.get(name, name[1])
-        else:
-            script.error(f"kubelab: curl's option {name} is not simulated and was ignored")
-    options = {kind: texts[-1] if texts else "" for kind, texts in values.items()}
-    if not arguments.operands and not options["url"]:
+    """Run `curl [OPTIONS] URL`."""
+    options = CURL.parse(args)
+    letters = "".join(letter for letter in "sSfIivkLO" if letter in options)
+    letters += "D" * bool(options.get_choice("D", ("-", "/dev/stdout")))
+    urls = options.get_all("url") + options.operands
+    if not urls:
         script.error("curl: (2) no URL specified")
         return 2
-    url = _with_scheme(options["url"] or arguments.operands[0])
+    url = _with_scheme(urls[0])
     try:
         _ = urlsplit(url).port
     except ValueError:
         script.error("curl: (3) URL rejected: Malformed input to a URL function")
         return 3
-    if len(arguments.operands) > 1:
+    if len(urls) > 1:
         script.error("kubelab: curl requests only its first URL here")
-    for kind, code in (("authority", 77), ("certificate", 58), ("key", 58)):
-        if options[kind] and not script.files.is_file(resolve_path(script, options[kind])):
-            script.error(f"curl: ({code}) could not load {options[kind]}: {NO_SUCH_FILE}")
+    for kind, code in (("cacert", 77), ("E", 58), ("key", 58)):
+        if options.get(kind) and not script.files.is_file(resolve_path(script, options.get(kind))):
+            script.error(f"curl: ({code}) could not load {options.get(kind)}: {NO_SUCH_FILE}")
             return code
-    certificate = options["certificate"] and script.files.read(
-        resolve_path(script, options["certificate"])
-    )
-    if certificate and not options["key"] and "PRIVATE KEY" not in certificate:
-        script.error(f"curl: (58) unable to set private key file: '{options['certificate']}'")
+    certificate = options.get("E") and script.files.read(resolve_path(script, options.get("E")))
+    if certificate and not options.get("key") and "PRIVATE KEY" not in certificate:
+        script.error(f"curl: (58) unable to set private key file: '{options.get('E')}'")
         return 58
-    body = "&".join(values["data"] + values["json"])
-    if body.startswith("@") and not arguments.has("--data-raw"):
+    body = "&".join(
+        _encode_field(text) if name == "data-urlencode" else text
+        for name, text in options.sequence
+        if name in ("d", "data-raw", "data-urlencode", "json")
+    )
+    if body.startswith("@") and "data-raw" not in options:
         text = (
             script.take_all() if body == "@-" else script.files.read(resolve_path(script, body[1:]))
         )
@@ -117,114 +143,38 @@ def curl(script: Script, args: list[str]) -> Any:
             script.error(f"curl: Failed to open {body[1:]}")
             return 26
         body = text
+    CURL.report_ignored(options, "curl", script.error)
+    if body and "G" in options:
+        url, body = f"{url}{'&' if '?' in url else '?'}{body}", ""
     headers = {}
     if body:
-        is_json = bool(values["json"])
+        is_json = "json" in options
         headers["Content-Type"] = f"application/{'json' if is_json else 'x-www-form-urlencoded'}"
-    if options["user"]:
-        credentials = options["user"].encode("utf-8", "surrogateescape")
+    if options.get("u"):
+        credentials = options.get("u").encode("utf-8", "surrogateescape")
         headers["Authorization"] = f"Basic {base64.b64encode(credentials).decode()}"
-    headers |= {name: options[name] for name in ("User-Agent", "Cookie") if options[name]}
-    headers |= _parse_headers(values["header"])
-    method = options["method"] or ("HEAD" if "I" in letters else "POST" if body else "GET")
+    headers |= {name: options.get(key) for key, name in CURL_HEADERS.items() if key in options}
+    headers |= _parse_headers(options.get_all("H"))
+    method = options.get("X") or ("HEAD" if "I" in letters else "POST" if body else "GET")
     try:
-        seconds = min(float(options["all"] or 1e9), float(options["connect"] or 1e9))
+        seconds = min(float(options.get("m") or 1e9), float(options.get("connect-timeout") or 1e9))
     except ValueError:
         script.error("curl: option -m: expected a proper numerical parameter")
         return 2
-    trusts = "k" in letters or bool(options["authority"])
+    trusts = "k" in letters or bool(options.get("cacert"))
     limit = seconds if 0 < seconds < 1e9 else 0.0
-    output = urlsplit(url).path.rpartition("/")[2] if "O" in letters else options["output"]
-    more = (method, tuple(headers.items()), body, limit, trusts, options["resolve"], certificate)
-    words = ("curl", output, letters, options["format"], url, method)
+    output = urlsplit(url).path.rpartition("/")[2] if "O" in letters else options.get("o")
+    more = (
+        method,
+        tuple(headers.items()),
+        body,
+        limit,
+        trusts,
+        options.get("resolve"),
+        certificate,
+    )
+    words = ("curl", output, letters, options.get("w"), url, method)
     return _send_request(script, "curl", url, *words, more=more)
-
-
-WGET_OPTIONS = (
-    "-O", "-T", "-t", "-o", "-U", "-P", "--output-document", "--timeout", "--tries", "--header",
-    "--post-data", "--user-agent",
-)  # fmt: skip
-MAX_REDIRECTS = 50
-# Options that take a value but are not simulated.
-CURL_UNSIMULATED = (
-    "--retry", "--retry-delay", "--retry-max-time", "--max-redirs", "--noproxy", "--proxy", "-x",
-    "--form", "-F", "--cookie-jar", "-c", "--dump-header", "-D", "--referer", "-e", "--upload-file",
-    "-T", "--connect-to", "--interface", "--data-urlencode",
-)  # fmt: skip
-CURL_SWITCHES = tuple(f"-{letter}" for letter in "sSfIivkLO4gN#")
-CURL_VALUES = {
-    "-o": "output",
-    "--output": "output",
-    "-m": "all",
-    "--max-time": "all",
-    "--connect-timeout": "connect",
-    "-H": "header",
-    "--header": "header",
-    "-X": "method",
-    "--request": "method",
-    "-w": "format",
-    "--write-out": "format",
-    "-d": "data",
-    "--data": "data",
-    "--cacert": "authority",
-    "--resolve": "resolve",
-    "--data-raw": "data",
-    "--data-binary": "data",
-    "--json": "json",
-    "--url": "url",
-    "-E": "certificate",
-    "--cert": "certificate",
-    "--key": "key",
-    "-u": "user",
-    "--user": "user",
-    "-A": "User-Agent",
-    "--user-agent": "User-Agent",
-    "-b": "Cookie",
-    "--cookie": "Cookie",
-}
-CURL_LONG = {
-    "--silent": "s",
-    "--show-error": "S",
-    "--fail": "f",
-    "--head": "I",
-    "--verbose": "v",
-    "--include": "i",
-    "--insecure": "k",
-    "--location": "L",
-    "--remote-name": "O",
-    "--no-progress-meter": "",
-    "--compressed": "",
-    "--http1.1": "",
-}
-
-
-NC_USAGE = "BusyBox v1.38.0 multi-call binary.\n\nUsage: nc [-zvu] [-w SEC] HOST PORT"
-
-
-def nc(script: Script, args: list[str]) -> Any:
-    """Run `nc [-zvu] [-w SECONDS] HOST PORT`, which sends stdin over a connection."""
-    words = [
-        word
-        for before, word in itertools.pairwise(["", *args])
-        if not word.startswith("-") and not re.fullmatch(r"-\w*w", before)
-    ]
-    letters = "".join(word for word in args if re.fullmatch(r"-[a-z]+", word))
-    if "l" in letters:
-        return nc_listen.wait_for_client(script, args)
-    if len(words) != 2 or not words[1].isdigit() or not 0 < int(words[1]) < 65536:
-        script.error(f"nc: bad port '{words[1]}'" if len(words) == 2 else NC_USAGE)
-        return 1
-    host, port = words
-    payload: Any = None
-    if "z" not in letters:
-        text = script.take_all()
-        if text is None:
-            return READ
-        payload = text or None
-    limited = "w" if "w" in letters else ""
-    verbose = "v" if "v" in letters else ""
-    more = (int(port), "UDP" if "u" in letters else "TCP", payload)
-    return _send_request(script, "connect", host, "nc", host, port, limited, verbose, more=more)
 
 
 def on_network_result(script: Script, result: Any) -> Any:
@@ -242,7 +192,7 @@ def on_network_result(script: Script, result: Any) -> Any:
     if tool == "agnhost":
         return clients.on_connect_result(script, result)
     if tool == "nc":
-        return _finish_nc(script, result, *words)
+        return finish_nc(script, result, _get_remote_address(result, words[0]), *words)
     if tool == "wget":
         return _finish_wget(script, result, *words)
     return _finish_curl(script, result, *words)
@@ -267,15 +217,15 @@ _REASONS = {
 }
 
 
-def _write_body(script: Script, output: str, body: str) -> int:
-    if output in ("", "-"):
-        script.write(body)
-    elif output != "/dev/null":
-        try:
-            script.files.write(resolve_path(script, output), body)
-        except (ReadOnly, FileNotFoundError):
-            script.error(f"wget: can't open '{output}': Read-only file system")
-            return 1
+def _write_body(script: Script, tool: str, output: str, body: str) -> int:
+    try:
+        write_file(script, "/dev/stdout" if output in ("", "-") else output, body)
+    except OSError as error:
+        if tool == "curl":
+            script.error("curl: (23) Failure writing output to destination")
+            return 23
+        script.error(f"wget: can't open '{output}': {describe_error(error)}")
+        return 1
     return 0
 
 
@@ -309,7 +259,7 @@ def _finish_wget(
     loud, stdout = not mode, output == "-"
     if loud:
         script.error("writing to stdout" if stdout else f"saving to '{output}'")
-    status = _write_body(script, output, exchange.body)
+    status = _write_body(script, "wget", output, exchange.body)
     if loud and not status:
         size = len(exchange.body.encode("utf-8", "surrogateescape"))
         script.error(f"{output:20.20} 100% |{'*' * 32}|{size:6}  0:00:00 ETA")
@@ -365,6 +315,8 @@ def _finish_curl(
             script.error(f"> {method} {path} HTTP/1.1\n> Host: {urlsplit(url).netloc}")
             script.error("> User-Agent: curl/8.14.1\n> Accept: */*\n> ")
             script.error("".join(f"< {line}\n" for line in head) + "< ")
+        if "D" in letters:
+            script.write("".join(f"{line}\r\n" for line in [*head, ""]))
         if "f" in letters and exchange.status >= 400:
             code = 22
             if loud:
@@ -374,9 +326,9 @@ def _finish_curl(
                 "".join(f"{line}\r\n" for line in [*head, ""]) if set("Ii") & set(letters) else ""
             )
             body = "" if method == "HEAD" else exchange.body
-            code = _write_body(script, output, shown + body)
+            code = _write_body(script, "curl", output, shown + body)
     if format_:
-        script.write(_format_write_out(format_, exchange, url, code))
+        script.write(_format_write_out(script, format_, exchange, url, code))
     return code
 
 
@@ -386,7 +338,7 @@ def _get_remote_address(exchange: Exchange, host: str) -> str:
     return next(iter(resolution.addresses), "") if resolution is not None else host
 
 
-def _format_write_out(format_: str, exchange: Exchange, url: str, code: int) -> str:
+def _format_write_out(script: Script, format_: str, exchange: Exchange, url: str, code: int) -> str:
     """Substitute the variables in curl's -w format."""
     values = {
         "http_code": f"{exchange.status:03d}",
@@ -399,28 +351,11 @@ def _format_write_out(format_: str, exchange: Exchange, url: str, code: int) -> 
         "time_total": f"{exchange.elapsed_ns / 1e9:.6f}",
         "errormsg": exchange.error.partition(") ")[2],
     }
+    for name in re.findall(r"%\{(\w+)\}", format_):
+        if name not in values:
+            script.error(NotSimulated(f"the variable {name} of -w").describe("curl"))
     text = re.sub(r"%\{(\w+)\}", lambda at: values.get(at[1], ""), format_)
     return text.replace("\\n", "\n").replace("\\t", "\t")
-
-
-def _finish_nc(
-    script: Script, exchange: Exchange, host: str, port: str, limited: str, verbose: str
-) -> int:
-    if not exchange.address:
-        script.error(f"nc: bad address '{host}'")
-        return 1
-    address = exchange.address if exchange.error else _get_remote_address(exchange, host)
-    target = f"{host} ({join_host_port(address, int(port))})"
-    if exchange.error:
-        reason = exchange.error.rpartition(": ")[2]
-        timed_out = limited and reason == "Connection timed out"
-        script.error("nc: timed out" if timed_out else f"nc: {target}: {reason}")
-        return 1
-    if verbose:
-        script.error(f"{target} open")
-    if isinstance(exchange.payload, str):
-        script.write(exchange.payload)
-    return 0
 
 
 COMMANDS: dict[str, Any] = {
@@ -430,4 +365,5 @@ COMMANDS: dict[str, Any] = {
     "nc": nc,
     "nslookup": dnscommands.nslookup,
     "dig": dnscommands.dig,
+    "host": dnscommands.host,
 }

@@ -3,8 +3,8 @@
 In a pod with `hostNetwork: true`, they show the node's state. In any other pod, they show the pod's
 own network namespace, which has an address and a route but no rules.
 
-Upstream: iproute2, iptables, ipset, ipvsadm, nftables and conntrack-tools. Only read-only
-operations are simulated.
+Upstream: iproute2, iptables, ipset, ipvsadm, nftables and conntrack-tools. Apart from deleting
+tracked connections, only read-only operations are simulated.
 """
 
 from __future__ import annotations
@@ -12,11 +12,18 @@ from __future__ import annotations
 import hashlib
 from typing import TYPE_CHECKING, Any
 
-from kubelab.network.addresses import get_indexed_ip, get_ip_version, parse_address, parse_cidr
+from kubelab.network.addresses import (
+    get_indexed_ip,
+    get_ip_version,
+    is_address,
+    parse_address,
+    parse_cidr,
+)
 from kubelab.network.fabric import FABRIC, Fabric
 from kubelab.network.ipvs import DEVICE, Ipvs
 from kubelab.network.kernel import Kernel
 from kubelab.network.nat import BUILT_IN, Tables
+from kubelab.runtime.shell.options import NotSimulated, Syntax
 from kubelab.sim.kernel import SECOND
 
 if TYPE_CHECKING:
@@ -25,6 +32,27 @@ if TYPE_CHECKING:
 LIFETIME_LINE = "       valid_lft forever preferred_lft forever"
 UP = "<BROADCAST,MULTICAST,UP,LOWER_UP>"
 LOOPBACK = "1: lo: <LOOPBACK,UP,LOWER_UP> mtu 65536 qdisc noqueue qlen 1000"
+IP = Syntax("4 6", harmless="c|color=?", style="go")
+SOCKETS = Syntax(
+    "t|tcp u|udp l|listening a|all H|no-header",
+    harmless="n|numeric 4 W|wide",
+    ignored="p|processes|programs",
+)
+# The filters of conntrack, in the order of the original tuple and the reply's addresses and ports.
+CONNTRACK_FILTERS = ("p", "s", "sport", "d", "dport", "r", "reply-port-src", "q", "reply-port-dst")
+CONNTRACK = Syntax(
+    "L|dump D|delete F|flush C|count p|proto= s|src|orig-src= d|dst|orig-dst= r|reply-src= "
+    "q|reply-dst= sport|orig-port-src= dport|orig-port-dst= reply-port-src= reply-port-dst=",
+)
+IPTABLES = Syntax(
+    "t|table= S|list-rules",
+    harmless="n|numeric w|wait",
+    refused={
+        "L|list v|verbose line-numbers": "Use `iptables -t TABLE -S [CHAIN]` to see the rules.",
+        "A|append I|insert D|delete F|flush N|new-chain X P|policy": "The rules are read-only.",
+    },
+    max_operands=1,
+)
 
 
 def is_host_network(script: Script) -> bool:
@@ -49,32 +77,27 @@ def _derive_mac_address(text: str) -> str:
 
 def ip(script: Script, args: list[str]) -> int:
     """Run `ip [-4|-6] addr|link|route`."""
-    words = [word for word in args if not word.startswith("-")]
-    version = 6 if "-6" in args else 4 if "-4" in args else 0
-    subcommand = words[0] if words else ""
-    if words[1:] and words[1] in (
-        "add",
-        "change",
-        "del",
-        "delete",
-        "flush",
-        "get",
-        "replace",
-        "set",
-    ):
-        script.error(f"kubelab: ip {subcommand} {words[1]} is not simulated")
-        return 1
-    if subcommand and "address".startswith(subcommand):
-        lines = _format_interfaces(script, version, addresses=True)
-    elif subcommand and "link".startswith(subcommand):
-        lines = _format_interfaces(script, version, addresses=False)
-    elif subcommand and "route".startswith(subcommand):
+    options = IP.parse(args)
+    version = int(options.find_last("4", "6") or 0)
+    subcommand, *words = options.operands or ["help"]
+    kind = next((name for name in ("address", "link", "route") if name.startswith(subcommand)), "")
+    if not kind:
+        raise NotSimulated(f"`ip {subcommand}`", "Use ip addr, ip link or ip route.")
+    if words and words[0] not in ("show", "sh", "s", "list", "ls", "l"):
+        raise NotSimulated(f"`ip {subcommand} {words[0]}`")
+    if kind == "route":
         lines = _format_routes(script, version or 4)
     else:
-        script.error(f"ip: invalid argument '{subcommand}' to 'ip'")
-        return 1
-    if len(words) > 2 and words[-2] in ("dev", "show") and words[-1] not in ("show", "list"):
-        lines = _filter_by_device(lines, words[-1])
+        lines = _format_interfaces(script, version, addresses=kind == "address")
+    match words[1:]:
+        case []:
+            pass
+        case [target] if kind == "route":
+            lines = [line for line in lines if line.startswith(f"{target} ")]
+        case ["dev", device] | [device] if device != "up":
+            lines = _filter_by_device(lines, device)
+        case selector:
+            raise NotSimulated(f"the selector '{' '.join(selector)}'")
     script.write("".join(f"{line}\n" for line in lines))
     return 0
 
@@ -178,10 +201,9 @@ def _format_routes(script: Script, version: int) -> list[str]:
 
 def traceroute(script: Script, args: list[str]) -> int:
     """Run `traceroute [-n] ADDRESS` for an address in the cluster."""
-    words = [word for word in args if not word.startswith("-")]
-    if not words or ("." not in words[0] and ":" not in words[0]):
-        script.error(f"traceroute: bad address '{words[0] if words else ''}'")
-        return 1
+    words = Syntax(harmless="n I w= 4 6", max_operands=1).parse(args).operands
+    if not words or not is_address(words[0]):
+        raise NotSimulated("a target other than an IP address")
     target, kernel = words[0], get_kernel(script)
     script.write(f"traceroute to {target} ({target}), 30 hops max, 46 byte packets\n")
     version = get_ip_version(target)
@@ -211,8 +233,13 @@ def _format_hop(number: int, address: str) -> str:
 
 def list_sockets(script: Script, args: list[str]) -> int:
     """Run `ss -tuln` or `netstat -tuln`, which list the listening ports."""
-    letters = "".join(word.lstrip("-") for word in args if word.startswith("-"))
-    wanted = [name for name, letter in (("TCP", "t"), ("UDP", "u")) if letter in letters]
+    options = SOCKETS.parse(args)
+    if options.operands:
+        raise NotSimulated("a filter expression", "Use grep.")
+    SOCKETS.report_ignored(options, script.foreground[0], script.error)
+    if not options.has("l", "a"):
+        script.error("kubelab: open connections are not simulated; these are the listening ports")
+    wanted = [name for name, letter in (("TCP", "t"), ("UDP", "u")) if letter in options]
     pod_ips = script.process.sandbox.ips
     kernel = get_kernel(script)
     lines = ["Netid  State   Recv-Q  Send-Q   Local Address:Port    Peer Address:Port"]
@@ -226,31 +253,45 @@ def list_sockets(script: Script, args: list[str]) -> int:
         state = "LISTEN" if protocol == "TCP" else "UNCONN"
         local = f"{shown}:{port}"
         lines.append(f"{protocol.lower():<6} {state:<7} 0       4096     {local:>18}    *:*")
-    script.write("".join(f"{line}\n" for line in lines))
+    script.write("".join(f"{line}\n" for line in lines["H" in options :]))
     return 0
 
 
 def conntrack(script: Script, args: list[str]) -> int:
-    """Run `conntrack -L [-p PROTOCOL]`, which lists the tracked connections."""
-    kernel = get_kernel(script)
-    wanted = args[args.index("-p") + 1].lower() if "-p" in args[:-1] else ""
-    count = 0
-    connections = kernel.connections.items() if is_host_network(script) else ()
-    for key, connection in connections:
-        left = (connection.expires_ns - kernel.now) // SECOND
-        protocol = key[0].lower()
-        if key != connection.original or left <= 0 or (wanted and wanted != protocol):
+    """Run `conntrack -L|-D|-F|-C`, which lists, deletes or counts the tracked connections."""
+    options, kernel = CONNTRACK.parse(args), get_kernel(script)
+    if options.operands not in ([], ["conntrack"]):
+        raise NotSimulated(f"the table {options.operands[0]}")
+    if any("/" in value for _, value in options.sequence):
+        raise NotSimulated("filtering by a network", "Use a single address.")
+    action, count = options.find_last("L", "D", "F", "C") or "L", 0
+    for key, connection in list(kernel.connections.items()) if is_host_network(script) else ():
+        left, back = (connection.expires_ns - kernel.now) // SECOND, connection.get_reply_tuple()
+        fields = zip(CONNTRACK_FILTERS, map(str, (*key, *back[1:])), strict=True)
+        matches = all(options.get(name, value).lower() == value.lower() for name, value in fields)
+        if key != connection.original or left <= 0 or not matches:
             continue
         count += 1
-        number, state = (6, "TIME_WAIT ") if protocol == "tcp" else (17, "")
-        back = connection.get_reply_tuple()
-        script.write(
-            f"{protocol:<8} {number} {left} {state}src={key[1]} dst={key[3]} sport={key[2]} "
-            f"dport={key[4]} src={back[1]} dst={back[3]} sport={back[2]} dport={back[4]} "
-            "[ASSURED] mark=0 use=1\n"
-        )
-    script.error(f"conntrack v1.4.8 (conntrack-tools): {count} flow entries have been shown.")
-    return 0
+        if action in "DF":
+            del kernel.connections[key]
+            kernel.connections.pop(back, None)
+        if action in "LD":
+            is_answered = connection.is_answered
+            tcp_state = "TIME_WAIT " if is_answered else "SYN_SENT "
+            number, state = (6, tcp_state) if key[0] == "TCP" else (17, "")
+            script.write(
+                f"{key[0].lower():<8} {number} {left} {state}src={key[1]} dst={key[3]} "
+                f"sport={key[2]} dport={key[4]} {'[UNREPLIED] ' * (not is_answered)}"
+                f"src={back[1]} dst={back[3]} sport={back[2]} dport={back[4]} "
+                f"{'[ASSURED] ' * is_answered}mark=0 use=1\n"
+            )
+    if action == "C":
+        script.write(f"{count}\n")
+        return 0
+    summary = f"{count} flow entries have been {'shown' if action == 'L' else 'deleted'}"
+    summary = "connection tracking table has been emptied" if action == "F" else summary
+    script.error(f"conntrack v1.4.8 (conntrack-tools): {summary}.")
+    return int(action == "D" and not count)
 
 
 # Rules.
@@ -265,10 +306,7 @@ def _get_tables(script: Script, version: int) -> Tables:
 
 
 def _print_rules(script: Script, args: list[str], version: int) -> int:
-    table = args[args.index("-t") + 1] if "-t" in args[:-1] else ""
-    if table not in ("", *BUILT_IN):
-        script.error(f"iptables-save: invalid table name '{table}'")
-        return 1
+    table = Syntax("t|table=", max_operands=0).parse(args).get_choice("t", BUILT_IN)
     script.write(_get_tables(script, version).save(table))
     return 0
 
@@ -285,12 +323,11 @@ def ip6tables_save(script: Script, args: list[str]) -> int:
 
 def iptables(script: Script, args: list[str]) -> int:
     """Run `iptables [-t TABLE] -S [CHAIN]`, which prints the rules as commands."""
-    table = args[args.index("-t") + 1] if "-t" in args[:-1] else "filter"
-    if "-S" not in args and "--list-rules" not in args:
+    options = IPTABLES.parse(args)
+    table, chain = options.get_choice("t", BUILT_IN, "filter"), "".join(options.operands)
+    if "S" not in options:
         script.error("iptables v1.8.9 (nf_tables): no command specified\nTry `iptables -S'.")
         return 2
-    at = args.index("-S" if "-S" in args else "--list-rules")
-    chain = args[at + 1] if at + 1 < len(args) and not args[at + 1].startswith("-") else ""
     lines = _get_tables(script, 4).save(table).splitlines()
     out = []
     for line in lines:
@@ -309,6 +346,7 @@ def iptables(script: Script, args: list[str]) -> int:
 
 def ipvsadm(script: Script, args: list[str]) -> int:
     """Run `ipvsadm -Ln`, which lists the virtual servers."""
+    Syntax("L|l|list", harmless="n|numeric", max_operands=0).parse(args)
     kernel = get_kernel(script)
     ipvs = kernel.ipvs if is_host_network(script) else Ipvs()
     script.write(ipvs.list(kernel.count))
@@ -317,13 +355,16 @@ def ipvsadm(script: Script, args: list[str]) -> int:
 
 def ipset(script: Script, args: list[str]) -> int:
     """Run `ipset list [NAME]`, `ipset list -n` or `ipset save`."""
-    words = [word for word in args if not word.startswith("-")]
+    options = Syntax("L|list n|name", style="go").parse(args)
+    words = ["list"] * ("L" in options) + options.operands
+    if words[:1] != ["list"] and words != ["save"]:
+        raise NotSimulated("this command", "Use `ipset list [NAME]` or `ipset save`.")
     sets = get_kernel(script).ipsets
     if not is_host_network(script):
         return 0
     if words[:1] == ["save"]:
         script.write(sets.save())
-    elif "-n" in args or "-name" in args:
+    elif "n" in options:
         script.write("".join(f"{name}\n" for name in sorted(sets.sets)))
     else:
         wanted = words[1] if len(words) > 1 else ""
@@ -337,7 +378,7 @@ def ipset(script: Script, args: list[str]) -> int:
 def nft(script: Script, args: list[str]) -> int:
     """Run `nft list` for the ruleset, all tables, one table or one chain."""
     tables = get_kernel(script).nft if is_host_network(script) else {}
-    words = [word for word in args if not word.startswith("-")]
+    words = " ".join(Syntax(harmless="n|numeric s|stateless").parse(args).operands).split()
     if words[:2] == ["list", "ruleset"]:
         script.write("".join(table.list() for table in tables.values()))
         return 0
@@ -361,8 +402,7 @@ def nft(script: Script, args: list[str]) -> int:
             text = f"table {family} kube-proxy {{\n{block}\n}}\n"
         script.write(text)
         return 0
-    script.error("Error: syntax error, unexpected end of file")
-    return 1
+    raise NotSimulated("this command", "Use `nft list ruleset|tables|table|chain|map|set`.")
 
 
 COMMANDS: dict[str, Any] = {

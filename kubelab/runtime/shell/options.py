@@ -1,7 +1,8 @@
 """The option parser that all simulated commands share.
 
 A command declares its options in a `Syntax`. Each option is implemented, or is harmless because it
-would change nothing in the simulation. Any other option is refused, so none is silently ignored.
+would change nothing in the simulation. A few that lab sheets need to get past are reported and
+skipped. Any other option is refused, so none is silently ignored.
 
 Upstream: getopt_long(3), spf13/pflag and Go's flag package.
 """
@@ -10,7 +11,7 @@ from __future__ import annotations
 
 import re
 from collections import deque
-from collections.abc import Collection, Container, Mapping, Sequence
+from collections.abc import Callable, Collection, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from functools import cached_property
 from typing import Literal, NamedTuple
@@ -127,6 +128,8 @@ class Syntax:
         number: The option that a word such as `-5` stands for.
         operand: A regular expression for the operands that start with a dash.
         max_operands: The number of operands beyond which the command line is an error.
+        ignored: The options that are not simulated, but without which the command is still useful.
+            The command must call `report_ignored`.
     """
 
     implemented: str = ""
@@ -137,6 +140,7 @@ class Syntax:
     number: str = ""
     operand: str = ""
     max_operands: int | None = None
+    ignored: str = ""
 
     @cached_property
     def declarations(self) -> dict[str, Declaration]:
@@ -145,6 +149,7 @@ class Syntax:
         for text, advice in (
             *self.refused.items(),
             (self.harmless, None),
+            (self.ignored, None),
             (self.implemented, None),
         ):
             for word in text.split():
@@ -216,6 +221,30 @@ class Syntax:
             skipped += args[start : len(args) - len(words)]
         return name, [*skipped, *words]
 
+    def require_subcommand(
+        self, args: Sequence[str], names: Collection[str]
+    ) -> tuple[str, list[str]]:
+        """Return a subcommand and all other words, and refuse any that is not among the names."""
+        name, rest = self.find_subcommand(args, names)
+        if name in names:
+            return name, rest
+        advice = f"Use one of: {', '.join(names)}"
+        if words := replace(self, stops_after=1).parse(rest).operands:
+            command = f"{name} {words[0]}".lstrip()
+            raise NotSimulated(
+                f"the command '{command}'", advice, verdict="unknown or not simulated"
+            )
+        raise NotSimulated("a command", advice, verdict="required")
+
+    def report_ignored(
+        self, options: Options, command: str, report: Callable[[str], object]
+    ) -> None:
+        """Tell the user which of the given options have no effect."""
+        for word in self.ignored.split():
+            if (name := re.split("[|=]", word)[0]) in options:
+                option = f"-{name}" if self.style == "go" else _spell(name)
+                report(f"kubelab: {command}'s option {option} is not simulated and was ignored")
+
     def _is_operand(self, word: str) -> bool:
         if word == "-" or not word.startswith("-"):
             return True
@@ -271,72 +300,3 @@ class Syntax:
 
 def _spell(name: str) -> str:
     return f"-{name}" if len(name) == 1 else f"--{name}"
-
-
-class Arguments(NamedTuple):
-    """A parsed command line. Each option is a name such as `-o` or `--output` with its value."""
-
-    options: tuple[tuple[str, str], ...]
-    operands: tuple[str, ...]
-    # The last option, if it takes a value but the command line ends before one.
-    incomplete: str = ""
-
-    def has(self, *names: str) -> bool:
-        """Check whether any of these options was given."""
-        return any(name in names for name, _ in self.options)
-
-    def get_all(self, *names: str) -> list[str]:
-        """Return the values of these options, in order."""
-        return [value for name, value in self.options if name in names]
-
-    def get(self, *names: str, default: str = "") -> str:
-        """Return the last value of these options."""
-        return (self.get_all(*names) or [default])[-1]
-
-
-def parse_arguments(
-    args: Sequence[str],
-    with_value: Container[str],
-    *,
-    attached: Container[str] = (),
-    stops_at_operand: bool = False,
-    number: str = "",
-) -> Arguments:
-    """Parse a command line.
-
-    Args:
-        args: The words after the command's name.
-        with_value: The options that take a value.
-        attached: The short options whose value is optional, and must follow without a space.
-        stops_at_operand: Whether the first operand ends the options.
-        number: The option that a word such as `-5` stands for.
-    """
-    options: list[tuple[str, str]] = []
-    operands: list[str] = []
-    words = iter(args)
-    for word in words:
-        needs_value = False
-        if word == "--":
-            operands += words
-        elif word == "-" or not word.startswith("-"):
-            operands += [word, *words] if stops_at_operand else [word]
-        elif word.startswith("--"):
-            name, equals, value = word.partition("=")
-            options.append((name, value))
-            needs_value = name in with_value and not equals
-        elif number and word[1:].isdecimal():
-            options.append((number, word[1:]))
-        else:
-            for position, letter in enumerate(word[1:], 2):
-                name, rest = f"-{letter}", word[position:]
-                if name in with_value or name in attached:
-                    options.append((name, rest))
-                    needs_value = not rest and name not in attached
-                    break
-                options.append((name, ""))
-        if needs_value:
-            name, following = options[-1][0], next(words, None)
-            if following is None:
-                return Arguments(tuple(options), tuple(operands), name)
-            options[-1] = (name, following)
-    return Arguments(tuple(options), tuple(operands))

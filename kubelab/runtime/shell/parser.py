@@ -320,6 +320,10 @@ class Compiler(InstructionWriter):
             if token.kind == "redirect":
                 redirects.append(self.parse_redirection(token))
                 continue
+            if assigned and not words and not self._has_command_word():
+                # A command substitution sees the assignments to its left.
+                self.emit("assign", tuple(assigned), True)
+                assigned = []
             self.at += 1
             word = self.compile_substitutions(token.word)
             if (words and not is_declaration) or not _ASSIGNMENT.match(token.text):
@@ -347,6 +351,13 @@ class Compiler(InstructionWriter):
             self.emit("run", tuple(words), tuple(redirects), tuple(assigned) if words else ())
         if arrays:
             self.emit("assign", tuple(arrays), True)
+
+    def _has_command_word(self) -> bool:
+        """Check whether the rest of a simple command has anything but assignments."""
+        for index in range(self.at, len(self.tokens)):
+            if not _ASSIGNMENT.match(self.tokens[index].text):
+                return self.tokens[index].kind != "operator"
+        return False
 
     def double(self) -> None:
         """Compile `[[ … ]]` to single tests with jumps between them."""

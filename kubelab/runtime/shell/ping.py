@@ -12,7 +12,7 @@ from dataclasses import dataclass
 from typing import TYPE_CHECKING
 
 from kubelab.runtime.shell import control
-from kubelab.runtime.shell.options import parse_arguments
+from kubelab.runtime.shell.options import Syntax
 from kubelab.sim.kernel import SECOND
 
 if TYPE_CHECKING:
@@ -25,7 +25,7 @@ MAX_PINGS = 1000
 MIN_INTERVAL_SECONDS = 0.1
 # The time that a packet takes on the loopback interface.
 LOOPBACK_MS = 0.04
-OPTIONS = ("-c", "-i", "-w", "-W", "-s", "-t", "-I")
+PING = Syntax("c= i= w= W= q", harmless="4 n")
 TIMED_OUT = 124
 
 
@@ -54,21 +54,21 @@ def _parse_seconds(text: str) -> float:
 
 def ping(script: Script, args: list[str]) -> int | type[control.AGAIN]:
     """Run `ping [-q] [-c COUNT] [-i INTERVAL] [-w DEADLINE] [-W TIMEOUT] HOST`."""
-    arguments, process = parse_arguments(args, OPTIONS), script.process
-    count_text = arguments.get("-c")
-    if arguments.has("-c") and not (count_text.isdecimal() and int(count_text)):
+    arguments, process = PING.parse(args), script.process
+    count_text = arguments.get("c")
+    if arguments.has("c") and not (count_text.isdecimal() and int(count_text)):
         raise ValueError(f"invalid number '{count_text}'")
     if not arguments.operands:
         raise ValueError("usage: ping [OPTIONS] HOST")
     host, count = arguments.operands[-1], int(count_text or 0)
-    interval = max(_parse_seconds(arguments.get("-i", default="1")), MIN_INTERVAL_SECONDS)
-    timeout = _parse_seconds(arguments.get("-W", default="1")) or 1
-    deadline = _parse_seconds(arguments.get("-w", default="0"))
+    interval = max(_parse_seconds(arguments.get("i", default="1")), MIN_INTERVAL_SECONDS)
+    timeout = _parse_seconds(arguments.get("W", default="1")) or 1
+    deadline = _parse_seconds(arguments.get("w", default="0"))
     if not script.heard:
         script.heard.append(PingProgress(process.now, script.deadline and script.deadline[0]))
     progress: PingProgress = script.heard[0]
     if len(script.heard) > 1:
-        if not _record_reply(script, progress, host, script.heard.pop(), arguments.has("-q")):
+        if not _record_reply(script, progress, host, script.heard.pop(), arguments.has("q")):
             return 1
     ends = progress.started + round(deadline * SECOND) if deadline else None
     if progress.killed is not None and process.now >= progress.killed:

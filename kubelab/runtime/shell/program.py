@@ -11,9 +11,10 @@ from typing import Any
 
 from kubelab.runtime.cri.interactive_session import InteractiveSession
 from kubelab.runtime.process import Process, Program, Refuse
-from kubelab.runtime.shell import nc_listen
+from kubelab.runtime.shell import nc
 from kubelab.runtime.shell.lexer import ShellSyntaxError
 from kubelab.runtime.shell.shell import Script, create_script
+from kubelab.sim.extension import Extension
 
 
 class ShellProgram(Program):
@@ -81,7 +82,7 @@ class ShellProgram(Program):
             self.resume(process, 0)
 
     def request(self, process: Process, port: int, protocol: str, payload: Any) -> Any:
-        response = nc_listen.handle_connection(process, self.script, port, payload)
+        response = nc.handle_connection(process, self.script, port, payload)
         if response is not None or self.hosted is None:
             return Refuse if response is None else response
         return self.hosted.request(process, port, protocol, payload)
@@ -121,4 +122,4 @@ def describe_program(program: Any) -> str:
     """Return a program's name for the trace."""
     if isinstance(program, ShellProgram):
         return " ".join(program.argv)[:80]
-    return type(program).__name__
+    return (program.guard.program if isinstance(program, Extension) else type(program)).__name__

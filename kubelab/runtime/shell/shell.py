@@ -441,7 +441,7 @@ class Script(InstructionsMixin):
         """Run a simple command."""
         self._track_tested(is_tested)
         argv = [text for word in words for text in self.expand_word(word)]
-        values = {self.expand_text(name): self.expand_text(value) for name, value in assigned}
+        values = self._expand_assignments(assigned) if assigned else {}
         if "xtrace" in self.options and argv:
             self.trace(values, argv)
         if redirects and not self._redirect(redirects):
@@ -459,6 +459,18 @@ class Script(InstructionsMixin):
         if not (self.aliases and self._expand_alias(words[0], argv)):
             self.foreground = tuple(argv)
             self.call(argv)
+
+    def _expand_assignments(self, assigned: tuple[Assignment, ...]) -> dict[str, str]:
+        """Expand the assignments before a command, each of which sees the earlier ones."""
+        values = {}
+        for target, word in assigned:
+            name = self.expand_text(target)
+            values[name] = self.expand_text(word)
+            self.set_temporary_variables({name: values[name]})
+        # The command's redirections must not see them.
+        while self.before:
+            self.restore_variable(self.before.popitem()[1])
+        return values
 
     def _track_tested(self, is_tested: bool) -> None:
         if self.tested_depth is None or self.depth <= self.tested_depth:

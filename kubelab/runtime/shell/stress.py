@@ -12,23 +12,19 @@ import re
 from typing import TYPE_CHECKING
 
 from kubelab.runtime.shell import control
+from kubelab.runtime.shell.options import Syntax
 
 if TYPE_CHECKING:
     from kubelab.runtime.shell.shell import Script
 
 MAX_WORKERS = 4096
 UNIT_SECONDS = {"": 1, "s": 1, "m": 60, "h": 3600, "d": 86400, "y": 365 * 86400}
-# The options that start workers, with the kind of worker that each one starts.
-WORKER_OPTIONS = {
-    "-c": "cpu",
-    "--cpu": "cpu",
-    "-i": "io",
-    "--io": "io",
-    "-m": "vm",
-    "--vm": "vm",
-    "-d": "hdd",
-    "--hdd": "hdd",
-}
+# The memory that `--vm-bytes` asks for is derived from the container's command line.
+STRESS = Syntax(
+    "cpu|c= io|i= vm|m= hdd|d= timeout|t= vm-bytes= vm-hang= cpu-load|l= q|quiet",
+    harmless="v|verbose vm-keep vm-stride= vm-method= cpu-method= backoff= temp-path=",
+    ignored="metrics metrics-brief times hdd-bytes=",
+)
 
 
 def keep_busy(
@@ -42,15 +38,16 @@ def keep_busy(
 
 def stress(script: Script, args: list[str]) -> int | type[control.WAIT]:
     """Run `stress [--cpu N] [--vm N] [--timeout TIME]`, or `stress-ng` with the same options."""
-    words = [part for word in args for part in word.split("=", 1)]
-    values = dict(zip(words, [*words[1:], ""], strict=False))
+    options = STRESS.parse(args)
+    STRESS.report_ignored(options, "stress", script.error)
+    values = dict(options.sequence)
     workers = dict.fromkeys(("cpu", "io", "vm", "hdd"), 0)
-    for option, kind in WORKER_OPTIONS.items():
-        if option in values:
-            count = values[option]
+    for kind in workers:
+        if kind in values:
+            count = values[kind]
             if not re.fullmatch(r"[0-9]{1,4}", count) or int(count) > MAX_WORKERS:
                 script.error(
-                    f"stress: FAIL: {option} must be from 0 to {MAX_WORKERS}, got '{count}'"
+                    f"stress: FAIL: --{kind} must be from 0 to {MAX_WORKERS}, got '{count}'"
                 )
                 return 1
             # To stress-ng, zero means one worker for each core.
@@ -59,17 +56,18 @@ def stress(script: Script, args: list[str]) -> int | type[control.WAIT]:
         script.error("Usage: stress [--cpu N] [--io N] [--vm N] [--hdd N] [--timeout N]")
         return 1
     seconds = control.FOREVER_SECONDS
-    if (timeout := values.get("--timeout", values.get("-t"))) is not None:
+    if (timeout := values.get("timeout")) is not None:
         match = re.fullmatch(r"([0-9]{1,9})([smhdy]?)", timeout)
         if match is None:
             script.error(f"stress: FAIL: the timeout must be a time such as 60s, got '{timeout}'")
             return 1
         seconds = min(seconds, int(match[1]) * UNIT_SECONDS[match[2]] or seconds)
     hogs = ", ".join(f"{count} {kind}" for kind, count in workers.items())
-    script.write(f"stress: info: [1] dispatching hogs: {hogs}\n")
+    if "q" not in options:
+        script.write(f"stress: info: [1] dispatching hogs: {hogs}\n")
     # A memory worker rewrites its memory in a loop, unless it is told to sleep.
-    spinning = workers["cpu"] + (0 if "--vm-hang" in values else workers["vm"])
-    load = values.get("--cpu-load", values.get("-l", "100"))
+    spinning = workers["cpu"] + (0 if "vm-hang" in values else workers["vm"])
+    load = values.get("cpu-load", "100")
     percent = min(100, int(load)) if re.fullmatch(r"[0-9]{1,3}", load) else 100
     return keep_busy(script, spinning * percent / 100, seconds)
 

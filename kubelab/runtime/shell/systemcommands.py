@@ -7,6 +7,7 @@ from contextlib import suppress
 from typing import TYPE_CHECKING, Any
 
 from kubelab.runtime.filesystem import tar
+from kubelab.runtime.filesystem.mount_table import list_mounts
 from kubelab.runtime.shell import control
 from kubelab.runtime.shell.inputs import read_lines
 from kubelab.runtime.shell.operands import (
@@ -24,7 +25,6 @@ from kubelab.runtime.shell.options import NotSimulated, Syntax
 from kubelab.runtime.shell.ownercommands import parse_owner
 
 if TYPE_CHECKING:
-    from kubelab.runtime.cri.api import Mount
     from kubelab.runtime.shell.shell import Script
 
 # The size of a node's disk and memory, and the fraction that is typically in use.
@@ -152,15 +152,11 @@ def uname(script: Script, args: list[str]) -> int:
 
 def _list_filesystems(script: Script) -> list[tuple[str, int, int, str]]:
     """List the mounted filesystems as (device, size in KB, used KB, mount point)."""
-    mounts: tuple[Mount, ...] = script.process.config.mounts
     used = round(DISK_KB * (0.95 if script.process.runtime.disk.full else USED_FRACTION))
-    rows = [("overlay", DISK_KB, used, "/"), ("tmpfs", SHM_KB, 0, "/dev")]
-    for mount in sorted(mounts, key=lambda row: row.container_path):
-        if mount.in_memory:
-            rows.append(("tmpfs", MEMORY_KB, 12, mount.container_path))
-        else:
-            rows.append(("/dev/sda1", DISK_KB, used, mount.container_path))
-    rows += [("/dev/sda1", DISK_KB, used, "/etc/hosts"), ("shm", SHM_KB, 0, "/dev/shm")]
+    rows = []
+    for device, path, kind, _ in list_mounts(script.process.config):
+        in_memory = (SHM_KB, 0) if path == "/dev" or device == "shm" else (MEMORY_KB, 12)
+        rows.append((device, *(in_memory if kind == "tmpfs" else (DISK_KB, used)), path))
     return rows
 
 
@@ -204,14 +200,9 @@ def mount(script: Script, args: list[str]) -> int:
     options = Syntax("t|types=", harmless="l v").parse(args)
     if options.operands:
         raise NotSimulated("mounting a filesystem", "Add a volume to the pod instead.")
-    read_only = {row.container_path for row in script.process.config.mounts if row.read_only}
-    root = "ro" if script.process.config.read_only_root else "rw"
-    for device, _, _, mount_point in _list_filesystems(script):
-        kind = _get_filesystem_type(device)
-        if "t" in options and kind not in options.get_list("t"):
-            continue
-        access = root if mount_point == "/" else "ro" if mount_point in read_only else "rw"
-        script.write(f"{device} on {mount_point} type {kind} ({access},relatime)\n")
+    for device, path, kind, flags in list_mounts(script.process.config):
+        if "t" not in options or kind in options.get_list("t"):
+            script.write(f"{device} on {path} type {kind} ({flags})\n")
     return 0
 
 

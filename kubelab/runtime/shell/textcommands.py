@@ -45,7 +45,11 @@ def echo(script: Script, args: list[str]) -> int:
         is_dash and not process.unknown and process.container_id != "host"
     ):
         stop = next((at.start() for at in re.finditer(r"\\.", text) if at[0] == "\\c"), None)
-        text = unescape(text[:stop])
+        text = text[:stop]
+        if script.shell == "bash":
+            # In bash, an octal escape must start with a zero.
+            text = re.sub(r"\\(.)", lambda at: "\\" * (at[1] in "1234567") + at[0], text)
+        text = unescape(text)
     script.write(text)
     return 0
 

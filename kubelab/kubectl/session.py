@@ -66,7 +66,9 @@ class Session:
         self.among: dict[int, str] = {}
         self.documents = 0
         self.namespace = (
-            flags.get_string("namespace", namespace) or self._get_context_namespace() or "default"
+            flags.get_string("namespace", namespace)
+            or self._get_context().get("namespace")
+            or "default"
         )
         self.found: dict[str, Kind | None] = {}
         self._check_context()
@@ -98,12 +100,12 @@ class Session:
                 f"Error in configuration: context was not found for specified context: {name}"
             )
 
-    def _get_context_namespace(self) -> str:
-        """Return the namespace of the current context (see `cmd/config.py`)."""
+    def _get_context(self) -> dict[str, str]:
+        """Return the current context (see `cmd/config.py`)."""
         kubeconfig = getattr(self.cluster, "kubeconfig", None) or {}
         name = self.flags.get_string("context") or kubeconfig.get("current-context")
         rows = [row["context"] for row in kubeconfig.get("contexts") or () if row["name"] == name]
-        return str(rows[0].get("namespace") or "") if rows else ""
+        return rows[0] if rows else {}
 
     @property
     def files(self) -> bool:
@@ -181,7 +183,8 @@ class Session:
         if flags.has("as"):
             sent["Impersonate-User"] = flags.get_string("as")
         elif others:
-            text = "requesting uid, groups or user-extra for kubernetes-admin without impersonating"
+            user = self._get_context().get("user", DEFAULT_CONTEXT)
+            text = f"requesting uid, groups or user-extra for {user} without impersonating"
             raise make_command_error(f"{text} a user")
         if "as-group" in others:
             sent["Impersonate-Group"] = ",".join(flags.get_list("as-group"))

@@ -16,6 +16,8 @@ from datetime import datetime, timezone
 from pathlib import Path
 from typing import Any, NamedTuple
 
+import yaml
+
 from kubelab import Cluster
 from kubelab.apiserver.storage import etcd_keys
 from kubelab.kubectl.commands import execute
@@ -63,10 +65,17 @@ class Pair:
             (folder / name).parent.mkdir(exist_ok=True)
             (folder / name).write_text(text, "utf-8")
         self.server = cluster.serve(speed=0)
+        # Give both programs the same kubeconfig. Only a served one records its owner.
+        config = yaml.safe_load(Path(self.server.kubeconfig).read_text("utf-8"))
+        for section in ("cluster", "context", "user"):
+            for entry in config[f"{section}s"]:
+                entry[section].pop("extensions", None)
+        kubeconfig = folder / ".kubeconfig"
+        kubeconfig.write_text(yaml.safe_dump(config), "utf-8")
         self.env = {
             **os.environ,
             "HOME": str(folder),
-            "KUBECONFIG": self.server.kubeconfig,
+            "KUBECONFIG": str(kubeconfig),
             "TZ": "UTC",
             "KUBECTL_EXTERNAL_DIFF": "",
         }

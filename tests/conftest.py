@@ -10,13 +10,14 @@ import os
 import shutil
 import sys
 from collections.abc import Callable
-from fnmatch import fnmatch
 from pathlib import Path
 from typing import Any
 from zlib import crc32
 
 import pytest
 from hypothesis import settings
+
+from tests import tiers
 
 # Property tests use the same examples in every run, and have no deadline.
 settings.register_profile("kubelab", derandomize=True, deadline=None, database=None)
@@ -62,7 +63,18 @@ LONG_SHARE_FACTOR = 4
 def pytest_addoption(parser: pytest.Parser) -> None:
     parser.addoption("--update-golden", action="store_true", help="rewrite the golden files")
     parser.addoption(
-        "--quick", action="store_true", help="run only the fast tests that work on every platform"
+        "--tier",
+        choices=("default", "rest", "all"),
+        default="all",
+        help="run the default tier (see tests/tiers.py), the remaining tests, or both",
+    )
+    parser.addoption(
+        "--quick",
+        action="store_const",
+        dest="tier",
+        const="default",
+        default="all",
+        help="same as --tier=default",
     )
     parser.addoption(
         "--share",
@@ -73,12 +85,12 @@ def pytest_addoption(parser: pytest.Parser) -> None:
 
 
 def pytest_ignore_collect(collection_path: Path, config: pytest.Config) -> bool | None:
-    """Skip the test files that `--quick` or `--share` excludes."""
+    """Skip the test files that `--tier` or `--share` excludes."""
     index, shares = (int(part) for part in config.getoption("share").split("/"))
     file = collection_path.relative_to(config.rootpath).as_posix()
     is_long = file.startswith(tuple(f"tests/{folder}/" for folder in LONG))
-    if config.getoption("quick"):
-        if is_long or any(fnmatch(file, f"tests/{pattern}") for pattern in NATIVE_ONLY):
+    if config.getoption("tier") == "default" and collection_path.match("test_*.py"):
+        if not tiers.has_default_tests(file.removeprefix("tests/")):
             return True
     if shares > 1 and is_long:
         shares *= LONG_SHARE_FACTOR
@@ -86,9 +98,8 @@ def pytest_ignore_collect(collection_path: Path, config: pytest.Config) -> bool 
 
 
 def pytest_collection_modifyitems(config: pytest.Config, items: list[pytest.Item]) -> None:
-    if config.getoption("quick"):
-        excluded = {"browser", "native", "slow"}
-        dropped = {item for item in items if excluded & {m.name for m in item.iter_markers()}}
+    if (tier := config.getoption("tier")) != "all":
+        dropped = {item for item in items if tiers.is_default(item) != (tier == "default")}
         config.hook.pytest_deselected(items=list(dropped))
         items[:] = [item for item in items if item not in dropped]
     if sys.platform == "emscripten":

@@ -9,6 +9,9 @@ import pytest
 
 from kubelab import Cluster, views
 from tests.tidy import ROOT
+
+pytest.importorskip("mkdocs", reason="no MkDocs: pip install -e '.[site]'")
+
 from website import manual, reference
 
 

@@ -78,6 +78,7 @@ def test_cells_between_a_question_and_its_check_count_as_revealing():
 
 @pytest.mark.native
 def test_a_notebook_survives_the_round_trip_through_text():
+    pytest.importorskip("jupytext")
     from generators.notebook_text import convert_to_notebook, convert_to_text
 
     def summarize(text):

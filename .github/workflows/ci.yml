@@ -1,4 +1,4 @@
-# Pull requests get the static checks and the quick tests. The site workflow (on pushes to main) and
+# Pull requests get the static checks and the default tier. The site workflow (on pushes to main) and
 # the release workflow call this one, which then runs the full suite as well.
 name: CI
 on:
@@ -22,7 +22,7 @@ jobs:
         with:
           python-version: "3.13"
           cache: pip
-      - run: pip install -e '.[test]'
+      - run: pip install -e '.[dev]'
       - run: .ci/lint
 
   quick:
@@ -39,10 +39,7 @@ jobs:
         with:
           python-version: ${{ matrix.python }}
           cache: pip
-      - uses: azure/setup-helm@v4
-      - run: pip install -e '.[test]'
-      - run: .ci/test --quick
-      - run: kubelab demo
+      - run: python scripts/start.py test
 
   coverage:
     runs-on: ubuntu-latest
@@ -55,7 +52,7 @@ jobs:
           python-version: "3.14"
           cache: pip
       - uses: azure/setup-helm@v4
-      - run: pip install -e '.[test]'
+      - run: pip install -e '.[dev]'
       - run: .ci/test -m 'not slow and not browser' -p pytest_cov --cov --cov-report=html
       - run: coverage report --format=markdown >> "$GITHUB_STEP_SUMMARY"
       - uses: actions/upload-artifact@v5

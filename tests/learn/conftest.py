@@ -2,14 +2,35 @@
 
 from __future__ import annotations
 
+import pickle
+from functools import lru_cache, partial
 from pathlib import Path
 
 import pytest
+
+from kubelab.learn import worlds
 
 HERE = Path(__file__).parent
 # All tests of exercises and incidents run in one process, whichever file they are in.
 GROUP = "exercises"
 FILES = [HERE / f"test_{name}.py" for name in (GROUP, "incidents", "solutions")]
+
+
+@lru_cache(maxsize=48)
+def boot_once(build, arguments):
+    nodes, seed, options = pickle.loads(arguments)
+    return build(nodes, seed, **options)
+
+
+def fork_booted(build, nodes=3, seed=0, **options):
+    return boot_once(build, pickle.dumps((nodes, seed, options))).fork()
+
+
+@pytest.fixture(autouse=True)
+def shared_boots(monkeypatch):
+    """Boot each kind of cluster once, and give every question, solution and check a fork of it."""
+    for name in ("build_cluster", "build_hidden_cluster"):
+        monkeypatch.setattr(worlds, name, partial(fork_booted, getattr(worlds, name)))
 
 
 def pytest_collection_modifyitems(items: list[pytest.Item]) -> None:

@@ -1,0 +1,33 @@
+# Run the long sweeps every week, with a real control plane and several versions of Python.
+name: sweep
+on:
+  schedule:
+    - cron: "17 2 * * 0"
+  workflow_dispatch:
+permissions:
+  contents: read
+jobs:
+  sweep:
+    strategy:
+      fail-fast: false
+      matrix:
+        tests:
+          - tests/diy
+          - tests/learn
+          - tests/pyodide
+          - --ignore=tests/diy --ignore=tests/learn --ignore=tests/pyodide
+    runs-on: ubuntu-latest
+    container: debian:12
+    timeout-minutes: 360
+    steps:
+      - run: apt-get update -qq && apt-get install -y -qq git ca-certificates
+      - uses: actions/checkout@v5
+      - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
+      - uses: mamba-org/setup-micromamba@v2
+        with:
+          init-shell: none
+      - uses: astral-sh/setup-uv@v6
+      - run: .ci/install-system
+      - run: uv python install 3.10 3.14 && uv python dir --bin >> "$GITHUB_PATH"
+      - run: uv venv --seed --python /usr/bin/python3 && uv pip install -e '.[dev]'
+      - run: . .venv/bin/activate && .ci/sweep ${{ matrix.tests }}

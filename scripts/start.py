@@ -1,0 +1,95 @@
+"""Set up `.venv` in this clone, then open the notebooks or run the tests.
+
+    python3 scripts/start.py lab [OPTIONS FOR kubelab lab]
+    python3 scripts/start.py test [OPTIONS FOR pytest]
+
+This script needs only the standard library, and installs nothing into the system's Python.
+"""
+
+from __future__ import annotations
+
+import hashlib
+import os
+import shutil
+import signal
+import subprocess
+import sys
+from importlib.util import find_spec
+from pathlib import Path
+
+ROOT = Path(__file__).resolve().parent.parent
+VENV = ROOT / ".venv"
+PYTHON = VENV / ("Scripts/python.exe" if os.name == "nt" else "bin/python")
+MIN_PYTHON = (3, 10)
+# Each command installs the extra of the same name, and runs this module.
+COMMANDS = {
+    "lab": "kubelab lab",
+    "test": "pytest --tier=default -n auto --maxprocesses=4 --dist=loadgroup "
+    "--no-loadscope-reorder --disable-plugin-autoload -p xdist -p hypothesispytest",
+}
+
+
+def can_run(*arguments: str) -> bool:
+    """Return whether the environment's Python exists and succeeds with these arguments."""
+    if not PYTHON.exists():
+        return False
+    return subprocess.run([PYTHON, *arguments], capture_output=True, check=False).returncode == 0
+
+
+def find_installer() -> list[str]:
+    """Return a command that installs packages into the environment."""
+    if uv := shutil.which("uv"):
+        return [uv, "pip", "install", "--python", str(PYTHON)]
+    if can_run("-c", "import pip") or can_run("-m", "ensurepip", "--default-pip"):
+        return [str(PYTHON), "-m", "pip", "install", "--no-compile"]
+    # Debian and Ubuntu ship ensurepip in a separate package, which only root can install.
+    if find_spec("pip"):
+        return [sys.executable, "-m", "pip", "--python", str(PYTHON), "install", "--no-compile"]
+    sys.exit(
+        "This Python has neither pip nor ensurepip. Install uv (https://docs.astral.sh/uv/), "
+        "which needs no root, or your system's python3-venv package. Then run this command again."
+    )
+
+
+def install(extra: str) -> None:
+    """Create the environment and install an extra, unless it is already up to date."""
+    if not PYTHON.exists():
+        subprocess.run([sys.executable, "-m", "venv", "--without-pip", VENV], check=True)
+    stamp = VENV / f"kubelab-{extra}.stamp"
+    # An editable installation records the clone's path, so a moved clone is installed again.
+    digest = hashlib.sha256(bytes(ROOT) + (ROOT / "pyproject.toml").read_bytes()).digest()
+    if stamp.exists() and stamp.read_bytes() == digest and can_run("-c", "import yaml"):
+        return
+    sys.stderr.write(f"Installing kubelab[{extra}] into {VENV}. This can take a few minutes.\n")
+    subprocess.run([*find_installer(), "--quiet", "pip", "-e", f".[{extra}]"], cwd=ROOT, check=True)
+    stamp.write_bytes(digest)
+
+
+def main(arguments: list[str]) -> int:
+    if not arguments or arguments[0] not in COMMANDS:
+        sys.stderr.write(__doc__)
+        return 0 if arguments in (["-h"], ["--help"]) else 2
+    if sys.version_info < MIN_PYTHON:
+        sys.exit(f"kubelab needs Python 3.10 or newer, but this is {sys.version.split()[0]}.")
+    name, *options = arguments
+    try:
+        install(name)
+    except (OSError, subprocess.CalledProcessError) as error:
+        sys.exit(f"Setup failed: {error}\nFix the cause, or delete {VENV}, and try again.")
+    except KeyboardInterrupt:
+        sys.exit("Setup was interrupted. Run the same command to continue.")
+    os.chdir(ROOT)
+    os.environ["VIRTUAL_ENV"] = str(VENV)
+    os.environ["PATH"] = os.pathsep.join([str(PYTHON.parent), *os.get_exec_path()])
+    # The installation skips compiling, so each module is compiled on its first import.
+    os.environ.pop("PYTHONDONTWRITEBYTECODE", None)
+    command = [str(PYTHON), "-m", *COMMANDS[name].split(), *options]
+    if os.name != "nt":
+        os.execv(PYTHON, command)
+    # Windows cannot replace a process, so wait, and let the child handle Ctrl+C.
+    signal.signal(signal.SIGINT, lambda *_: None)
+    return subprocess.call(command)
+
+
+if __name__ == "__main__":
+    sys.exit(main(sys.argv[1:]))

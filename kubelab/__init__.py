@@ -19,6 +19,7 @@ from kubelab._compat import importer as _importer
 _importer.install()
 
 from kubelab.api.errors import ApiError  # noqa: E402
+from kubelab.sim.gc_pause import import_without_gc as _import_without_gc  # noqa: E402
 
 if TYPE_CHECKING:
     from IPython.core.interactiveshell import InteractiveShell
@@ -46,7 +47,7 @@ if not TYPE_CHECKING:
     def __getattr__(name: str) -> object:
         if name in _LAZY_NAMES:
             module, attribute = _LAZY_NAMES[name]
-            return getattr(_import_module(module), attribute)
+            return getattr(_import_without_gc(module), attribute)
         return _importer.resolve_old_name(__name__, name)
 
 

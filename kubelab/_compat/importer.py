@@ -11,12 +11,18 @@ import sys
 from collections.abc import Callable, Sequence
 from functools import cache, partial
 from importlib import import_module
-from importlib.abc import Loader, MetaPathFinder
 from importlib.machinery import ModuleSpec
 from importlib.util import find_spec
 from types import ModuleType
+from typing import TYPE_CHECKING
 
 from kubelab._compat.table import MOVED, RENAMED, SPLIT
+
+if TYPE_CHECKING:
+    from importlib.abc import Loader, MetaPathFinder
+else:
+    # The base classes are optional, and their module is slow to import.
+    Loader = MetaPathFinder = object
 
 # These packages import a submodule on first access, so that a name such as
 # `kubelab.addons.ingress.nginx.MANIFEST` works after a plain `import kubelab`.
@@ -26,6 +32,7 @@ LAZY_PACKAGES = (
     "kubelab.addons.devices",
     "kubelab.addons.ingress",
     "kubelab.addons.metrics",
+    "kubelab.views",
 )
 
 
@@ -68,6 +75,9 @@ def resolve_old_name(module_name: str, name: str) -> object:
     Raises:
         AttributeError: The module never had that attribute.
     """
+    if name == "__path__":
+        # Python asks for this attribute in every `from module import name`.
+        raise AttributeError(name)
     if replacement := RENAMED.get(module_name, {}).get(name):
         owner, _, new_name = replacement.rpartition(":")
         return getattr(import_module(owner or module_name), new_name)
@@ -131,6 +141,9 @@ class _MethodAlias:
 
 
 class _AliasLoader(Loader):
+    def create_module(self, spec: ModuleSpec) -> None:
+        return None
+
     def exec_module(self, module: ModuleType) -> None:
         sys.modules[module.__name__] = import_module(current_path(module.__name__))
 

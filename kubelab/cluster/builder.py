@@ -8,6 +8,8 @@ Upstream: comparable to what `kubeadm init` sets up.
 
 from __future__ import annotations
 
+from typing import TYPE_CHECKING
+
 from kubelab.addons.defaults import (
     AddonInstaller,
     build_dns_objects,
@@ -26,12 +28,13 @@ from kubelab.cluster.options import ClusterOptions
 from kubelab.controllers.manager import create_controller_manager
 from kubelab.etcd.member import Member
 from kubelab.etcd.mirror import MirrorMember
-from kubelab.imported import state as imports
-from kubelab.imported.components import create_components
 from kubelab.scheduler.scheduler import Scheduler
 from kubelab.scheduler.whatif.observer import Observer
 from kubelab.sim import time_skip
 from kubelab.sim.kernel import World
+
+if TYPE_CHECKING:
+    from kubelab.imported.state import InitialState
 
 
 def build_cluster(world: World, nodes: list[Obj], options: ClusterOptions) -> None:
@@ -111,7 +114,7 @@ def build_cluster(world: World, nodes: list[Obj], options: ClusterOptions) -> No
 
 def build_imported_cluster(
     world: World,
-    state: imports.InitialState,
+    state: InitialState,
     scheduler_config: Obj | None,
     *,
     watched: bool = False,
@@ -120,6 +123,9 @@ def build_imported_cluster(
 
     If `watched` is set, the real cluster does the work, so only an observing scheduler is added.
     """
+    from kubelab.imported import state as imports
+    from kubelab.imported.components import create_components
+
     servers = ("apiserver-1",)
     etcd = MirrorMember("etcd-1") if watched else Member("etcd-1")
     etcd.fill(state.objects, state.revision)

@@ -32,7 +32,6 @@ from kubelab.kubelet.hollow.hollow_nodes import HollowNodes
 from kubelab.kubelet.hollow.on_demand import KubeletHandover
 from kubelab.kubelet.kubelet import Kubelet
 from kubelab.kubelet.node.node_status import get_internal_ips
-from kubelab.load import generator as load_generator
 from kubelab.network import apiserver_endpoint
 from kubelab.network.fabric import FABRIC, Fabric
 from kubelab.network.kernel import Kernel
@@ -229,7 +228,14 @@ def add_node(
         for writer in writers:
             writer.defer_start()
     world.add(Resolver(f"resolver/{name}"))
-    world.add(PodClients(f"tools/{name}", load_generator.install_generator))
+    world.add(PodClients(f"tools/{name}", install_load_generator))
+
+
+def install_load_generator(world: World) -> str:
+    """Add the load generator, which is imported on first use, and return its name."""
+    from kubelab.load.generator import install_generator
+
+    return install_generator(world)
 
 
 def _install_kubeadm(world: World, machine: Runtime, joined: bool) -> None:

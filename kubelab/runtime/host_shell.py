@@ -25,7 +25,7 @@ from kubelab.runtime.cri.login_session import LoginSession
 from kubelab.runtime.filesystem import pod_logs
 from kubelab.runtime.filesystem.disk import Disk
 from kubelab.runtime.process import Process, Server
-from kubelab.runtime.shell import jobs, netcommands
+from kubelab.runtime.shell import jobs
 from kubelab.runtime.shell.shell import Script
 from kubelab.sim.kernel import Component
 
@@ -168,6 +168,8 @@ class HostShellMixin(Component):
 
     def cri_answered(self, key: str, answer: CallResult) -> None:
         """Resume a node command after the command that it ran in a container has finished."""
+        from kubelab.runtime.shell import netcommands
+
         self.resume((HOST, key), netcommands.on_network_result, answer)
 
     def leave(self) -> None:

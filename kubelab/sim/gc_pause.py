@@ -7,8 +7,11 @@ in the middle of a run would scan the same objects repeatedly without freeing an
 from __future__ import annotations
 
 import gc
+import sys
 from collections.abc import Iterator
 from contextlib import contextmanager
+from importlib import import_module
+from types import ModuleType
 
 
 @contextmanager
@@ -21,3 +24,16 @@ def pause_gc() -> Iterator[None]:
     finally:
         if was_enabled:
             gc.enable()
+
+
+def import_without_gc(name: str) -> ModuleType:
+    """Import a large module without scanning its functions and classes, which are never freed."""
+    if name in sys.modules:
+        return import_module(name)
+    with pause_gc():
+        module = import_module(name)
+        if not gc.get_freeze_count():
+            # This pair of calls moves all objects straight to the oldest generation.
+            gc.freeze()
+            gc.unfreeze()
+    return module

@@ -38,7 +38,12 @@ def complete(computer: Computer, line: str) -> Completion:
         names = {**shell.get_environment(), **shell.variables}
         candidates = [f"${name}" for name in names if name.isidentifier()]
     elif not words and "/" not in last:
-        tables = (shell_commands.COMMANDS, shell.process.commands, shell.aliases, shell.functions)
+        tables = (
+            shell_commands.load_commands(),
+            shell.process.commands,
+            shell.aliases,
+            shell.functions,
+        )
         candidates = [name for table in tables for name in table if name not in commands.ADVICE]
     elif words[:1] in (["kubectl"], ["k"]) and words[-1] not in FILE_FLAGS:
         candidates = _complete_kubectl(computer, words[1:], last) or _list_paths(

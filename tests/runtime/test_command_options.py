@@ -13,7 +13,7 @@ from kubelab.terminal import commands as terminal_commands
 # The real commands take these words as text or as an expression, or ignore all arguments.
 WITHOUT_OPTIONS = {":", "true", "false", "echo", "test", "[", "expr", "let"}
 TABLES = {
-    "pod": {*commands.COMMANDS, *commands.SHELLS},
+    "pod": {*commands.load_commands(), *commands.SHELLS},
     "node": set(node_commands.COMMANDS),
     # The programs in ADVICE refuse to run at all.
     "terminal": set(terminal_commands.COMMANDS) - set(terminal_commands.ADVICE),

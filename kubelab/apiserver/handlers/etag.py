@@ -12,7 +12,6 @@ from __future__ import annotations
 import hashlib
 from collections.abc import Iterator
 from datetime import timedelta
-from email.utils import format_datetime
 from typing import Any
 
 from kubelab.api.objects import Obj
@@ -70,6 +69,8 @@ def serve_with_etag(
                 301, Obj({"Content-Type": "text/html; charset=utf-8", "Location": where}), text
             )
         headers["Cache-Control"] = "public, immutable"
+        from email.utils import format_datetime
+
         headers["Expires"] = format_datetime(to_datetime(now_ns) + YEAR, usegmt=True)
     client_tags = [
         word.strip().removeprefix("W/") for word in get_header(request, "if-none-match").split(",")

@@ -39,7 +39,6 @@ from kubelab.runtime.cri.node_events import NodeEventsMixin
 from kubelab.runtime.filesystem.disk import Disk
 from kubelab.runtime.host_shell import Command, HostShellMixin
 from kubelab.runtime.programs.hosted import Maker
-from kubelab.runtime.shell import netcommands
 from kubelab.sim.kernel import SECOND, Component, Event
 from kubelab.sim.tree import Obj
 
@@ -447,6 +446,8 @@ class Runtime(
 
     def finished(self, token: tuple[str, str], result: Any) -> None:
         """Pass a result from the network tools to the command that requested it."""
+        from kubelab.runtime.shell import netcommands
+
         self.resume(token, netcommands.on_network_result, result)
 
     @staticmethod

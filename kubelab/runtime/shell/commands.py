@@ -1,4 +1,4 @@
-"""The shell's command table and command dispatch.
+"""The shell's command dispatch.
 
 A command is a function that takes the script and its arguments and returns an exit code. A command
 that takes time returns WAIT instead, and a timer or a network response completes it later. Error
@@ -9,7 +9,7 @@ from __future__ import annotations
 
 import re
 import shlex
-from functools import partial
+from functools import cache, partial
 from itertools import chain
 from typing import TYPE_CHECKING, Any, NamedTuple
 
@@ -19,35 +19,8 @@ from kubelab.runtime.filesystem.modes import EXECUTE
 from kubelab.runtime.programs import generic
 from kubelab.runtime.shell import (
     availability,
-    awk,
-    benchmarks,
-    builtins,
-    clients,
-    conditions,
     control,
-    copying,
-    date,
-    diff,
-    expr,
-    filecommands,
-    filters,
-    find,
-    grep,
-    jobs,
-    largefiles,
-    ls,
-    netcommands,
-    nodecommands,
-    ownercommands,
-    processes,
-    sed,
-    sessioncommands,
-    sort,
-    stress,
-    systemcommands,
-    tar,
     textcommands,
-    utilities,
     variablecommands,
 )
 from kubelab.runtime.shell.instructions import INTERACTIVE, Instruction
@@ -136,8 +109,10 @@ def configure_shell(script: Script, program: str, invocation: ShellInvocation) -
 
 def is_supported(argv: tuple[str, ...], image: ImageReference) -> bool:
     """Check whether a command is implemented by the shell or by one of the image's clients."""
+    from kubelab.runtime.shell import clients
+
     name = basename(argv[0])
-    return name in SHELLS or name in COMMANDS or clients.has_client(image, name, argv)
+    return name in SHELLS or name in load_commands() or clients.has_client(image, name, argv)
 
 
 def has_command(script: Script, name: str) -> bool:
@@ -164,8 +139,10 @@ def run_command(script: Script, argv: list[str]) -> Any:
 
 def run_program(script: Script, argv: list[str]) -> Any:
     """Run a built-in command or a script file, and return its exit code or WAIT."""
+    from kubelab.runtime.shell import clients
+
     name = basename(argv[0])
-    command = script.process.commands.get(name) or COMMANDS.get(name)
+    command = script.process.commands.get(name) or load_commands().get(name)
     if "/" in argv[0] or (command is None and name not in SHELLS):
         status = _run_script_file(script, argv)
         if status is not None:
@@ -420,42 +397,9 @@ def jq(script: Script, args: list[str]) -> Any:
     return command.jq(script, args)
 
 
-COMMANDS: dict[str, Any] = {
-    **awk.COMMANDS,
-    **benchmarks.COMMANDS,
-    **builtins.COMMANDS,
-    **conditions.COMMANDS,
-    **control.COMMANDS,
-    **jobs.COMMANDS,
-    **textcommands.COMMANDS,
-    **filecommands.COMMANDS,
-    **diff.COMMANDS,
-    **filters.COMMANDS,
-    **grep.COMMANDS,
-    **sed.COMMANDS,
-    **ls.COMMANDS,
-    **netcommands.COMMANDS,
-    **nodecommands.COMMANDS,
-    **ownercommands.COMMANDS,
-    **sessioncommands.COMMANDS,
-    **copying.COMMANDS,
-    **date.COMMANDS,
-    **expr.COMMANDS,
-    **find.COMMANDS,
-    **largefiles.COMMANDS,
-    **processes.COMMANDS,
-    **sort.COMMANDS,
-    **tar.COMMANDS,
-    **stress.COMMANDS,
-    **systemcommands.COMMANDS,
-    **utilities.COMMANDS,
-    **variablecommands.COMMANDS,
-    "chroot": chroot,
-    "exec": exec_,
-    "return": return_,
-    "jq": jq,
-    "xargs": xargs,
-    "timeout": timeout,
-    ".": source,
-    "source": source,
-}
+@cache
+def load_commands() -> dict[str, Any]:
+    """Return the command table, importing the commands on first use."""
+    from kubelab.runtime.shell.command_table import COMMANDS
+
+    return COMMANDS

@@ -73,7 +73,7 @@ TOUCHES_SOME = {
     "kubelab/runtime/pyapp/library/servers.py": {"time"},
     "kubelab/runtime/pyapp/library/system.py": {"random", "time", "uuid"},
     # Seeds the generator that a student's code may use.
-    "kubelab/diy/guard.py": {"random"},
+    "kubelab/sim/guard.py": {"random"},
     "kubelab/cli/builtin_kubectl.py": {"threading"},
     "kubelab/cli/ssh.py": {"threading"},
     "kubelab/standins/sockets.py": {"threading"},
@@ -96,6 +96,7 @@ TOUCHES_SOME = {
 # Where each third-party package may be imported. Drawing libraries must be imported inside a
 # function, so that `import kubelab` stays light and works in a browser.
 THIRD_PARTY = {
+    "h11": "kubelab/network/httpwire.py",
     "wsproto": "kubelab/serve/",
     "yaml": "kubelab/",
     "flask": "kubelab/runtime/pyapp/library/flask_app.py",
@@ -125,7 +126,7 @@ INSIDE_FUNCTIONS = {"matplotlib", "networkx", "numpy", "PIL", "resvg_py"}
 STARTERS = "kubelab/diy/starters/"
 MAY_PRINT = ("kubelab/cli/main.py", "kubelab/magics.py", STARTERS)
 # A student's class may hold any Python object, which `sim/fork.py` cannot copy.
-COPIES_STUDENT_STATE = "kubelab/diy/guard.py"
+COPIES_STUDENT_STATE = "kubelab/sim/guard.py"
 
 CLOCKS = {"now", "utcnow", "today"}
 LEFTOVERS = re.compile(r"\b(" + "FIX" + "ME|TO" + "DO|XX" + r"X)\b")

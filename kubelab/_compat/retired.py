@@ -6,9 +6,11 @@ They are only reachable under their old names, through the compatibility table.
 from __future__ import annotations
 
 import re
+from collections.abc import Callable
 from pathlib import Path
 
 from kubelab.api.objects import Obj, namespace_of
+from kubelab.sim import guard
 
 GUID = b"258EAFA5-E914-47DA-95CA-C5AB0DC85B11"
 SSH_MARK = "kubelab-directory "
@@ -84,3 +86,10 @@ def for_kubelet(pem: bytes, now_ns: int, seed: int | str) -> bytes:
         return signer.sign_request(pem, ("digital signature", "client auth"), now_ns, None, seed)
     except signer.SigningError:
         return b""
+
+
+def call_with_limit(
+    function: Callable[..., object], *args: object, limit: int = guard.MAX_LINES
+) -> object:
+    """Call a function, raising NeverReturns if it executes more than `limit` lines."""
+    return guard.LineCounter(limit).run(function, *args)

@@ -126,7 +126,14 @@ class OperatorRunner:
         scope = NamespaceScope(remote, namespace, only_namespace, tell)
         self.world.add(ApiServerProxy(remote, self.inbox, scope))
         for name, program in programs.items():
-            self.world.add(Operator(f"operator/{name}", program, lease=lease and f"{lease}-{name}"))
+            self.world.add(
+                Operator(
+                    f"operator/{name}",
+                    program,
+                    lease=lease and f"{lease}-{name}",
+                    is_simulated=False,
+                )
+            )
         self.tell, self.url = tell, remote.url
         # The last connection error that was reported, or empty while the server is reachable.
         self.trouble = ""

@@ -36,7 +36,10 @@ from kubelab.client.controller import Controller, get_custom_informer_key
 from kubelab.client.informer import Informer, index_by_owner
 from kubelab.client.leaderelection import ElectedProcess
 from kubelab.client.reconcile import Api, QueuedWrite, summarize_writes
+from kubelab.sim.extension import Extension, is_built_in
+from kubelab.sim.guard import call_function
 from kubelab.sim.kernel import SECOND, Event
+from kubelab.sim.mistakes import Mistake, report_mistake
 
 # The client-side rate limit: requests per second, and the burst size.
 QPS, BURST = 20, 30
@@ -55,7 +58,9 @@ class OperatorController(Controller):
 
     def begin(self) -> None:
         """Create a fresh instance of the class, and start informers for its kinds."""
-        self.program = self.process.program()
+        program = self.process.program
+        is_guarded = self.process.is_simulated and not is_built_in(program)
+        self.program = Extension(self.process, program) if is_guarded else program()
         self.rows: dict[str, Kind] = {}
         # The writes that have not been sent yet, by key.
         self.unsent: dict[str, list[QueuedWrite]] = {}
@@ -124,7 +129,15 @@ class OperatorController(Controller):
         """
         api = Api(self)
         try:
-            self.process.call_method(method, api, *args)
+            method(api, *args)
+        except Mistake as mistake:
+            line = mistake.location[1] if mistake.location else None
+            self.note(act=f"stopped with {mistake.problem}", error=mistake.problem, line=line)
+            if mistake.error is None:
+                # An exception does not count, because it is also the way to ask for a retry.
+                self.note(mistake=str(mistake))
+            self.process.reported = report_mistake(mistake, self.process.reported)
+            return False
         except Exception as error:
             line = traceback.extract_tb(error.__traceback__)[-1].lineno
             message = f"{type(error).__name__}: {error}" if str(error) else type(error).__name__
@@ -187,9 +200,6 @@ class OperatorController(Controller):
 class Operator(ElectedProcess):
     """The process that runs a user's class. With a `lease`, it runs only while it leads."""
 
-    # A function that makes each call to the class, given this process, a method and its arguments.
-    guard: Callable[..., None] | None = None
-
     def __init__(
         self,
         name: str,
@@ -198,28 +208,21 @@ class Operator(ElectedProcess):
         servers: Sequence[str] = ("apiserver-1",),
         lease: str = "",
         loop: type[OperatorController] = OperatorController,
+        is_simulated: bool = True,
     ) -> None:
         super().__init__(name, (loop,), servers=servers, agent=name.partition("/")[2])
         # A real operator would use a service account with a role for its kinds.
         self.groups = ("system:masters",)
         self.alone = False
+        # A real cluster is never replayed, and its operators need real random numbers.
+        self.is_simulated = is_simulated
         self.set_program(program, lease)
 
     def set_program(self, program: type, lease: str = "") -> None:
         """Set the class and Lease to use from the next start."""
         self.program: Any = program
+        self.reported: tuple[str, ...] = ()
         self.lease_name, self.elects = lease, bool(lease)
-
-    def set_guard(self, guard: Callable[..., None]) -> None:
-        """Make all further calls to the class through `guard`."""
-        self.guard = guard
-
-    def call_method(self, method: Callable[..., Any], *args: Any) -> None:
-        """Call a method of the class, through the guard if there is one."""
-        if self.guard is None:
-            method(*args)
-        else:
-            self.guard(self, method, *args)
 
     def start(self) -> None:
         # When the last permitted request would have been sent at a steady rate.
@@ -267,7 +270,7 @@ def validate_controller(program: Any) -> str:
     ):
         return f'{program.__name__} needs kinds = ("Crew", "Pod"), with its primary kind first'
     try:
-        program()
-    except Exception as error:
-        return f"could not instantiate {program.__name__}(): {type(error).__name__}: {error}"
+        call_function(program)
+    except Mistake as mistake:
+        return f"could not instantiate {program.__name__}(): {mistake.problem}"
     return ""

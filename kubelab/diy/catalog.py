@@ -13,7 +13,7 @@ from kubelab.diy.labs.raft import stages as raft
 from kubelab.diy.labs.replicaset import stages as replicaset
 from kubelab.diy.labs.scheduler import stages as scheduler
 from kubelab.diy.labs.store import stages as store
-from kubelab.diy.mistakes import Mistake, check_no_real_clock
+from kubelab.sim.mistakes import Mistake, check_no_real_clock
 
 # The labs in the order of the course.
 LABS: tuple[Lab, ...] = (

@@ -14,11 +14,11 @@ from kubelab.api.objects import Obj
 from kubelab.cluster import Cluster
 from kubelab.diy.hosting import Host
 from kubelab.diy.log import read_log
-from kubelab.diy.mistakes import Mistake
 from kubelab.diy.search import Belief, Step, Trial, Violation
 from kubelab.sim.gc_pause import pause_gc
 from kubelab.sim.kernel import SECOND, Event
 from kubelab.sim.links import DEFAULT_NS
+from kubelab.sim.mistakes import Mistake
 from kubelab.sim.rng import Rng
 
 API_SERVER = "apiserver-1"

@@ -12,12 +12,12 @@ from collections.abc import Callable, Collection, Sequence
 from typing import Any, ClassVar, NoReturn
 
 from kubelab.diy.cluster_trial import ClusterTrial
-from kubelab.diy.guard import Guard
 from kubelab.diy.hosting import Host
 from kubelab.diy.log import read_log
-from kubelab.diy.mistakes import Mistake
 from kubelab.diy.search import Belief, Violation
+from kubelab.sim.guard import Guard
 from kubelab.sim.kernel import Event
+from kubelab.sim.mistakes import Mistake
 
 
 class EmbeddingHost(Host):

@@ -21,8 +21,8 @@ from types import FunctionType, ModuleType
 from typing import cast
 
 from kubelab.cluster.cluster import Cluster
-from kubelab.diy.mistakes import is_student_file
 from kubelab.diy.statements import Statement, split_cell
+from kubelab.sim.mistakes import is_student_file
 
 Namespace = dict[str, object]
 
@@ -132,7 +132,9 @@ class _Collector:
         self._helpers: dict[tuple[int, bool], list[Statement]] = {}
 
     def render(self) -> str:
-        parts = {(at, ""): self.statements[at].text for at in sorted(self.selected)} | self.generated
+        parts = {
+            (at, ""): self.statements[at].text for at in sorted(self.selected)
+        } | self.generated
         source, was_long = "".join(other.render() for other in self.others), True
         for _, text in sorted(parts.items()):
             is_long = "\n" in text

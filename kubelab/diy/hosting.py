@@ -8,31 +8,24 @@ the rest of the cluster needs to know nothing about the change. The class that i
 
 from __future__ import annotations
 
-import sys
 from collections.abc import Callable
-from contextvars import ContextVar
 from dataclasses import dataclass
 from typing import Any, Protocol
 
 from kubelab.api.objects import with_
 from kubelab.client.client import Client
 from kubelab.client.leaderelection import Candidate
-from kubelab.diy.guard import Guard, get_host
-from kubelab.diy.mistakes import Mistake
 from kubelab.diy.objects import describe_value
 from kubelab.sim import arguments
+from kubelab.sim.guard import Guard, get_host
 from kubelab.sim.kernel import SECOND, Component, World, parse_timestamp
+from kubelab.sim.mistakes import Mistake, report_mistake
 
 # What `Host.call_program` returns when the student's code has made a mistake.
 FAILED: Any = type("Failed", (), {})
 # How long a restarted leader waits, so that it finds its old Lease already released.
 HANDOVER_NS = SECOND // 50
-# The most distinct mistakes that one host shows to the user. All of them are in its log.
-MAX_REPORTED_MISTAKES = 5
 MAX_DELAY_SECONDS = 86_400
-
-# Whether mistakes are written to standard error. The tester turns this off.
-reports_mistakes: ContextVar[bool] = ContextVar("reports_mistakes", default=True)
 
 
 class Program:
@@ -102,13 +95,8 @@ class Host(Component):
                 self.note(log=(*self.world.detail.get("log", ()), *self.guard.printed))
 
     def _report(self, mistake: Mistake) -> None:
-        message = str(mistake)
-        self.note(mistake=message)
-        place = message.partition(":")[0]
-        if place not in self.reported and len(self.reported) < MAX_REPORTED_MISTAKES:
-            self.reported += (place,)
-            if reports_mistakes.get():
-                sys.stderr.write(f"{message}\nThe cluster keeps running.\n")
+        self.note(mistake=str(mistake))
+        self.reported = report_mistake(mistake, self.reported)
 
 
 class Installer(Protocol):

@@ -10,14 +10,13 @@ from kubelab.api.objects import key_of, namespace_of
 from kubelab.client.operator import Operator
 from kubelab.cluster import Cluster
 from kubelab.diy.cluster_trial import ClusterTrial, Lister, draw_steps, has_mistake
-from kubelab.diy.guard import ENDLESS_LOOP, call_with_line_limit
-from kubelab.diy.mistakes import Mistake
 from kubelab.diy.result import Result
 from kubelab.diy.search import Belief, Stage, Step, Violation
 from kubelab.diy.tester import run_stages
 from kubelab.kubectl.errors import KubectlError
 from kubelab.sim import arguments
 from kubelab.sim.kernel import Event
+from kubelab.sim.mistakes import hide_mistakes
 from kubelab.sim.rng import Rng
 
 Action = str | Callable[[Cluster], object]
@@ -46,23 +45,9 @@ def _describe_function(function: object) -> str:
     return text.removesuffix(".") or str(getattr(function, "__name__", function))
 
 
-def _guard_call(process: Operator, method: Callable[..., object], *args: object) -> None:
-    """Call a method of an operator, and record a mistake if it is stuck in a loop."""
-    try:
-        call_with_line_limit(process.program, method, *args)
-    except Mistake as mistake:
-        process.note(mistake=str(mistake))
-        # Every retry would run to the limit again, which is slow.
-        process.set_guard(_refuse_call)
-        raise RuntimeError(ENDLESS_LOOP) from None
-
-
-def _refuse_call(process: Operator, method: Callable[..., object], *args: object) -> None:
-    raise RuntimeError(ENDLESS_LOOP)
-
-
+@hide_mistakes()
 def _prepare_cluster(cluster: Cluster, component: str) -> Cluster:
-    """Return a settled fork in which an operator is guarded against endless loops.
+    """Return a settled fork in which the operator is running.
 
     If the operator gets stuck while the fork settles, return the fork as it was before, so that
     the first story runs into the same loop and reports it.
@@ -70,8 +55,6 @@ def _prepare_cluster(cluster: Cluster, component: str) -> Cluster:
     base = cluster.fork()
     if base.world.components[component].stopped:
         base.faults.start(component)
-    # This is an event, so that the guard is also in place when the history is replayed.
-    base.act(component, "set_guard", _guard_call)
     settled = base.fork()
     settled.settle()
     is_stuck = any(map(has_mistake, settled.trace[len(base.trace) :]))

@@ -15,7 +15,7 @@ from dataclasses import dataclass
 from itertools import combinations
 from typing import Any, NamedTuple
 
-from kubelab.diy.mistakes import Mistake
+from kubelab.sim.mistakes import Mistake
 from kubelab.sim.rng import Rng
 
 # The most stories that are played to shrink one failure.

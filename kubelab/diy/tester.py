@@ -8,12 +8,11 @@ from functools import cache
 from typing import cast
 
 from kubelab.diy.catalog import check_program, find_lab
-from kubelab.diy.hosting import reports_mistakes
-from kubelab.diy.mistakes import Mistake, explain_misspelled_method
 from kubelab.diy.progress import ProgressLine
 from kubelab.diy.result import Result, StageResult
 from kubelab.diy.search import Failure, Stage, Step, Trial, Violation, play_story, shrink_failure
 from kubelab.sim import arguments
+from kubelab.sim.mistakes import Mistake, explain_misspelled_method, reports_mistakes
 
 MAX_RUNS = 100_000
 NOT_REPEATABLE = (

@@ -36,10 +36,12 @@ from kubelab.load.statistics import (
 from kubelab.network import resolvconf
 from kubelab.network.payloads import Exchange, Resolution
 from kubelab.network.podclient import OUTSIDE
-from kubelab.runtime import cpu, execution_limit
+from kubelab.runtime import cpu
 from kubelab.runtime.work import MAX_RPS, SAMPLE_AGENT, Benchmark, BenchmarkResult
 from kubelab.sim import arguments
+from kubelab.sim.guard import call_function
 from kubelab.sim.kernel import SECOND, Component, Event, World
+from kubelab.sim.mistakes import Mistake
 from kubelab.sim.tree import freeze
 
 NAME = "load"
@@ -86,14 +88,16 @@ def install_generator(world: World) -> str:
     return NAME
 
 
-def get_rate_at(spec: LoadSpec, seconds: float) -> float:
+def get_rate_at(spec: LoadSpec, seconds: float, seed: str = "") -> float:
     """Return a load's rate some seconds after its start. Raises ValueError if it is invalid."""
     if not callable(spec.rps):
         return spec.rps
     try:
-        rate = execution_limit.call_with_limit(spec.rps, seconds)
-    except (Exception, execution_limit.NeverReturns) as error:
-        raise ValueError(f"rps({seconds:g}) raised {type(error).__name__}: {error}") from error
+        rate = call_function(spec.rps, seconds, seed=seed)
+    except Mistake as mistake:
+        verb = "was stopped:" if mistake.error is None else "raised"
+        line = f" (line {mistake.location[1]})" if mistake.location else ""
+        raise ValueError(f"rps({seconds:g}) {verb} {mistake.problem}{line}") from mistake.error
     return arguments.validate_number(rate, f"rps({seconds:g})", 0, MAX_RPS)
 
 
@@ -341,7 +345,8 @@ class LoadGenerator(Component):
 
     def _update_rate(self, load: Load) -> None:
         try:
-            load.rps = get_rate_at(load.spec, round(self.seconds - load.since, 6))
+            seed = f"{self.world.rng_seed}/{load.name}/{self.now}"
+            load.rps = get_rate_at(load.spec, round(self.seconds - load.since, 6), seed)
         except ValueError as error:
             load.is_running, load.problem = False, str(error)
 

@@ -15,6 +15,7 @@ from typing import TYPE_CHECKING
 from kubelab.api import quantity
 from kubelab.runtime.cri.api import ContainerConfig
 from kubelab.runtime.work import RequestWork
+from kubelab.sim.extension import Extension
 
 if TYPE_CHECKING:
     from kubelab.runtime.cri.container import Container
@@ -99,7 +100,7 @@ def own_program(program: object) -> object:
     The attributes of a user's own class are not interpreted, because their names are the user's.
     """
     program = getattr(program, "hosted", None) or program
-    return program if type(program).__module__.startswith("kubelab.") else None
+    return None if isinstance(program, Extension) else program
 
 
 def _get_setting(program: object, name: str) -> str:

@@ -80,7 +80,7 @@ class Scheduler(Candidate):
 
     def start(self) -> None:
         super().start()
-        self.profiles = self.settings.build_profiles()
+        self.profiles = self.settings.build_profiles(self)
         self.cache = Cache()
         self.nominator = Nominator()
         self.lister = InformerLister(self)
@@ -162,7 +162,7 @@ class Scheduler(Candidate):
     def add_plugin(self, given: type, weight: int = 1) -> None:
         """Add a plugin to every profile, starting with the next cycle."""
         kind = self.settings.add_plugin(given, weight)
-        self.profiles = self.queue.profiles = self.settings.build_profiles()
+        self.profiles = self.queue.profiles = self.settings.build_profiles(self)
         self.note(plugin=kind.name, weight=weight)
 
     def add_scheduler(self, name: str, configuration: Obj | None) -> None:

@@ -4,7 +4,7 @@ Every value is either a mutable container (a dict, list, set, deque or kubelab o
 immutable atom (a number, string, tuple, `Obj`, `Arr`, named tuple, frozen dataclass or class).
 Containers are copied and atoms are shared. A container that is referenced twice is copied only
 once. Types that can share more than this, such as logs and worlds, define their own `fork` method.
-Components never do.
+Components never do. A type that also refers to the rest of its component defines `fork_with_memo`.
 """
 
 from __future__ import annotations
@@ -82,6 +82,8 @@ def _get_copier(kind: type) -> Callable[[Any, Memo], Any]:
     """Return the function that copies values of a type."""
     if is_atom(kind):
         return _share
+    if hasattr(kind, "fork_with_memo"):
+        return kind.fork_with_memo  # type: ignore[no-any-return]
     if hasattr(kind, "fork"):
         return _fork
     if issubclass(kind, (BaseException, Callable)):  # type: ignore[arg-type]

@@ -6,8 +6,9 @@ import sys
 import pytest
 
 from kubelab import Cluster, diy
-from kubelab.diy.guard import Guard
-from kubelab.diy.mistakes import Mistake
+from kubelab.sim import fork
+from kubelab.sim.guard import Guard
+from kubelab.sim.mistakes import Mistake
 from tests.diy.sweep import define
 
 # The body of `schedule`, which starts on line 3, the line to blame, and the expected words.
@@ -125,7 +126,7 @@ def test_copies_share_no_state():
     )
     guard = Guard(program)
     guard.call(None, "add")
-    twin = guard.fork()
+    twin = fork.copy(guard)
     assert guard.call(None, "add") == twin.call(None, "add") == (2, 2)
     assert program.shared == []
 

@@ -147,7 +147,7 @@ def test_every_event_of_a_load_is_narrated(c):
         ({"rps": float("nan")}, "rps must be a number"),
         ({"rps": "100"}, "rps must be a number"),
         ({"rps": lambda: 5}, r"rps\(0\) raised TypeError"),
-        ({"rps": lambda t: next(x for x in iter(int, 1) if x)}, "infinite loop"),
+        ({"rps": lambda t: next(x for x in iter(int, 1) if x)}, "endless loop"),
         ({"timeout": 0}, "timeout must be a number from"),
         ({"keepalive": "yes"}, "keepalive must be True or False"),
         ({"connections": 5}, "only with keepalive=True"),

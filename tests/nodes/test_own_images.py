@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import contextlib
+import re
 from typing import Any
 
 import pytest
@@ -71,7 +72,7 @@ def test_an_own_image_serves_and_is_copied(settled: Cluster) -> None:
     ("image", "code", "line"),
     [
         ("raises", 1, "KeyError: 'oops'"),
-        ("my/loops", 137, "the program did not return; check for an infinite loop"),
+        ("my/loops", 137, "still running after 500,000 lines; check for an endless loop"),
     ],
 )
 def test_a_program_that_breaks(settled: Cluster, image: str, code: int, line: str) -> None:
@@ -82,7 +83,7 @@ def test_a_program_that_breaks(settled: Cluster, image: str, code: int, line: st
     assert status(c, "web")["phase"] == "Failed"
     assert state(c, "web")["state"]["terminated"]["exitCode"] == code
     answer = ask(c, "container_logs", "default", "web", "c", {})
-    assert answer["text"] == f"{line}\n"
+    assert re.fullmatch(rf"(Raises|Loops), line \d+, in start: {line}\n    .+\n", answer["text"])
 
 
 def test_a_program_that_cannot_be_made(settled: Cluster) -> None:

@@ -210,7 +210,7 @@ class Vague(Plugin):
         (
             Endless,
             'running Score plugins: plugin "Endless" failed with: '
-            "it did not return within 100,000 lines of code",
+            "still running after 500,000 lines; check for an endless loop",
         ),
         (
             Silent,

@@ -12,12 +12,13 @@ Upstream: containerd's shim, runc, and the Linux kernel's processes and OOM kill
 from __future__ import annotations
 
 from collections.abc import Callable
+from functools import partial
 from typing import TYPE_CHECKING, Any, cast
 
 from kubelab.api import quantity
 from kubelab.network import hosts, resolvconf
 from kubelab.network.kernel import Kernel
-from kubelab.runtime import execution_limit, pid_namespace, resource_usage
+from kubelab.runtime import pid_namespace, resource_usage
 from kubelab.runtime.cri.api import EXITED, RUNNING, CallResult, ContainerConfig, ExecResult
 from kubelab.runtime.cri.container import Container
 from kubelab.runtime.cri.errors import CannotStart, RuntimeErrors
@@ -33,13 +34,16 @@ from kubelab.runtime.programs import catalog as programs
 from kubelab.runtime.programs.databases import TcpServer
 from kubelab.runtime.programs.fileserver import FileServer
 from kubelab.runtime.programs.generic import GenericProgram
+from kubelab.runtime.programs.guarded import GuardedProgram
 from kubelab.runtime.programs.hosted import HostedProgram, Maker, find_hosted_program
 from kubelab.runtime.shell import availability, clients, commands, jobs, variablecommands
 from kubelab.runtime.shell.control import WAIT
 from kubelab.runtime.shell.lexer import ShellSyntaxError
 from kubelab.runtime.shell.program import ShellProgram, describe_program
 from kubelab.runtime.shell.shell import Script
+from kubelab.sim.extension import is_built_in
 from kubelab.sim.kernel import Component
+from kubelab.sim.mistakes import Mistake
 
 if TYPE_CHECKING:
     from kubelab.runtime.filesystem.disk import Disk
@@ -92,7 +96,9 @@ class ExecutionMixin(PortsMixin, RuntimeErrors, Component):
             program = self.get_fallback_program(problem)
             if program is None:
                 raise
-        except (execution_limit.NeverReturns, Exception) as problem:
+        except Mistake as mistake:
+            raise CannotStart("", str(mistake).partition("\n")[0]) from None
+        except Exception as problem:
             raise CannotStart("", f"{type(problem).__name__}: {problem}") from None
         container.program, container.process = program, process
 
@@ -116,7 +122,10 @@ class ExecutionMixin(PortsMixin, RuntimeErrors, Component):
             reference,
             config.command,
             config.args,
-            self.programs,
+            {
+                name: kind if is_built_in(kind) else partial(GuardedProgram, process, kind)
+                for name, kind in self.programs.items()
+            },
             stdin=config.stdin,
             terminal=config.stdin and config.tty and not config.ports,
         )
@@ -173,27 +182,14 @@ class ExecutionMixin(PortsMixin, RuntimeErrors, Component):
         """Call a method of a container's program, and exit the container if the method raises."""
         program, process = container.program, container.process
         assert process is not None
-        is_builtin = type(program).__module__.startswith("kubelab.")
         handler = getattr(program, method, None)
         if handler is None:
             # A learner's class only has to define the methods that it needs.
             return Refuse
         try:
-            if is_builtin:
-                return handler(process, *args)
-            return execution_limit.call_with_limit(handler, process, *args)
+            return handler(process, *args)
         except OSError as error:
             process.log(str(error))
-            process.exit(1)
-        except execution_limit.NeverReturns as error:
-            process.log(str(error))
-            self.note(raised=str(error))
-            process.exit(137)
-        except Exception as error:
-            if is_builtin:
-                raise
-            process.log(f"{type(error).__name__}: {error}")
-            self.note(raised=f"{type(error).__name__}: {error}")
             process.exit(1)
         return Refuse
 

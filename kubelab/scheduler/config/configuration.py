@@ -19,6 +19,7 @@ from kubelab.api.objects import EMPTY, Obj, freeze
 from kubelab.scheduler.config import plugin_args
 from kubelab.scheduler.framework.interface import POINTS, Plugin
 from kubelab.scheduler.framework.profile import DEFAULT_NAME, DEFAULT_PLUGINS, REGISTRY, Profile
+from kubelab.sim.kernel import Component
 
 API_VERSION = "kubescheduler.config.k8s.io/v1"
 FIELDS = (
@@ -130,8 +131,8 @@ class SchedulerSettings:
             ]
             resolved_profile.points["score"] = [entry for entry in entries if entry[1]]
 
-    def build_profiles(self) -> dict[str, Profile]:
-        """Build the profiles with new plugin instances."""
+    def build_profiles(self, scheduler: Component | None = None) -> dict[str, Profile]:
+        """Build the profiles with new plugin instances. Users' plugins need a scheduler's clock."""
         return {
             resolved_profile.name: Profile(
                 resolved_profile.name,
@@ -139,6 +140,7 @@ class SchedulerSettings:
                 resolved_profile.args,
                 resolved_profile.percentage,
                 self.registry,
+                scheduler,
             )
             for resolved_profile in self.resolved
         }

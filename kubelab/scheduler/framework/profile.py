@@ -8,12 +8,14 @@ Upstream: pkg/scheduler/apis/config/v1/default_plugins.go and framework/runtime.
 
 from __future__ import annotations
 
+import inspect
 from collections.abc import Iterable, Mapping
-from typing import Any
+from typing import Any, cast
 
 from kubelab.api.objects import EMPTY, Obj
 from kubelab.scheduler.backend.cluster_events import NODE, NODE_ADDED, TAINT
 from kubelab.scheduler.framework.interface import POINTS, Plugin, implements_extension_point
+from kubelab.scheduler.framework.plugin_errors import GuardedPlugin
 from kubelab.scheduler.plugins.balancedallocation import NodeResourcesBalancedAllocation
 from kubelab.scheduler.plugins.defaultbinder import DefaultBinder
 from kubelab.scheduler.plugins.defaultpreemption import DefaultPreemption
@@ -34,6 +36,7 @@ from kubelab.scheduler.plugins.tainttoleration import TaintToleration
 from kubelab.scheduler.plugins.volumebinding import VolumeBinding
 from kubelab.scheduler.plugins.volumerestrictions import VolumeRestrictions
 from kubelab.scheduler.plugins.volumezone import VolumeZone
+from kubelab.sim.kernel import Component
 
 DEFAULT_NAME = "default-scheduler"
 
@@ -74,6 +77,7 @@ class Profile:
         args: Mapping[str, Obj] | None = None,
         percentage: int | None = None,
         registry: Mapping[str, type[Plugin]] = REGISTRY,
+        scheduler: Component | None = None,
     ) -> None:
         self.name = name
         self.percentage = percentage
@@ -84,7 +88,12 @@ class Profile:
             for plugin_name, _ in entries:
                 if plugin_name not in self.plugins:
                     plugin_args = (args or {}).get(plugin_name, EMPTY)
-                    self.plugins[plugin_name] = registry[plugin_name](plugin_args)
+                    kind = registry[plugin_name]
+                    if kind.built_in or scheduler is None:
+                        self.plugins[plugin_name] = kind(plugin_args)
+                    else:
+                        guarded = GuardedPlugin(scheduler, kind, *_select_args(kind, plugin_args))
+                        self.plugins[plugin_name] = cast(Plugin, guarded)
         # Use lists at every level, because forking a simulation copies lists but shares tuples.
         self._standing: dict[str, list[list[Any]]] = {
             point: [[self.plugins[name], weight] for name, weight in entries]
@@ -118,6 +127,11 @@ class Profile:
                 if any(item in plugin.events for item in wanted)
             )
         return names
+
+
+def _select_args(kind: type[Plugin], args: Obj) -> tuple[Obj, ...]:
+    """Return the arguments for a user's constructor, which need not take the plugin's `args`."""
+    return (args,) if inspect.signature(kind).parameters else ()
 
 
 def get_default_points(

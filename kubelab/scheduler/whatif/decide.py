@@ -107,7 +107,7 @@ def reconfigure(
         scheduler.settings.set_weights(weights)
     if configuration is None and not weights:
         return
-    scheduler.profiles = scheduler.queue.profiles = scheduler.settings.build_profiles()
+    scheduler.profiles = scheduler.queue.profiles = scheduler.settings.build_profiles(scheduler)
     scheduler.handle.memo.columns.clear()
 
 

@@ -33,9 +33,9 @@ from kubelab.diy.embedding import EmbeddingHost, is_defined
 from kubelab.diy.hosting import Program
 from kubelab.diy.labs.apiserver import audit
 from kubelab.diy.labs.apiserver.audit import Operation, StoreCall
-from kubelab.diy.mistakes import Mistake
 from kubelab.etcd import records, txn
 from kubelab.sim.kernel import SECOND, VERB, Component, World, format_timestamp
+from kubelab.sim.mistakes import Mistake
 
 # The most calls to the store in one request, and the most attempts at one request.
 MAX_STORE_CALLS, MAX_ATTEMPTS = 40, 40

@@ -15,11 +15,11 @@ from typing import Any
 from kubelab.diy.embedding import EmbeddingHost
 from kubelab.diy.hosting import Program
 from kubelab.diy.labs.services import group_slices
-from kubelab.diy.mistakes import Mistake
 from kubelab.dns import records
 from kubelab.dns.names import KubernetesPluginOptions, PluginReply, find_zone, to_fqdn
 from kubelab.dns.server import CoreDNS
 from kubelab.network.payloads import ResourceRecord
+from kubelab.sim.mistakes import Mistake
 
 ANSWERS = "answers"
 RCODES = ("NOERROR", "NXDOMAIN")

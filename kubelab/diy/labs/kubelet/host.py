@@ -11,7 +11,6 @@ from __future__ import annotations
 from typing import NamedTuple
 
 from kubelab.api.objects import Obj, freeze, name_of, with_
-from kubelab.diy.guard import get_host
 from kubelab.diy.hosting import FAILED, Host, Program
 from kubelab.diy.objects import Manifest, describe_value
 from kubelab.kubelet import kubelet as built_in
@@ -22,6 +21,7 @@ from kubelab.kubelet.prober.results import ProbeResult
 from kubelab.kubelet.prober.worker import Probe
 from kubelab.kubelet.status.pod_status import TERMINAL_PHASES, generate_pod_status
 from kubelab.runtime.cri.api import EXITED, RUNNING, ContainerStatus
+from kubelab.sim.guard import get_host
 from kubelab.sim.kernel import SECOND
 
 PHASES = ("Pending", "Running", *TERMINAL_PHASES)

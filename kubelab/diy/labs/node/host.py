@@ -16,9 +16,9 @@ from kubelab.controllers.nodelifecycle.node_lifecycle_controller import (
 )
 from kubelab.controllers.util.pods import is_terminating
 from kubelab.diy.controller_host import HostedController
-from kubelab.diy.guard import get_host
 from kubelab.diy.hosting import FAILED, Program
 from kubelab.diy.objects import Manifest, require_object
+from kubelab.sim.guard import get_host
 from kubelab.sim.kernel import RoutineTimer
 from kubelab.sim.templates import join_names
 

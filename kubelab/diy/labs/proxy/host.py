@@ -17,13 +17,13 @@ from kubelab.api.objects import Obj, key_of
 from kubelab.diy.embedding import EmbeddingHost
 from kubelab.diy.hosting import Program
 from kubelab.diy.labs.services import group_slices
-from kubelab.diy.mistakes import Mistake
 from kubelab.network.addresses import to_host_cidr
 from kubelab.network.kernel import Kernel
 from kubelab.network.nat import Rule, Rules
 from kubelab.proxy import iptables
 from kubelab.proxy.ports import Endpoint, ServicePort
 from kubelab.proxy.proxy import MAX_LISTED_SERVICES, KubeProxy
+from kubelab.sim.mistakes import Mistake
 
 ATOMIC = "atomic"
 # How long one iptables command takes, and the most commands in one sync.

@@ -17,9 +17,7 @@ from itertools import pairwise
 from typing import Any, NamedTuple
 
 from kubelab.diy.embedding import EmbeddingHost
-from kubelab.diy.guard import get_host
 from kubelab.diy.hosting import Program
-from kubelab.diy.mistakes import Mistake
 from kubelab.etcd import raft as builtin
 from kubelab.etcd import raftlog as kinds
 from kubelab.etcd.entries import Entry
@@ -27,7 +25,9 @@ from kubelab.etcd.member import Member
 from kubelab.etcd.raft import CANDIDATE, FOLLOWER, LEADER
 from kubelab.etcd.raftlog import Message
 from kubelab.etcd.records import Failure
+from kubelab.sim.guard import get_host
 from kubelab.sim.kernel import SECOND
+from kubelab.sim.mistakes import Mistake
 from kubelab.sim.tree import Obj, freeze
 
 # The topics of the audit, in the order in which the lab teaches them.

@@ -21,9 +21,9 @@ from kubelab.controllers.util.pods import (
     pod_from_template,
 )
 from kubelab.diy.controller_host import HostedController
-from kubelab.diy.guard import get_host
 from kubelab.diy.hosting import FAILED, Program, validate_delay
 from kubelab.diy.objects import Manifest, require_object
+from kubelab.sim.guard import get_host
 from kubelab.sim.plurals import format_count
 from kubelab.sim.templates import join_names
 

@@ -12,10 +12,10 @@ from kubelab.client.client import Client
 from kubelab.client.events import EventRecorder
 from kubelab.controllers.util.conditions import find_condition, get_conditions
 from kubelab.controllers.util.pods import is_active
-from kubelab.diy.guard import get_host
 from kubelab.diy.hosting import FAILED, Host, Program, validate_delay
 from kubelab.diy.objects import Manifest, describe_value
 from kubelab.scheduler import scheduler as built_in
+from kubelab.sim.guard import get_host
 
 # The delay before a pod is tried again after a mistake, and before a failed binding is resent.
 MISTAKE_RETRY_SECONDS, BINDING_RETRY_SECONDS = 10, 1
@@ -70,7 +70,7 @@ class SchedulerHost(Host, built_in.Scheduler):  # type: ignore[misc]  # Both def
         Client.start(self)
         self.start_program()
         self.running = False
-        self.profiles = self.settings.build_profiles()
+        self.profiles = self.settings.build_profiles(self)
         self.recorder = EventRecorder(self, self.program.__name__)
         # The UIDs of the pods that are queued or being bound.
         self.in_progress: dict[str, None] = {}

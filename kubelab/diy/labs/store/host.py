@@ -16,15 +16,15 @@ from itertools import pairwise
 from typing import Any
 
 from kubelab.diy.embedding import EmbeddingHost, is_defined
-from kubelab.diy.guard import Guard
 from kubelab.diy.hosting import Program
-from kubelab.diy.mistakes import Mistake
 from kubelab.etcd import records, txn, validation
 from kubelab.etcd.keys import NO_END
 from kubelab.etcd.maintenance import ReplicatedState
 from kubelab.etcd.member import Member
 from kubelab.etcd.records import EtcdError, Failure, KeyValue, ResponseHeader
 from kubelab.etcd.watch import Delivery, Watch, Watchers
+from kubelab.sim.guard import Guard
+from kubelab.sim.mistakes import Mistake
 from kubelab.sim.tree import freeze
 
 # The gRPC code of an internal error.

@@ -12,6 +12,7 @@ from kubelab.learn import checks, worlds
 from kubelab.learn.catalog import Exercise
 from kubelab.learn.checks import require
 from kubelab.learn.units import crews
+from kubelab.sim.mistakes import hide_mistakes
 from kubelab.sim.rng import Rng
 
 NAME = "operator/mine"
@@ -87,6 +88,7 @@ def make_unreliable(program: type, seed: int) -> type:
     return type(program.__name__, (UnreliableEvents, program), {"seed": seed})
 
 
+@hide_mistakes()
 def check_lead_controller(thing: Any, seed: int) -> str:
     """Change crews at random while events are lost and the controller crashes repeatedly."""
     program = require_controller(thing)
@@ -178,6 +180,7 @@ OFFICE = "office"
 OTHER_FINALIZER = "example.com/archive"
 
 
+@hide_mistakes()
 def check_cleanup(thing: Any, seed: int) -> str:
     """Delete crews while the controller is running, is down, or crashes between two requests."""
     program = require_controller(thing)
@@ -275,6 +278,7 @@ def _check_other_finalizer(program: type, seed: int) -> None:
 LABEL, QUOTA = "pods", "room"
 
 
+@hide_mistakes()
 def check_quota_controller(thing: Any, seed: int) -> str:
     """Test labeled and unlabeled namespaces, and quotas that are deleted or edited by hand."""
     program = require_controller(thing)

@@ -7,11 +7,14 @@ import dis
 import linecache
 import os
 import re
+import sys
 from collections.abc import Iterator
+from contextlib import contextmanager
+from contextvars import ContextVar
 from functools import lru_cache
 from types import CodeType, FunctionType
 
-_DIY = os.path.dirname(__file__)
+_DIY = os.path.join(os.path.dirname(os.path.dirname(__file__)), "diy")
 # Code in these folders is not the student's, except for the starters and reference solutions.
 _LIBRARY_FOLDERS = (os.path.dirname(_DIY) + os.sep, os.path.dirname(os.__file__), "<frozen")
 _STUDENT_FOLDERS = (os.path.join(_DIY, "solutions"), os.path.join(_DIY, "starters"))
@@ -24,19 +27,55 @@ _ADDRESS = re.compile(r" at 0x[0-9a-fA-F]+(?=>|$)")
 # Python's messages name kubelab's read-only classes, which students know as dicts and lists.
 _READ_ONLY_CLASSES = {"'Obj'": "'dict'", "'Arr'": "'list'"}
 
+# The most distinct mistakes that one component shows to the user. All of them are in the trace.
+MAX_REPORTED_MISTAKES = 5
+# Whether mistakes are written to standard error. Tests and checks turn this off.
+reports_mistakes: ContextVar[bool] = ContextVar("reports_mistakes", default=True)
+
 
 class Mistake(Exception):
-    """The student's code raised an exception or broke a rule. The message includes the line."""
+    """The student's code raised an exception or broke a rule. The message includes the line.
 
-    def __init__(self, program: type, problem: str, location: Location | None = None) -> None:
-        problem = _ADDRESS.sub("", problem)
-        if location is None:
-            super().__init__(f"{program.__name__}: {problem}")
-            return
-        code, line = location
-        source = linecache.getline(code.co_filename, line).strip()
-        where = f"{program.__name__}, line {line}, in {code.co_name}"
-        super().__init__(f"{where}: {problem}" + (f"\n    {source}" if source else ""))
+    Attributes:
+        problem: What went wrong, without the location.
+        location: Where it went wrong, if that is known.
+        error: The exception that the code raised, or None if it broke a rule.
+    """
+
+    def __init__(
+        self,
+        program: object,
+        problem: str,
+        location: Location | None = None,
+        error: BaseException | None = None,
+    ) -> None:
+        self.problem, self.location, self.error = _ADDRESS.sub("", problem), location, error
+        where, source = getattr(program, "__name__", type(program).__name__), ""
+        if location is not None:
+            code, line = location
+            source = linecache.getline(code.co_filename, line).strip()
+            where += f", line {line}, in {code.co_name}"
+        super().__init__(f"{where}: {self.problem}" + (f"\n    {source}" if source else ""))
+
+
+def report_mistake(mistake: Mistake, reported: tuple[str, ...]) -> tuple[str, ...]:
+    """Show a mistake unless its place is in `reported`, and return the places reported so far."""
+    place = str(mistake).partition(":")[0]
+    if place in reported or len(reported) >= MAX_REPORTED_MISTAKES:
+        return reported
+    if reports_mistakes.get():
+        sys.stderr.write(f"{mistake}\nThe cluster keeps running.\n")
+    return (*reported, place)
+
+
+@contextmanager
+def hide_mistakes() -> Iterator[None]:
+    """Keep mistakes off standard error, for a caller that reports them itself."""
+    token = reports_mistakes.set(False)
+    try:
+        yield
+    finally:
+        reports_mistakes.reset(token)
 
 
 @lru_cache(maxsize=1024)

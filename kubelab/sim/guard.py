@@ -1,6 +1,7 @@
 """The guard that runs a student's class, so that a mistake in it cannot harm the simulation.
 
-Every call into student code goes through `Guard.call`, which:
+Replaced components call `Guard.call`. Operators, scheduler plugins and image classes reach it
+through `sim/extension.py`, and rate functions use `call_function`. The guard:
 
     - turns an exception or a wrong return value into a `Mistake` that names the line,
     - stops an endless loop by counting lines, so that it stops at the same point in every run,
@@ -18,25 +19,32 @@ import io
 import random
 import sys
 from collections import deque
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
+from contextlib import suppress
 from contextvars import ContextVar
 from functools import lru_cache
-from types import CodeType, FrameType, FunctionType
+from types import CodeType, FrameType, FunctionType, MethodType
 from typing import Any
 
-from kubelab.diy.mistakes import (
+from kubelab.sim import fork
+from kubelab.sim.mistakes import (
     Location,
     Mistake,
     describe_exception,
     is_student_file,
     locate_attribute,
     locate_error,
+    walk_instructions,
 )
+from kubelab.sim.public import PublicApi
 from kubelab.sim.tree import Arr, Obj
 
 # The most lines of the student's code that one call may execute.
 MAX_LINES = 500_000
 ENDLESS_LOOP = f"still running after {MAX_LINES:,} lines; check for an endless loop"
+# A loop that sleeps would take days to reach that limit, so it is stopped at its third sleep.
+MAX_SLEEPS = 2
+SLEEPING_LOOP = "time.sleep does not advance simulated time; return instead of waiting in a loop"
 # The most printed lines that are kept from one call, and the most characters from each line.
 MAX_PRINTED_LINES, MAX_LINE_LENGTH = 50, 500
 # After an endless loop, calls fail immediately for this long. The delay doubles each time.
@@ -69,11 +77,27 @@ def _has_empty_loop(code: CodeType) -> bool:
     return any(jump.argval == jump.offset for jump in jumps)
 
 
-class _LineCounter:
+@lru_cache(maxsize=1024)
+def _list_sleep_lines(code: CodeType) -> tuple[int, ...]:
+    return tuple(
+        line
+        for item, (_, line) in walk_instructions(code)
+        if item.argval == "sleep" and item.opcode in dis.hasname and "LOAD" in item.opname
+    )
+
+
+def _uses_real_sleep(frame: FrameType) -> bool:
+    names = frame.f_code.co_names
+    return "sleep" in names and (
+        "time" in names or getattr(frame.f_globals.get("sleep"), "__module__", "") == "time"
+    )
+
+
+class LineCounter:
     """A trace function that counts the lines of student code and remembers the last return."""
 
-    def __init__(self) -> None:
-        self.remaining = MAX_LINES
+    def __init__(self, limit: int = MAX_LINES) -> None:
+        self.remaining, self.sleeps, self.problem = limit, 0, ENDLESS_LOOP
         self.active = True
         self.returned_at: Location | None = None
 
@@ -81,7 +105,24 @@ class _LineCounter:
         if not is_student_file(frame.f_code.co_filename):
             return None
         frame.f_trace_opcodes = _has_empty_loop(frame.f_code)
-        return self.on_line
+        return self.on_sleeping_line if _uses_real_sleep(frame) else self.on_line
+
+    def run(self, function: Callable[..., object], *args: object) -> Any:
+        tracer = sys.gettrace()
+        sys.settrace(self.on_call)
+        try:
+            return function(*args)
+        finally:
+            self.active = False
+            sys.settrace(tracer)
+
+    def on_sleeping_line(self, frame: FrameType, event: str, arg: object) -> Any:
+        if event == "line" and frame.f_lineno in _list_sleep_lines(frame.f_code):
+            self.sleeps += 1
+            if self.sleeps > MAX_SLEEPS * len(_list_sleep_lines(frame.f_code)):
+                self.remaining, self.problem = 0, SLEEPING_LOOP
+        self.on_line(frame, event, arg)
+        return self.on_sleeping_line
 
     def on_line(self, frame: FrameType, event: str, arg: object) -> Any:
         if event == "return":
@@ -89,14 +130,14 @@ class _LineCounter:
         elif event != "exception":
             self.remaining -= 1
             if self.remaining < 0:
-                raise _EndlessLoop(self, frame)
+                raise NeverReturns(self, frame)
         return self.on_line
 
 
-class _EndlessLoop(BaseException):
+class NeverReturns(BaseException):
     """Stops code that has exceeded the line limit. `except Exception` does not catch it."""
 
-    def __init__(self, counter: _LineCounter, frame: FrameType) -> None:
+    def __init__(self, counter: LineCounter, frame: FrameType) -> None:
         self.counter, self.frame = counter, frame
 
     def __del__(self) -> None:
@@ -107,24 +148,29 @@ class _EndlessLoop(BaseException):
             sys.settrace(self.counter.on_call)
 
 
-def call_with_line_limit(program: type, method: Callable[..., object], *args: object) -> None:
-    """Call a method of `program`, with no other check than the one for endless loops.
+def call_function(function: Callable[..., object], *args: object, seed: str = "") -> Any:
+    """Call a student's function and return its result. Raises Mistake."""
+    return _run_code(function, None, seed, function, *args)[0]
 
-    Raises:
-        Mistake: The method exceeded the line limit. Its own exceptions propagate unchanged.
-    """
-    counter, tracer = _LineCounter(), sys.gettrace()
+
+def _run_code(
+    program: object, instance: object, seed: str, function: Callable[..., object], *args: object
+) -> tuple[Any, Location | None]:
+    """Return the result of student code and the line from which it returned. Raises Mistake."""
+    counter, random_state = LineCounter(), random.getstate()
     try:
-        sys.settrace(counter.on_call)
-        try:
-            method(*args)
-        finally:
-            counter.active = False
-            sys.settrace(tracer)
-    except _EndlessLoop as error:
-        raise Mistake(program, ENDLESS_LOOP, locate_error(error)) from None
+        random.seed(seed)
+        result = counter.run(function, *args)
+    except NeverReturns as error:
+        raise Mistake(program, counter.problem, locate_error(error)) from None
+    except (Exception, SystemExit) as error:
+        problem = describe_exception(error, instance)[:MAX_LINE_LENGTH]
+        raise Mistake(program, problem, locate_error(error), error) from None
+    finally:
+        random.setstate(random_state)
     if counter.remaining < 0:
-        raise Mistake(program, ENDLESS_LOOP, counter.returned_at)
+        raise Mistake(program, counter.problem, counter.returned_at)
+    return result, counter.returned_at
 
 
 class Guard:
@@ -134,13 +180,16 @@ class Guard:
         program: The student's class.
         *args: The arguments for its constructor.
         seed: Determines what the `random` module returns to the class.
+        isolates: Whether to capture what the class prints, and to give the instance its own copy
+            of each list or dict in the class body.
 
     Attributes:
         instance: The instance, or None if there is none yet.
         printed: The lines that the most recent call printed.
     """
 
-    def __init__(self, program: type, *args: object, seed: str = "") -> None:
+    def __init__(self, program: type, *args: object, seed: str = "", isolates: bool = True) -> None:
+        self.isolates = isolates
         self.program, self.args, self.seed = program, args, seed
         self.instance: Any = None
         self.printed: tuple[str, ...] = ()
@@ -150,10 +199,13 @@ class Guard:
         self.paused_until = float("-inf")
         self.pause_seconds = FIRST_PAUSE_SECONDS
 
-    def fork(self) -> Guard:
+    def fork_with_memo(self, memo: fork.Memo) -> Guard:
         """Return an independent copy. `sim/fork.py` calls this."""
-        twin = copy.copy(self)
-        twin.args, twin.instance = copy.deepcopy((self.args, self.instance))
+        twin = memo[id(self)] = copy.copy(self)
+        # The instance may have kept an argument, such as its process, that leads into the cluster.
+        leaves = _iter_leaves(getattr(self.instance, "__dict__", None), self.instance)
+        parts = {id(leaf): fork.copy(leaf, memo) for leaf in leaves if _is_simulation_state(leaf)}
+        twin.args, twin.instance = copy.deepcopy((self.args, self.instance), parts)
         return twin
 
     def call(
@@ -196,6 +248,8 @@ class Guard:
             raise Mistake(self.program, f"{method} {error}", location) from None
 
     def _instantiate(self) -> object:
+        if not self.isolates:
+            return self.program(*self.args)
         instance: Any = object.__new__(self.program)
         # A list or dict in the class body would be shared by all forks, so each gets its own.
         for base in reversed(self.program.__mro__):
@@ -214,49 +268,38 @@ class Guard:
     ) -> tuple[Any, Location | None]:
         """Run student code, and return its result and the line from which it returned."""
         self.calls += 1
-        counter, output = _LineCounter(), io.StringIO()
-        tracer, stdout, random_state = sys.gettrace(), sys.stdout, random.getstate()
-        token = _host.set(host)
+        output, stdout, token = io.StringIO(), sys.stdout, _host.set(host)
         try:
-            random.seed(f"{self.seed}/{self.calls}")
-            sys.stdout = output
-            sys.settrace(counter.on_call)
-            try:
-                result = function(*args)
-            finally:
-                counter.active = False
-                sys.settrace(tracer)
-        except _EndlessLoop as error:
-            raise self._pause(locate_error(error), now) from None
-        except (Exception, SystemExit) as error:
-            problem = describe_exception(error, self.instance)[:MAX_LINE_LENGTH]
-            location = locate_error(error) or self._locate_method(args[0] if args else "__init__")
-            raise Mistake(self.program, problem, location) from None
+            if self.isolates:
+                sys.stdout = output
+            seed = f"{self.seed}/{self.calls}"
+            return _run_code(self.program, self.instance, seed, function, *args)
+        except Mistake as mistake:
+            if mistake.error is None:
+                self._pause(mistake, now)
+            location = mistake.location or self._locate_method(args[0] if args else "__init__")
+            raise Mistake(self.program, mistake.problem, location, mistake.error) from None
         finally:
-            sys.stdout = stdout
-            random.setstate(random_state)
             _host.reset(token)
-            lines = output.getvalue().splitlines()[:MAX_PRINTED_LINES]
-            self.printed += tuple(line[:MAX_LINE_LENGTH] for line in lines)
-        if counter.remaining < 0:
-            raise self._pause(counter.returned_at, now)
-        return result, counter.returned_at
+            if self.isolates:
+                sys.stdout = stdout
+                lines = output.getvalue().splitlines()[:MAX_PRINTED_LINES]
+                self.printed += tuple(line[:MAX_LINE_LENGTH] for line in lines)
 
     def _locate_method(self, name: object) -> Location | None:
         code = getattr(getattr(self.program, str(name), None), "__code__", None)
         return (code, code.co_firstlineno) if code and is_student_file(code.co_filename) else None
 
-    def _pause(self, location: Location | None, now: float) -> Mistake:
+    def _pause(self, mistake: Mistake, now: float) -> None:
         """Discard an instance that was stuck in a loop, and refuse calls for a while."""
-        self.instance, self.loop = None, (ENDLESS_LOOP, location)
+        self.instance, self.loop = None, (mistake.problem, mistake.location)
         self.paused_until = now + self.pause_seconds
         self.pause_seconds = min(2 * self.pause_seconds, MAX_PAUSE_SECONDS)
-        return Mistake(self.program, ENDLESS_LOOP, location)
 
     def _check_copyable(self, method: str) -> None:
         """Discard the instance and raise Mistake if one of its attributes cannot be copied."""
         for name, value in getattr(self.instance, "__dict__", {}).items():
-            if kind := _find_uncopyable(value, self.instance):
+            if type(value) not in _IMMUTABLE and (kind := _find_uncopyable(value, self.instance)):
                 self.instance = None
                 problem = (
                     f"self.{name} holds a {kind}, which cannot be copied when the cluster is "
@@ -266,28 +309,61 @@ class Guard:
                 raise Mistake(self.program, problem, location)
 
 
-# Nesting beyond this depth is left to `copy.deepcopy`, which also handles cycles.
-_MAX_DEPTH = 6
+def _is_simulation_state(value: object) -> bool:
+    if isinstance(value, BaseException) or callable(value):
+        return False
+    module = type(value).__module__
+    return module.startswith("kubelab.") and not module.startswith("kubelab.diy.")
 
 
-def _find_uncopyable(value: object, owner: object, depth: int = 0) -> str:
+def _is_plain_object(value: object) -> bool:
+    """Check whether copying an object amounts to copying its attributes."""
+    kind: Any = type(value)
+    return (
+        kind.__new__ is object.__new__
+        and kind.__reduce__ is object.__reduce__
+        and getattr(kind, "__getstate__", None) is getattr(object, "__getstate__", None)
+        and not (hasattr(kind, "__deepcopy__") or hasattr(kind, "__slots__"))
+        and hasattr(value, "__dict__")
+    )
+
+
+def _iter_leaves(root: object, owner: object) -> Iterator[object]:
+    """Yield everything inside a value that is not plain data, without entering `owner`."""
+    pending, seen = [root], {id(owner)}
+    while pending:
+        value = pending.pop()
+        if type(value) in _IMMUTABLE or id(value) in seen:
+            continue
+        seen.add(id(value))
+        if isinstance(value, (dict, *_CONTAINERS)):
+            items: Any = value.values() if isinstance(value, dict) else value
+            if not _IMMUTABLE.issuperset(map(type, items)):
+                pending.extend(items)
+        elif isinstance(value, MethodType):
+            pending.append(value.__self__)
+        elif isinstance(value, PublicApi) or _is_simulation_state(value):
+            yield value
+        elif _is_plain_object(value):
+            pending.append(vars(value))
+        else:
+            yield value
+
+
+def _find_uncopyable(value: object, owner: object) -> str:
     """Return the type name of something in a value that cannot be copied, or an empty string."""
-    if type(value) in _IMMUTABLE or value is owner:
-        return ""
-    if isinstance(value, FunctionType):
-        # Copies share a function, so one that refers to `self` would modify the original.
-        try:
-            cells = [cell.cell_contents for cell in value.__closure__ or ()]
-        except ValueError:  # A variable that the function uses has not been assigned.
-            return ""
-        return "function that refers to self" if any(cell is owner for cell in cells) else ""
-    if isinstance(value, (dict, *_CONTAINERS)) and depth < _MAX_DEPTH:
-        items: Any = value.values() if isinstance(value, dict) else value
-        if _IMMUTABLE.issuperset(map(type, items)):
-            return ""
-        return next(filter(None, (_find_uncopyable(item, owner, depth + 1) for item in items)), "")
-    try:
-        copy.deepcopy(value)
-    except Exception:
-        return type(value).__name__
+    for leaf in _iter_leaves(value, owner):
+        if isinstance(leaf, FunctionType):
+            # Copies share a function, so one that refers to `self` would modify the original.
+            # ValueError means that a variable that the function uses has not been assigned.
+            with suppress(ValueError):
+                if any(cell.cell_contents is owner for cell in leaf.__closure__ or ()):
+                    return "function that refers to self"
+        elif isinstance(leaf, PublicApi):
+            return type(leaf).__name__
+        elif not _is_simulation_state(leaf):
+            try:
+                copy.deepcopy(leaf, {id(owner): owner})
+            except Exception:
+                return type(leaf).__name__
     return ""

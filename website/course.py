@@ -50,7 +50,7 @@ KERNEL = [
     "typing_extensions",
     "ipython_pygments_lexers",
 ]
-DEPENDENCIES = ["dnspython", *downloads.FLASK]
+DEPENDENCIES = ["dnspython", "h11", *downloads.FLASK]
 # These are loaded only when a notebook imports them.
 ON_DEMAND = ["networkx"]
 # JupyterLite would install these at every start, but the snapshot already contains them.

@@ -23,7 +23,7 @@ PYODIDE = "314.0.7"
 PYTHON = "3.14"
 
 # The dependencies of kubelab and of its tests.
-WHEELS = ["jsonpatch", "jsonpointer", "dnspython", "pytest", "hypothesis"]
+WHEELS = ["jsonpatch", "jsonpointer", "dnspython", "h11", "pytest", "hypothesis"]
 WHEELS += ["pluggy", "iniconfig", "packaging", "pygments", "sortedcontainers", "tzdata"]
 # Flask runs the apps in built images.
 FLASK = ["flask", "werkzeug", "jinja2", "itsdangerous", "click", "blinker"]

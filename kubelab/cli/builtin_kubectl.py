@@ -15,6 +15,7 @@ from kubelab.cli import output
 from kubelab.kubectl import remote, streaming
 from kubelab.kubectl.errors import make_command_error
 from kubelab.kubectl.remote_streams import RemoteStream
+from kubelab.network import httpwire
 from kubelab.network.payloads import Exchange, HttpRequest
 
 DATA_CHANNEL, ERROR_CHANNEL = 0, 1
@@ -72,9 +73,7 @@ def _send_to_pod(
         raise OSError(response.message)
     try:
         if isinstance(payload, HttpRequest):
-            headers = (f"{name}: {value}" for name, value in payload.headers)
-            lines = [f"{payload.method} {payload.path} HTTP/1.1", *headers, "Connection: close", ""]
-            stream.write("\r\n".join([*lines, payload.body]))
+            stream.write(httpwire.render_request(payload).decode("utf-8", "surrogateescape"))
             stream.wait()
         else:
             stream.write(payload)

@@ -152,17 +152,15 @@ class _HttpRelay(BodyReader):
             self._drain_body()
             return
         headers = [row for row in self.headers.items() if row[0].lower() not in CONNECTION_HEADERS]
-        if body and "Content-Length" not in self.headers:
-            headers.append(("Content-Length", str(len(body))))
         request = HttpRequest(
             self.command,
             self.headers.get("Host", ""),
             self.path,
             tuple(headers),
-            body.decode("utf-8", "surrogateescape"),
+            "",
             isinstance(self.request, ssl.SSLSocket),
         )
-        reply = proxied_pages.relay(request, self._send)
+        reply = proxied_pages.relay(httpwire.attach_body(request, body), self._send)
         self.close_connection |= not isinstance(reply, HttpResponse)
         self.wfile.write(httpwire.serialize_reply(reply, self.command))
 

@@ -12,11 +12,13 @@ import ssl
 import time
 from email.utils import format_datetime
 from http.server import BaseHTTPRequestHandler
+from io import BufferedReader
 from typing import Any
 
 from kubelab.api import bodies, errors
 from kubelab.api.rest import ADMIN, Response
 from kubelab.client.user import make_request
+from kubelab.network import httpwire
 from kubelab.serve import origins, streams
 
 # The virtual time allowed for a watch's initial events while the clock is paused.
@@ -31,6 +33,7 @@ HEALTH = ("healthz", "livez", "readyz")
 class BodyReader(BaseHTTPRequestHandler):
     """The base of kubelab's request handlers, which reads request bodies of limited size."""
 
+    rfile: BufferedReader
     protocol_version = "HTTP/1.1"
     server_version = "kubelab"
     sys_version = ""
@@ -59,25 +62,19 @@ class BodyReader(BaseHTTPRequestHandler):
 
     def _read_body(self) -> bytes | None:
         """Read the request body, or return None if it is too large. Raises ValueError."""
-        if "Transfer-Encoding" in self.headers:
-            return self._read_chunked_body()
-        text = self.headers.get("Content-Length") or "0"
-        if not text.isascii() or not text.isdigit():
-            raise ValueError(text)
-        length = int(text)
-        return self.rfile.read(length) if length <= LARGEST_BODY_BYTES else None
-
-    def _read_chunked_body(self) -> bytes | None:
-        parts: list[bytes] = []
-        total = 0
-        while size := int(self.rfile.readline(80).split(b";")[0] or b"0", 16):
-            total += size
-            if size < 0 or total > LARGEST_BODY_BYTES:
+        if not any(name in self.headers for name in httpwire.FRAMING_HEADERS):
+            return b""
+        parser = httpwire.RequestParser.from_headers(self.headers.items())
+        if int(self.headers.get("Content-Length", 0)) > LARGEST_BODY_BYTES:
+            return None
+        while parser.rest is None:
+            # Leave what follows the body in the buffer, because it belongs to the next request.
+            data = self.rfile.peek(1)
+            parser.feed(data)
+            self.rfile.read(len(data) - len(parser.rest or b""))
+            if len(parser.body) > LARGEST_BODY_BYTES:
                 return None
-            parts.append(self.rfile.read(size))
-            self.rfile.readline(80)
-        self.rfile.readline(80)
-        return b"".join(parts)
+        return bytes(parser.body)
 
     def _drain_body(self) -> None:
         """Discard the rest of an upload, because closing now could destroy the response."""

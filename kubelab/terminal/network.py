@@ -18,6 +18,7 @@ from kubelab.api.objects import EMPTY, Obj, name_of, namespace_of
 from kubelab.kubectl import streaming
 from kubelab.kubectl.cmd.config import ADMIN_TOKEN, SERVER
 from kubelab.kubectl.errors import CommandError
+from kubelab.network import httpwire
 from kubelab.network.addresses import is_address, join_host_port
 from kubelab.network.payloads import Exchange, HttpRequest, HttpResponse, Resolution
 from kubelab.network.podclient import OUTSIDE
@@ -289,11 +290,8 @@ def _ask_pod(computer: Computer, local_port: int, request: HttpRequest) -> HttpR
     upgrade = forward.cluster.request("GET", f"{path}?ports={forward.port}", None, headers)
     text, failure = "", "" if upgrade.ok else upgrade.message
     if upgrade.ok:
-        stream, body = upgrade.body, request.body.encode("utf-8", "surrogateescape")
-        fields = [*request.headers, ("Connection", "close")]
-        fields += [("Content-Length", str(len(body)))] if body else []
-        lines = [f"{request.method} {request.path} HTTP/1.1", *map(": ".join, fields), "", ""]
-        stream.write("\r\n".join(lines).encode("utf-8", "surrogateescape") + body)
+        stream = upgrade.body
+        stream.write(httpwire.render_request(request))
         has_ended = stream.wait(FORWARD_TIMEOUT_SECONDS)
         text, failure = stream.text(0), stream.text(1)
         stream.cancel()

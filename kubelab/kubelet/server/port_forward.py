@@ -18,7 +18,7 @@ from typing import Any, NamedTuple
 from kubelab.api.objects import Obj
 from kubelab.kubelet.server.server import KubeletServer
 from kubelab.network import httpwire, jupyter_proxy
-from kubelab.network.payloads import HttpRequest, RequestOutcome
+from kubelab.network.payloads import HttpRequest, HttpResponse, RequestOutcome
 
 # The connection is closed if a request grows larger than this.
 MAX_REQUEST_BYTES = 4 * 1024 * 1024
@@ -127,14 +127,22 @@ class PortForwarder(KubeletServer):
         data = connection.buffer
         payload: Any = None
         if data and httpwire.is_http(data):
-            parsed = httpwire.parse(data)
-            if parsed is not None:
-                request, rest = parsed
+            try:
+                parser = httpwire.RequestParser(data)
+            except ValueError:
+                self._reject_request(key)
+                return
+            if parser.rest is not None:
+                request = parser.build_request()
                 payload = jupyter_proxy.remove_credentials(request)
-                last = httpwire.wants_close(data)
                 connection = connection._replace(
-                    buffer=rest, busy=payload.method, last=last, request=request
+                    buffer=parser.rest,
+                    busy=payload.method,
+                    last=parser.wants_close,
+                    request=request,
                 )
+            elif parser.expects_continue and data.endswith(b"\r\n\r\n"):
+                self._send_frame(connection, 2 * connection.number, httpwire.CONTINUE)
         elif data:
             payload = data.decode("utf-8", "surrogateescape")
             connection = connection._replace(buffer=b"", busy=TEXT, request=None)
@@ -145,6 +153,14 @@ class PortForwarder(KubeletServer):
             self._open_connection(key, payload)
         elif connection.ended:
             self._close(key)
+
+    def _reject_request(self, key: str) -> None:
+        """Answer a malformed request with 400, as the pod's server would."""
+        connection = self.connections[key]
+        text = "kubelab: the request is malformed\n"
+        response = HttpResponse(400, text, (("Connection", "close"), jupyter_proxy.SANDBOX))
+        self._send_frame(connection, 2 * connection.number, httpwire.render(response))
+        self._close(key)
 
     def forwarded(self, token: tuple[Any, ...], outcome: RequestOutcome) -> None:
         if token[1]:

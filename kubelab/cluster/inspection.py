@@ -5,8 +5,7 @@ Nothing in this module sends a message or advances the simulation.
 
 from __future__ import annotations
 
-import bisect
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 from kubelab.api import references
 from kubelab.api.errors import not_found, read_only_cluster
@@ -16,66 +15,33 @@ from kubelab.apiserver.storage import etcd_keys
 from kubelab.apiserver.storage.snapshot import Moment
 from kubelab.client.events import BUFFER_COMPONENT as SHARED
 from kubelab.cluster.changes import NOISY_PREFIXES, Changes, is_noise, read_changes
+from kubelab.etcd.timeline import Timeline
 from kubelab.kubelet.hollow.on_demand import OnDemandNodes
 from kubelab.narration import describe_event
 from kubelab.sim import arguments
-from kubelab.sim.kernel import Event, World
-from kubelab.sim.log import AppendOnlyLog
-from kubelab.sim.public import PublicApi
-from kubelab.sim.trace import DISCARDED, Events, Trace
+from kubelab.sim.kernel import Event
+from kubelab.sim.trace import Events
 from kubelab.sim.trace import describe_event as describe
-
-if TYPE_CHECKING:
-    from kubelab.sim.history import History
-
 
 # An event that is displayed on its own uses the same sentence as `tell`.
 describe.register(Event, describe_event)
 
 
-class InspectionMixin(PublicApi):
+class InspectionMixin(Timeline):
     """The methods of `Cluster` that only read its state and history."""
 
-    history: History
     _internal: tuple[str, ...] = (
-        "event",
-        "history",
         "kubeconfig",
         "machines",
         "moment",
         "refuse_watched",
         "row_of",
         "trouble",
-        "world",
     )
     # Settings made with `kubectl config`, such as the current namespace.
     kubeconfig: dict[str, Any] | None = None
 
-    @property
-    def world(self) -> World:
-        """The current simulation state. `rewind` replaces it, so do not keep a reference."""
-        return self.history.world
-
     # What happened, and why.
-
-    @property
-    def trace(self) -> Trace:
-        """All events so far, oldest first. The event with ID `n` is `trace[n - 1]`.
-
-        A slice of the trace displays as a table. If a served cluster has discarded old events,
-        slices and loops leave them out, and indexing returns a placeholder.
-
-        Example:
-            >>> c.trace[-1].id == len(c.trace)
-            True
-        """
-        return self.world.trace
-
-    def event(self, event: int | Event) -> Event:
-        """Return the event with an ID, or raise ValueError."""
-        if isinstance(event, Event):
-            return event
-        return self.world.trace[self.history.resolve_event_id(event, 1) - 1]
 
     def why(self, what: int | str | Event, namespace: str | None = None) -> Events:
         """Return the chain of events that led to an event or to an object's latest change.
@@ -100,10 +66,7 @@ class InspectionMixin(PublicApi):
         event = (
             self._get_last_change(what, namespace) if isinstance(what, str) else self.event(what)
         )
-        if event.verb == DISCARDED:
-            return Events([event])
-        trace = self.world.trace
-        return Events((trace[number - 1] for number in trace.get_causal_chain(event.id)), self.tell)
+        return self._list_causes(event)
 
     def _get_last_change(self, what: str, namespace: str | None) -> Event:
         kind, namespace, name = references.parse(self.moment(), what, namespace)
@@ -131,9 +94,6 @@ class InspectionMixin(PublicApi):
             )
         raise not_found(kind, name)
 
-    def _get_write_log(self) -> AppendOnlyLog[tuple[int, int]]:
-        return self._get_latest_member().written  # type: ignore[no-any-return]
-
     def tell(self, event: int | Event) -> str:
         """Describe an event in one sentence.
 
@@ -154,29 +114,6 @@ class InspectionMixin(PublicApi):
         return describe_event(resolved_event, self.world.components.get(resolved_event.target))
 
     # The past.
-
-    def _get_latest_member(self, world: World | None = None) -> Any:
-        """Return the etcd member with the highest revision, preferring those that are running."""
-        components: Any = (world or self.world).components
-        first = components["etcd-1"]
-        members = [first, *(components[name] for name in first.raft.members if name != "etcd-1")]
-        return max(members, key=lambda member: (not member.stopped, member.store.revision))
-
-    def _get_revision_after(self, event: int) -> int:
-        """Return the highest revision that any etcd member had applied just after an event."""
-        newest = self._get_latest_member()
-        revision = newest.first_revision
-        for name in (newest.name, *newest.raft.members):
-            written = getattr(self.world.components.get(name), "written", ())
-            if count := bisect.bisect_right(written, event, key=lambda row: row[1]):
-                revision = max(revision, written[count - 1][0])
-        return int(min(revision, newest.store.revision))
-
-    def _get_first_revision(self) -> int:
-        """Return the oldest revision that can still be inspected."""
-        if self.history.begins:
-            return self._get_revision_after(self.history.begins)
-        return int(self._get_latest_member().first_revision)
 
     def moment(self) -> Moment:
         """Return a snapshot of the current objects, without sending a request."""
@@ -210,44 +147,7 @@ class InspectionMixin(PublicApi):
             >>> c.at(revision=before).get("deployment/web")["spec"]["replicas"]
             2
         """
-        if (revision is None) == (event is None):
-            raise ValueError("at() needs exactly one of revision= and event=")
-        written = self._get_write_log()
-        if event is not None:
-            revision = self._get_revision_after(self.history.resolve_retained_event(event))
-        revision = arguments.check_integer(revision, "revision")
-        store = self._get_latest_member().store
-
-        def still_has(world: World) -> bool:
-            kept = self._get_latest_member(world).store
-            return bool(kept.compacted <= revision <= kept.revision)
-
-        begins = self._get_first_revision()
-        if 1 <= revision < begins:
-            why = "older changes are not kept" if self.history.begins else "as it was read"
-            raise ValueError(f"the past of this cluster begins at revision {begins}, {why}")
-        if not 1 <= revision <= store.revision:
-            raise ValueError(f"there is no revision {revision}; the last one is {store.revision}")
-        if revision < store.compacted:
-            # etcd has compacted this revision, so replay the simulation to recover it.
-            first = bisect.bisect_left(written, revision, key=lambda row: row[0])
-            first_event = written[first][1]
-            store = self._get_latest_member(
-                self.history.find_past_world(first_event, still_has)
-            ).store
-        return Moment(store, revision)
-
-    @property
-    def revision(self) -> int:
-        """The current etcd revision, which increases with every write.
-
-        Example:
-            >>> before = c.revision
-            >>> _ = c.kubectl("create configmap settings")
-            >>> c.revision > before
-            True
-        """
-        return self.moment().revision
+        return Moment(*self._find_store(revision, event))
 
     def changes(
         self,

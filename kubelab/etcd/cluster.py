@@ -10,7 +10,6 @@ Upstream: go.etcd.io/etcd/client/v3, and etcdctl as it is run in kubeadm's etcd 
 from __future__ import annotations
 
 from collections.abc import Callable, Iterable
-from datetime import datetime
 from typing import Any
 
 from kubelab.etcd import admin, records
@@ -30,8 +29,7 @@ from kubelab.etcd.records import EtcdError, Failure, WatchResponse
 from kubelab.etcd.status import MemberStatus, choose_member, find_leader, list_statuses
 from kubelab.sim import arguments
 from kubelab.sim.history import History
-from kubelab.sim.kernel import SECOND, Component, Event, World, to_datetime
-from kubelab.sim.log import AppendOnlyLog
+from kubelab.sim.kernel import SECOND, Component, Event, World
 from kubelab.sim.public import PublicApi
 
 # How long a call waits for its response.
@@ -49,7 +47,7 @@ class Etcd(PublicApi):
         b'blue'
     """
 
-    _internal = ("history",)
+    _internal: tuple[str, ...] = ("history",)
 
     def __init__(self, history: History, member: str = "") -> None:
         self.history = history
@@ -775,8 +773,6 @@ class EtcdCluster(EtcdInspection, Etcd):
         >>> etcd.run(1)
     """
 
-    _internal = ("world",)
-
     def __init__(
         self,
         members: int = 1,
@@ -808,26 +804,6 @@ class EtcdCluster(EtcdInspection, Etcd):
     def _create_world(self, seed: int | str) -> World:
         """Create the empty world that the members are added to."""
         return World(seed)
-
-    @property
-    def trace(self) -> AppendOnlyLog[Event]:
-        """All events so far, oldest first.
-
-        Example:
-            >>> etcd.trace[-1].id == len(etcd.trace)
-            True
-        """
-        return self.history.world.trace
-
-    @property
-    def now(self) -> datetime:
-        """The simulated time, in UTC.
-
-        Example:
-            >>> etcd.now.year
-            2026
-        """
-        return to_datetime(self.history.world.now)
 
     @property
     def leader(self) -> str | None:
@@ -887,47 +863,11 @@ class EtcdCluster(EtcdInspection, Etcd):
             >>> etcd.tell(1)
             'etcd...'
         """
-        if not isinstance(event, Event):
-            event = self.trace[self.history.resolve_event_id(event, 1) - 1]
+        event = self.event(event)
         if event.detail.get("refused"):
             return f"{event.target} misses a message from {event.actor} because it is stopped."
         component: Component = self.history.world.components[event.target]
         return component.tell(event)
-
-    def step(self, n: int = 1) -> list[Event]:
-        """Handle the next events.
-
-        Args:
-            n: The number of events.
-
-        Returns:
-            The events that were handled.
-
-        Raises:
-            ValueError: `n` is not a non-negative integer.
-
-        Example:
-            >>> len(etcd.step(5))
-            5
-        """
-        return self.history.run_steps(n)
-
-    def run(self, seconds: float) -> None:
-        """Advance the simulation by a length of time.
-
-        Args:
-            seconds: The duration, in simulated seconds.
-
-        Raises:
-            ValueError: `seconds` is negative or not finite.
-
-        Example:
-            >>> start = etcd.now
-            >>> etcd.run(2)
-            >>> (etcd.now - start).total_seconds()
-            2.0
-        """
-        self.history.run(seconds)
 
     def run_until(self, condition: Callable[[Any], Any], timeout: float = 300) -> bool:
         """Advance the simulation until a condition is true.
@@ -945,22 +885,11 @@ class EtcdCluster(EtcdInspection, Etcd):
             >>> etcd.run_until(lambda etcd: etcd.leader not in (None, old))
             True
         """
+        if not callable(condition):
+            raise arguments.WrongType(
+                f"condition must be a function that takes the cluster, got {condition!r}"
+            )
         return self.history.run_until(lambda: bool(condition(self)), timeout)
-
-    def settle(self, timeout: float = 300) -> bool:
-        """Advance the simulation until only periodic work, such as heartbeats, remains.
-
-        Args:
-            timeout: How long to wait, in simulated seconds.
-
-        Returns:
-            True if the cluster settled, or False if the timeout expired first.
-
-        Example:
-            >>> etcd.settle()
-            True
-        """
-        return self.history.settle(timeout)
 
     def rewind(self, event: int | Event) -> None:
         """Return to the state just after an event, and discard everything that happened later.

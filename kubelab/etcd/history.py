@@ -11,10 +11,12 @@ from __future__ import annotations
 from typing import Any
 
 from kubelab.etcd import records
+from kubelab.etcd.member import Member
 from kubelab.etcd.mvcc import Store
 from kubelab.etcd.status import find_freshest_member
-from kubelab.sim.history import History
+from kubelab.etcd.timeline import Timeline
 from kubelab.sim.kernel import Event, World
+from kubelab.sim.trace import Events
 
 
 class KeySnapshot:
@@ -36,47 +38,40 @@ class KeySnapshot:
         return []
 
 
-class EtcdInspection:
+class EtcdInspection(Timeline):
     """The read-only methods of `EtcdCluster`."""
 
-    history: History
-
-    @property
-    def world(self) -> World:
-        """The simulated world. It is internal, and `rewind` replaces it."""
-        return self.history.world
-
-    def why(self, what: int | Event) -> list[Event]:
+    def why(self, what: int | Event) -> Events:
         """Return the chain of events that led to an event.
 
         Args:
             what: An event or its ID.
 
         Returns:
-            A list of events, root cause first.
+            A list of events, root cause first, that displays as a table.
+
+        Raises:
+            ValueError: There is no such event.
 
         Example:
             >>> _ = etcd.put(b"color", b"blue")
             >>> etcd.why(etcd.trace[-1])[0].actor
             'you'
         """
-        trace = self.history.world.trace
-        event: Event | None = what if isinstance(what, Event) else trace[what - 1]
-        chain: list[Event] = []
-        while event is not None:
-            chain.append(event)
-            event = trace[event.cause - 1] if event.cause else None
-        return chain[::-1]
+        return self._list_causes(self.event(what))
 
-    def at(self, *, revision: int | None = None, event: int | None = None) -> KeySnapshot:
+    def at(self, *, revision: int | None = None, event: int | Event | None = None) -> KeySnapshot:
         """Return a read-only snapshot of the keys at an earlier point.
 
         Args:
             revision: An etcd revision.
-            event: An event ID. The snapshot shows the state just after it.
+            event: An event or its ID. The snapshot shows the state just after it.
 
         Returns:
             The keys as they were at that point.
+
+        Raises:
+            ValueError: Neither argument was given, or the point does not exist.
 
         Example:
             >>> revision = etcd.put(b"color", b"blue").header.revision
@@ -84,12 +79,11 @@ class EtcdInspection:
             >>> etcd.at(revision=revision).revision == revision
             True
         """
-        member = find_freshest_member(self.history.world)
-        if event is not None:
-            revisions = [number for number, event_id in member.written if event_id <= event]
-            revision = revisions[-1] if revisions else 1
-        assert revision is not None
-        if revision < member.store.compacted:
-            event_id = next(event_id for number, event_id in member.written if number >= revision)
-            member = find_freshest_member(self.history.replay(event_id).world)
-        return KeySnapshot(member.store, min(revision, member.store.revision))
+        return KeySnapshot(*self._find_store(revision if event is None else None, event))
+
+    def _get_latest_member(self, world: World | None = None) -> Member:
+        return find_freshest_member(world or self.world)
+
+    def _get_first_revision(self) -> int:
+        # A restored snapshot includes the revisions that had not been compacted.
+        return min(super()._get_first_revision(), max(self._get_latest_member().store.compacted, 1))

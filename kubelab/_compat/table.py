@@ -19,6 +19,7 @@ MOVED: dict[str, str] = {
     "kubelab.apiserver.admission.likeness": "kubelab.apiserver.admission.inferred_mutations",
     "kubelab.apiserver.cacher": "kubelab.apiserver.storage.watch_cache",
     "kubelab.apiserver.caching": "kubelab.apiserver.storage.cacher",
+    "kubelab.apiserver.cel": "kubelab.api.cel",
     "kubelab.apiserver.components": "kubelab.apiserver.registry.componentstatus",
     "kubelab.apiserver.connecting": "kubelab.apiserver.streaming.pod_location",
     "kubelab.apiserver.connection": "kubelab.apiserver.storage.etcd_client",
@@ -341,7 +342,7 @@ MOVED: dict[str, str] = {
     "kubelab.runtime.answering": "kubelab.runtime.cri.ports",
     "kubelab.runtime.anything": "kubelab.runtime.programs.generic",
     "kubelab.runtime.archives": "kubelab.runtime.filesystem.tar",
-    "kubelab.runtime.bounded": "kubelab.runtime.execution_limit",
+    "kubelab.runtime.bounded": "kubelab.sim.guard",
     "kubelab.runtime.certgen": "kubelab.runtime.programs.certgen",
     "kubelab.runtime.container": "kubelab.runtime.cri.container",
     "kubelab.runtime.containerd": "kubelab.runtime.cri.containerd",
@@ -371,7 +372,7 @@ MOVED: dict[str, str] = {
     "kubelab.runtime.sentences": "kubelab.runtime.narration",
     "kubelab.runtime.service": "kubelab.runtime.cri.runtime_service",
     "kubelab.runtime.session": "kubelab.runtime.cri.exec_session",
-    "kubelab.runtime.shell.listening": "kubelab.runtime.shell.nc_listen",
+    "kubelab.runtime.shell.listening": "kubelab.runtime.shell.nc",
     "kubelab.runtime.shell.listing": "kubelab.runtime.shell.ls",
     "kubelab.runtime.shell.standard": "kubelab.runtime.shell.streams",
     "kubelab.runtime.shell.wording": "kubelab.runtime.shell.gnu_messages",
@@ -505,7 +506,11 @@ SPLIT: dict[str, tuple[str, ...]] = {
     "kubelab.runtime.shell.systemcommands": ("kubelab.runtime.shell.processes",),
     "kubelab.runtime.shell.ownercommands": ("kubelab.runtime.shell.sessioncommands",),
     "kubelab.runtime.filesystem.tar": ("kubelab.runtime.shell.tar",),
-    "kubelab.runtime.shell.netcommands": ("kubelab.runtime.shell.ping",),
+    "kubelab.runtime.shell.netcommands": (
+        "kubelab.runtime.shell.ping",
+        "kubelab.runtime.shell.nc",
+        "kubelab._compat.retired_tools",
+    ),
     "kubelab.__main__": ("kubelab.cli.main",),
     "kubelab.addons": ("kubelab.addons.defaults",),
     "kubelab.apiserver.registry": ("kubelab.apiserver.registry.store",),
@@ -5605,14 +5610,16 @@ RENAMED: dict[str, dict[str, str]] = {
         "nothing": "do_nothing",
         "page": "pager",
     },
-    "kubelab.nodetools.crictl": {
+    "kubelab._compat.retired_tools": {
         "CommandLine.has": "has_switch",
         "CommandLine.text": "get_string",
-        "ENDPOINTS": "GLOBAL_VALUE_FLAGS",
+    },
+    "kubelab.nodetools.crictl": {
+        "ENDPOINTS": "kubelab._compat.retired_tools:GLOBAL_VALUE_FLAGS",
         "LEAST": "MIN_COLUMN_WIDTH",
-        "Line": "CommandLine",
-        "VALUED": "VALUE_FLAGS",
-        "VALUES": "SHORT_VALUE_FLAGS",
+        "Line": "kubelab._compat.retired_tools:CommandLine",
+        "VALUED": "kubelab._compat.retired_tools:VALUE_FLAGS",
+        "VALUES": "kubelab._compat.retired_tools:SHORT_VALUE_FLAGS",
     },
     "kubelab.nodetools.crictl_inspect": {
         "FIRST_PROCESS": "FIRST_PID",
@@ -5645,9 +5652,9 @@ RENAMED: dict[str, dict[str, str]] = {
     "kubelab.nodetools.kubeadm.common": {
         "EVERYWHERE": "GLOBAL_FLAGS",
         "Flags.many": "get_list",
-        "Flags.text": "get_string",
+        "Flags.text": "get",
         "HOW": "STACK_TRACE_HINT",
-        "SHORT": "SHORT_FLAGS",
+        "SHORT": "kubelab._compat.retired_tools:SHORT_FLAGS",
         "admin": "connect_as_admin",
         "admin_client": "connect_as_admin",
         "ago": "format_short_duration",
@@ -5746,7 +5753,7 @@ RENAMED: dict[str, dict[str, str]] = {
     "kubelab.nodetools.systemd": {
         "FAR": "MAX_JOURNAL_EVENTS",
         "QUIET": "UNLOGGED_VERBS",
-        "SHORT": "COMBINED_FLAGS",
+        "SHORT": "kubelab._compat.retired_tools:COMBINED_FLAGS",
         "SHOWN": "MAX_JOURNAL_LINES",
         "WANTED": "ENABLE_SYMLINK",
         "complaint": "format_connection_error_line",
@@ -6278,9 +6285,9 @@ RENAMED: dict[str, dict[str, str]] = {
     "kubelab.runtime.custom.store": {
         "find": "find_image",
     },
-    "kubelab.runtime.execution_limit": {
+    "kubelab.sim.guard": {
         "LIMIT": "MAX_LINES",
-        "call": "call_with_limit",
+        "call": "kubelab._compat.retired:call_with_limit",
     },
     "kubelab.runtime.filesystem.base_images": {
         "ALPINE_SHARE": "ALPINE_SIZE_RATIO",
@@ -6607,7 +6614,7 @@ RENAMED: dict[str, dict[str, str]] = {
     "kubelab.runtime.shell.ls": {
         "Row": "ListingRow",
     },
-    "kubelab.runtime.shell.nc_listen": {
+    "kubelab.runtime.shell.nc": {
         "heard": "handle_connection",
     },
     "kubelab.runtime.shell.netcommands": {
@@ -6845,15 +6852,15 @@ RENAMED: dict[str, dict[str, str]] = {
         "stands_at": "implements_extension_point",
     },
     "kubelab.scheduler.framework.plugin_errors": {
-        "LINES_ALLOWED": "MAX_LINES",
-        "Overrun": "LineLimitExceeded",
+        "LINES_ALLOWED": "kubelab.sim.guard:MAX_LINES",
+        "Overrun": "kubelab.sim.guard:NeverReturns",
         "WORDS": "ERROR_PREFIXES",
         "ask": "call_plugin",
         "caller": "bind_plugin_method",
         "is_ours": "is_built_in",
         "nonsense": "make_plugin_error",
         "warn": "warn_plugin_error",
-        "watched": "call_with_line_limit",
+        "watched": "kubelab._compat.retired:call_with_limit",
     },
     "kubelab.scheduler.framework.pod_info": {
         "BOUND_TO_PLACES": "PLACEMENT_VOLUME_TYPES",

@@ -10,8 +10,9 @@ starts.
 from __future__ import annotations
 
 import re
+from collections.abc import Callable, Mapping
+from typing import Any
 
-from kubelab.runtime import execution_limit
 from kubelab.runtime.cri.errors import CannotStart
 from kubelab.runtime.filesystem import base_images
 from kubelab.runtime.images import ImageReference
@@ -123,7 +124,7 @@ def program_for(
     reference: ImageReference,
     command: tuple[str, ...],
     args: tuple[str, ...],
-    registered: dict[str, type],
+    registered: Mapping[str, Callable[[], Any]],
     *,
     stdin: bool = False,
     terminal: bool = False,
@@ -150,7 +151,7 @@ def program_for(
     if argv and commands.is_supported(argv, reference):
         return ShellProgram(argv)
     if program_class is not None:
-        return execution_limit.call_with_limit(program_class)  # type: ignore[no-any-return]
+        return program_class()  # type: ignore[no-any-return]
     if argv and availability.is_standard_command(reference, argv[0]):
         # The shell reports that the command is not simulated.
         return ShellProgram(argv)
@@ -186,12 +187,12 @@ def _is_idle_interpreter(reference: ImageReference, argv: tuple[str, ...]) -> bo
 def _find_tool_program(reference: ImageReference, argv: tuple[str, ...]) -> Program | None:
     """Return the program for `python -c`, `python -m http.server` or BusyBox's `httpd`."""
     if argv[:1] and commands.basename(argv[0]) == "httpd" and reference.last == "busybox":
-        return FileServer.from_busybox(argv[1:])
+        return FileServer(argv[1:], is_python=False)
     args = python.get_arguments(argv)
     if args is None or base_images.is_known(reference):
         return None
     if args[:2] in (("-m", "http.server"), ("-m", "SimpleHTTPServer")):
-        return FileServer.from_python(args[2:])
+        return FileServer(args[2:], is_python=True)
     snippet = python.parse_snippet(argv)
     # In the user's own image, a snippet that cannot be interpreted probably starts the app.
     return snippet if snippet and (reference.last == "python" or snippet.evaluate({})) else None

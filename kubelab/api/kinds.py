@@ -110,6 +110,8 @@ class CustomKind(Kind):
     converter: Obj
     # The schema of the storage version, which prunes objects before they are written.
     storage_schema: Obj | None = None
+    # The schema of every version, because older objects may be stored in any of them.
+    version_schemas: Obj | None = None
 
     __eq__ = object.__eq__
     __hash__ = object.__hash__

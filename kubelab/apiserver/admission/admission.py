@@ -415,7 +415,8 @@ def _check_pod_security(server: APIServer, pending: PendingRequest, obj: Obj) ->
     """Enforce the namespace's Pod Security level on pods, and warn about pod templates."""
     kind = pending.route.kind.kind
     pod = kind == "Pod"
-    if "PodSecurity" in server.left_out or not (pod or kind in TEMPLATES):
+    has_template = kind in TEMPLATES and pending.door != "scale"
+    if "PodSecurity" in server.left_out or not (pod or has_template):
         return
     namespace = server.get_cached_object("/registry/namespaces/", pending.route.namespace) or EMPTY
     spec = obj.get("spec") if pod else get(obj, *TEMPLATES[kind])

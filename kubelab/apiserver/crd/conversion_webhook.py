@@ -21,6 +21,7 @@ from kubelab.api.objects import EMPTY, NOTHING, Obj, freeze, get, merge_fields
 from kubelab.api.rest import Request
 from kubelab.apiserver.admission import webhooks
 from kubelab.apiserver.admission.webhooks import WebhookCallError, WebhookCallNeeded
+from kubelab.apiserver.crd.discovery import apply_own_version_defaults
 from kubelab.apiserver.handlers import versioning
 from kubelab.apiserver.handlers.pending import PendingRequest
 from kubelab.apiserver.routes import Route
@@ -57,6 +58,7 @@ def convert_objects(
     foreign = [obj for obj in objects if needs_conversion(kind, obj, version)]
     if not foreign:
         return objects
+    foreign = [apply_own_version_defaults(kind, obj) for obj in foreign]
     converted = iter(_call_conversion_webhook(server, pending, kind, foreign, version))
     return [next(converted) if needs_conversion(kind, obj, version) else obj for obj in objects]
 

@@ -86,6 +86,12 @@ def _build_custom_kind(
         scale=subresources.get("scale") or EMPTY,
         storage=storage,
         storage_schema=get(storage_version, "schema", "openAPIV3Schema"),
+        version_schemas=Obj(
+            {
+                v["name"]: get(v, "schema", "openAPIV3Schema", default=EMPTY)
+                for v in spec["versions"]
+            }
+        ),
         listed=names.get("listKind") or f"{kind}List",
         terminating=is_condition_true(definition, "Terminating"),
         deprecation=warning if version.get("deprecated") else "",
@@ -126,10 +132,26 @@ def to_storage_version(kind: CustomKind, obj: Obj) -> Obj:
 
 
 def to_served_version(kind: CustomKind, obj: Obj) -> Obj:
-    """Convert a stored object to a served version, then prune it and apply its defaults."""
+    """Convert a stored object to a served version, and prune it by that version's schema.
+
+    A read applies the defaults of the version in which the object is stored, not of the served one.
+    """
+    # An object that a webhook has converted got its defaults before the call.
+    if not kind.converter or kind.version == kind.storage:
+        obj = apply_own_version_defaults(kind, obj)
     if obj.get("apiVersion") != kind.api_version:
         obj = merge_fields(obj, apiVersion=kind.api_version)
-    return apply_schema_defaults(kind, structural.prune_unknown_fields(kind.schema, obj)[0])
+    pruned: Obj = structural.prune_unknown_fields(kind.schema, obj)[0]
+    return pruned
+
+
+def apply_own_version_defaults(kind: CustomKind, obj: Obj) -> Obj:
+    """Apply the defaults of the version that the object's `apiVersion` names."""
+    version = str(obj.get("apiVersion")).rpartition("/")[2]
+    full: Obj = structural.apply_structural_defaults(
+        (kind.version_schemas or EMPTY).get(version, EMPTY), obj
+    )
+    return full
 
 
 def apply_schema_defaults(kind: CustomKind, obj: Obj) -> Obj:

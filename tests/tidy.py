@@ -59,6 +59,7 @@ TOUCHES_ALL = (
 BY_IDENTITY = (
     "kubelab/api/regexp/backtracking.py",
     "kubelab/sim/fork.py",
+    "kubelab/sim/guard.py",
     "kubelab/sim/tree.py",
     "kubelab/api/apply.py",
     "kubelab/api/podspecs.py",

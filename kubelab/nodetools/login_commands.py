@@ -47,7 +47,7 @@ def su(script: Script, args: list[str]) -> int:
     argv = ["bash", "-c", options.get("c")] if "c" in options else ["bash"]
     status = commands.splice_command(script, argv, "shell")
     if "l" in options or "-" in options.operands:
-        script.variables["PWD"] = "/root"
+        script.directory = "/root"
     return status
 
 

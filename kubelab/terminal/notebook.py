@@ -128,7 +128,7 @@ class NotebookShell(TerminalSession):
         # The terminal's version also maintains ~/.kube/config, which here is the user's real one.
         shell = self._computer.shell
         shell.inputs[0], shell.live, shell.tty, shell.has_exited = self._cell, False, False, False
-        shell.variables["PWD"] = _to_shell_path(os.getcwd())
+        shell.directory = _to_shell_path(os.getcwd())
         shell.run_typed(command)
 
     def _execute_kubectl(self, run: ProgramRun, call: KubectlCall) -> int:

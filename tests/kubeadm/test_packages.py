@@ -38,5 +38,5 @@ def test_held_packages_are_not_upgraded(on):
 
 
 def test_unknown_package_cannot_be_installed(on):
-    assert "E: Unable to locate package vim\n100" in on("apt-get install -y vim; echo $?")
+    assert "the package vim is unknown or not simulated\n2" in on("apt-get install -y vim; echo $?")
     assert "hi  kubelet" in on("dpkg -l kube*") and "Version: 1.36.2-1.1" in on("dpkg -s kubelet")

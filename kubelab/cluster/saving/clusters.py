@@ -155,7 +155,7 @@ def _restore_terminal(cluster: Cluster, saved: SavedTerminal) -> None:
         raise ValueError(f"its terminal has more than {MAX_CLUSTERS} clusters")
     computer = cluster.terminal_session._computer
     checkpoint.restore_files(computer.process, saved.files)
-    computer.shell.variables["PWD"] = saved.directory
+    computer.shell.directory = saved.directory
     computer.history, computer.kubeconfig = list(saved.history), thaw(saved.kubeconfig)
     computer.synced_kubeconfig = (saved.synced_kubeconfig_text, None)
     tools = computer.workstation

@@ -28,6 +28,7 @@ from kubelab.runtime.custom import selection
 from kubelab.runtime.filesystem import base_images
 from kubelab.runtime.filesystem.disk import normalize_path
 from kubelab.runtime.filesystem.modes import EXECUTE, with_permissions
+from kubelab.runtime.filesystem.mount_table import list_mounts
 from kubelab.runtime.host_shell import HOST
 from kubelab.runtime.process import PROGRAM_KEY_PREFIX, Process, Program, Refuse
 from kubelab.runtime.programs import catalog as programs
@@ -177,6 +178,9 @@ class ExecutionMixin(PortsMixin, RuntimeErrors, Component):
         own["/etc/hostname"] = f"{config.hostname}\n"
         own["/etc/hosts"] = hosts.render(*process.sandbox.get_host_entries())
         own["/etc/resolv.conf"] = resolvconf.render(config.resolv_conf)
+        own["/proc/mounts"] = "".join(
+            f"{' '.join(row)} 0 0\n" for row in list_mounts(process.config)
+        )
 
     def call_program(self, container: Container, method: str, *args: Any) -> Any:
         """Call a method of a container's program, and exit the container if the method raises."""

@@ -151,7 +151,7 @@ class BuildScript(Script):
     def _skip_failed_command(self) -> None:
         if self.foreground[:1] in (("cd",), ("pushd",)):
             # The commands that follow must not act on the wrong directory.
-            path = self.variables["PWD"] = normalize_path(self.foreground[-1], self.directory)
+            path = self.directory = normalize_path(self.foreground[-1], self.directory)
             self.files.own.setdefault(f"{path}/", "")
         self.status = self.skip(f"{shlex.join(self.foreground)} ({self.last_error})".lstrip())
 

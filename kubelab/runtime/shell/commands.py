@@ -264,7 +264,7 @@ def _run_subshell(script: Script, argv: tuple[str, ...]) -> Any:
             return control.READ
         if not script.splice_text(text, "shell"):
             return 2
-    script.variables = {**script.get_environment(), "PWD": script.directory}
+    script.variables, script.directory = script.get_environment(), script.directory
     script.functions = {
         name: each for name, each in script.functions.items() if name in script.exported
     }
@@ -293,7 +293,7 @@ def chroot(script: Script, args: list[str]) -> Any:
     status = _run_subshell(script, ("sh", "-c", shlex.join(args[1:])) if args[1:] else ("sh",))
     if status is not control.READ:
         script.view = script.files.chroot(path)
-        script.variables["PWD"] = "/"
+        script.directory = "/"
     return status
 
 

@@ -195,7 +195,7 @@ def cd(script: Script, args: list[str]) -> int:
         script.error(f"sh: cd: can't cd to {word}: {reason}")
         return 1 if script.shell == "bash" else 2
     path = script.files.resolve_links(path) if "P" in options else path
-    script.variables.update(PWD=path, OLDPWD=before)
+    script.directory, script.variables["OLDPWD"] = path, before
     return 0
 
 

@@ -24,6 +24,8 @@ _BASH_VARIABLES = {
 }
 # The time at which `$SECONDS` was 0, under a name that no variable can have.
 _SECONDS_ORIGIN = "seconds origin"
+# The working directory, which assigning to `PWD` does not change.
+_DIRECTORY = "working directory"
 _ELEMENT = re.compile(r"(\w+)\[(.*)\]", re.DOTALL)
 
 
@@ -70,7 +72,11 @@ class VariablesMixin(Streams):
     @property
     def directory(self) -> str:
         """The current working directory."""
-        return self.variables.get("PWD") or self.process.working_dir
+        return self.variables.get(_DIRECTORY) or self.process.working_dir
+
+    @directory.setter
+    def directory(self, path: str) -> None:
+        self.variables[_DIRECTORY] = self.variables["PWD"] = path
 
     def variable(self, name: str) -> str:
         """Return the value of a variable, or an empty string if it is not set."""

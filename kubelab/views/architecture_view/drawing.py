@@ -136,11 +136,11 @@ def _draw_partition(picture: Picture, layout: Layout, data: Frame) -> None:
     for role in CONTROL_PLANE:
         for left, right in pairwise(layout.replicas[role]):
             if left in sides and right in sides and sides[left] != sides[right]:
-                box = layout.boxes[right]
+                edge = layout.boxes[right]
                 line = draw_path(
-                    f"M0 -12V{format_number(box.h + 4)}", stroke="alarm", width=2.5, dash="4 2"
+                    f"M0 -12V{format_number(edge.h + 4)}", stroke="alarm", width=2.5, dash="4 2"
                 )
-                picture.put(f"divide/{right}", box.x - 2, box.y, 0, 0, line, "partition")
+                picture.put(f"divide/{right}", edge.x - 2, edge.y, 0, 0, line, "partition")
     for name in data["isolated"]:
         box = layout.find(name) or layout.find(f"kubelet/{name}")
         if (

@@ -31,7 +31,7 @@ standins/test_docker.py
 stories/test_deployment.py
 terminal/test_session.py
 views/test_frames.py views/test_picture.py views/test_view.py
-test_docs.py test_installed.py test_notebooks.py test_storage.py
+test_docs.py test_installed.py test_notebooks.py
 """.split()  # noqa: SIM905
 EXCLUDED_MARKERS = {"browser", "native", "pyodide", "skipif", "slow"}
 # It also includes the tests whose names match these patterns, whatever their markers are.

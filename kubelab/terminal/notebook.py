@@ -107,8 +107,8 @@ class NotebookShell(TerminalSession):
         shell.variables.update(PATH="/dev/null", HOME=_to_shell_path(os.path.expanduser("~")))
         self._cell = ""
         self._computer.process.commands = {
-            **dict.fromkeys((*commands.load_commands(), *REFUSED_COMMANDS, "cd", "pushd"), _refuse),
-            **{name: commands.load_commands()[name] for name in SHARED_COMMANDS},
+            **dict.fromkeys((*commands.COMMANDS, *REFUSED_COMMANDS, "cd", "pushd"), _refuse),
+            **{name: commands.COMMANDS[name] for name in SHARED_COMMANDS},
             **dict.fromkeys(("kubectl", "k"), partial(run_kubectl, execute=self._execute_kubectl)),
         }
 

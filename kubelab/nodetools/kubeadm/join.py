@@ -227,7 +227,7 @@ def _verify_cluster_info(data: Any, token: str, pins: list[str]) -> str:
 
 
 def _reject_control_plane_join(configuration: Any) -> None:
-    """Reject an attempt to join as a control plane node by raising Ended."""
+    """Reject an attempt to join as a control plane node by raising ProgramExit."""
     if not configuration.get("controlPlaneEndpoint"):
         raise build_exit_error(f"{PHASE}{NO_ENDPOINT}")
     raise build_exit_error(

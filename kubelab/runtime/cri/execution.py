@@ -37,7 +37,7 @@ from kubelab.runtime.programs.fileserver import FileServer
 from kubelab.runtime.programs.generic import GenericProgram
 from kubelab.runtime.programs.guarded import GuardedProgram
 from kubelab.runtime.programs.hosted import HostedProgram, Maker, find_hosted_program
-from kubelab.runtime.shell import availability, clients, commands, jobs, variablecommands
+from kubelab.runtime.shell import availability, commands, jobs, variablecommands
 from kubelab.runtime.shell.control import WAIT
 from kubelab.runtime.shell.lexer import ShellSyntaxError
 from kubelab.runtime.shell.program import ShellProgram, describe_program
@@ -493,6 +493,8 @@ def _runs_unknown_script(process: Process) -> bool:
 
 def resolve_command(argv: tuple[str, ...], process: Process) -> tuple[str, ...]:
     """Return the command line that the shell runs for an exec request. Raises CannotStart."""
+    from kubelab.runtime.shell import clients
+
     command = _wrap_script(argv, process)
     bare = process.image.last in base_images.BARE_IMAGES
     if not command or bare or availability.lacks_command(process, command[0]):

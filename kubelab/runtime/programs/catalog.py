@@ -18,13 +18,10 @@ from kubelab.runtime.filesystem import base_images
 from kubelab.runtime.images import ImageReference
 from kubelab.runtime.process import Process, Program, Server
 from kubelab.runtime.programs import python
-from kubelab.runtime.programs.agnhost import Agnhost
-from kubelab.runtime.programs.certgen import Certgen, GatewayCerts
 from kubelab.runtime.programs.databases import Redis, TcpServer
 from kubelab.runtime.programs.fileserver import FileServer
 from kubelab.runtime.programs.generic import USUAL_PORTS, GenericProgram, get_source_image
 from kubelab.runtime.programs.lab import CrashProgram, HttpProgram, JobProgram, SleepProgram
-from kubelab.runtime.programs.samples import SampleServer, find_sample
 from kubelab.runtime.programs.webserver import WebServer
 from kubelab.runtime.shell import availability, commands
 from kubelab.runtime.shell.program import ShellProgram
@@ -211,6 +208,10 @@ def _may_contain(image: str, word: str) -> bool:
 
 def image_program(reference: ImageReference) -> Program:
     """Return the default program of an image."""
+    from kubelab.runtime.programs.agnhost import Agnhost
+    from kubelab.runtime.programs.certgen import Certgen, GatewayCerts
+    from kubelab.runtime.programs.samples import SampleServer, find_sample
+
     name = base_images.get_family(reference)
     if reference.path.endswith(f"kubelab/{name}") and name in LAB_PROGRAMS:
         return LAB_PROGRAMS[name]()

@@ -21,7 +21,8 @@ NAME = "operator/mine"
 def require_controller(thing: Any) -> type:
     """Return the argument if it is a valid controller class.
 
-    Raise `Refused` if it is not, or `Open` if its `reconcile` method is still empty.
+    Raise `CannotGradeError` if it is not, or `NotStartedError` if its `reconcile` method is still
+    empty.
     """
     if wrong := validate_controller(thing):
         raise checks.CannotGradeError(

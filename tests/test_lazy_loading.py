@@ -1,0 +1,47 @@
+"""Optional parts load on first use, and work whichever of them is used first."""
+
+import subprocess
+import sys
+
+import pytest
+
+from tests.tidy import ROOT
+
+pytestmark = pytest.mark.native
+
+BOOT = "from kubelab import Cluster, views; c = Cluster(3); c.settle()"
+OPTIONAL = (
+    "diy", "imported", "learn", "load.generator", "nodetools", "runtime.programs.agnhost",
+    "runtime.programs.samples", "runtime.pyapp", "runtime.shell.awk", "runtime.shell.clients",
+    "runtime.shell.command_table", "serve", "terminal",
+)  # fmt: skip
+
+
+def list_loaded_modules(code):
+    command = [sys.executable, "-W", "error", "-c", f"{code}\nimport sys; print(*sys.modules)"]
+    names = subprocess.check_output(command, cwd=ROOT, text=True).split()
+    return {name.removeprefix("kubelab.") for name in names if name.startswith("kubelab.")}
+
+
+def test_a_boot_loads_no_optional_part():
+    loaded = list_loaded_modules(BOOT)
+    assert [name for name in loaded if name.startswith((*OPTIONAL, "views."))] == []
+
+
+def test_the_first_picture_loads_only_its_own_view():
+    loaded = list_loaded_modules(f"{BOOT}; views.architecture(c).picture().svg()")
+    assert [name for name in loaded if name.startswith(OPTIONAL)] == []
+    assert {name for name in loaded if name.endswith("_view.view")} == {
+        "views.architecture_view.view"
+    }
+
+
+def test_every_view_can_be_loaded_first():
+    list_loaded_modules("""
+import sys, kubelab.views
+for name in kubelab.views.__all__:
+    for module in [each for each in sys.modules if each.startswith("kubelab.views")]:
+        del sys.modules[module]
+    import kubelab.views
+    assert callable(getattr(kubelab.views, name)), name
+""")

@@ -37,24 +37,19 @@ from kubelab.cluster.inspection import InspectionMixin
 from kubelab.cluster.options import ClusterOptions
 from kubelab.cluster.scheduling import SchedulerClient
 from kubelab.etcd.cluster import Etcd
-from kubelab.imported import files
-from kubelab.imported import state as imports
-from kubelab.imported.report import ImportReport
 from kubelab.kubectl import results
 from kubelab.kubectl.cmd.apply import patcher
 from kubelab.kubelet.hollow.hollow_nodes import HollowNodes
 from kubelab.kubelet.hollow.on_demand import OnDemandNodes
-from kubelab.load.client import LoadClient
 from kubelab.network import podclient
 from kubelab.network.payloads import Exchange
 from kubelab.runtime import images
-from kubelab.runtime.custom import description, store
+from kubelab.runtime.custom import store
 from kubelab.scheduler.config import configuration as config
 from kubelab.sim import arguments
 from kubelab.sim.gc_pause import pause_gc
 from kubelab.sim.history import History
-from kubelab.sim.kernel import EPOCH_NS, SECOND, Event, World, from_datetime, to_datetime
-from kubelab.sim.trace import Events
+from kubelab.sim.kernel import EPOCH_NS, SECOND, Event, World, from_datetime
 
 if TYPE_CHECKING:
     from matplotlib.figure import Figure
@@ -62,6 +57,8 @@ if TYPE_CHECKING:
 
     from kubelab.cluster.saving.clusters import SaveReport
     from kubelab.imported.dump import Dump
+    from kubelab.imported.report import ImportReport
+    from kubelab.load.client import LoadClient
     from kubelab.oncall.answer import Answer
     from kubelab.oncall.outcome import Outcome
     from kubelab.runtime.custom.builder import BuildReport
@@ -201,6 +198,10 @@ class Cluster(InspectionMixin):
             >>> len(Cluster.from_dump(dump).list("Node"))
             3
         """
+        from kubelab.imported import files
+        from kubelab.imported import state as imports
+        from kubelab.imported.report import ImportReport
+
         with pause_gc():
             state = imports.from_dump(
                 files.load(source, strict.decode_strict), decoding.normalize_imported
@@ -282,6 +283,8 @@ class Cluster(InspectionMixin):
         """
         from kubelab.imported import follower, server, watcher
         from kubelab.imported import reader as reading
+        from kubelab.imported import state as imports
+        from kubelab.imported.report import ImportReport
 
         source = server.create_client(context, kubeconfig)
         snapshot = reading.read_cluster(source, configmaps=configmaps)
@@ -311,57 +314,6 @@ class Cluster(InspectionMixin):
         self._tokens = 0
 
     # Time.
-
-    @property
-    def now(self) -> datetime:
-        """The simulated time, in UTC.
-
-        Example:
-            >>> c.now.year
-            2026
-        """
-        return to_datetime(self.world.now)
-
-    def step(self, n: int = 1) -> Events:
-        """Handle the next events.
-
-        Args:
-            n: The number of events.
-
-        Returns:
-            A list of the events, which displays as a table.
-
-        Raises:
-            ValueError: `n` is not a non-negative integer.
-
-        Example:
-            >>> len(c.step(5))
-            5
-        """
-        with self.lock, self.history.batch_run():
-            return Events(self.history.run_steps(n), self.tell)
-
-    def run(self, seconds: float, *, quick: bool | None = None) -> None:
-        """Advance the simulation by a length of time.
-
-        Args:
-            seconds: The duration, in simulated seconds.
-            quick: Whether to skip periods that contain only heartbeats, probes and other periodic
-                checks. The last minute (ten seconds in a large cluster) is always simulated in
-                full. By default, this is enabled for runs of an hour or more and for clusters of
-                more than 40 nodes.
-
-        Raises:
-            ValueError: `seconds` is negative or not finite.
-
-        Example:
-            >>> start = c.now
-            >>> c.run(30)
-            >>> (c.now - start).total_seconds()
-            30.0
-        """
-        with self.lock:
-            self.history.run(seconds, quick=quick)
 
     def run_until(
         self,
@@ -418,23 +370,6 @@ class Cluster(InspectionMixin):
             return False
         finally:
             self._condition = False
-
-    def settle(self, timeout: float = 300) -> bool:
-        """Advance the simulation until only periodic work, such as heartbeats, remains.
-
-        Args:
-            timeout: How long to wait, in simulated seconds.
-
-        Returns:
-            True if the cluster settled, or False if the timeout expired first.
-
-        Example:
-            >>> _ = c.kubectl("scale deployment web --replicas=4")
-            >>> c.settle()
-            True
-        """
-        with self.lock:
-            return self.history.settle(timeout)
 
     # Requests.
 
@@ -792,6 +727,8 @@ class Cluster(InspectionMixin):
             >>> c.load.stats().errors
             0
         """
+        from kubelab.load.client import LoadClient
+
         return LoadClient(self)
 
     @property
@@ -916,6 +853,8 @@ class Cluster(InspectionMixin):
             >>> c.kubectl("logs greeter").strip()
             'hello'
         """
+        from kubelab.runtime.custom import description
+
         self.refuse_watched()
         if isinstance(program, (str, Path, Mapping)):
             reference = _parse_image_reference(name, "name")

@@ -11,7 +11,7 @@ from dataclasses import replace
 from typing import Any
 
 from kubelab.api import yamltext
-from kubelab.api.objects import freeze
+from kubelab.api.objects import freeze, labels_of
 from kubelab.api.quantity import to_whole_units
 from kubelab.api.regexp.backtracking import compile_pattern
 from kubelab.kubectl.printers import tabwriter
@@ -24,7 +24,7 @@ from kubelab.runtime.cri.api import RUNNING, Sandbox
 from kubelab.runtime.cri.container import Container
 from kubelab.runtime.custom import store
 from kubelab.runtime.host_shell import HOST
-from kubelab.runtime.shell.options import Options, Syntax
+from kubelab.runtime.shell.options import NotSimulated, Options, Syntax
 from kubelab.sim.tree import EMPTY
 
 RPC = "rpc error: code = "
@@ -73,9 +73,17 @@ def _shorten_id(id_: str) -> str:
     return id_.rpartition(":")[2][:13]
 
 
-def _matches(line: Options, owner: Container | Sandbox, state: str) -> bool:
+def _matches(script: Any, line: Options, owner: Container | Sandbox, state: str) -> bool:
     """Check a container or a sandbox against the filters that `ps` and `pods` share."""
     labels = crictl_inspect.build_labels(owner)
+    if "label" in line and isinstance(owner, Sandbox):
+        # A sandbox does not store its pod's labels, so they come from the kubelet.
+        runtime = script.process.runtime
+        kubelet = runtime.world.components[f"kubelet/{runtime.node}"]
+        if kubelet.stopped:
+            raise NotSimulated("`pods --label` while the kubelet is stopped", "Use --name.")
+        if worker := kubelet.workers.get(owner.config.uid):
+            labels.update(labels_of(worker.pod))
     wanted = (text.partition("=") for text in line.get_list("label"))
     return bool(
         owner.id.startswith(line.get("id"))
@@ -93,7 +101,7 @@ def ps(script: Any, line: Options) -> int:
         for container in _list_containers(script)
         if (container.status.state == RUNNING or line.has("all", "state", "latest", "last"))
         and container.sandbox.id.startswith(line.get("pod"))
-        and _matches(line, container, container.status.state)
+        and _matches(script, line, container, container.status.state)
     ]
     containers = containers[: 1 if "latest" in line else line.get_number("last", 0) or None]
     if "quiet" in line:
@@ -137,7 +145,7 @@ def pods(script: Any, line: Options) -> int:
     sandboxes = [
         sandbox
         for sandbox in reversed(list(script.process.runtime.sandboxes.values()))
-        if _matches(line, sandbox, "ready" if sandbox.ready else "notready")
+        if _matches(script, line, sandbox, "ready" if sandbox.ready else "notready")
     ]
     sandboxes = sandboxes[: 1 if "latest" in line else line.get_number("last", 0) or None]
     if "quiet" in line:

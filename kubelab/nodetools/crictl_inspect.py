@@ -28,7 +28,7 @@ def get_pid(container: Container) -> int:
 def build_labels(owner: Container | Sandbox) -> dict[str, str]:
     """Return the labels that the kubelet gives to a container or a sandbox."""
     if isinstance(owner, Sandbox):
-        config, own = owner.config, dict(owner.config.labels)
+        config, own = owner.config, {}
     else:
         config, own = owner.sandbox.config, {"io.kubernetes.container.name": owner.config.name}
     return {
@@ -99,7 +99,6 @@ def describe_pod(held: Sandbox) -> dict[str, Any]:
             "annotations": dict(config.annotations),
             "createdAt": format_time(held.created_ns),
             "id": held.id,
-            "labels": build_labels(held),
             "linux": {
                 "namespaces": {
                     "options": {

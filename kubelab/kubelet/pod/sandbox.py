@@ -105,7 +105,6 @@ class SandboxManager:
                 (row["name"].replace("/", "."), row["value"])
                 for row in get(spec, "securityContext", "sysctls", default=NOTHING)
             ),
-            freeze(get(pod, "metadata", "labels", default=EMPTY)),
         )
 
     def _get_hostname_and_domain(self) -> tuple[str, str]:

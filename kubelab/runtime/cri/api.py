@@ -61,7 +61,6 @@ class SandboxConfig(NamedTuple):
     handler: str = ""
     # Kernel parameters that apply only to this pod.
     sysctls: tuple[tuple[str, str], ...] = ()
-    labels: Obj = EMPTY
 
 
 class Sandbox(NamedTuple):

@@ -206,7 +206,7 @@ function shown(first) {
 function drawn(update) {
   const one = drawing(() => {});
   const picture = applied(null, update);
-  one.draw(null, picture, picture.head.selected);
+  one.draw(picture);
   return markup(one.svg);
 }
 

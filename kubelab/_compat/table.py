@@ -7244,6 +7244,7 @@ RENAMED: dict[str, dict[str, str]] = {
     "kubelab.sim.log": {
         "AppendOnlyLog.chunk": "get_chunk",
         "AppendOnlyLog.drop": "drop_chunks",
+        "AppendOnlyLog.forget": "free_chunks",
         "AppendOnlyLog.since": "iter_from",
         "AppendOnlyLog.upto": "copy_prefix",
         "Log": "AppendOnlyLog",

@@ -164,7 +164,9 @@ def test_exception_in_a_user_program_ends_only_its_container() -> None:
     assert [machine.get("/", 7000).payload for _ in range(2)] == ["3", "6"]
     assert machine.get("/", 7000).error == "refused"
     # The words behind the colon are Python's own and differ from version to version.
-    assert [line.partition(":")[0] for line in machine.log(container)] == ["ZeroDivisionError"]
+    message, source = machine.log(container)
+    assert message.startswith("Counter, line ") and "in request: ZeroDivisionError:" in message
+    assert source.strip() == "return str(6 // (3 - self.count))"
     assert machine.status(container).exit_code == 1
 
 

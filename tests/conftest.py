@@ -26,6 +26,9 @@ settings.load_profile("kubelab")
 # These tests need sockets, processes, threads or POSIX even to be imported.
 NATIVE_ONLY = [
     "browser/*",
+    "grading/test_every_task.py",
+    "grading/test_exports.py",
+    "grading/test_tasks.py",
     "imported/test_following.py",
     "imported/test_reading.py",
     "imported/test_real.py",
@@ -33,6 +36,7 @@ NATIVE_ONLY = [
     "pyodide/*",
     "practice/test_terminal.py",
     "realplane/*",
+    "second_day",
     "second_day/*",
     "serve/*",
     "site/*",

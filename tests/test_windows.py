@@ -58,9 +58,12 @@ def test_serve_updates_an_existing_kubeconfig(tmp_path):
     (tmp_path / "kubeconfig").write_text("apiVersion: v1\nkind: Config\n")
     with start(tmp_path, "sys.exit(main(['serve', '--nodes=1', '--paused']))") as process:
         try:
+            assert process.stdout.readline().endswith("is now kubelab.\n")
             assert process.stdout.readline().startswith("Kubernetes API: https://")
             assert "kubelab" in (tmp_path / "kubeconfig").read_text()
         finally:
             process.terminate()
-        assert process.stdout.read() == ""
+        notice = f"kubelab: the current context in {tmp_path / 'kubeconfig'} is now unset."
+        # On Windows, `terminate` gives the process no chance to clean up.
+        assert process.stdout.read() == ("" if os.name == "nt" else f"{notice} It was kubelab.\n")
     assert os.listdir(tmp_path) == ["kubeconfig"]

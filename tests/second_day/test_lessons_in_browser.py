@@ -38,11 +38,17 @@ class InstalledLab(Lab):
         self.user = user
 
     def build_launcher(self):
-        return ["kubelab", "lab"], dict(self.user.env)
+        # JupyterLab's debugger logs an error if a notebook is closed while it queries the kernel.
+        config = self.user.home / "jupyter-config"
+        (config / "labconfig").mkdir(parents=True, exist_ok=True)
+        disabled = '{"disabledExtensions": {"@jupyterlab/debugger-extension": true}}'
+        (config / "labconfig/page_config.json").write_text(disabled)
+        return ["kubelab", "lab"], {**self.user.env, "JUPYTER_CONFIG_PATH": str(config)}
 
 
 def open_tour(lab):
     page = lab.open("00-tour.ipynb", run=False)
+    assert not page.evaluate("jupyterapp.hasPlugin('@jupyterlab/debugger-extension:service')")
     page.set_viewport_size({"width": 1280, "height": 720})
     return page
 

@@ -25,7 +25,7 @@ from kubelab import Cluster
 from kubelab.api.objects import get, key_of, labels_of, name_of
 from kubelab.kubelet.volume import contents
 from kubelab.sim import time_skip
-from tests.fuzz.saving import check_round_trip
+from tests.fuzz.saving import check_round_trip, list_stopped
 from tests.fuzz.scenarios import Scenario, generate_steps, kind_of
 from tests.fuzz.world import is_over, is_ready
 
@@ -228,6 +228,8 @@ def check_saving(seed: int) -> None:
             later = scenario.cluster.fork()
             later.run(1.5)
             is_quiet = step.pause > 3 and exact_state(later) == exact_state(scenario.cluster)
+            # A graceful shutdown can end while the cluster is being opened.
+            is_quiet &= list_stopped(later) == list_stopped(scenario.cluster)
             scenario.cluster = check_round_trip(scenario.cluster, is_quiet=is_quiet)
     scenario.steps = []
     play_and_converge(scenario)

@@ -14,7 +14,7 @@ from math import cos, hypot, pi, sin
 
 from kubelab.views.core.evidence import Fact
 from kubelab.views.core.fonts import clip_text, measure_text, wrap_text
-from kubelab.views.core.palette import ACTORS
+from kubelab.views.core.palette import SHADED
 from kubelab.views.core.picture import (
     LABELS,
     LINES,
@@ -44,17 +44,17 @@ PILL_HEIGHT = 20
 
 def get_tint(tone: str) -> str:
     """Return the pale background that belongs to an actor's color or to `alarm`."""
-    return f"tint-{tone}" if tone in (*ACTORS, "alarm") else "soft"
+    return f"tint-{tone}" if tone in SHADED else "soft"
 
 
 def get_deep_shade(tone: str) -> str:
     """Return the shade of a color that is readable as text or as a line on the background."""
-    return f"deep-{tone}" if tone in (*ACTORS, "alarm") else tone
+    return f"deep-{tone}" if tone in SHADED else tone
 
 
 def get_text_color_on(tone: str) -> str:
     """Return the color for text on top of a solid color."""
-    return f"on-{tone}" if tone in (*ACTORS, "alarm") else "paper"
+    return f"on-{tone}" if tone in SHADED else "paper"
 
 
 @lru_cache(maxsize=4096)

@@ -75,6 +75,32 @@ _add_shades(
 _add_shades(DARK, 0.16, api="#7FA1FF", controllers="#4CC79B", proxy="#D98FCD", alarm="#FF8A66")
 LIGHT["tint-dns"] = _blend(LIGHT["dns"], LIGHT["paper"], 0.24)
 
+# Workloads have a light and a dark color each (see workload_colors.py). None is red, which marks
+# failures. Not everyone can tell so many colors apart, so a drawing also names the workload.
+_WORKLOAD_COLORS = {
+    "blue": ("#1B5FD0", "#7FA1FF"), "amber": ("#B26200", "#F2B04E"),
+    "violet": ("#7B3FB5", "#C79BF5"), "teal": ("#00808A", "#45CFD6"),
+    "pink": ("#C42C86", "#F58CC4"), "green": ("#2F8420", "#7CD062"),
+    "navy": ("#1C2F6B", "#C3D3FF"), "brown": ("#6B4226", "#C49A7A"),
+    "olive": ("#7A7500", "#D9D95A"), "plum": ("#6A1B4D", "#C4739F"),
+    "steel": ("#437AA3", "#559FC7"), "forest": ("#14503A", "#43A583"),
+    "system": ("#6B7480", "#98A1AD"),
+}  # fmt: skip
+*WORKLOAD_TONES, SYSTEM_TONE = _WORKLOAD_COLORS
+# The colors that have `on-`, `tint-` and `deep-` shades.
+SHADED = frozenset((*ACTORS, "alarm", *_WORKLOAD_COLORS))
+
+
+def _add_workload_colors() -> None:
+    for name, colors in _WORKLOAD_COLORS.items():
+        for theme, color in zip((LIGHT, DARK), colors, strict=True):
+            theme[name] = theme[f"deep-{name}"] = color
+            theme[f"on-{name}"] = theme["paper"]
+            theme[f"tint-{name}"] = _blend(color, theme["paper"], 0.14)
+
+
+_add_workload_colors()
+
 # The prefix of a component's name determines its color.
 _ROLES = (
     ("you", "you"), ("apiserver", "api"), ("etcd", "etcd"), ("controller-manager", "controllers"),

@@ -74,12 +74,12 @@ def get_pod_symbol(state: str, status: str) -> str:
     return "made" if state == "working" and status not in ("Running", "NotReady") else state
 
 
-def draw_pod(state: str, r: float = 16) -> str:
+def draw_pod(state: str, r: float = 16, tone: str = "api") -> str:
     """Draw a pod as a heptagon around the origin, with a mark that shows its state."""
-    tone = {"failed": "alarm", "leaving": "muted", "unknown": "muted", "stopped": "muted"}
+    tones = {"failed": "alarm", "leaving": "muted", "unknown": "muted", "stopped": "muted"}
     kind = "Pod" if state in ("ready", "waiting") else ""
     body = diagram.draw_heptagon(
-        0, 0, kind, r=r, tone=tone.get(state, "api"), style=POD_STATES[state][0]
+        0, 0, kind, r=r, tone=tones.get(state, tone), style=POD_STATES[state][0]
     )
     k = r * 0.375
     if state == "failed":
@@ -94,7 +94,7 @@ def draw_pod(state: str, r: float = 16) -> str:
         return body + draw_path(f"M{format_number(-k)} 0{check}", stroke="ink", width=2)
     if state == "leaving":
         return body + draw_path(f"M{format_number(-k)} 0H{format_number(k)}", stroke="ink", width=2)
-    return body + (diagram.draw_heptagon(0, 0, r=k) if state == "working" else "")
+    return body + (diagram.draw_heptagon(0, 0, r=k, tone=tone) if state == "working" else "")
 
 
 def draw_field(

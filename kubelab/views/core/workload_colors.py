@@ -1,0 +1,82 @@
+"""Give each workload one color, which its pods have in every view.
+
+Colors follow the order in which workloads were first created, so the first twelve all differ, and a
+color survives a rollout, a fork and the deletion of another workload. Objects are matched by name,
+because views also draw pods that no longer exist, or that do not exist yet.
+"""
+
+from __future__ import annotations
+
+import re
+import weakref
+
+from kubelab.api.clusterlike import ClusterLike
+from kubelab.sim.kernel import Event
+from kubelab.views.core.cursor import MAX_SCANNED_EVENTS
+from kubelab.views.core.palette import SYSTEM_TONE, WORKLOAD_TONES
+
+TOP_LEVEL_KEYS = tuple(
+    f"/registry/{resource}/"
+    for resource in ("deployments", "statefulsets", "daemonsets", "cronjobs")
+)
+KEYS = (*TOP_LEVEL_KEYS, "/registry/replicasets/", "/registry/jobs/", "/registry/pods/")
+# What a controller appends to its owner's name: an ordinal, a time, a hash or a random suffix.
+SUFFIX = re.compile(r"-(\d+|[b-df-hj-np-tv-z2-9]{5,10})$")
+
+_COLORS: weakref.WeakKeyDictionary[ClusterLike, WorkloadColors] = weakref.WeakKeyDictionary()
+
+
+class WorkloadColors:
+    """The color of each workload that was created up to the event `newest`."""
+
+    def __init__(self) -> None:
+        self.tones: dict[str, str] = {}
+        self.newest: Event | None = None
+
+    def find(self, name: str) -> str:
+        """Return the color of a workload or of an object that it owns, or an empty string."""
+        if name.startswith("kube-system/"):
+            return SYSTEM_TONE
+        while name not in self.tones:
+            name, count = SUFFIX.subn("", name)
+            if not count:
+                return ""
+        return self.tones[name]
+
+    def get_next(self) -> str:
+        return WORKLOAD_TONES[len(self.tones) % len(WORKLOAD_TONES)]
+
+    def add(self, key: str) -> None:
+        name = key.split("/", 3)[3]
+        tone = self.find(name)
+        if not tone or (tone != SYSTEM_TONE and key.startswith(TOP_LEVEL_KEYS)):
+            self.tones.setdefault(name, self.get_next())
+
+    def update(self, cluster: ClusterLike) -> None:
+        trace, seen = cluster.trace, self.newest.id if self.newest else 0
+        if seen > len(trace) or (seen > trace.begins and trace[seen - 1] != self.newest):
+            self.tones, seen = {}, 0
+        if seen == len(trace):
+            return
+        start = max(seen, trace.begins, len(trace) - MAX_SCANNED_EVENTS)
+        if start > seen or (not seen and getattr(cluster.world, "is_reopened", False)):
+            # These workloads may be older than the trace.
+            moment = cluster.moment()
+            stored = [kv for prefix in KEYS for kv in moment.keys(prefix)]
+            for kv in sorted(stored, key=lambda kv: kv.create_revision):
+                self.add(kv.key.decode("utf-8", "replace"))
+        for event in trace.iter_from(start):
+            if event.detail.get("change") == "create":
+                if (key := str(event.detail.get("key"))).startswith(KEYS):
+                    self.add(key)
+        self.newest = trace[len(trace) - 1]
+
+
+def get_workload_tone(cluster: ClusterLike, name: str, default: str = "") -> str:
+    """Return the color role of a workload, ReplicaSet, Job or pod, given as `namespace/name`.
+
+    An unknown name gets `default`, or else the color that it would have if it were created now.
+    """
+    colors = _COLORS.get(cluster) or _COLORS.setdefault(cluster, WorkloadColors())
+    colors.update(cluster)
+    return colors.find(name if "/" in name else f"default/{name}") or default or colors.get_next()

@@ -42,6 +42,8 @@ OTHERWISE = {
     "rollout restart deploy": "seconds of the real clock are stamped there",
     "describe hpa hpa": UNORDERED, "describe limits limits": UNORDERED,
 }  # fmt: skip
+# The real kubectl warns about each key while it ranges over a Go map, whose order is random.
+WARNS_IN_ANY_ORDER = {"set env deploy/web --from=cm/conf --dry-run=client -o jsonpath={..env}"}
 # Objects that are updated after a delay, and commands during which only one clock advances.
 MOVING = ("/registry/resourcequotas/", "/registry/events/", "/registry/leases/")
 PASSING = ("delete", "scale", "replace --force", "apply -k")
@@ -89,6 +91,8 @@ def differing(pair: Pair, commands: list[str], *, changing: bool = False) -> lis
                 pair.alone(command)
             continue
         real, ours, left = pair.run(command)
+        if command in WARNS_IN_ANY_ORDER:
+            real = real._replace(err="".join(sorted(real.err.splitlines(keepends=True))))
         left = [text for text in left if not text.startswith(MOVING)]
         if told(real) != told(ours) or (left and not command.startswith(PASSING)):
             objects = "".join(f"\n  {text}" for text in left)
@@ -118,4 +122,4 @@ def test_write_commands_match_the_real_kubectl(pair: Pair):
 def test_comparison_covers_hundreds_of_commands_and_every_exception():
     commands = [*scripts.LOOK, *scripts.LISTED, *scripts.DESCRIBED, *scripts.SLIPS, *scripts.CHANGE]
     assert len(commands) > 500
-    assert set(OTHERWISE) <= set(commands)
+    assert {*OTHERWISE, *WARNS_IN_ANY_ORDER} <= set(commands)

@@ -144,3 +144,237 @@ STORIES = {
         "You delete Namespace|terminating|grace period|shop is removed",
     ),
 }
+
+
+def resource(api, kind, name, **fields):
+    return {"apiVersion": api, "kind": kind, "metadata": {"name": name}, **fields}
+
+
+def manifest(name, n, kind="Deployment", image="nginx", pod=None, spec=None, **container):
+    template = {
+        "metadata": {"labels": {"app": name}},
+        "spec": {"containers": [{"name": "main", "image": image, **container}], **(pod or {})},
+    }
+    return resource(
+        "apps/v1",
+        kind,
+        name,
+        spec={
+            "replicas": n,
+            "selector": {"matchLabels": {"app": name}},
+            "template": template,
+            **(spec or {}),
+        },
+    )
+
+
+def service(name, port=80):
+    return resource(
+        "v1", "Service", name, spec={"selector": {"app": name}, "ports": [{"port": port}]}
+    )
+
+
+def prepare(*objects, **options):
+    c = Cluster(**options)
+    c.settle()
+    for obj in objects:
+        c.apply(obj)
+    c.settle()
+    c.run(20)
+    return c
+
+
+def two_tiers(n):
+    c = prepare()
+    wait = {
+        "name": "wait",
+        "image": "busybox",
+        "command": ["sh", "-c", "until nc -z db 6379; do sleep 5; done"],
+    }
+    for obj in (
+        resource("v1", "Secret", "login", stringData={"a": "b"}),
+        service("db", 6379),
+        manifest("db", 1, "StatefulSet", "redis"),
+        service("web"),
+        manifest("web", n, pod={"initContainers": [wait]}),
+    ):
+        c.apply(obj)
+    return c
+
+
+class Tenants:
+    kinds = ("Tenant", "Deployment", "Service")
+
+    def reconcile(self, api, key):
+        tenant = api.get("Tenant", key)
+        if tenant is None:
+            return
+        name = tenant["metadata"]["name"]
+        for obj in (manifest(name, tenant["spec"]["size"]), service(name)):
+            if not api.list(obj["kind"], owner=tenant):
+                api.create(obj, owner=tenant)
+
+
+def operator_repairs(n):
+    version = {
+        "name": "v1",
+        "served": True,
+        "storage": True,
+        "schema": {
+            "openAPIV3Schema": {"type": "object", "x-kubernetes-preserve-unknown-fields": True}
+        },
+    }
+    c = prepare(
+        resource(
+            "apiextensions.k8s.io/v1",
+            "CustomResourceDefinition",
+            "tenants.example.com",
+            spec={
+                "group": "example.com",
+                "scope": "Namespaced",
+                "names": {"kind": "Tenant", "plural": "tenants"},
+                "versions": [version],
+            },
+        )
+    )
+    c.add_operator("tenants", Tenants)
+    c.apply(resource("example.com/v1", "Tenant", "acme", spec={"size": n}))
+    c.run(40)
+    c.kubectl("delete deployment acme --wait=false")
+    return c
+
+
+def claims_reclaimed(n):
+    spec = {
+        "podManagementPolicy": "Parallel",
+        "volumeClaimTemplates": [CLAIM],
+        "persistentVolumeClaimRetentionPolicy": {"whenScaled": "Delete"},
+    }
+    c = prepare(
+        manifest(
+            "db", n, "StatefulSet", spec=spec, volumeMounts=[{"name": "data", "mountPath": "/data"}]
+        )
+    )
+    c.kubectl("scale statefulset db --replicas=1")
+    return c
+
+
+def quota_blocks_surge(n):
+    c = prepare(
+        resource("v1", "ResourceQuota", "cap", spec={"hard": {"pods": str(n)}}), manifest("web", n)
+    )
+    c.kubectl("set image deployment web main=nginx:1.27")
+    return c
+
+
+def readiness_outage(n):
+    c = prepare(service("web", 8080))
+    env = [{"name": "FAIL_AFTER", "value": "15"}, {"name": "RECOVER_AFTER", "value": "60"}]
+    c.apply(
+        manifest(
+            "web",
+            n,
+            image="kubelab/http",
+            env=env,
+            readinessProbe={"httpGet": {"path": "/ready", "port": 8080}, "periodSeconds": 5},
+        )
+    )
+    return c
+
+
+def idle_scale_down(n):
+    c = prepare(manifest("web", n, resources={"requests": {"cpu": "50m"}}))
+    c.kubectl("autoscale deployment web --min=1 --max=50 --cpu=50%")
+    return c
+
+
+def node_group_grows(n):
+    c = prepare(
+        manifest("web", 1, resources={"requests": {"cpu": "3" if n < 10 else "400m"}}), nodes=1
+    )
+    c.add_node_group("pool", min_nodes=0, max_nodes=6, cpu=4, memory="16Gi")
+    c.run(20)
+    c.kubectl(f"scale deployment web --replicas={n}")
+    return c
+
+
+def full_disk(n):
+    c = prepare(manifest("web", n), service("web"))
+    c.faults.fill_disk("node-2")
+    return c
+
+
+def partition_heals(n):
+    c = prepare(manifest("web", n), service("web"))
+    c.faults.partition(["node-2"], ["apiserver-1"])
+    c.run(400)
+    c.faults.heal()
+    return c
+
+
+def scale_without_manager(n):
+    c = prepare(manifest("web", 1))
+    c.faults.stop("controller-manager")
+    c.kubectl(f"scale deployment web --replicas={n}")
+    return c
+
+
+def missing_config_arrives(n):
+    c = prepare(
+        manifest("web", n, envFrom=[{"configMapRef": {"name": "settings"}}]), service("web")
+    )
+    c.kubectl("create configmap settings --from-literal=a=b")
+    return c
+
+
+def job_gives_up(n):
+    c = prepare()
+    container = {
+        "name": "main",
+        "image": "kubelab/job",
+        "env": [{"name": "FAIL_INDEX", "value": "1"}, {"name": "DURATION", "value": "10"}],
+    }
+    c.apply(
+        resource(
+            "batch/v1",
+            "Job",
+            "render",
+            spec={
+                "completions": n,
+                "parallelism": max(2, n // 4),
+                "completionMode": "Indexed",
+                "backoffLimit": 2,
+                "template": {"spec": {"restartPolicy": "Never", "containers": [container]}},
+            },
+        )
+    )
+    return c
+
+
+def quota_lifted(n):
+    c = prepare(
+        resource("v1", "ResourceQuota", "cap", spec={"hard": {"pods": "1"}}), manifest("web", n)
+    )
+    c.run(100)
+    c.kubectl("delete quota cap")
+    return c
+
+
+# Each of these prepares a cluster of its own, and returns it just after the action.
+PREPARED_STORIES = {
+    two_tiers: (
+        "login, 2 Services (db and web), StatefulSet db and|ReplicaSet|created|init|web gains|Done"
+    ),
+    operator_repairs: "You delete|created by controller tenants|loses|Ready|gains|Done",
+    claims_reclaimed: "db to 1|pods of db are removed|Claims|Released and are removed|Done",
+    quota_blocks_surge: "nginx:1.27|to create pods fails (exceeded quota",
+    readiness_outage: "Ready|readiness probe|loses|Ready again; Service web gains|Done",
+    idle_scale_down: "autoscaler waits|Deployment web is scaled down to 1;|removed|Done",
+    node_group_grows: "No node fits|cloud|added to the cluster|Ready|Done",
+    full_disk: "Evicted|Ready|Settled: node-2 is under DiskPressure|still listed",
+    partition_heals: "You heal|marked Ready|1 pod of coredns is removed|Done",
+    scale_without_manager: "You stop|you scale|Stuck: no controller has acted",
+    missing_config_arrives: "ConfigMap settings|Ready|Done",
+    job_gives_up: "exit code 1|BackoffLimitExceeded|Stuck: Job render has failed",
+    quota_lifted: "You delete ResourceQuota|tries again|created|Ready|Done",
+}

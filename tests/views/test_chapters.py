@@ -18,7 +18,7 @@ from kubelab.views.core.export import record_view
 from kubelab.views.core.picture import Picture, draw_text
 from kubelab.views.core.scrolling import add_scrolling_list
 from kubelab.views.core.widget import LiveView
-from tests.views.stories import STORIES, build_cluster
+from tests.views.stories import PREPARED_STORIES, STORIES, build_cluster, node_group_grows
 from tests.views.test_stage import Page
 
 LARGE = STORIES if os.environ.get("KUBELAB_EVERY") else ("rollout", "power cut")
@@ -56,8 +56,17 @@ def connect(view):
     ("name", "replicas"), [*((name, 3) for name in STORIES), *((name, 40) for name in LARGE)]
 )
 def test_the_titles_retell_the_story(name, replicas):
-    view = step_until(begin(name, replicas))
-    assert_tells(view, STORIES[name][1])
+    assert_whole_story(begin(name, replicas), STORIES[name][1])
+
+
+@pytest.mark.parametrize("replicas", [3, 40] if os.environ.get("KUBELAB_EVERY") else [3])
+@pytest.mark.parametrize("story", PREPARED_STORIES)
+def test_the_titles_retell_a_story_on_a_prepared_cluster(story, replicas):
+    assert_whole_story(views.architecture(story(replicas), by="chapter"), PREPARED_STORIES[story])
+
+
+def assert_whole_story(view, phrases):
+    assert_tells(step_until(view), phrases)
     positions = [chapter.position for chapter in view.chapters]
     assert len(positions) <= 15 and positions == sorted(set(positions))
     assert views.architecture(view.cluster.fork()).chapters == view.chapters
@@ -104,6 +113,14 @@ def test_a_countdown_agrees_with_the_clock(name, seconds, label, outcome):
     assert outcome not in str(view.run(wait["left"] - 0.2).chapters)
     assert view.frame["waits"][0]["left"] == pytest.approx(0.2, abs=0.05)
     assert outcome in str(view.run(0.4).chapters)
+
+
+def test_a_fork_counts_down_to_the_removal_of_a_node():
+    cluster = node_group_grows(3)
+    cluster.run(90)
+    cluster.kubectl("scale deployment web --replicas=0")
+    cluster.run(40)
+    assert "before it resizes the cluster" in get_sentence(views.architecture(cluster.fork()))
 
 
 def test_a_canceled_eviction_has_no_countdown():

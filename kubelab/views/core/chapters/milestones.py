@@ -43,6 +43,10 @@ class Milestone(NamedTuple):
         """What milestones must have in common to be told in one clause."""
         return self.kind.removeprefix("old "), self.transition.label, self.transition.text
 
+    @property
+    def subject(self) -> tuple[str, str]:
+        return self.kind.removeprefix("old "), self.name
+
 
 def is_action(event: Event) -> bool:
     """Check whether an event is something that the user did, and so can begin a story."""
@@ -241,7 +245,11 @@ def _read_other_event(cluster: ClusterLike, event: Event) -> Milestone | None:
         name, source = format_subject(event.target), cluster.trace[(event.cause or event.id) - 1]
         message = str(detail.get("message") or source.detail.get("message") or detail["code"])
         note = message.rpartition(" is forbidden: ")[2].rstrip(".")
-        result = Transition("Refused", "A request from {who} fails ({note})", note, is_minor=True)
+        resource = str(detail.get("path")).partition("?")[0].rpartition("/")[2]
+        is_create = detail.get("method") == "POST" and resource.isalpha() and resource.endswith("s")
+        purpose = f" to create {resource}" if is_create else ""
+        text = f"A request from {{who}}{purpose} fails ({{note}})"
+        result = Transition("Refused", text, note, is_minor=True)
     elif detail.get("outcome") == "failure" and detail.get("in_a_row") == detail.get("threshold"):
         kind, name = "Pod", str(detail.get("pod")).rpartition("/")[2]
         text = "{who} fail{s} the {notes} probe"

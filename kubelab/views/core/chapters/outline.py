@@ -19,7 +19,7 @@ from kubelab.views.core.chapters.titles import (
     write_repeat_title,
     write_title,
 )
-from kubelab.views.core.chapters.transitions import USER
+from kubelab.views.core.chapters.transitions import NETWORK, USER
 from kubelab.views.core.chapters.waits import UNNAMED, Timer, Wait, format_duration
 
 WAVE_GAP_NS = SECOND // 4
@@ -44,10 +44,46 @@ def build_wait_chapter(wait: Wait, start: int, end: int) -> Chapter:
     return Chapter(wait.describe(), label, WAIT, start, end, wait.since_ns, wait.timer.why, wait)
 
 
+def _order_kinds(milestones: list[Milestone]) -> list[list[Milestone]]:
+    """Group milestones by kind, in an order that is true of each subject.
+
+    The order of first appearance is not enough, because one workload can be ahead of another.
+    """
+    ordered: list[list[Milestone]] = []
+    for kind in group_by_key(milestones):
+        first = {one.name: one.event for one in reversed(kind)}
+        is_creation = kind[0].transition.label.endswith(" created")
+        place = len(ordered)
+        for at in reversed(range(place)):
+            # A dependent is named after its owner, and follows the owner's creation.
+            is_later = [
+                one.event > first[name]
+                for one in ordered[at]
+                for name in (one.name, one.name.rpartition("-")[0] if is_creation else "")
+                if name and name in first
+            ]
+            if not all(is_later):
+                break
+            if is_later:
+                place = at
+        ordered.insert(place, kind)
+    return sorted(ordered, key=lambda kind: kind[0].transition.topic != USER)
+
+
+def _drop_retries(milestones: list[Milestone]) -> list[Milestone]:
+    """Keep only the first of several refusals, so that its chapter ends before what follows."""
+    first = {(one.name, one.transition): one for one in reversed(milestones)}
+    return [
+        one
+        for one in milestones
+        if one.transition.label != "Refused" or first[one.name, one.transition] is one
+    ]
+
+
 def _group_by_topic(milestones: list[Milestone]) -> list[list[Milestone]]:
     """Group milestones by kind, the user's first, and join neighbors that share a topic."""
     groups: list[list[Milestone]] = []
-    for kind in sorted(group_by_key(milestones), key=lambda kind: kind[0].transition.topic != USER):
+    for kind in _order_kinds(_drop_retries(milestones)):
         topic = kind[0].transition.topic
         # kube-proxy's rules belong to the endpoints that they follow, whatever came in between.
         candidates = groups if kind[0].transition.label == "Rules" else groups[-1:]
@@ -109,17 +145,21 @@ class Outline:
 
     def _is_repeat(self, one: Milestone) -> bool:
         is_another_pod = one.kind.endswith("Pod") and (one.key, one.name) not in self._earlier
-        return one.key in self._keys and (is_another_pod or not one.transition.is_minor)
+        is_news = is_another_pod or one.transition.label == "Endpoints"
+        return one.key in self._keys and (is_news or not one.transition.is_minor)
 
     def _add_repeats(self) -> None:
-        if repeats := self._repeats:
-            self._repeats = []
+        repeats, self._repeats = self._repeats, []
+        if steps := [one for one in repeats if one.transition.topic != NETWORK]:
+            # Endpoints that both come and go, as in a rollout, add nothing to the story.
+            if len({one.key for one in repeats if one.transition.topic == NETWORK}) > 1:
+                repeats = steps
             title = write_repeat_title(repeats, self._earlier)
             self._add(repeats, title, "Repeats", REPEAT)
 
     def _add(self, group: list[Milestone], title: str, label: str, kind: str) -> None:
         self._keys.update(one.key for one in group)
-        self._earlier.update((one.key, one.name) for one in group)
+        self._earlier.update((one.key, name) for one in group for name in (one.name, one.group))
         last = max(group, key=lambda one: one.event)
         previous = self.chapters[-1] if self.chapters else None
         start = previous.end + 1 if previous else self.start

@@ -149,9 +149,13 @@ class Story:
         """Check whether the story cannot end before a timer fires."""
         if wait.timer is waits.DEADLINE:
             return False
-        if not wait.timer.recurs:
+        if not wait.timer.recurs or self._is_first_retry(wait):
             return True
         return wait.cause >= self.start and wait.timer not in self.outline.timers
+
+    def _is_first_retry(self, wait: Wait) -> bool:
+        """Check for a retry of something that failed before the action, which may have fixed it."""
+        return wait.timer is waits.RETRY and 0 < wait.cause < self.start
 
     def _build_tail(self, cluster: ClusterLike) -> Chapter | None:
         world, trace, patience = cluster.world, cluster.trace, self.quiet_ns + MIN_WAIT_NS
@@ -164,6 +168,7 @@ class Story:
             for wait in filter(self._is_awaited, pending)
             if not wait.timer.recurs
             or wait.timer is waits.SCHEDULE
+            or self._is_first_retry(wait)
             or world.now < self.quiet_ns + 2 * MIN_WAIT_NS
         ]
         if awaited:

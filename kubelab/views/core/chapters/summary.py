@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Container, Iterator
 from typing import NamedTuple
 
 from kubelab.api.clusterlike import ClusterLike, SnapshotLike
@@ -55,6 +55,15 @@ def summarize(cluster: ClusterLike, event: int) -> Summary:
     faults += _state(
         [name_of(one) for one in nodes if get(one, "spec", "unschedulable")], "cordoned"
     )
+    for pressure in transitions.PRESSURES:
+        affected = [name_of(node) for node in nodes if is_true(node.get("status"), pressure)]
+        faults += _state(affected, f"under {pressure}")
+    jobs = _list(snapshot, "Job")
+    complete = {
+        get(job, "metadata", "uid") for job in jobs if is_true(job.get("status"), "Complete")
+    }
+    leftovers = sum(_is_leftover(pod, complete) for pod in pods)
+    pods = [pod for pod in pods if not _is_leftover(pod, complete)]
     own = [pod for pod in pods if namespace_of(pod) != "kube-system"]
     completed = sum(get(pod, "status", "phase") == "Succeeded" for pod in own)
     ready = sum(is_true(pod.get("status"), "Ready") for pod in own)
@@ -64,14 +73,32 @@ def summarize(cluster: ClusterLike, event: int) -> Summary:
     counts += " are reported Ready" if faults else " are Ready"
     if completed:
         counts += f", and {plural(completed, 'pod')} completed"
-    elif not own:
+    elif not own and not leftovers:
         counts += ", and there are no application pods"
-    problems = [*_iter_pod_problems(snapshot, pods, unready), *_iter_other_problems(snapshot)]
+    if leftovers:
+        counts += (
+            f"; {plural(leftovers, 'failed pod')} {'are' if leftovers > 1 else 'is'} still listed"
+        )
+    problems = [
+        f"Job {name_of(job)} has failed" for job in jobs if is_true(job.get("status"), "Failed")
+    ]
+    problems += [*_iter_pod_problems(snapshot, pods, unready), *_iter_other_problems(snapshot)]
     return Summary(counts if nodes else "the cluster has no nodes yet", problems, faults)
 
 
 def _list(snapshot: SnapshotLike, kind: str) -> list[Obj]:
     return list(filter(is_well_formed, snapshot.list(kind)))
+
+
+def _is_leftover(pod: Obj, complete_jobs: Container[str]) -> bool:
+    """Check whether a pod has failed without holding up its owner, which no longer counts it."""
+    if get(pod, "status", "phase") != "Failed" or get(pod, "metadata", "deletionTimestamp"):
+        return False
+    return any(
+        owner.get("kind") in ("ReplicaSet", "ReplicationController")
+        or owner.get("uid") in complete_jobs
+        for owner in get(pod, "metadata", "ownerReferences") or ()
+    )
 
 
 def _state(names: list[str], state: str) -> list[str]:
@@ -115,6 +142,9 @@ def _iter_pod_problems(
                 namespace_of(pod) == "kube-system",
                 PodSummary(pod).word or "Pending",
             )
+            # kubectl shows an evicted pod as Completed if its containers exited cleanly.
+            if status == "Completed" and get(pod, "status", "phase") == "Failed":
+                status = get(pod, "status", "reason") or "Failed"
             groups.setdefault((is_system, get_workload(pod) or name_of(pod), status), []).append(
                 pod
             )

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Container, Iterable, Sequence
 
 from kubelab.views.core.chapters.milestones import Milestone
+from kubelab.views.core.chapters.transitions import NETWORK
 from kubelab.views.core.words import get_natural_sort_key, join_names, plural
 
 MAX_NOTE_LENGTH = 130
@@ -18,44 +19,55 @@ COMMON_NOUNS = {
 SENTENCE_STARTS = ("You ", "The ", "A ", "No ", "Pod ", "Key ")
 
 
-def write_title(milestones: Iterable[Milestone]) -> str:
+def write_title(milestones: Sequence[Milestone]) -> str:
     """Write one clause for each kind of milestone."""
-    clauses: list[str] = []
+    clauses: list[list[str]] = []
     previous = ""
+    removed = {one.subject for one in milestones if one.transition.label.endswith(" removed")}
     for group in group_by_key(milestones):
+        if all(one.transition.label == "Terminating" and one.subject in removed for one in group):
+            continue
         who = _name_subjects(group)
         clause = _write_clause(group, who)
         # Do not repeat the subject, or what the user does to several kinds.
         lead = who if clause.startswith(who) else clause.removesuffix(who)
         if lead and lead == previous:
-            clauses[-1] += f" and {clause.removeprefix(lead).strip()}"
+            clauses[-1].append(clause.removeprefix(lead).strip())
         else:
-            clauses.append(clause)
+            clauses.append([clause])
         previous = lead
-    return join_clauses(clauses)
+    return join_clauses([join_names(parts, len(parts)) for parts in clauses])
 
 
 def write_repeat_title(milestones: Sequence[Milestone], known: Container[object]) -> str:
     """Sum up further rounds of a cycle by what has become of each subject.
 
-    `known` has the key and name of each milestone that was already told.
+    `known` has the key of each earlier milestone, paired with its name and with its workload.
     """
     latest: dict[tuple[str, str], Milestone] = {}
-    for one in milestones:
-        previous = latest.get((one.key[0], one.name))
+    steps = [one for one in milestones if one.transition.topic != NETWORK]
+    for one in steps:
+        previous = latest.get(one.subject)
         # A restart says more about a crash loop than the state in which it was last seen.
         is_looping = previous is not None and previous.transition.label == "Restart"
         if not (is_looping and one.transition.topic == "containers"):
-            latest[one.key[0], one.name] = one
+            latest[one.subject] = one
     clauses = []
     for group in group_by_key(latest.values()):
         if all((one.key, one.name) in known for one in group):
-            clauses.append(f"{_write_clause(group, _name_subjects(group))} again")
+            clause = _write_clause(group, _name_subjects(group))
+            # Each round of scaling reaches another size.
+            is_scaling = group[0].transition.label.startswith("Scaled")
+            clauses.append(clause if is_scaling else f"{clause} again")
         else:
-            more = "" if any((one.key, one.name) in known for one in group) else "more "
+            is_continued = any((one.key, one.group) in known for one in group)
+            has_known = any((one.key, one.name) in known for one in group)
+            more = "more " if is_continued and not has_known else ""
             clauses.append(_write_clause(group, _name_subjects(group, more)))
+    if endpoints := [one for one in milestones if one.transition.topic == NETWORK]:
+        clauses.append(write_title(endpoints))
     title = join_clauses(clauses)
-    is_cycle = len({one.key for one in milestones}) > 2
+    is_cycle = len({one.key for one in steps}) > 2
     return f"The same steps repeat: {to_lower(title)}" if is_cycle else title
 
 
@@ -96,7 +108,7 @@ def _name_subjects(group: list[Milestone], more: str = "") -> str:
         whose = join_names(owners) if len(owners) <= 3 else plural(len(owners), "workload")
         return f"{counted} of {whose}"
     return (
-        f"{counted} ({join_names(names)})"
+        f"{counted} ({join_names(sorted(names, key=get_natural_sort_key))})"
         if kind != "Node" and len("".join(names)) <= 24
         else counted
     )

@@ -16,6 +16,7 @@ from kubelab.views.core.words import join_names
 
 USER, NETWORK, NODE, SCALING, STORAGE = "user", "network", "node", "scaling", "storage"
 STORAGE_KINDS = ("PersistentVolumeClaim", "PersistentVolume", "VolumeAttachment")
+PRESSURES = ("MemoryPressure", "DiskPressure", "PIDPressure")
 STARTING_REASONS = ("ContainerCreating", "PodInitializing")
 BACK_OFF_REASONS = ("CrashLoopBackOff", "ImagePullBackOff")
 
@@ -74,7 +75,8 @@ def iter_transitions(kind: str, old: Obj | None, new: Obj | None) -> Iterator[Tr
                 text = f"{{who}} {verb}{{s}} {{total}}"
                 yield Transition("Endpoints", text, str(len(changed)), NETWORK, True)
     elif old is None:
-        yield Transition(f"{noun} created", "{who} {is} created", topic=topic)
+        text = "{who} {is} added to the cluster" if kind == "Node" else "{who} {is} created"
+        yield Transition(f"{noun} created", text, topic=topic)
     elif new is None:
         yield Transition(f"{noun} removed", "{who} {is} removed", topic=topic)
     elif _is_deleting(new):
@@ -182,7 +184,7 @@ def _iter_container_transitions(old: Obj, new: Obj) -> Iterator[Transition]:
 
 
 def _iter_node_transitions(old: Obj, new: Obj) -> Iterator[Transition]:
-    for name in ("Ready", "MemoryPressure", "DiskPressure", "PIDPressure"):
+    for name in ("Ready", *PRESSURES):
         now = is_true(new.get("status"), name)
         if now == is_true(old.get("status"), name):
             continue

@@ -303,8 +303,9 @@ def _iter_other_timers(
         if "apiserver-1" not in world.components:
             yield TIMERS[verb], due
     elif verb == "scan" and not is_foreground:
-        routine = holder.routine(verb, args)
-        if holder.unneeded and routine and routine.ends_ns:
+        # A component that is still shared with a fork has no clock, so ask this world's own copy.
+        routine = world.components[holder.name].routine(verb, args) if holder.unneeded else None
+        if routine and routine.ends_ns:
             yield TIMERS[verb], _find_tick(due, routine.period_ns / SECOND, routine.ends_ns)
     elif is_foreground and verb == "program_timer":
         # A server that merely sleeps is not what anything waits for.

@@ -60,7 +60,7 @@ def get_node_allocations(
             continue
         sums = asked.setdefault(node, {})
         sums["pods"] = sums.get("pods", 0) + 1
-        for name, amount in _cached_requests(pod).items():
+        for name, amount in get_requests(pod).items():
             sums[name] = sums.get(name, 0) + amount
     out = {}
     for node in nodes:
@@ -127,7 +127,7 @@ def get_pod_usage(pod: Any) -> dict[str, int]:
     return out
 
 
-_cached_requests = memoize_by_identity(
+get_requests = memoize_by_identity(
     lambda pod: to_node_units(get_pod_requests(pod)), VIEW_CACHE_LIMIT
 )
 _cached_usage = memoize_by_identity(get_pod_usage, VIEW_CACHE_LIMIT)

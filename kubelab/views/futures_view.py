@@ -16,7 +16,7 @@ from kubelab.sim.kernel import SECOND, Event
 from kubelab.views.architecture_view import steps, store
 from kubelab.views.architecture_view.layout import fit_grid
 from kubelab.views.architecture_view.nodes import get_pod_style
-from kubelab.views.cluster_view.frame import get_pod_state, list_stopped_components
+from kubelab.views.cluster_view.frame import get_pod_state
 from kubelab.views.core import causes, diagram
 from kubelab.views.core.arguments import Misuse, require_cluster
 from kubelab.views.core.cursor import Cursor
@@ -35,6 +35,8 @@ from kubelab.views.core.palette import get_actor
 from kubelab.views.core.picture import HEIGHT, STACK_BELOW, Picture, draw_rect, translate_markup
 from kubelab.views.core.view import Kind, View
 from kubelab.views.core.words import Table, Words, get_natural_sort_key, plural
+from kubelab.views.core.workload_colors import get_workload_colors
+from kubelab.views.outages import list_stopped_components
 
 KINDS = ("Deployment", "StatefulSet", "DaemonSet", "Service")
 UNSCHEDULED = "without a node"
@@ -165,12 +167,19 @@ def build_frame(cluster: ClusterLike, cursor: Cursor, options: dict[str, Any]) -
     keys = sorted(
         {*left, *right}, key=lambda key: (order.index(key[0]), get_natural_sort_key(key[1]))
     )
-    rows = []
+    rows, colors = [], [get_workload_colors(one) for one in sides.values()]
     for kind, name in keys:
         status = {"component": "running", "Pod": "none"}.get(kind, "does not exist")
         cells = [side.get((kind, name), _make_cell(status, None)) for side in (left, right)]
         one, other = ((cell["status"], cell["failed"], cell["pods"]) for cell in cells)
-        rows.append({"kind": kind, "name": name, "cells": cells, "differs": one != other})
+        tones = [
+            {name: side.get_tone(kind, name)}
+            | {pod: side.get_tone("Pod", pod) for pod in cell["pods"]}
+            for side, cell in zip(colors, cells, strict=True)
+        ]
+        rows.append(
+            {"kind": kind, "name": name, "cells": cells, "differs": one != other, "tones": tones}
+        )
     return {
         "names": options["names"],
         "clock": causes.format_elapsed(ns - cluster.trace[0].ns),
@@ -261,7 +270,8 @@ def _draw_cell(row: dict[str, Any], side: int, w: float, h: float) -> str:
     )
     x, title = 10, row["name"].removeprefix("default/")
     if row["kind"] in KINDS:
-        body, x = body + diagram.draw_heptagon(18, 16.5, row["kind"], r=13), 37
+        tone = row["tones"][side][row["name"]]
+        body, x = body + diagram.draw_heptagon(18, 16.5, row["kind"], r=13, tone=tone), 37
     elif row["kind"] == "component":
         chip = diagram.draw_component(18, 14, "", get_actor(row["name"]), stopped=cell["failed"])
         body, x = body + translate_markup(9, 9, chip), 37
@@ -299,7 +309,7 @@ def _draw_cell(row: dict[str, Any], side: int, w: float, h: float) -> str:
                 stroke="ink",
                 width=min(size / 14, 1.5),
             )
-        tone, style = get_pod_style({"state": state, "component": ""})
+        tone, style = get_pod_style({"state": state, "tone": row["tones"][side][name]})
         body += diagram.draw_heptagon(
             x0 + size / 2, y0 + size * 0.52, r=size * 0.36, tone=tone, style=style
         )

@@ -1,12 +1,55 @@
-"""Work out which components can still reach each other, and etcd's quorum, at a moment."""
+"""Work out what is stopped or cut off at a moment, and what the API therefore gets wrong."""
 
 from __future__ import annotations
 
+from bisect import bisect_right
+
 from kubelab.api.clusterlike import ClusterLike
-from kubelab.sim.kernel import Event
+from kubelab.runtime.cri.api import RUNNING
+from kubelab.sim.kernel import Event, World
 from kubelab.sim.links import Links
-from kubelab.views.cluster_view.frame import list_stopped_components
 from kubelab.views.core.desk import index_of
+from kubelab.views.core.past import inspect_at
+
+# Components that should always run. Others also stop routinely, when their pods are deleted.
+PERMANENT = ("etcd-", "apiserver-", "controller-manager", "scheduler", "kubelet/", "runtime/")
+
+
+def list_faults_until(cluster: ClusterLike, event: int) -> list[int]:
+    """Return the IDs of the faults that stopped or started a component, oldest first."""
+    # Searching the trace instead would decompress all of it in a large cluster.
+    faults = cluster.world.components.get("faults")
+    return [number for number in getattr(faults, "stops_and_starts", ()) if number <= event]
+
+
+def list_stopped_components(cluster: ClusterLike, event: int) -> set[str]:
+    """Return the names of the components that are stopped after an event."""
+    down: set[str] = set()
+    for number in list_faults_until(cluster, event):
+        detail = cluster.trace[number - 1].detail
+        down |= set(detail.get("stopped") or ())
+        down -= set(detail.get("started") or ())
+    # A fault only asks. A start can fail or take time, and systemd and kubelets act on their own.
+    for name, events in getattr(cluster.world, "switches", {}).items():
+        count = bisect_right(events, event)
+        if count % 2 and name.startswith(PERMANENT):
+            down.add(name)
+        elif count and not count % 2:
+            down.discard(name)
+    return down
+
+
+def _list_running_pods(world: World) -> dict[str, set[str]]:
+    """Return the pods that have a running container, for each node that has a runtime."""
+    return {
+        name.partition("/")[2]: {
+            container.pod
+            for container in getattr(runtime, "containers", {}).values()
+            if container.status.state == RUNNING
+        }
+        for name, runtime in world.components.peek_items()
+        if name.startswith("runtime/")
+    }
 
 
 def _get_topic(event: Event) -> str:
@@ -18,7 +61,11 @@ class Outages:
 
     def __init__(self, cluster: ClusterLike, event: int) -> None:
         trace, names = cluster.trace, cluster.world.components
-        number = index_of(cluster, "partitions", _get_topic).find_last("links", event)
+        self.cluster, self.event = cluster, event
+        self._running: dict[str, set[str]] | None = None
+        number = 0
+        if getattr(names.get("faults"), "cut", True):
+            number = index_of(cluster, "partitions", _get_topic).find_last("links", event)
         if not number and trace.begins:
             number = max((one.id for one in trace.lasting.values() if _get_topic(one)), default=0)
         self.groups: list[list[str]] = trace[number - 1].detail.get("groups", []) if number else []
@@ -43,6 +90,33 @@ class Outages:
     def can_write(self, name: str) -> bool:
         """Check whether a client reaches an API server that has a quorum behind it."""
         return any(map(self.has_quorum, self.list_reachable(name, self.servers)))
+
+    def is_cut_off(self, node: str) -> bool:
+        """Check whether a partition separates a node's kubelet from every API server."""
+        kubelet = f"kubelet/{node}"
+        return kubelet in self.links.groups and all(
+            self.links.is_partitioned(kubelet, server) for server in self.servers
+        )
+
+    def correct_pod(self, pod: str, node: str, state: str, word: str) -> tuple[str, str]:
+        """Replace a pod's stored state and status if its kubelet cannot keep them up to date."""
+        if not (self.stopped or self.groups) or state == "stopped":
+            return state, word
+        if f"kernel/{node}" in self.stopped:
+            return (state, word) if state == "leaving" else ("unknown", "node is off")
+        is_blind = f"kubelet/{node}" in self.stopped or f"runtime/{node}" in self.stopped
+        if not (is_blind or self.is_cut_off(node)):
+            return state, word
+        if self._running is None:
+            self._running = inspect_at(self.cluster, self.event, _list_running_pods)
+        if node not in self._running:
+            return state, word
+        if pod not in self._running[node]:
+            is_stale = word == "Running"
+            return ("failed", "not running, API says Running") if is_stale else (state, word)
+        if state in ("ready", "failed"):
+            return state, word
+        return "unreported", f"still running, API says {word.replace('Running', 'not ready')}"
 
     def list_isolated(self) -> list[str]:
         """List the components that a partition separates from the side that still works best."""

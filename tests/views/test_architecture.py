@@ -6,8 +6,8 @@ import pytest
 
 from kubelab import Cluster, views
 from kubelab.kubectl.errors import KubectlError
+from kubelab.views.architecture_view.layout import MAP_HEIGHT
 from kubelab.views.architecture_view.steps import get_role, is_write
-from kubelab.views.core.picture import HEIGHT
 from tests.views import worlds
 from tests.views.truth import Audit, find_problems, frames
 from tests.views.worlds import random_world, seeds
@@ -160,7 +160,7 @@ def test_every_pod_is_visible_at_any_size(nodes):
     cluster.settle()
     view = views.architecture(cluster)
     picture = view.picture()
-    assert picture.height == HEIGHT
+    assert picture.height == MAP_HEIGHT
     assert list(find_problems(cluster, picture, view.cursor.event)) == []
     dots = sum(piece.body.count("h.01") for piece in picture.pieces)
     heptagons = sum(piece.key.startswith("pod/") for piece in picture.pieces)
@@ -204,7 +204,74 @@ def test_objects_that_do_not_fit_are_counted():
     c = Cluster(nodes=1)
     c.kubectl("create deployment web --image=nginx --replicas=3")
     c.settle()
-    assert views.architecture(c.fork()).picture().piece("hidden") is None
-    c.kubectl("scale deployment web --replicas=7")
+    assert views.architecture(c.fork()).frame["hidden"] is None
+    c.kubectl("scale deployment web --replicas=34")
     c.settle()
-    assert "and 4 more Pods" in views.architecture(c).picture().piece("hidden").body
+    view = views.architecture(c)
+    assert view.frame["hidden"]["text"] == "and 35 more objects"
+    picture = view.select("Deployment", "default/web").picture()
+    assert sum(piece.key.startswith("object/Pod/") for piece in picture.pieces) == 30
+    assert any("and 4 more Pods" in piece.body for piece in picture.pieces)
+    assert "30 more not shown" in picture.piece("objects").body
+    assert not list(find_problems(c, picture, view.cursor.event))
+
+
+def test_a_large_application_is_named_and_everything_can_be_selected():
+    c, names = Cluster(nodes=6), [f"warehouseservice-{letter}" for letter in "abcdefghijkl"]
+    c.settle()
+    for name in names:
+        c.kubectl(f"create deployment {name} --image=nginx")
+        c.kubectl(f"expose deployment {name} --port=80")
+    c.run(10)
+    view = views.architecture(c)
+    pieces = {(piece.kind, piece.name): piece for piece in view.picture().pieces}
+    for name in names:
+        assert ("Deployment", f"default/{name}") in pieces
+        (pod,) = view.select("Service", f"default/{name}").frame["selected_pods"]
+        assert not view.picture().piece(f"object/Service/default/{name}").passing
+        assert f">{name}<" in pieces["Pod", pod].body
+    assert len({row["tone"] for row in view.frame["objects"] if row["title"] in names}) == 12
+
+    start = len(c.trace)
+    c.kubectl(f"scale deployment {names[9]} --replicas=8")
+    c.run(5)
+    for cursor in frames(view, start):
+        event = c.trace[cursor.focus - 1]
+        if is_write(event):
+            (row,) = (p for p in view.picture().pieces if p.ring and p.key.startswith("object/"))
+            assert event.detail["key"].endswith(row.name) and not row.passing
+
+
+def test_a_workload_keeps_its_color_in_every_view(tmp_path):
+    c = Cluster(nodes=1)
+    for name in ("app-1", "app-2"):
+        c.kubectl(f"create deployment {name} --image=nginx")
+    c.run(10)
+    c.save(tmp_path / "apps.kubelab")
+    c.kubectl("delete deployment app-1")
+    c.kubectl("rollout restart deployment app-2")
+    c.run(40)
+    for cluster in (c, c.fork(), Cluster.open(tmp_path / "apps.kubelab")):
+        for show in (views.architecture, views.cluster, views.kubelet, views.owners):
+            pieces = show(cluster).picture().pieces
+            pods = [p for p in pieces if p.kind == "Pod" and p.name.startswith("default/app-2")]
+            assert pods and all("var(--kl-amber)" in pod.body for pod in pods), show
+
+
+def test_kubeadm_components_are_drawn_once_and_stop_with_their_manifests():
+    c = Cluster(nodes=1, control_plane="kubeadm")
+    c.settle()
+    picture = views.architecture(c).picture()
+    pod, box = (
+        picture.piece("pod/kube-system/kube-scheduler-control-plane"),
+        picture.piece("scheduler"),
+    )
+    assert pod.x < box.x < pod.x + pod.w and box.y < pod.y < box.y + box.h
+    assert "4 static pods" in picture.piece("static/control-plane").body
+    healthy = len(c.trace)
+    c.shell("control-plane", "mv /etc/kubernetes/manifests/kube-scheduler.yaml /tmp/")
+    c.shell("node-1", "systemctl stop kubelet")
+    c.run(30)
+    view = views.architecture(c)
+    assert view.frame["stopped"] == ["kubelet/node-1", "scheduler"]
+    assert view.jump(healthy).frame["stopped"] == []

@@ -3,7 +3,6 @@
 import pytest
 
 from kubelab import Cluster, views
-from kubelab.views.outages import Outages
 from tests.browser.cast import pod
 from tests.views.test_scheduler import drawn_text
 from tests.views.truth import find_problems, frames
@@ -155,6 +154,9 @@ def test_evicted_pods_are_running_only_if_their_containers_are(c, has_power):
     pods = views.architecture(c).frame["nodes"][1]["pods"]
     expected = "still running, API says Terminating" if has_power else "Terminating"
     assert {one["status"] for one in pods if not one["component"]} == {expected}
+    name = next(one["name"] for one in pods if not one["component"])
+    for view in (views.cluster(c), views.kubelet(c), views.kubelet(c, name)):
+        assert ("still running" in drawn_text(view)) == has_power
     if has_power:
         running = c.world.components["runtime/node-2"].containers.values()
         assert {one["name"] for one in pods} == {one.pod for one in running if one.process}
@@ -169,29 +171,3 @@ def test_a_lookup_without_an_answer_says_what_is_missing(c):
     c.run(40)
     assert not any(step.origin for step in c.dns.resolve("shop", pod="client").steps)
     assert "no DNS server replied" in views.dns(c, "shop").told
-
-
-FAULTS = {
-    **{
-        f"stop {name}": lambda c, name=name: c.faults.stop(name)
-        for name in ("etcd-1", "apiserver-1", "controller-manager", "scheduler", "kubelet/node-2")
-    },
-    "power off": lambda c: c.faults.stop_node("node-2"),
-    "isolate node": lambda c: c.faults.partition(["node-2"]),
-    "isolate etcd": lambda c: c.faults.partition(["etcd-1"]),
-}
-
-
-@pytest.mark.parametrize("fault", FAULTS)
-def test_the_views_agree_with_the_simulator_after_a_fault(c, fault):
-    FAULTS[fault](c)
-    c.run(1)
-    revision = c.revision
-    c.run(60)
-    assert Outages(c, len(c.trace)).can_write("kubelet/node-1") == (c.revision > revision)
-    for piece in views.architecture(c).picture().pieces:
-        if piece.key in c.world.components and piece.kind == "component":
-            assert (piece.state == "stopped") == c.world.components[piece.key].stopped
-    for name in ("architecture", "cluster", "scheduler", "kubelet", "etcd", "raft", "owners"):
-        view = getattr(views, name)(c.fork())
-        assert view.picture().pieces and view.back().picture().pieces

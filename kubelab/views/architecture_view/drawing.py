@@ -10,17 +10,16 @@ from kubelab.views.architecture_view.frame import CONTROL_PLANE, Frame
 from kubelab.views.architecture_view.layout import Box, Layout
 from kubelab.views.architecture_view.nodes import add_component, is_acting
 from kubelab.views.architecture_view.steps import Hop
-from kubelab.views.architecture_view.store import Row
+from kubelab.views.architecture_view.store_drawing import draw_store
 from kubelab.views.core import diagram
 from kubelab.views.core.diagram import (
     Point,
     draw_label,
     get_deep_shade,
     get_text_color_on,
-    get_tint,
 )
 from kubelab.views.core.evidence import constant
-from kubelab.views.core.fonts import measure_text
+from kubelab.views.core.fonts import clip_text, measure_text
 from kubelab.views.core.palette import get_actor
 from kubelab.views.core.picture import (
     GROUND,
@@ -28,7 +27,6 @@ from kubelab.views.core.picture import (
     draw_path,
     draw_rect,
     format_number,
-    translate_markup,
 )
 from kubelab.views.core.words import plural
 
@@ -41,7 +39,6 @@ STAGES = {
     "watch cache": "cache",
 }
 CONTROLLERS = ("Deployment controller", "ReplicaSet controller", "and many more")
-ROW_HEIGHT = 26
 # Where the caption of the pod network ends.
 CAPTION_END = 96
 
@@ -63,7 +60,10 @@ def draw(data: Frame, width: float) -> Picture:
     _draw_add_ons(picture, layout, data)
     for name in layout.replicas["apiserver"]:
         _draw_api_server(picture, layout, data, name)
-    _draw_etcd(picture, layout, data)
+    draw_store(picture, layout, data)
+    if len(layout.replicas["etcd"]) != 1:
+        _draw_replicas(picture, layout, data, "etcd", "etcd")
+    nodes.draw_badges(picture, layout, data)
     _draw_partition(picture, layout, data)
     _draw_waits(picture, layout, data)
     draw_flows(picture, layout, data["flows"])
@@ -117,13 +117,16 @@ def _draw_waits(picture: Picture, layout: Layout, data: Frame) -> None:
         tone = get_actor(holder)
         if holder in layout.replicas["controller-manager"]:
             group = layout.boxes["group/controller-manager"]
-            x, y, room = group.cx, group.y + 33, group.w - 8
+            x, y, room = group.cx, group.y + 30, group.w - 8
         else:
             # The holder is too small for the text, which goes where its messages' labels would.
-            _, (x, y), room = layout.place_label(box, box)
-            words = f"{holder.rpartition('/')[2]} · {words}"
+            strip, (x, y), room = layout.place_label(box, box)
+            if strip != "client" or layout.stacked:
+                words = f"{holder.rpartition('/')[2]} · {words}"
+            elif diagram.measure_pill(words, bold=True) > room:
+                words = words.removesuffix(" left")
         w = min(diagram.measure_pill(words, bold=True), room)
-        x = min(max(x - w / 2, 0), picture.width - w)
+        x = min(max(x - w / 2, CAPTION_END * (y == layout.network)), picture.width - w)
         body = diagram.draw_pill(x, y - 10, words, tone=tone, solid=True, room=w + 1)
         share, top = wait["left"] / (wait["total"] or 1), box.bottom - (16 if box.h > 60 else 3)
         body += diagram.draw_meter(box.x + 6, top, box.w - 12, share, tone=get_deep_shade(tone))
@@ -203,7 +206,7 @@ def _draw_controller_manager(picture: Picture, layout: Layout, data: Frame) -> N
     names, title = layout.replicas["controller-manager"], "kube-controller-manager"
     if len(names) != 1:
         box = layout.boxes["group/controller-manager"]
-        current = draw_label(7, 35, data["controller"], box.w - 12, size=11)
+        current = draw_label(7, 32, data["controller"], box.w - 12, size=11)
         _draw_group(picture, box, title, "controllers", current)
         _draw_replicas(picture, layout, data, "controller-manager", "controllers")
         return
@@ -216,9 +219,9 @@ def _draw_controller_manager(picture: Picture, layout: Layout, data: Frame) -> N
         rows = []
     extra = ""
     for at, row in enumerate(rows):
-        y = 33 + 15 * at
+        y = 31 + 13 * at
         if row == current:
-            extra += draw_rect(4, y - 11.5, box.w - 8, 15, fill="paper")
+            extra += draw_rect(4, y - 10.5, box.w - 8, 13.5, fill="paper")
         ink = "ink" if row == current or not active else get_text_color_on("controllers")
         extra += draw_label(7, y, row, box.w - 14, size=11, fill=ink)
     add_component(picture, data, box, title, "controllers", extra=extra)
@@ -249,14 +252,33 @@ def _draw_add_ons(picture: Picture, layout: Layout, data: Frame) -> None:
         box.names,
         key=lambda name: (
             name not in involved,
+            name != data["selection"][1],
             name not in data["stopped"],
             name == "kubeadm",
             not name.startswith("operator/"),
         ),
     )
     if names:
-        title = names[0].removeprefix("operator/")
+        title = clip_text(names[0].removeprefix("operator/"), box.w - 40, 11, True)
         add_component(picture, data, box, title, "controllers", name=names[0], size=11)
+    # kubeadm sets up the cluster and exits.
+    others = [name for name in box.names if name != "kubeadm" and name != names[0]]
+    if others:
+        later = box.names[box.names.index(names[0]) :]
+        name = next((one for one in others if one in later), others[0])
+        words, state = f"+{len(others)}", "stopped" if name in data["stopped"] else "running"
+        picture.add(
+            "add-ons/next",
+            box.right - 28,
+            box.y,
+            diagram.draw_component(28, box.h, "", "controllers")
+            + draw_label(14, 14, words, 26, size=11, anchor="middle"),
+            kind="component",
+            name=name,
+            state=state,
+            label=f"{name}: {state}",
+            facts=(constant(words),),
+        )
 
 
 def _draw_api_server(picture: Picture, layout: Layout, data: Frame, name: str) -> None:
@@ -264,30 +286,32 @@ def _draw_api_server(picture: Picture, layout: Layout, data: Frame, name: str) -
     is_stopped = name in data["stopped"]
     outcomes = {} if is_stopped else data["stages"].get(name, {})
     is_solid = is_acting(data, box) and not is_stopped
-    extra = ""
+    extra, pitch = "", (box.h - 28) / len(STAGES)
     for at, (stage, abbreviation) in enumerate(STAGES.items()):
-        outcome, y = outcomes.get(stage), 26 + 24 * at + 3 * (stage == "watch cache")
+        outcome, y = outcomes.get(stage), 23 + pitch * at + 3 * (stage == "watch cache")
         tone = "alarm" if outcome == "failed" else "api"
         is_filled = outcome is not None and (tone == "alarm" or not is_solid)
-        inset = 6 if box.w > 100 else 3
+        inset = 5 if box.w > 100 else 3
         room = box.w - 2 * inset
         fill = tone if is_filled else "api" if is_solid and not outcome else "paper"
-        extra += draw_rect(inset, y, room, 20, fill=fill)
+        extra += draw_rect(inset, y, room, pitch - 2, fill=fill)
         ink = get_text_color_on(tone) if fill != "paper" else "ink" if outcome else "muted"
-        mark = {"passed": "✓", "failed": "✕"}.get(outcome or "", "") if room > 110 else ""
+        mark = {"passed": "✓", "failed": "✕"}.get(outcome or "", "") if room >= 100 else ""
         words = stage if measure_text("authentication", 11) <= room - 2 else abbreviation
         if room > 28:
             extra += draw_label(
-                inset + (room / 2 if room <= 110 else 6),
-                y + 14,
+                inset + (room / 2 if room < 100 else 4),
+                y + pitch / 2 + 3,
                 words,
                 room - 2,
                 size=11,
                 fill=ink,
-                anchor="middle" if room <= 110 else "start",
+                anchor="middle" if room < 100 else "start",
             )
         if mark:
-            extra += draw_label(inset + room - 5, y + 14, mark, 14, size=11, fill=ink, anchor="end")
+            extra += draw_label(
+                inset + room - 3, y + pitch / 2 + 3, mark, 14, size=11, fill=ink, anchor="end"
+            )
     titles = (
         ["kube-apiserver"]
         if len(layout.replicas["apiserver"]) == 1
@@ -298,110 +322,6 @@ def _draw_api_server(picture: Picture, layout: Layout, data: Frame, name: str) -
         name.rpartition("-")[2],
     )
     add_component(picture, data, box, title, "api", extra=extra, facts=(constant(name),))
-
-
-def _draw_etcd(picture: Picture, layout: Layout, data: Frame) -> None:
-    store, members = layout.boxes["store"], layout.replicas["etcd"]
-    is_single = len(members) == 1
-    is_stopped = all(name in data["stopped"] for name in members)
-    active = is_single and is_acting(data, layout.boxes[members[0]]) and not is_stopped
-    w, h, n = store.w, store.h, format_number
-    edge, dash = get_deep_shade("alarm" if is_stopped else "etcd"), "4 3" if is_stopped else ""
-    arc = f"A{n(w / 2)} 11 0 0 0"
-    top = 11 if is_single else 21
-    side = f"M0 {top}V{n(h - 8)}A{n(w / 2)} 8 0 0 0 {n(w)} {n(h - 8)}V{top}"
-    body = draw_path(
-        side + "Z",
-        fill="paper" if is_stopped else get_tint("etcd"),
-        stroke=edge,
-        width=1,
-        dash=dash,
-    )
-    revision = data["last_write"]
-    caption = f"revision {revision['value']}" if revision else "empty"
-    facts = (revision,) if revision else ()
-    hidden = data["hidden"]
-    if is_single:
-        lid = f"M0 11{arc} {n(w)} 11{arc} 0 11Z"
-        body += draw_path(lid, fill="etcd" if active else "paper", stroke=edge, width=1, dash=dash)
-        title = f"etcd · {'stopped' if is_stopped else caption}"
-        ink = (
-            get_text_color_on("etcd")
-            if active
-            else get_deep_shade("alarm")
-            if is_stopped
-            else "ink"
-        )
-        body += draw_label(w / 2, 15.5, title, w - 60, bold=True, fill=ink, anchor="middle")
-        box = layout.boxes[members[0]]
-        state = "stopped" if is_stopped else "running"
-        nodes.add_box(
-            picture,
-            data,
-            box,
-            body,
-            kind="component",
-            name=box.key,
-            state=state,
-            actor="etcd",
-            label=title,
-            facts=facts,
-        )
-    else:
-        # The revision moves aside if it shares the bottom line with the number of hidden objects.
-        x, anchor = (w / 2 + 14, "start") if hidden else (w / 2, "middle")
-        body += draw_label(x, h - 5, caption, w / 2 - 24, size=11, bold=True, anchor=anchor)
-        picture.put("store", store.x, store.y, w, h, body, layer=GROUND, facts=facts)
-        _draw_replicas(picture, layout, data, "etcd", "etcd")
-    if hidden:
-        x, anchor = (w / 2, "middle") if is_single else (w / 2 + 4, "end")
-        room = w - 60 if is_single else w / 2 - 4
-        body = draw_label(0, 0, hidden["text"], room, size=11, fill="muted", anchor=anchor)
-        picture.add("hidden", store.x + x, store.y + h - 5, body, facts=(hidden["count"],))
-    for at, row in enumerate(data["objects"]):
-        indent = 6 + 12 * row["depth"]
-        y = store.y + (27 if is_single else 24) + at * ROW_HEIGHT
-        picture.put(
-            f"object/{row['kind']}/{row['name']}",
-            store.x + indent,
-            y,
-            w - indent - 6,
-            ROW_HEIGHT,
-            _draw_object(row, w - indent - 6),
-            "object",
-            kind=row["kind"] or "key",
-            name=row["name"],
-            state=row["status"],
-            ring=row["highlighted"],
-            label=f"{row['kind']} {row['title']}: {row['status']}".strip(),
-            facts=(*row["facts"], constant(row["title"])),
-        )
-
-
-def _draw_object(row: Row, w: float) -> str:
-    lit = row["highlighted"]
-    body = (
-        draw_rect(0, 0.5, w, ROW_HEIGHT - 1, radius=6, fill="paper", stroke=get_deep_shade("etcd"))
-        if lit
-        else ""
-    )
-    x = 8
-    if row["kind"]:
-        style = "dashed" if row["deleted"] else "solid"
-        body += translate_markup(
-            15, 13.5, diagram.draw_heptagon(0, 0, row["kind"], r=13, style=style)
-        )
-        x = 33
-    status_width = min(measure_text(row["status"], 11), w * 0.46)
-    room = w - x - status_width - 14
-    title = nodes.format_pod_title(row["title"], room) if row["kind"] == "Pod" else row["title"]
-    body += draw_label(
-        x, 17, title, room, size=11, bold=True, fill="muted" if row["deleted"] else "ink"
-    )
-    ink = "ink" if lit else "muted"
-    return body + draw_label(
-        w - 6, 17, row["status"], status_width, size=11, fill=ink, anchor="end"
-    )
 
 
 def _draw_messages(picture: Picture, layout: Layout, data: Frame) -> None:
@@ -424,22 +344,12 @@ def _draw_messages(picture: Picture, layout: Layout, data: Frame) -> None:
         if hop["watch"] and diagram.measure_pill(words, bold=True) > room:
             # The object's name is highlighted in etcd anyway.
             words = words.partition("/")[0]
-        client = source if source.spur else target
-        if (
-            strip == "client"
-            and words
-            and client.spur
-            and client.key != "you"
-            and not layout.stacked
-        ):
+        if strip == "inside" and words:
             # The arrow is shorter than its label, so a line ties them together.
-            x, y = client.spur[-1]
-            center = x + 8 - min(diagram.measure_pill(words, bold=True), room) / 2, center[1]
-            tone = get_deep_shade("alarm" if hop["failed"] else get_actor(hop["sender"]["value"]))
-            tie = draw_path(
-                diagram.build_route_path([(x - 4, center[1]), (x - 4, y)]), stroke=tone, width=1
-            )
-            picture.add(f"tie/{at}", 0, 0, tie, layer=GROUND)
+            x, y = source.right + 9, (source.cy + target.cy) / 2
+            center = x - 8 + min(diagram.measure_pill(words, bold=True), room) / 2, center[1]
+            way = diagram.build_route_path([(points[1][0], y), (x, y), (x, center[1])])
+            picture.add(f"tie/{at}", 0, 0, draw_path(way, stroke="deep-kubelet"), layer=GROUND)
         if strip == "network":
             half = min(diagram.measure_pill(words, bold=True), room) / 2
             xs = [x for *_, route in arrows for x, _ in route]
@@ -458,6 +368,7 @@ def _draw_messages(picture: Picture, layout: Layout, data: Frame) -> None:
             words=words,
             at=center,
             room=room,
+            above=strip == "client" and not layout.stacked,
             facts=hop["facts"],
             dashed=hop["watch"],
             failed=hop["failed"],
@@ -466,7 +377,9 @@ def _draw_messages(picture: Picture, layout: Layout, data: Frame) -> None:
 
 
 def _center_label_beside(left: float, right: float, half: float, width: float) -> float:
-    """Center a label next to a stretch of the pod network, so that it hides no arrowhead."""
+    """Center a label on a stretch of the pod network, or next to one that it would hide."""
+    if right - max(left, CAPTION_END) > 2 * half + 20:
+        return (max(left, CAPTION_END) + right) / 2
     if right + 10 + 2 * half < width:
         return right + 10 + half
     if left - 10 - 2 * half > CAPTION_END:

@@ -61,7 +61,7 @@ def draw_flows(picture: Picture, layout: Layout, flows: list[Flow]) -> None:
         client, server = (
             layout.find(str(end["value"])) for end in (flow["client"], flow["server"])
         )
-        if client is None or (server is None and not flow["failed"]):
+        if client is None or not client.network_spur or (server is None and not flow["failed"]):
             continue
         points = layout.find_network_route(client, server)
         tone = diagram.get_deep_shade("alarm" if flow["failed"] else "controllers")

@@ -6,21 +6,24 @@ from typing import Any
 
 from kubelab.api.clusterlike import ClusterLike
 from kubelab.api.objects import Obj, get
+from kubelab.api.podresources import parse_amounts, to_node_units
 from kubelab.api.status_conditions import get_condition
 from kubelab.controllers.narration import ACTORS
-from kubelab.runtime.cri.api import RUNNING
 from kubelab.sim.kernel import Event, World
 from kubelab.views.architecture_view import steps, store
 from kubelab.views.architecture_view.flows import find_flows, is_finished_request
 from kubelab.views.architecture_view.layout import MAX_DETAILED_NODES
 from kubelab.views.architecture_view.steps import get_role
+from kubelab.views.capacity import get_requests
 from kubelab.views.cluster_view.frame import get_pod_state
 from kubelab.views.core.cursor import Cursor, Index
 from kubelab.views.core.desk import get_desk, index_of
 from kubelab.views.core.evidence import Fact, cite, cite_object, compute
-from kubelab.views.core.past import inspect_at
+from kubelab.views.core.facts import split_name
+from kubelab.views.core.fonts import get_workload_name
 from kubelab.views.core.stand_ins import get_stand_in_names
 from kubelab.views.core.words import get_natural_sort_key
+from kubelab.views.core.workload_colors import WorkloadColors, get_workload_colors
 from kubelab.views.outages import Outages
 
 Frame = dict[str, Any]
@@ -78,9 +81,13 @@ def _read_state(cluster: ClusterLike, index: Index, moment: int, event: Event | 
     stopped = outages.stopped
     subject, written = store.find_subject(cluster, event) if event else (None, None)
     has_happened = event is not None and event.id <= moment
-    rows = store.list_rows(snapshot, pods, subject, written if has_happened else None)
+    colors = get_workload_colors(cluster)
+    kind, selected = get_desk(cluster).selection or ("", "")
+    selection = (kind, *split_name(selected))
+    tree = store.ObjectTree(snapshot, pods, subject, written if has_happened else None)
+    rows = tree.list_rows(selection, colors)
     if event and has_happened and steps.is_write(event) and written is None:
-        rows = [store.build_plain_key_row(cluster.trace, event), *rows[: store.MAX_ROWS - 1]]
+        rows = [store.build_plain_key_row(cluster.trace, event), *rows]
 
     pods_by_node: dict[str, list[Obj]] = {}
     for pod in pods:
@@ -95,7 +102,7 @@ def _read_state(cluster: ClusterLike, index: Index, moment: int, event: Event | 
         pod for pod in pods_by_node.get("", ()) if not pod["metadata"].get("deletionTimestamp")
     ]
     last_write = index.find_last("write", moment)
-    state = {
+    return {
         "isolated": outages.list_isolated(),
         "sides": outages.links.groups,
         "no_quorum": [
@@ -104,53 +111,19 @@ def _read_state(cluster: ClusterLike, index: Index, moment: int, event: Event | 
         "revision": snapshot.revision,
         "last_write": _cite_newest_revision(cluster, index, moment) if last_write else None,
         "objects": rows,
-        "hidden": store.count_hidden(snapshot, pods, rows),
+        "hidden": tree.count_hidden(rows),
+        "selection": [kind, selected],
+        "selected_pods": tree.list_pods_of(selection),
         "subject": f"{subject[1]}/{subject[2]}" if subject and subject[0] == "Pod" else "",
         "stopped": sorted(stopped),
         "unscheduled": compute("count", *(cite_object(pod, "spec", "nodeName") for pod in pending)),
         "nodes": [
-            _describe_node(node, pods_by_node.get(name, []), stopped, detailed=name in names)
+            _describe_node(
+                node, pods_by_node.get(name, []), outages, colors, detailed=name in names
+            )
             for node in nodes
             for name in [node["metadata"]["name"]]
         ],
-    }
-    if stopped or outages.groups:
-        _mark_silent_nodes(cluster, moment, state, outages)
-    return state
-
-
-def _mark_silent_nodes(cluster: ClusterLike, moment: int, state: Frame, outages: Outages) -> None:
-    """Show what really runs on the nodes that have power, but whose kubelets cannot report."""
-    for node in state["nodes"]:
-        kubelet = f"kubelet/{node['name']}"
-        is_cut_off = kubelet in outages.links.groups and all(
-            outages.links.is_partitioned(kubelet, server) for server in outages.servers
-        )
-        if f"kernel/{node['name']}" in outages.stopped or not (
-            is_cut_off or kubelet in outages.stopped
-        ):
-            continue
-        if is_cut_off:
-            reported = "NotReady" if node["failed"] else "Ready"
-            node["status"], node["failed"] = f"cut off, API says {reported}", True
-            node["short_statuses"] = [f"cut off, API: {reported}", f"API: {reported}"]
-        for pod in node["pods"]:
-            if pod["state"] in ("leaving", "unready", "unknown"):
-                if (node["name"], pod["name"]) in inspect_at(cluster, moment, _list_running_pods):
-                    pod["state"], pod["status"] = (
-                        "unreported",
-                        f"still running, API says {pod['status']}",
-                    )
-
-
-def _list_running_pods(world: World) -> set[tuple[str, str]]:
-    """Return the node and the name of each pod that has a running container."""
-    return {
-        (name.partition("/")[2], container.pod)
-        for name, runtime in world.components.peek_items()
-        if name.startswith("runtime/")
-        for container in getattr(runtime, "containers", {}).values()
-        if container.status.state == RUNNING
     }
 
 
@@ -191,33 +164,39 @@ def _choose_node(
     return next((name for name in candidates if name in names), names[0])
 
 
-def _describe_node(node: Obj, pods: list[Obj], stopped: set[str], *, detailed: bool) -> Frame:
+def _describe_node(
+    node: Obj, pods: list[Obj], outages: Outages, colors: WorkloadColors, *, detailed: bool
+) -> Frame:
     name = node["metadata"]["name"]
-    is_off = f"kernel/{name}" in stopped
     is_ready = get_condition(node, "Ready").get("status") == "True"
     # The API server still reports Ready until the node lifecycle controller notices the outage.
-    reported = "Ready" if is_ready else "NotReady"
-    status = f"powered off, API says {reported}" if is_off else reported
-    if status == "Ready" and get(node, "spec", "unschedulable"):
-        status = "cordoned"
-    short = [f"off, API says {reported}", f"off, API: {reported}"] if is_off else []
-    taints = [taint["key"].rpartition("/")[2] for taint in get(node, "spec", "taints") or ()]
-    if status == "Ready" and taints:
-        status, short = (
-            f"Ready, taint {', '.join(taints)}",
-            [f"taint {', '.join(taints)}", "tainted"],
-        )
+    status = reported = "Ready" if is_ready else "NotReady"
+    short = []
+    if f"kernel/{name}" in outages.stopped:
+        status = f"powered off, API says {reported}"
+        short = [f"off, API says {reported}", f"off, API: {reported}", "off"]
+    elif outages.is_cut_off(name):
+        status, short = f"cut off, API says {reported}", [f"cut off, API: {reported}", "cut off"]
+    has_failed, is_cordoned = status != "Ready", bool(get(node, "spec", "unschedulable"))
+    effects = {
+        taint["key"].rpartition("/")[2]: taint.get("effect", "")
+        for taint in get(node, "spec", "taints") or ()
+    }
+    taints = list(effects)
+    if not has_failed and (is_cordoned or taints):
+        status = "cordoned" if is_cordoned else f"Ready, taint {', '.join(taints)}"
     pods = sorted(pods, key=lambda pod: str(pod["metadata"].get("creationTimestamp")))
     row = {
         "name": name,
         "status": status,
         "short_statuses": short,
         "taints": taints,
-        "failed": is_off or not is_ready,
+        "restrictions": _describe_restrictions(effects, is_cordoned=is_cordoned),
+        "failed": has_failed,
         "zone": get(node, "metadata", "labels", ZONE, default=""),
         "detailed": detailed,
         "facts": [cite_object(node, "metadata", "name")],
-        "pods": [_describe_pod(pod, stopped, is_off=is_off) for pod in pods],
+        "pods": [_describe_pod(pod, outages, colors) for pod in pods],
     }
     if detailed:
         running = [p for p in pods if get(p, "status", "phase") not in ("Succeeded", "Failed")]
@@ -226,28 +205,74 @@ def _describe_node(node: Obj, pods: list[Obj], stopped: set[str], *, detailed: b
             "runtime": runtime.partition(":")[0] or "runtime",
             "requested": compute("CPU requests", *(cite_object(pod, "spec") for pod in running)),
             "allocatable": compute("millicores", cite_object(node, "status", "allocatable", "cpu")),
+            "shares": _compute_shares(node, running, colors),
         }
     return row
 
 
-def _describe_pod(pod: Obj, stopped: set[str], *, is_off: bool) -> Frame:
-    metadata = pod["metadata"]
-    state, word = get_pod_state(pod)
+def _describe_restrictions(effects: dict[str, str], *, is_cordoned: bool) -> list[str]:
+    """Describe a node's cordon and taints, in wordings from longest to shortest."""
+    keys = [key for key in effects if not (is_cordoned and key == "unschedulable")]
+    if not keys:
+        return ["cordoned"] * is_cordoned
+    full = ", ".join(f"{key}:{effects[key]}" for key in keys)
+    wordings = [f"taint {full}", f"taint {', '.join(keys)}", "tainted"]
+    return [*(f"cordoned, {one}" for one in wordings), "cordoned"] if is_cordoned else wordings
+
+
+def _compute_shares(
+    node: Obj, pods: list[Obj], colors: WorkloadColors
+) -> dict[str, dict[str, float]]:
+    """Return the share of a node's CPU and memory that is requested, by workload color."""
+    totals = to_node_units(parse_amounts(get(node, "status", "allocatable")))
+    shares: dict[str, dict[str, float]] = {"cpu": {}, "memory": {}}
+    for pod in pods:
+        tone = colors.get_tone("Pod", f"{pod['metadata']['namespace']}/{pod['metadata']['name']}")
+        for resource, amount in get_requests(pod).items():
+            if amount and resource in shares and totals.get(resource):
+                shares[resource][tone] = shares[resource].get(tone, 0) + amount / totals[resource]
+    return shares
+
+
+def _find_hosted_component(pod: Obj, world: World) -> str:
+    """Return the component that runs in a pod and has its own box, or an empty string."""
+    if pod["metadata"]["namespace"] != "kube-system":
+        return ""
+    node, labels = pod["spec"]["nodeName"], pod["metadata"].get("labels") or {}
+    if labels.get("k8s-app") == "kube-proxy" and not get(pod, "metadata", "deletionTimestamp"):
+        return f"kube-proxy/{node}"
+    if labels.get("tier") != "control-plane":
+        return ""
+    # Only a cluster that kubeadm set up needs this.
+    from kubelab.kubeadm.processes import locate_manifest
+
+    slot = getattr(world.components.get(f"runtime/{node}"), "control_plane_slot", "") or node
+    manifest = slot, f"{labels.get('component')}.yaml"
+    names = (name for name in world.components if name.startswith(CONTROL_PLANE))
+    return next((name for name in names if locate_manifest(name) == manifest), "")
+
+
+def _describe_pod(pod: Obj, outages: Outages, colors: WorkloadColors) -> Frame:
+    metadata, node = pod["metadata"], pod["spec"]["nodeName"]
+    name = f"{metadata['namespace']}/{metadata['name']}"
+    state, word = outages.correct_pod(name, node, *get_pod_state(pod))
     is_coredns = get(pod, "metadata", "labels", "k8s-app") == "kube-dns"
     component = f"coredns/{metadata['name']}" if is_coredns else ""
-    if is_off and state != "leaving":
-        # The stored status is out of date, because the kubelet cannot report.
-        state, word = "unknown", "node is off"
-    elif component in stopped:
+    hosts = _find_hosted_component(pod, outages.cluster.world)
+    if (component or hosts) in outages.stopped and state not in ("unknown", "failed"):
         state, word = "failed", "stopped"
     elif state == "working" and word == "Running":
         state, word = "unready", "not ready"
     return {
-        "name": f"{metadata['namespace']}/{metadata['name']}",
+        "name": name,
         "title": metadata["name"],
         "state": state,
         "status": get(pod, "status", "podIP", default=word) if state == "ready" else word,
         "component": component,
+        "hosts": hosts,
+        "tone": colors.get_tone("Pod", name),
+        # The name of a static pod ends with the name of its node.
+        "workload": get_workload_name(metadata["name"].removesuffix(f"-{node}")),
     }
 
 

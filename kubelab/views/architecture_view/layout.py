@@ -7,7 +7,8 @@ steps. There are two networks. The *API bus* connects every client to the API se
 
 from __future__ import annotations
 
-from dataclasses import dataclass, field
+from collections import Counter
+from dataclasses import dataclass, field, replace
 from math import ceil
 from typing import Any
 
@@ -16,11 +17,14 @@ from kubelab.views.core.picture import HEIGHT, STACK_BELOW
 
 # A larger cluster shows one node in detail, and all nodes as tiles.
 MAX_DETAILED_NODES = 8
-NODE_GAP = 14
+NODE_GAP = 11
 NODE_PARTS = ("kubelet", "runtime", "kube-proxy")
-PART_WIDTH = 84
-# The drum of etcd holds a title and five objects.
-STORE_HEIGHT = 170
+PART_WIDTH = 77
+# The rest of a notebook cell is left for a control bar and a command line.
+MAP_HEIGHT = HEIGHT - 64
+STACKED_STORE_HEIGHT = 170
+# The height of a pod on two lines, and the range of heights of a pod on one.
+TALL_POD, MAX_POD, MIN_POD = 30.0, 18.0, 13.0
 # The x coordinate of the API bus when the panels are stacked.
 STACKED_BUS = 6
 
@@ -67,7 +71,7 @@ class Layout:
         self.replicas = {
             role: [one["name"] for one in group] for role, group in data["components"].items()
         }
-        self.height: float = HEIGHT
+        self.height: float = MAP_HEIGHT
         if self.stacked:
             self._stack_control_plane()
         else:
@@ -88,22 +92,20 @@ class Layout:
     def _spread_control_plane(self) -> None:
         extra = max(self.width - 800, 0)
         several = len(self.replicas["apiserver"]) > 1
-        left, w = 82 + extra * 0.05, 182 + extra * 0.1
-        api_x = left + w + (22 if several or self.width < 790 else 34) + extra * 0.15
-        api_w = (184 if several else 132) + extra * 0.15
-        store_x = api_x + api_w + (12 if several else 30) + extra * 0.15
-        self.add(Box("plane", 72, 0, self.width - 72, 204))
-        self.add(Box("you", 0, 87, 60, 40, ("you", "faults")))
-        self.add(Box("internet", 0, 164, 60, 26, ("kernel/internet", "internet")))
-        self.add(Box("group/controller-manager", left, 24, w, 70))
-        self.add(Box("group/scheduler", left, 120, w, 46))
-        self.add(Box("add-ons", left, 174, w, 22, tuple(self.replicas["add-ons"])))
-        self.add(Box("group/apiserver", api_x, 28, api_w, 152))
-        self.add(Box("store", store_x, 28, self.width - 8 - store_x, STORE_HEIGHT))
-        self.bus, self.top = 218.0, 232.0
-        # The free strips in which the label of a message can stand.
-        self.client_label = (left + w / 2, 107.0)
-        self.store_label = ((api_x + api_w + store_x) / 2, 13.0)
+        left, w = 68 + extra * 0.05, 172 + extra * 0.1
+        # The clients' arrows are long enough to carry their labels.
+        api_x = left + w + 132 + extra * 0.25
+        api_w = (140 if several else 110) + extra * 0.15
+        store_x = api_x + api_w + 10 + extra * 0.1
+        self.add(Box("plane", 62, 0, self.width - 62, 166))
+        self.add(Box("you", 0, 69, 56, 40, ("you", "faults")))
+        self.add(Box("internet", 0, 134, 56, 26, ("kernel/internet", "internet")))
+        self.add(Box("group/controller-manager", left, 22, w, 62))
+        self.add(Box("group/scheduler", left, 94, w, 42))
+        self.add(Box("add-ons", left, 141, w, 20, tuple(self.replicas["add-ons"])))
+        self.add(Box("group/apiserver", api_x, 28, api_w, 120 if several else 133))
+        self.add(Box("store", store_x, 28, self.width - 6 - store_x, 135))
+        self.bus, self.top = 177.0, 188.0
 
     def _stack_control_plane(self) -> None:
         x, w = 24, self.width - 36
@@ -113,11 +115,9 @@ class Layout:
         self.add(Box("group/scheduler", x, 154, w, 46))
         self.add(Box("add-ons", x, 210, w, 22, tuple(self.replicas["add-ons"])))
         self.add(Box("group/apiserver", x, 260, w, 152))
-        store = self.add(Box("store", x, 452, w, STORE_HEIGHT))
+        store = self.add(Box("store", x, 452, w, STACKED_STORE_HEIGHT))
         self.add(Box("plane", 14, 50, self.width - 18, store.bottom - 42))
         self.bus, self.top = STACKED_BUS, store.bottom + 36
-        self.client_label = (self.width / 2, 246.0)
-        self.store_label = (self.width * 0.72, 434.0)
 
     def _place_replicas(self) -> None:
         """Let a single replica fill its group, and put several side by side."""
@@ -143,7 +143,7 @@ class Layout:
             box = self.boxes[name]
             x = STACKED_BUS if self.stacked else self.boxes["group/apiserver"].x - 12
             if box.h == 19:
-                box.spur = [(box.cx, box.bottom), (box.cx, box.bottom + 8), (x, box.bottom + 8)]
+                box.spur = [(box.cx, box.bottom), (box.cx, box.bottom + 6), (x, box.bottom + 6)]
             else:
                 box.spur = [(box.x if self.stacked else box.right, box.cy), (x, box.cy)]
 
@@ -152,13 +152,13 @@ class Layout:
         is_large = len(detailed) < len(nodes)
         room = self.width - NODE_GAP - 10
         if self.stacked:
-            columns, h, gap = 1, 132.0, 28
+            columns, h, gap = 1, 152.0, 28
             w = room
         else:
-            rows = 1 if len(detailed) <= 4 else 2
-            columns, gap = max(ceil(len(detailed) / rows), 1), 8
-            h = (HEIGHT - 20 - self.top - gap * (rows - 1)) / rows
-            w = 232 if is_large else min((room + NODE_GAP) / columns - NODE_GAP, 380)
+            rows = 1 if len(detailed) <= 3 else 2
+            columns, gap = max(ceil(len(detailed) / rows), 1), 4
+            h = (MAP_HEIGHT - 20 - self.top - gap * (rows - 1)) / rows
+            w = 252 if is_large else min((room + NODE_GAP) / columns - NODE_GAP, 380)
         left = NODE_GAP if is_large else NODE_GAP + (room + NODE_GAP - columns * (w + NODE_GAP)) / 2
         bottom = self.top + h
         if self.stacked:
@@ -188,53 +188,42 @@ class Layout:
     def _place_node(self, node: dict[str, Any], frame: Box) -> None:
         self.add(frame)
         frame.network_spur = self._to_network(frame, (frame.right, frame.bottom - 10))
-        h = 26 if frame.h > 120 else 17
-        first = frame.y + (26 if frame.h > 120 else 20)
-        last = frame.bottom - h - (10 if frame.h > 120 else 4)
+        is_tall = frame.h > 120
+        h = 22 if is_tall else 16
+        first = frame.y + (24 if is_tall else 18)
+        last = frame.bottom - h - (34 if is_tall else 3)
         for role, y in zip(NODE_PARTS, (first, (first + last) / 2, last), strict=True):
             name = f"{role}/{node['name']}"
-            box = self.add(Box(name, frame.x + 8, y, PART_WIDTH, h, (name,), node=frame))
+            box = self.add(Box(name, frame.x + 6, y, PART_WIDTH, h, (name,), node=frame))
             if role != "runtime":
                 box.spur = self._to_bus(frame, (box.x, box.cy))
-        x = frame.x + PART_WIDTH + 20
-        area = Box(f"pods/{node['name']}", x, first, frame.right - 6 - x, last + h - first)
-        area.h -= 16 if frame.h > 120 else 0
-        self.add(area)
-        # The status of a failed node is long, so lines leave below the runtime and not through it.
-        exit_y = (first + 3 * last) / 4 + h / 2 if node["failed"] else None
-        self._place_pods(node["pods"], area, frame, exit_y)
+        x = frame.x + PART_WIDTH + 18
+        area = self.add(
+            Box(f"pods/{node['name']}", x, first, frame.right - 4 - x, last + h - first)
+        )
+        pods = []
+        for pod in node["pods"]:
+            if host := self.boxes.get(pod["hosts"]):
+                # The component already has a box, so its pod is a badge on that box.
+                self.add(Box(f"pod/{pod['name']}", host.x - 8, host.y + 2, 13, 13, (pod["name"],)))
+            else:
+                pods.append(pod)
+        if any(pod["hosts"] and "/" not in pod["hosts"] for pod in node["pods"]):
+            self.add(Box(f"static/{node['name']}", x, first, area.w, MIN_POD + 1))
+            area = replace(area, y=first + MIN_POD + 1, h=area.h - MIN_POD - 1)
+        # Lines leave between the runtime and kube-proxy, so that they cross no text.
+        self._place_pods(pods, area, frame, (first + 3 * last) / 4 + h / 2)
 
-    def _place_pods(
-        self, pods: list[dict[str, Any]], area: Box, frame: Box, exit_y: float | None
-    ) -> None:
-        """List pods with their names if there is room, and otherwise pack them into a grid."""
-        columns, pitch_y = max(int(area.w // 150), 1), 30.0
-        pitch_x = area.w / columns
-        if area.w < 110 or len(pods) > columns * (area.h // pitch_y):
-            pitch_y = 17
-        if len(pods) > columns * (area.h // pitch_y):
-            columns = max(int(area.w // 66), 1)
-            pitch_x = area.w / columns
-        if len(pods) > columns * (area.h // pitch_y):
-            pitch_x = pitch_y = fit_grid(len(pods), area.w - 4, area.h - 4, largest=30)
-            columns = int((area.w - 4) // pitch_x)
-        for at, pod in enumerate(pods):
-            x, y = area.x + 2 + at % columns * pitch_x, area.y + 2 + at // columns * pitch_y
+    def _place_pods(self, pods: list[dict[str, Any]], area: Box, frame: Box, exit_y: float) -> None:
+        for pod, (x, y, w, h) in zip(pods, arrange_pods(pods, area.w - 4, area.h), strict=True):
+            x, y = area.x + 2 + x, area.y + y
             names = tuple(filter(None, (pod["name"], pod["component"])))
-            w = pitch_x - 4 if pitch_x > pitch_y else pitch_x
-            box = self.add(Box(f"pod/{pod['name']}", x, y, w, pitch_y, names, node=frame))
+            box = self.add(Box(f"pod/{pod['name']}", x, y, w, h, names, node=frame))
             beside = (area.x - 6, box.cy)
             box.network_spur = [(x, box.cy), beside, (beside[0], frame.bottom - 4)]
             box.network_spur += self._to_network(frame, (beside[0], frame.bottom - 4))[1:]
             if pod["component"]:
-                box.spur = [(x, box.cy), beside]
-                if exit_y is not None:
-                    turn = (beside[0], exit_y)
-                    box.spur += self._to_bus(frame, turn)
-                elif self.stacked or frame.y > self.top:
-                    box.spur += self._to_bus(frame, (beside[0], frame.y - 4))
-                else:
-                    box.spur.append((beside[0], self.bus))
+                box.spur = [(x, box.cy), beside, *self._to_bus(frame, (beside[0], exit_y))]
 
     def connect_tile(self, box: Box) -> None:
         """Connect a box inside the panel of a large cluster to both networks."""
@@ -256,7 +245,7 @@ class Layout:
         if frame.bottom < self.network - 20:
             return [start, (frame.right + 4, start[1]), (frame.right + 4, self.network)]
         if start[0] == frame.right:
-            start = (frame.x + PART_WIDTH + 14, frame.bottom)
+            start = (frame.x + PART_WIDTH + 12, frame.bottom)
         return [start, (start[0], self.network)]
 
     def find_route(self, source: Box, target: Box) -> list[Point] | None:
@@ -297,7 +286,7 @@ class Layout:
         if not self.stacked and y == self.bus:
             return [*client.spur, (server.cx, y), (server.cx, server.bottom)]
         if is_single:
-            y = server.cy if self.stacked else min(max(y, server.y + 10), server.bottom - 12)
+            y = server.cy if self.stacked else min(max(y, server.y + 10), server.bottom - 10)
             return [*client.spur, (x, y), (server.x, y)]
         y = server.bottom + 12
         return [*client.spur, (x, y), (server.cx, y), (server.cx, server.bottom)]
@@ -316,8 +305,6 @@ class Layout:
         if self.stacked:
             x = client.x + client.w * 0.3
             return [(x, client.bottom), (x, y), *end]
-        if len(self.replicas["apiserver"]) == len(self.replicas["etcd"]) == 1:
-            return [(client.right, 107), (member.x, 107)]
         return [(client.cx, client.y), (client.cx, y), *end]
 
     def find_network_route(self, source: Box, target: Box | None) -> list[Point]:
@@ -328,19 +315,59 @@ class Layout:
 
     def place_label(self, source: Box, target: Box) -> tuple[str, Point, float]:
         """Return the name of the free strip for a message's label, its center and its width."""
-        ends = (source, target)
+        ends, servers = (source, target), self.boxes["group/apiserver"]
         if any(end.key in self.replicas["etcd"] for end in ends):
-            return "store", self.store_label, 190
+            x = max((source.cx + target.cx) / 2, servers.x + 30)
+            return "store", (self.width * 0.72, 434.0) if self.stacked else (x, 11), 190
         frames = [end.node or end for end in ends if (end.node or end).y >= self.top]
+        if not frames and self.stacked:
+            return "client", (self.width / 2, 246.0), self.width
         if not frames:
-            return "client", self.client_label, self.width if self.stacked else 210
+            left = self.boxes["add-ons"].right
+            y = next((end.spur[-1][1] for end in ends if end.spur), servers.cy)
+            return "client", ((left + servers.x) / 2 - 2, y), servers.x - left - 6
         frame = frames[-1]
         if self.stacked:
             y = frame.y if frame.key.startswith("node/") else self.boxes["fleet"].y
             return "node", (self.width / 2, y - 15), self.width - 30
+        if source.node is target.node is frame:
+            is_last_row = frame.bottom >= self.network - 20
+            return "inside", (frame.cx + 40, self.network if is_last_row else self.bus), 300
+        if any(end.key in self.replicas["apiserver"] for end in ends):
+            xs = [end.spur[-1][0] if end.spur else end.cx for end in ends]
+            return "node", (sum(xs) / 2, self.bus), 300
         if any(end.key.startswith(("node/", "tile/", "internet")) for end in ends):
             return "network", (frame.cx, self.network), 340
         return "node", (frame.cx, self.bus), 300
+
+
+def arrange_pods(pods: list[dict[str, Any]], w: float, h: float) -> list[tuple[float, ...]]:
+    """Return each pod's x, y, width and height in an area. Only a wide box shows a name.
+
+    Each pod gets a line if possible. Otherwise, replicas share a line that ends with their name.
+    The last resort is a grid, in which the colors refer to the workloads listed in etcd.
+    """
+    workloads = [(pod["tone"], pod["workload"].rstrip("0123456789")) for pod in pods]
+    alone = [("", pod["name"]) for pod in pods]
+    for keys, narrowest in ((alone, 130), (workloads, 130), (alone, 66), (workloads, 66)):
+        sizes = Counter(keys)
+        columns = ceil(len(sizes) / (h // MIN_POD)) or 1
+        pitch_x, rows = w / columns, ceil(len(sizes) / columns) or 1
+        is_tall = keys is alone and h > 80 and rows * TALL_POD <= h
+        pitch_y = TALL_POD if is_tall else min(h / rows, MAX_POD)
+        step = min((pitch_x - 66) / max(max(sizes.values(), default=1) - 1, 1), MIN_POD)
+        if (columns > 1 and pitch_x < narrowest) or (keys is workloads and step < 7):
+            continue
+        places: list[tuple[float, ...]] = []
+        for at, key in enumerate(keys):
+            column, row = divmod(list(sizes).index(key), rows)
+            earlier = keys[:at].count(key)
+            width = pitch_x - earlier * step if earlier == sizes[key] - 1 else step
+            places.append((column * pitch_x + earlier * step, row * pitch_y, width, pitch_y))
+        return places
+    pitch = fit_grid(len(pods), w, h, largest=MAX_POD)
+    columns = int(w // pitch)
+    return [(at % columns * pitch, at // columns * pitch, pitch, pitch) for at in range(len(pods))]
 
 
 def fit_grid(count: int, w: float, h: float, *, largest: float) -> float:

@@ -9,10 +9,11 @@ from typing import Any
 
 from kubelab.sim.links import get_role
 from kubelab.views.architecture_view.frame import Frame
-from kubelab.views.architecture_view.layout import NODE_PARTS, Box, Layout, fit_grid
+from kubelab.views.architecture_view.layout import NODE_PARTS, TALL_POD, Box, Layout, fit_grid
+from kubelab.views.cluster_view.nodes import list_status_wordings
 from kubelab.views.core import diagram
 from kubelab.views.core.diagram import draw_label, get_deep_shade, get_tint
-from kubelab.views.core.evidence import Fact, compute, constant
+from kubelab.views.core.evidence import Fact, cite_name, compute, constant
 from kubelab.views.core.fonts import (
     clip_end,
     get_workload_name,
@@ -22,21 +23,22 @@ from kubelab.views.core.fonts import (
 )
 from kubelab.views.core.palette import get_actor
 from kubelab.views.core.picture import GROUND, Picture, draw_path, draw_rect, format_number
+from kubelab.views.core.shapes import draw_cross
 from kubelab.views.core.words import get_natural_sort_key, plural
 
 # Beyond this many nodes, a zone is a single piece, so that the page stays small.
 MAX_TILE_PIECES = 120
 MAX_ZONES = 6
 TEMPLATE_HASH = re.compile(r"-[b-df-hj-np-tv-z2-9]{8,10}(?=-\w{5}$)")
-# The color and the style of a pod's heptagon in each state. The default is pending.
+# The color and the style of a pod's heptagon in each state, where "" is its workload's color.
 POD_STYLES = {
-    "ready": ("api", "solid"),
-    "unreported": ("api", "solid"),
-    "unready": ("api", "outline"),
+    "ready": ("", "solid"),
+    "unreported": ("", "solid"),
+    "unready": ("", "outline"),
     "failed": ("alarm", "outline"),
     "stopped": ("muted", "solid"),
     "leaving": ("muted", "dashed"),
-    "unknown": ("muted", "outline"),
+    "unknown": ("", "outline"),
 }
 
 
@@ -72,7 +74,15 @@ def add_component(
     stopped = name in data["stopped"]
     active = is_acting(data, box)
     body = diagram.draw_component(
-        box.w, box.h, title, actor, lines=lines, active=active, stopped=stopped, size=size
+        box.w,
+        box.h,
+        title,
+        actor,
+        lines=lines,
+        active=active,
+        stopped=stopped,
+        size=size,
+        bold=box.node is None,
     )
     state = "stopped" if stopped else state or "running"
     add_box(
@@ -109,38 +119,29 @@ def _draw_node(picture: Picture, layout: Layout, data: Frame, node: Frame) -> No
     body = diagram.draw_panel(
         frame.w, frame.h, tone="alarm" if node["failed"] else "", dashed=node["failed"]
     )
-    ink = get_deep_shade("alarm") if node["failed"] else "muted"
-    # Use the longest form of the status that leaves room for the node's name.
-    statuses = [node["status"], *node["short_statuses"]]
-    room = frame.w - 22 - min(measure_text(name, 11, True), area.w)
-    status = next((one for one in statuses if measure_text(one, 11) <= room), statuses[-1])
-    status_width = measure_text(status, 11)
-    body += draw_label(9, top - 7, status, status_width + 1, size=11, fill=ink)
-    room = min(area.w, frame.w - 22 - status_width)
-    title = shorten_host_name(name, room, 11, True)
-    body += draw_label(frame.w - 8, top - 7, title, room, bold=True, anchor="end")
-    body += draw_rect(x, top, area.w, area.h + 2, radius=6, fill="paper", stroke="rule", width=1)
+    body += draw_rect(x, top, area.w, area.h, radius=5, fill="paper", stroke="rule", width=1)
+    body += _draw_node_status(node, frame.w, frame.h)
     requested, allocatable = node["requested"], node["allocatable"]
-    if frame.bottom - area.bottom > 20:
-        amount = f"{requested['value'] / 1000:g} of {allocatable['value'] / 1000:g} CPU"
-        y, bar = top + area.h + 18, area.w - measure_text(amount, 11) - 8
-        if bar > 12:
-            body += diagram.draw_meter(
-                x, y - 6.5, bar, requested["value"] / (allocatable["value"] or 1)
-            )
-        body += draw_label(x + area.w, y, amount, area.w, size=11, fill="muted", anchor="end")
+    if note := layout.boxes.get(f"static/{name}"):
+        static = [pod for pod in node["pods"] if pod["hosts"] and "/" not in pod["hosts"]]
+        count = compute("count", *(cite_name("Pod", pod["name"]) for pod in static))
+        words = plural(len(static), "static pod")
+        words = _choose_wording((f"↑ {words}, drawn above", f"↑ {words}", words), note.w - 8)
+        text = draw_label(4, 12, words, note.w - 8, size=11, fill="muted")
+        picture.add(note.key, note.x, note.y, text, facts=(count,))
+        picture.shapes["static"] = None
     add_box(
         picture,
         data,
         frame,
         body,
-        shapes="node",
+        shapes="node share tainted" if node["restrictions"] else "node share",
         layer=GROUND,
         kind="Node",
         name=name,
         state=node["status"],
         label=f"node {name}: {node['status']}, {plural(len(node['pods']), 'pod')}",
-        facts=(*node["facts"], requested, allocatable),
+        facts=(*node["facts"], requested, allocatable, *map(constant, node["taints"])),
     )
     for role in NODE_PARTS:
         title = node["runtime"] if role == "runtime" else role
@@ -148,13 +149,74 @@ def _draw_node(picture: Picture, layout: Layout, data: Frame, node: Frame) -> No
             picture, data, layout.boxes[f"{role}/{name}"], title, get_actor(role), size=11
         )
     for pod in node["pods"]:
-        _draw_pod(picture, data, layout.boxes[f"pod/{pod['name']}"], pod, name)
+        if (box := layout.boxes[f"pod/{pod['name']}"]).node:
+            _draw_pod(picture, data, box, pod)
+
+
+def draw_badges(picture: Picture, layout: Layout, data: Frame) -> None:
+    """Draw the pods in which components run, on top of those components."""
+    for node in data["nodes"]:
+        for pod in node["pods"] if node["detailed"] else ():
+            if not (box := layout.boxes[f"pod/{pod['name']}"]).node:
+                _draw_pod(picture, data, box, pod)
+
+
+def _choose_wording(wordings: Sequence[str], room: float) -> str:
+    return next((one for one in wordings if measure_text(one, 11) <= room), "")
+
+
+def _draw_node_status(node: Frame, w: float, h: float) -> str:
+    """Draw a node's name, status, taints and requested resources."""
+    is_tall, has_failed = h > 120, node["failed"]
+    y = 16 if is_tall else 13
+    title = shorten_host_name(node["name"], w - 76, 12, True)
+    x = 15 + measure_text(title, 12, True)
+    body = draw_label(8, y, title, w, bold=True)
+    statuses = [node["status"], *node["short_statuses"]] if has_failed else ["Ready"]
+    status = _choose_wording(statuses, w - x - 6)
+    body += draw_label(x, y, status, w, size=11, fill="deep-alarm" if has_failed else "muted")
+    room = w - x - measure_text(status, 11) - 10
+    if node["restrictions"]:
+        # The status of a failed node fills its header, so its taints replace its resources.
+        if is_tall and has_failed:
+            return body + _draw_restriction(node, w, h - 13, w - 12)
+        body += _draw_restriction(node, w, y, room)
+    if is_tall:
+        cores = f"{node['requested']['value'] / 1000:g} of {node['allocatable']['value'] / 1000:g}"
+        for resource, label, base in (("cpu", f"CPU {cores}", h - 20), ("memory", "Memory", h - 6)):
+            body += draw_label(8, base, label, 94, size=11, fill="muted")
+            body += _draw_shares(node["shares"][resource], 104, base - 8, w - 110, 8)
+    elif not node["restrictions"] and room > 132:
+        for resource, label, left in (("cpu", "CPU", w - 108), ("memory", "Mem", w - 38)):
+            body += draw_label(left - 3, y, label, 40, size=11, fill="muted", anchor="end")
+            body += _draw_shares(node["shares"][resource], left, y - 7, 33, 6)
+    return body
+
+
+def _draw_restriction(node: Frame, w: float, y: float, room: float) -> str:
+    """Name a node's cordon and taints at its right edge, or else mark its corner."""
+    if not (words := _choose_wording(node["restrictions"], room - 10)):
+        return draw_path(f"M{format_number(w)} 0h-9l9 9z", fill="deep-etcd")
+    width = measure_text(words, 11) + 10
+    pill = draw_rect(w - 4 - width, y - 11, width, 14.5, radius=7, fill="etcd")
+    return pill + draw_label(
+        w - 4 - width / 2, y, words, width, size=11, fill="on-etcd", anchor="middle"
+    )
+
+
+def _draw_shares(shares: dict[str, float], x: float, y: float, w: float, h: float) -> str:
+    body, end = draw_rect(x, y, w, h, radius=2, fill="fill"), x + w
+    for tone, share in shares.items():
+        width = min(share * w, end - x)
+        body += draw_rect(x, y, max(width - 0.5, 1), h, radius=1, fill=tone)
+        x += width
+    return body
 
 
 def get_pod_style(pod: Frame) -> tuple[str, str]:
     """Return the color and the style of a pod's heptagon."""
-    tone, style = POD_STYLES.get(pod["state"], ("api", "dashed"))
-    return "dns" if pod["component"] and tone == "api" else tone, style
+    tone, style = POD_STYLES.get(pod["state"], ("", "dashed"))
+    return tone or pod["tone"], style
 
 
 def format_pod_title(name: str, room: float) -> str:
@@ -163,49 +225,54 @@ def format_pod_title(name: str, room: float) -> str:
     return title if measure_text(title, 11, True) <= room else shorten_name(name, room, 11, True)
 
 
-def _name_pod(name: str, room: float) -> str:
-    """Name a pod on its node. If space is short, its workload and its ordinal matter most."""
-    title, workload = format_pod_title(name, room), get_workload_name(name)
-    if title.startswith(workload) and measure_text(title, 11, True) <= room:
-        return title
-    if workload.startswith("kube-") and measure_text(workload, 11, True) > room:
-        workload = workload.removeprefix("kube-")
+def _shorten_workload(workload: str, room: float) -> str:
+    """Fit a workload's name, keeping its start and a StatefulSet pod's ordinal."""
+    if measure_text(workload, 11) <= room:
+        return workload
     stem, _, ordinal = workload.rpartition("-")
     if stem and ordinal.isdecimal() and len(ordinal) < 4:
-        return clip_end(stem, room, 11, True, tail=ordinal)
-    return clip_end(workload, room, 11, True)
+        return clip_end(stem, room, 11, tail=ordinal)
+    return clip_end(workload.removeprefix("kube-"), room, 11)
 
 
-def _draw_pod(picture: Picture, data: Frame, box: Box, pod: Frame, node: str) -> None:
+def _draw_pod_name(pod: Frame, x: float, w: float, h: float) -> str:
+    """Draw the name of a pod's workload and, as far as they fit, its status and its suffix."""
+    room, is_tall = w - x - 2, h >= TALL_POD
+    title, y = _shorten_workload(pod["workload"], room), 13.5 if is_tall else h / 2 + 4
+    bold = is_tall and measure_text(title, 11, True) <= room
+    body = draw_label(x, y, title, room, size=11, bold=bold)
+    statuses = list_status_wordings(pod["status"])
+    ink = "deep-alarm" if pod["state"] in ("failed", "unreported") else "muted"
+    if is_tall:
+        status = _choose_wording(statuses, room) or statuses[-1]
+        body += draw_label(x, 26, status, room, size=11, fill=ink)
+    if is_tall or pod["state"] == "ready":
+        is_generated = get_workload_name(pod["title"]) != pod["title"]
+        statuses, ink = (pod["title"][-5:],) * is_generated, "muted"
+    used = measure_text(title, 11, bold) + 6
+    if note := _choose_wording(statuses, room - used):
+        body += draw_label(x + used, y, note, room, size=11, fill=ink)
+    return body
+
+
+def _draw_pod(picture: Picture, data: Frame, box: Box, pod: Frame) -> None:
     tone, style = get_pod_style(pod)
-    body = ""
+    # The background makes the whole line clickable.
+    body = draw_rect(0, 1, box.w, box.h - 2, fill="paper") if box.w > 50 else ""
     is_lit = is_acting(data, box) or pod["name"] == data["subject"]
-    if is_lit:
-        body = draw_rect(
-            0, 0, box.w, box.h, radius=5, fill=get_tint(tone), stroke=get_deep_shade(tone)
-        )
-    r = 13 if box.h >= 28 else box.h * 0.42
-    body += diagram.draw_heptagon(
-        box.h / 2, box.h / 2 + r * 0.05, "Pod", r=r, tone=tone, style=style
-    )
-    if pod["state"] == "unreported":
-        body += draw_rect(
-            0, 0, box.w, box.h - 1, stroke=get_deep_shade("alarm"), width=1, dash="3 2"
-        )
+    if is_lit or pod["name"] in data["selected_pods"]:
+        edge = get_deep_shade(tone) if is_lit else "ink"
+        body = draw_rect(0, 0.5, box.w, box.h - 1, fill=get_tint(tone), stroke=edge, width=1)
+    elif pod["state"] == "unreported":
+        body = draw_rect(0, 0.5, box.w, box.h - 1, stroke="deep-alarm", width=1, dash="3 2")
         picture.shapes["unreported"] = None
-    room = box.w - box.h - 4
-    if room > 30:
-        # The name of a static pod ends with the name of its node.
-        name = pod["title"].removesuffix(f"-{node}")
-        title = _name_pod(name, room)
-        title = ("coredns" if room > 52 else "dns") if pod["component"] else title
-        body += draw_label(box.h + 2, 12.5, title, room, size=11, bold=True)
-        if box.h >= 28:
-            ink = get_deep_shade("alarm") if tone == "alarm" else "muted"
-            status = pod["status"]
-            if measure_text(status, 11) > room:
-                status = {"ready": "ready", "unreported": "still running"}.get(pod["state"], status)
-            body += draw_label(box.h + 2, 25.5, status, room, size=11, fill=ink)
+    side = min(box.w, box.h, 22 if box.h >= TALL_POD else 14)
+    body += diagram.draw_heptagon(side / 2 + 0.5, box.h / 2, r=side * 0.42, tone=tone, style=style)
+    if pod["state"] == "failed":
+        body += draw_cross(side / 2 + 0.5, box.h / 2, side * 0.16)
+        picture.shapes["pod-failed"] = None
+    if box.w > 50:
+        body += _draw_pod_name(pod, side + 3, box.w, box.h)
     add_box(
         picture,
         data,
@@ -264,7 +331,7 @@ def place_tiles(data: Frame, fleet: Box) -> Iterator[tuple[str, Box, list[tuple[
 def _draw_fleet(picture: Picture, layout: Layout, data: Frame) -> None:
     fleet = layout.boxes["fleet"]
     add_box(picture, data, fleet, "", layer=GROUND)
-    if any(node["taints"] for node in data["nodes"]):
+    if any(node["restrictions"] for node in data["nodes"]):
         picture.shapes["tainted"] = None
     as_pieces = len(data["nodes"]) <= MAX_TILE_PIECES
     for zone, box, tiles in place_tiles(data, fleet):
@@ -319,7 +386,7 @@ def _draw_tiles(tiles: list[tuple[Frame, Box, float, float]], subject: str) -> s
             1.5 if node["detailed"] else 1 if tile.h > 6 else 0.4,
         )
         frames.setdefault(style, []).append(outline)
-        if node["taints"] and not node["failed"]:
+        if node["restrictions"] and not node["failed"]:
             side = format_number(min(tile.h / 2, 9))
             corner = (
                 f"M{format_number(x + tile.w)} {format_number(y + tile.h)}h-{side}l{side} -{side}z"

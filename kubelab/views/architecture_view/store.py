@@ -1,24 +1,39 @@
-"""The objects that the map shows inside etcd: the one that a step is about, and its relatives."""
+"""The objects that the map shows inside etcd: workloads, Services and the subject of a step."""
 
 from __future__ import annotations
 
 import json
+from collections.abc import Iterator
 from typing import TypedDict
 
 from kubelab.api.clusterlike import ClusterLike, SnapshotLike
 from kubelab.api.objects import Obj, get
 from kubelab.sim.kernel import Event
 from kubelab.sim.trace import Trace
+from kubelab.sim.tree import VIEW_CACHE_LIMIT, memoize_by_identity
 from kubelab.views.architecture_view.steps import get_step_messages, is_write, iter_causes
 from kubelab.views.cluster_view.frame import get_pod_state
 from kubelab.views.core.evidence import Fact, cite, cite_object, compute
 from kubelab.views.core.facts import find_object
-from kubelab.views.core.words import plural
+from kubelab.views.core.palette import SYSTEM_TONE
+from kubelab.views.core.words import get_natural_sort_key, plural
+from kubelab.views.core.workload_colors import WorkloadColors
 
-MAX_ROWS = 5
+# An owner lists this many of its objects and counts the rest, so that other owners stay in reach.
+MAX_CHILDREN = 30
+# If the user has no more objects than this, none is folded into its owner.
+MAX_UNFOLDED = 6
 # Pods are listed separately, because the nodes need them too.
 KINDS = ("Deployment", "StatefulSet", "DaemonSet", "CronJob", "Job", "ReplicaSet", "Service")
-KINDS_BY_CONTROLLER = {kind.lower(): kind for kind in KINDS} | {"endpointslice": "Service"}
+KINDS_BY_CONTROLLER = {kind.lower(): kind for kind in KINDS} | {
+    "endpointslice": "Service",
+    "endpoints": "Service",
+    "taint-eviction": "Pod",
+    "node-lifecycle": "Node",
+    "namespace": "Namespace",
+    "horizontalpodautoscaler": "HorizontalPodAutoscaler",
+    "disruption": "PodDisruptionBudget",
+}
 
 # The kind, namespace and name of an object.
 Identity = tuple[str, str, str]
@@ -33,10 +48,13 @@ class Row(TypedDict):
     highlighted: bool
     deleted: bool
     facts: list[Fact]
+    tone: str
+    ready: bool
+    folded: bool
 
 
 class Hidden(TypedDict):
-    """The caption for the objects that do not fit, and their number."""
+    """The caption for the objects that have no row, and their number."""
 
     text: str
     count: Fact
@@ -79,75 +97,99 @@ def _decode_object(value: object) -> Obj | None:
     return Obj(value) if is_named else None
 
 
-def list_rows(
-    snapshot: SnapshotLike, pods: list[Obj], subject: Identity | None, written: Obj | None
-) -> list[Row]:
-    """Choose up to `MAX_ROWS` objects, as a tree of owners.
+class ObjectTree:
+    """The stored objects, arranged by owner. If `written` is no longer stored, it is `deleted`."""
 
-    If `written` is no longer stored, it is listed as deleted.
-    """
-    objects = _collect_objects(snapshot, pods)
-    deleted = None
-    if written is not None and subject is not None and subject not in objects:
-        stored = find_object(snapshot, subject[0], f"{subject[1]}/{subject[2]}")
-        objects[subject], deleted = stored or written, None if stored else subject
+    def __init__(
+        self, snapshot: SnapshotLike, pods: list[Obj], subject: Identity | None, written: Obj | None
+    ) -> None:
+        self.objects = objects = _collect_objects(snapshot, pods)
+        self.subject, self.deleted = subject, None
+        if subject is not None and subject not in objects:
+            stored = find_object(snapshot, subject[0], f"{subject[1]}/{subject[2]}")
+            if (obj := stored or written) and get_identity(obj) == subject:
+                objects[subject], self.deleted = obj, None if stored else subject
+        self.children: dict[Identity | None, list[Identity]] = {}
+        for identity in sorted(objects, key=lambda one: _get_creation_time(objects[one])):
+            owner = _get_owner(objects[identity])
+            self.children.setdefault(owner if owner in objects else None, []).append(identity)
 
-    owners = {identity: _get_owner(obj) for identity, obj in objects.items()}
-    children: dict[Identity | None, list[Identity]] = {}
-    for identity in sorted(objects, key=lambda one: _get_creation_time(objects[one])):
-        owner = owners[identity]
-        children.setdefault(owner if owner in objects else None, []).append(identity)
+    def list_lineage(self, identity: Identity | None) -> list[Identity]:
+        """Return an object and its owners, starting with the topmost one."""
+        lineage: list[Identity] = []
+        while identity in self.objects and identity not in lineage:
+            lineage.insert(0, identity)
+            identity = _get_owner(self.objects[identity])
+        return lineage
 
-    lineage: list[Identity] = []
-    while subject in objects and subject not in lineage:
-        lineage.insert(0, subject)
-        subject = owners[subject]
-    # The subject's family comes first, then the user's newest objects, then the system's.
-    roots = children.get(None, [])[::-1]
-    roots.sort(key=lambda one: (one not in lineage, _is_system_object(one)))
-    tree: list[tuple[Identity, int]] = []
+    def list_pods_of(self, identity: Identity | None) -> list[str]:
+        """Name the pods that a workload owns, or that a Service selects."""
+        if identity not in self.objects or identity[0] == "Pod":
+            return []
+        pods = [one for one in self.objects if one[:2] == ("Pod", identity[1])]
+        if identity[0] == "Service":
+            selector = (get(self.objects[identity], "spec", "selector") or {}).items()
+            labels = {one: get(self.objects[one], "metadata", "labels") or {} for one in pods}
+            pods = [one for one in pods if selector and selector <= labels[one].items()]
+        else:
+            pods = [one for one in pods if identity in self.list_lineage(one)]
+        return [f"{namespace}/{name}" for _, namespace, name in pods]
 
-    def visit(identity: Identity, depth: int) -> None:
-        tree.append((identity, depth))
-        for child in children.get(identity, ()):
-            visit(child, depth + 1)
+    def list_rows(self, selected: Identity | None, colors: WorkloadColors) -> list[Row]:
+        """List every top-level object, and the families of the subject and of the selection."""
+        lineage = self.list_lineage(self.subject)
+        wanted = {*lineage, *self.list_lineage(selected)}
+        roots = sorted(
+            self.children.get(None, ()),
+            key=lambda one: (
+                one not in lineage,
+                _is_system_object(one),
+                one[0] == "Service",
+                get_natural_sort_key(one[2]),
+            ),
+        )
+        is_small = sum(not _is_system_object(one) for one in self.objects) <= MAX_UNFOLDED
+        rows: list[Row] = []
+        for root in roots:
+            if root in wanted or (is_small and not _is_system_object(root)):
+                rows += self._iter_family(root, 0, wanted)
+            else:
+                rows.append({**_get_row(self.objects[root]), "folded": root in self.children})
+        for row in rows:
+            row["tone"] = colors.get_tone(row["kind"], row["name"])
+        return rows
 
-    for root in roots:
-        if len(tree) < MAX_ROWS:
-            visit(root, 0)
-    spare = MAX_ROWS - len(lineage)
-    rows = []
-    for identity, depth in tree:
-        if identity in lineage or spare > 0:
-            spare -= identity not in lineage
-            highlighted = lineage[-1:] == [identity]
-            rows.append(_build_row(objects[identity], depth, highlighted, identity == deleted))
-    return rows[-MAX_ROWS:]
+    def _iter_family(self, identity: Identity, depth: int, wanted: set[Identity]) -> Iterator[Row]:
+        row = _get_row(self.objects[identity]).copy()
+        row["depth"], row["highlighted"] = min(depth, 2), identity == self.subject
+        if identity == self.deleted:
+            row["deleted"], row["status"], row["facts"] = True, "deleted", []
+        yield row
+        children = self.children.get(identity, [])
+        if len(children) > MAX_CHILDREN:
+            children = sorted(
+                children, key=lambda one: (one not in wanted, _get_row(self.objects[one])["ready"])
+            )
+        for child in children[:MAX_CHILDREN]:
+            yield from self._iter_family(child, depth + 1, wanted)
+        if rest := self._count(children[MAX_CHILDREN:]):
+            yield {**_build_text_row(rest["text"], [rest["count"]]), "depth": min(depth + 1, 2)}
 
+    def count_hidden(self, rows: list[Row]) -> Hidden | None:
+        """Count the user's objects that are folded into their owners."""
+        shown = {(row["kind"], *row["name"].rpartition("/")[::2]) for row in rows}
+        return self._count(
+            [one for one in self.objects if one not in shown and not _is_system_object(one)]
+        )
 
-def count_hidden(snapshot: SnapshotLike, pods: list[Obj], rows: list[Row]) -> Hidden | None:
-    """Count the workloads, Services and pods that did not get a row.
-
-    A system object counts only if one of its owners has a row, which would otherwise look complete.
-    """
-    shown = {(row["kind"], *row["name"].rpartition("/")[::2]) for row in rows}
-    objects = _collect_objects(snapshot, pods)
-    owners = shown | {
-        identity
-        for identity, obj in objects.items()
-        if _is_system_object(identity) and _get_owner(obj) in shown
-    }
-    hidden = [
-        obj
-        for identity, obj in objects.items()
-        if identity not in shown and (not _is_system_object(identity) or _get_owner(obj) in owners)
-    ]
-    if not hidden:
-        return None
-    count = compute("count", *(cite_object(obj, "metadata", "name") for obj in hidden))
-    kinds = sorted({obj["kind"] for obj in hidden})
-    noun = kinds.pop() if len(kinds) == 1 else "object"
-    return {"text": f"and {plural(count['value'], f'more {noun}')}", "count": count}
+    def _count(self, hidden: list[Identity]) -> Hidden | None:
+        if not hidden:
+            return None
+        count = compute(
+            "count", *(cite_object(self.objects[one], "metadata", "name") for one in hidden)
+        )
+        noun = hidden[0][0] if all(one[0] == hidden[0][0] for one in hidden) else "object"
+        return {"text": f"and {plural(count['value'], f'more {noun}')}", "count": count}
 
 
 def _collect_objects(snapshot: SnapshotLike, pods: list[Obj]) -> dict[Identity, Obj]:
@@ -166,14 +208,27 @@ def build_plain_key_row(trace: Trace, event: Event) -> Row:
         cause.verb == "expire" for cause in iter_causes(trace, event)
     )
     return {
-        "kind": "",
+        **_build_text_row(str(key["value"]), [key, change]),
         "name": str(key["value"]),
-        "title": str(key["value"]),
         "status": "lease expired" if expired else f"{change['value']}d",
-        "depth": 0,
         "highlighted": True,
         "deleted": change["value"] == "delete",
-        "facts": [key, change],
+    }
+
+
+def _build_text_row(title: str, facts: list[Fact]) -> Row:
+    return {
+        "kind": "",
+        "name": "",
+        "title": title,
+        "status": "",
+        "depth": 0,
+        "highlighted": False,
+        "deleted": False,
+        "facts": facts,
+        "tone": SYSTEM_TONE,
+        "ready": True,
+        "folded": False,
     }
 
 
@@ -187,19 +242,24 @@ def _get_owner(obj: Obj) -> Identity | None:
     return None
 
 
-def _build_row(obj: Obj, depth: int, highlighted: bool, deleted: bool) -> Row:
+def _build_row(obj: Obj) -> Row:
     kind, namespace, name = get_identity(obj)
-    status, facts = ("deleted", []) if deleted else summarize_object(obj)
+    status, facts = summarize_object(obj)
+    if kind == "Pod":
+        is_ready = get_pod_state(obj)[0] in ("ready", "stopped")
+    else:
+        is_ready = len(facts) < 2 or facts[0]["value"] == facts[1]["value"]
+        is_ready = is_ready and not get(obj, "status", "unavailableReplicas")
     return {
+        **_build_text_row(name, facts),
         "kind": kind,
         "name": f"{namespace}/{name}".lstrip("/"),
-        "title": name,
         "status": status,
-        "depth": min(depth, 2),
-        "highlighted": highlighted,
-        "deleted": deleted,
-        "facts": facts,
+        "ready": is_ready,
     }
+
+
+_get_row = memoize_by_identity(_build_row, VIEW_CACHE_LIMIT)
 
 
 def summarize_object(obj: Obj) -> tuple[str, list[Fact]]:

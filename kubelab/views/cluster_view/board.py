@@ -471,7 +471,7 @@ def _draw_card(form: Layout, row: dict[str, Any], w: float, h: float, tone: str)
     pending = row["gone"] or row["leaving"] or dict(row["fields"]).get("node") == "none"
     unready = is_pod and dict(row["fields"]).get("status") != "Running"
     style = "dashed" if pending else "outline" if unready else "solid"
-    body += diagram.draw_heptagon(m + 11, 17, row["kind"], r=13, style=style)
+    body += diagram.draw_heptagon(m + 11, 17, row["kind"], r=13, tone=row["tone"], style=style)
     body += diagram.draw_label(m + 29, 20, row["kind"], w - 2 * m - 27, fill="muted")
     name = shorten_name(row["short"], w - 2 * m, 12, True) if is_pod else row["short"]
     body += diagram.draw_label(m, 43, name, w - 2 * m, bold=True)

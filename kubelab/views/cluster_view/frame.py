@@ -26,6 +26,8 @@ from kubelab.views.core.landing import NODE_GROUPING_WINDOW_NS, are_alike
 from kubelab.views.core.palette import get_actor, get_label
 from kubelab.views.core.stand_ins import get_stand_in_names
 from kubelab.views.core.words import get_natural_sort_key
+from kubelab.views.core.workload_colors import get_workload_colors
+from kubelab.views.outages import Outages, list_faults_until, list_stopped_components  # noqa: F401
 
 # The view never stops at heartbeats, Events or reads.
 NOISE = ("/registry/leases/", "/registry/events/", "compact_rev_key", "/registry/masterleases/")
@@ -119,6 +121,8 @@ def build_frame(cluster: ClusterLike, cursor: Cursor, options: dict[str, Any]) -
         **_read_step(cluster, cursor, moment, before, (now["read_at"], previous["read_at"])),
     }
     _add_unscheduled_pods(moment, data)
+    for record in data["records"]:
+        record["tone"] = get_workload_colors(cluster).get_tone(record["kind"], record["name"])
     # Only the nodes that get a card show numbers, so only those are cited.
     earlier = board.build_frame_before_step(data)
     for target, snapshot, drawn in ((data, moment, data), (previous, before, earlier)):
@@ -132,8 +136,14 @@ def _read_nodes(cluster: ClusterLike, moment: Any, event: int) -> dict[str, Any]
     """Return the nodes, their pods and the stopped components after an event."""
     nodes, pods = moment.list("Node"), moment.list("Pod")
     place = get_node_allocations(nodes, pods)
-    down = list_stopped_components(cluster, event)
+    outages, colors = Outages(cluster, event), get_workload_colors(cluster)
+    down = outages.stopped
     drawn = [build_pod_row(pod) for pod in pods]
+    for row in drawn:
+        row["tone"] = colors.get_tone("Pod", row["name"])
+        row["state"], row["word"] = outages.correct_pod(
+            row["name"], row["node"], row["state"], row["word"]
+        )
     # Find CoreDNS processes that were stopped without the API server knowing yet.
     servers = [
         row
@@ -351,23 +361,6 @@ def _find_similar_decisions(trace: Any, event: Event, until: int) -> list[Event]
     return out
 
 
-def list_stopped_components(cluster: ClusterLike, event: int) -> set[str]:
-    """Return the names of the components that are stopped after an event."""
-    down: set[str] = set()
-    for number in list_faults_until(cluster, event):
-        detail = cluster.trace[number - 1].detail
-        down |= set(detail.get("stopped") or ())
-        down -= set(detail.get("started") or ())
-    return down
-
-
-def list_faults_until(cluster: ClusterLike, event: int) -> list[int]:
-    """Return the IDs of the events that stopped or started a component, oldest first."""
-    # Searching the trace instead would decompress all of it in a large cluster.
-    faults = cluster.world.components.get("faults")
-    return [number for number in getattr(faults, "stops_and_starts", ()) if number <= event]
-
-
 def _list_control_plane(
     cluster: ClusterLike, down: set[str], event: int, stand_ins: dict[str, str]
 ) -> list[dict[str, Any]]:
@@ -462,7 +455,9 @@ def build_node_row(
     node_pods = pods
     if state == "unknown":
         # The kubelet has stopped reporting, so the last known state of these pods may be wrong.
-        node_pods = [{**row, "state": "unknown"} for row in node_pods]
+        node_pods = [
+            row if row["state"] == "unreported" else {**row, "state": "unknown"} for row in pods
+        ]
     return {
         "name": name,
         "state": state,

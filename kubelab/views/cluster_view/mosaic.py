@@ -132,7 +132,7 @@ def _draw_cells(
             f"{format_number(cy)}h{format_number(side)}v{format_number(side)}h{format_number(-side)}Z"
         )
         paths_by_shade[fill] = paths_by_shade.get(fill, "") + box
-        if problem == "cordoned":
+        if problem == "cordoned" or (node["taints"] and not problem):
             crossed += (
                 f"M{format_number(cx)} {format_number(cy + side)}"
                 f"L{format_number(cx + side)} {format_number(cy)}"
@@ -164,8 +164,14 @@ def _draw_cells(
         (node["name"], describe_problem(node)) for node in data["nodes"] if describe_problem(node)
     ]
     if size >= MIN_DOTTED_CELL:
-        dots = "".join(_draw_pod_dots(len(node["pods"]), cx, cy, side) for node, cx, cy in cells)
-        marks += draw_path(dots, fill="api", stroke="paper", width=0.5) if dots else ""
+        dots: dict[str, str] = {}
+        for node, cx, cy in cells:
+            outlines = _draw_pod_dots(len(node["pods"]), cx, cy, side)
+            for pod, outline in zip(node["pods"], outlines, strict=True):
+                tone = "alarm" if pod["state"] == "failed" else pod["tone"]
+                dots[tone] = dots.get(tone, "") + outline
+        for tone, outline in dots.items():
+            marks += draw_path(outline, fill=tone, stroke="paper", width=0.5)
     problem_facts: tuple[Fact, ...] = ()
     if problems:
         listed = 2 if measure_text(_list_problems(problems, 2), 12, True) <= room else 1
@@ -194,15 +200,13 @@ def _draw_cells(
     picture.put("mosaic/marks", x, y, room, top, marks, facts=problem_facts)
 
 
-def _draw_pod_dots(count: int, x: float, y: float, side: float) -> str:
+def _draw_pod_dots(count: int, x: float, y: float, side: float) -> list[str]:
     """Return path data for a dot per pod. The dots shrink until they all fit into the cell."""
     across = max(ceil(sqrt(count)), 3)
     pitch = (side - 2) / across
     dot = format_number(pitch * 0.8)
     corners = ((x + 1.5 + n % across * pitch, y + 1.5 + n // across * pitch) for n in range(count))
-    return "".join(
-        f"M{format_number(a)} {format_number(b)}h{dot}v{dot}h-{dot}Z" for a, b in corners
-    )
+    return [f"M{format_number(a)} {format_number(b)}h{dot}v{dot}h-{dot}Z" for a, b in corners]
 
 
 def _list_problems(rows: list[tuple[str, str]], most: int) -> str:

@@ -169,10 +169,8 @@ def _draw_pods(
         fresh = old is None or any(old[name] != row[name] for name in ("word", "state", "ip"))
         ip = (row["ip"],) if row["ip"] and row["word"] == "ContainerCreating" else ()
         caption = UNREADY if (row["state"], row["word"]) == ("working", "Running") else row["word"]
-        word = choose_text_that_fits(
-            (*ip, caption, *SHORT_STATUSES.get(caption, ())), room, 11, fresh
-        )
-        body = translate_markup(r + 1, pitch / 2, draw_pod(state, r)) + draw_text(
+        word = choose_text_that_fits((*ip, *list_status_wordings(caption)), room, 11, fresh)
+        body = translate_markup(r + 1, pitch / 2, draw_pod(state, r, row["tone"])) + draw_text(
             left, 11, names[row["name"]], size=11, bold=True
         )
         done = _shorten_action(data["doing"].get(row["name"], ""), room)
@@ -245,7 +243,14 @@ SHORT_STATUSES = {
     "CreateContainerError": ("cannot create", "not started"), "SchedulingGated": ("gated",),
     "RunContainerError": ("cannot run", "not started"), "ErrImageNeverPull": ("no image",),
     "ContainerStatusUnknown": ("unknown",), "ContainerCannotRun": ("cannot run", "not started"),
+    "still running": ("still runs", "runs"), "not running": ("down",), "node is off": ("off",),
 }  # fmt: skip
+
+
+def list_status_wordings(status: str) -> tuple[str, ...]:
+    """Return a pod's status and its shorter alternatives, longest first."""
+    reality = status.partition(", API says")[0]
+    return status, reality, *SHORT_STATUSES.get(reality, ())
 
 
 def choose_text_that_fits(words: tuple[str, ...], room: float, size: float, bold: bool) -> str:

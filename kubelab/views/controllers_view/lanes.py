@@ -303,7 +303,7 @@ def _draw_mismatches(picture: Picture, data: dict[str, Any], top: float) -> None
         body, h = diagram.draw_paragraph(
             32, 17, caption, width - 36, max_lines=5 if width < NARROW else 2
         )
-        body += diagram.draw_heptagon(14, 14, row["kind"], r=13, style="outline")
+        body += diagram.draw_heptagon(14, 14, row["kind"], r=13, tone=row["tone"], style="outline")
         h = max(h + 4, 26)
         picture.put(
             f"gap/{row['kind']}/{row['name']}",

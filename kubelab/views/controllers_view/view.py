@@ -14,7 +14,6 @@ from kubelab.api.clusterlike import ClusterLike
 from kubelab.api.objects import get
 from kubelab.controllers.narration import ACTORS, IDLE
 from kubelab.sim.kernel import Event
-from kubelab.views.cluster_view.frame import list_stopped_components
 from kubelab.views.controllers_view import lanes, loops
 from kubelab.views.controllers_view.loops import (
     MANAGER,
@@ -39,6 +38,8 @@ from kubelab.views.core.evidence import (
 from kubelab.views.core.facts import get_replica_failure
 from kubelab.views.core.view import Kind, View
 from kubelab.views.core.words import Table, Words, plural
+from kubelab.views.core.workload_colors import get_workload_tone
+from kubelab.views.outages import list_stopped_components
 
 # The maximum number of controllers in a frame.
 MAX_CONTROLLERS = 9
@@ -166,7 +167,10 @@ def build_frame(cluster: ClusterLike, cursor: Cursor, options: dict[str, Any]) -
         "stopped": stopped,
         "lanes": chosen,
         "idle": len(ACTORS) - sum(row["name"] in ACTORS for row in chosen),
-        "gaps": _find_mismatches(moment),
+        "gaps": [
+            row | {"tone": get_workload_tone(cluster, row["name"])}
+            for row in _find_mismatches(moment)
+        ],
         "queues": {name: list(keys) for name, keys in queues.items()},
         "queue_lengths": {name: count_events(keys.values()) for name, keys in queues.items()},
         "sends": build_messages(trace, focus, cursor.event) if focus is not None else [],

@@ -157,6 +157,7 @@ def draw_component(
     active: bool = False,
     stopped: bool = False,
     size: float = 12,
+    bold: bool = True,
 ) -> str:
     """Draw a component: solid while it acts, pale otherwise, and dashed with a cross if stopped.
 
@@ -176,7 +177,7 @@ def draw_component(
     )
     ink = get_text_color_on(actor) if active else "muted" if stopped else "ink"
     y = min(h / 2 + 4, 17) if lines or h > 40 else h / 2 + 4
-    markup += draw_label(7, y, name, w - 12, size=size, bold=True, fill=ink)
+    markup += draw_label(7, y, name, w - 12, size=size, bold=bold, fill=ink)
     for row, line in enumerate(lines, 1):
         markup += draw_label(7, y + 15 * row, line, w - 12, size=11, fill=ink)
     return markup + (draw_verdict(w - 2, 2, passed=False, r=6) if stopped else "")
@@ -315,6 +316,7 @@ def add_arrow(
     words: str = "",
     at: Point | None = None,
     room: float = 280,
+    above: bool = False,
     facts: Sequence[Fact] = (),
     dashed: bool = False,
     failed: bool = False,
@@ -334,6 +336,7 @@ def add_arrow(
         words: The label, if there is one.
         at: The center of the label. The default is the middle of the longest segment.
         room: The maximum width of the label.
+        above: Whether the label rests on the point `at`. It may then take two lines.
         facts: The facts behind the numbers in the label.
         dashed: Whether the message is a watch event.
         failed: Whether the message is an error or was dropped.
@@ -361,15 +364,25 @@ def add_arrow(
     picture.shapes["watch" if dashed else "send"] = None
     if not words:
         return
-    words = clip_text(words, min(room, picture.width - 2) - 16, 11, True)
-    w = measure_pill(words, bold=True)
+    room = min(room, picture.width - 2)
+    if above and measure_pill(words, bold=True) > room and " " in words:
+        lines = [clip_text(line, room - 10, 11, True) for line in words.rsplit(" ", 1)]
+        w, h = max(measure_text(line, 11, True) for line in lines) + 10, 30
+        body = draw_rect(-w / 2, -h / 2, w, h, radius=7, fill=tone) + "".join(
+            draw_text(0, y, line, size=11, bold=True, fill=get_text_color_on(tone), anchor="middle")
+            for y, line in zip((-3, 10), lines, strict=True)
+        )
+    else:
+        words = clip_text(words, room - 16, 11, True)
+        w, h = measure_pill(words, bold=True), PILL_HEIGHT
+        body = draw_pill(-w / 2, -h / 2, words, tone=tone, solid=True, room=w + 1)
     longest = max(pairwise(points), key=lambda s: hypot(s[1][0] - s[0][0], s[1][1] - s[0][1]))
     x, y = at or _interpolate(*longest, 0.5)
     picture.add(
         f"label/{key}",
         min(max(x, w / 2 + 1), picture.width - w / 2 - 1),
-        y,
-        draw_pill(-w / 2, -PILL_HEIGHT / 2, words, tone=tone, solid=True, room=w + 1),
+        y - (h / 2 + 3) * above,
+        body,
         layer=LABELS,
         kind="message",
         name=f"{source}>{target}",
@@ -377,7 +390,7 @@ def add_arrow(
         actor=tone,
         event=event or receiver.get("event") or sender.get("event"),
         w=w,
-        h=PILL_HEIGHT,
+        h=h,
         facts=(sender, receiver, *facts),
     )
 

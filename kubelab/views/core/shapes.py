@@ -65,6 +65,7 @@ POD_STATES = {
     "failed": ("outline", "pod whose container is failing"),
     "leaving": ("dashed", "terminating pod"),
     "unknown": ("dashed", "last known state of a pod whose node stopped reporting"),
+    "unreported": ("solid", "pod that still runs, although the API says otherwise"),
     "stopped": ("outline", "completed pod"),
 }
 
@@ -84,6 +85,9 @@ def draw_pod(state: str, r: float = 16, tone: str = "api") -> str:
     k = r * 0.375
     if state == "failed":
         return body + draw_cross(0, 0, r * 0.32)
+    if state == "unreported":
+        side = 2 * r + 2
+        return body + draw_rect(-r - 1, -r - 1, side, side, stroke="alarm", width=1, dash="3 2")
     if state == "unknown" and r >= 9:
         return body + draw_text(0, 4, "?", size=12, bold=True, anchor="middle")
     if state == "stopped":
@@ -183,7 +187,7 @@ def _draw_small_pod(state: str) -> str:
 
 # The symbols that a picture can list in `shapes`, each with its width, markup and meaning.
 LEGEND: dict[str, tuple[int, str, str]] = {
-    "object": (22, diagram.draw_heptagon(11, 12, r=9), "an API object"),
+    "object": (22, diagram.draw_heptagon(11, 12, r=9), "an API object, in its workload's color"),
     "object-unready": (22, diagram.draw_heptagon(11, 12, r=9, style="outline"), "not ready"),
     "object-pending": (
         22,
@@ -194,6 +198,12 @@ LEGEND: dict[str, tuple[int, str, str]] = {
         22,
         diagram.draw_heptagon(11, 12, r=9, tone="muted", style="dashed"),
         "terminating",
+    ),
+    "static": (
+        34,
+        translate_markup(6, 6, diagram.draw_component(26, 14, "", "scheduler"))
+        + diagram.draw_heptagon(7, 7, r=6, tone="system"),
+        "a component, and the pod in which it runs",
     ),
     "tainted": (
         26,

@@ -9,6 +9,7 @@ from __future__ import annotations
 
 import re
 import weakref
+from functools import lru_cache
 
 from kubelab.api.clusterlike import ClusterLike
 from kubelab.sim.kernel import Event
@@ -20,10 +21,17 @@ TOP_LEVEL_KEYS = tuple(
     for resource in ("deployments", "statefulsets", "daemonsets", "cronjobs")
 )
 KEYS = (*TOP_LEVEL_KEYS, "/registry/replicasets/", "/registry/jobs/", "/registry/pods/")
+KINDS = ("Pod", "ReplicaSet", "Deployment", "StatefulSet", "DaemonSet", "Job", "CronJob", "Service")
 # What a controller appends to its owner's name: an ordinal, a time, a hash or a random suffix.
 SUFFIX = re.compile(r"-(\d+|[b-df-hj-np-tv-z2-9]{5,10})$")
 
 _COLORS: weakref.WeakKeyDictionary[ClusterLike, WorkloadColors] = weakref.WeakKeyDictionary()
+
+
+@lru_cache(maxsize=16384)
+def _get_owner_name(name: str) -> str:
+    suffix = SUFFIX.search(name)
+    return name[: suffix.start()] if suffix else ""
 
 
 class WorkloadColors:
@@ -36,12 +44,15 @@ class WorkloadColors:
     def find(self, name: str) -> str:
         """Return the color of a workload or of an object that it owns, or an empty string."""
         if name.startswith("kube-system/"):
-            return SYSTEM_TONE
+            return "dns" if name.startswith("kube-system/coredns") else SYSTEM_TONE
         while name not in self.tones:
-            name, count = SUFFIX.subn("", name)
-            if not count:
+            if not (name := _get_owner_name(name)):
                 return ""
         return self.tones[name]
+
+    def get_tone(self, kind: str, name: str) -> str:
+        """Return the color of any object. A Service has that of the workload with its name."""
+        return (self.find(name) if kind in KINDS else "") or SYSTEM_TONE
 
     def get_next(self) -> str:
         return WORKLOAD_TONES[len(self.tones) % len(WORKLOAD_TONES)]
@@ -49,7 +60,7 @@ class WorkloadColors:
     def add(self, key: str) -> None:
         name = key.split("/", 3)[3]
         tone = self.find(name)
-        if not tone or (tone != SYSTEM_TONE and key.startswith(TOP_LEVEL_KEYS)):
+        if not tone or (tone in WORKLOAD_TONES and key.startswith(TOP_LEVEL_KEYS)):
             self.tones.setdefault(name, self.get_next())
 
     def update(self, cluster: ClusterLike) -> None:
@@ -72,11 +83,16 @@ class WorkloadColors:
         self.newest = trace[len(trace) - 1]
 
 
+def get_workload_colors(cluster: ClusterLike) -> WorkloadColors:
+    colors = _COLORS.get(cluster) or _COLORS.setdefault(cluster, WorkloadColors())
+    colors.update(cluster)
+    return colors
+
+
 def get_workload_tone(cluster: ClusterLike, name: str, default: str = "") -> str:
     """Return the color role of a workload, ReplicaSet, Job or pod, given as `namespace/name`.
 
     An unknown name gets `default`, or else the color that it would have if it were created now.
     """
-    colors = _COLORS.get(cluster) or _COLORS.setdefault(cluster, WorkloadColors())
-    colors.update(cluster)
+    colors = get_workload_colors(cluster)
     return colors.find(name if "/" in name else f"default/{name}") or default or colors.get_next()

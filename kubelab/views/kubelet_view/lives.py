@@ -139,8 +139,12 @@ def _draw_row(row: dict[str, Any], width: float) -> str:
     narrow = width < NARROW
     status = "Not ready" if row["word"] == "Running" else row["word"]
     caption = f"{status} for {_format_duration(row['stuck'])}" if row["stuck"] else row["word"]
+    if width < 1000:
+        caption = caption.partition(", API says")[0]
     body = draw_rect(0, 0, width, 46 if narrow else 28, fill="soft", radius=6)
-    body += translate_markup(16, 14, sign(get_pod_symbol(row["state"], row["word"]), 9))
+    body += translate_markup(
+        16, 14, sign(get_pod_symbol(row["state"], row["word"]), 9, row["tone"])
+    )
     third = width - 150 if narrow else width * 0.28
     name = row["name"].removeprefix("default/")
     body += draw_text(32, 19, clip_text(name, third - 36, 13, True), size=13, bold=True)

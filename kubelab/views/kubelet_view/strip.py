@@ -119,14 +119,14 @@ def _draw_stages(picture: Picture, data: dict[str, Any]) -> float:
             label=f"{row['name']}: {row['note'] or row['state']}",
         )
     x = (w + gap) * at + w / 2
-    state = _choose_symbol(data, rows[at]["state"])
+    state = data["real_state"] or _choose_symbol(data, rows[at]["state"])
     picture.put(
         "pod",
         x - 16,
         4,
         32,
         32,
-        translate_markup(16, 16, draw_pod(state, 15)),
+        translate_markup(16, 16, draw_pod(state, 15, data["tone"])),
         f"pod-{state}",
         kind="Pod",
         name=data["pod"],
@@ -137,7 +137,9 @@ def _draw_stages(picture: Picture, data: dict[str, Any]) -> float:
     _draw_pod_summary(picture, data, x)
     top = 38 + h
     caption = ([data["station"]] if narrow else []) + [data["waits"]] * bool(data["waits"])
-    if is_restored(data) and not data["waits"]:
+    if data["outage"]:
+        caption = [data["outage"]]
+    elif is_restored(data) and not data["waits"]:
         caption.append(RESTORED)
     lines = wrap_text(": ".join(caption), width - 24, 12, True)
     limit = 8 if narrow else 2
@@ -179,7 +181,7 @@ def _choose_symbol(data: dict[str, Any], station: str) -> str:
     if data["station"] == "gone":
         return "stopped"
     if data["station"] == "stopping":
-        return "leaving"
+        return {"Failed": "failed", "Succeeded": "stopped"}.get(data["phase"], "leaving")
     sign = "ready" if data["station"] == "ready" else POD_SYMBOLS.get(station, "working")
     running = any(row["state"] == "ready" for row in data["containers"])
     return "made" if sign in ("working", "waiting") and not running else sign
@@ -188,7 +190,8 @@ def _choose_symbol(data: dict[str, Any], station: str) -> str:
 def _draw_pod_summary(picture: Picture, data: dict[str, Any], x: float) -> None:
     """Draw the pod's name, phase and IP address on the side of its symbol that has more room."""
     name = data["pod"].rpartition("/")[2]
-    facts = " · ".join(word for word in (data["phase"], data["address"]) if word)
+    phase = data["phase"] if data["real_state"] in ("", "unreported") else "not running"
+    facts = " · ".join(word for word in (phase, data["address"]) if word)
     right = x < picture.width / 2
     room = (picture.width - x if right else x) - 24
     short = shorten_name(name, room, 14, True)
@@ -205,11 +208,12 @@ def _draw_components(picture: Picture, data: dict[str, Any], top: float) -> floa
     size = 12.0
     runtime = data["flavour"] or "runtime"
     for key, name, actor, part, component in (
-        ("api", "API server", "api", 0.25, "apiserver-1"),
+        ("api", "API server", "api", 0.25, data["server"]),
         ("runtime", runtime, "kubelet", 0.75, f"runtime/{data['node']}"),
     ):
         w = measure_chip(name, size)
-        body = draw_chip(name, actor, acts=key in acts, h=24, size=size)
+        stopped = component in data["stopped"]
+        body = draw_chip(name, actor, acts=key in acts, stopped=stopped, h=24, size=size)
         picture.put(
             key,
             width * part - w / 2,
@@ -221,12 +225,16 @@ def _draw_components(picture: Picture, data: dict[str, Any], top: float) -> floa
             stands_for=("apiserver-*" if key == "api" else component,),
             kind="component",
             name=component,
+            state="stopped" if stopped else "",
             label=name,
         )
     y = top + 24 + GAP
     lit = "kubelet" in acts
     name = f"{data.get('stand_in', 'kubelet')} on {data['node']}"
-    body = diagram.draw_component(width, 24, name, "kubelet", active=lit)
+    stopped = f"kubelet/{data['node']}" in data["stopped"]
+    body = diagram.draw_component(
+        width - 4 * stopped, 24, name, "kubelet", active=lit, stopped=stopped
+    )
     picture.put(
         "kubelet",
         0,
@@ -237,6 +245,7 @@ def _draw_components(picture: Picture, data: dict[str, Any], top: float) -> floa
         stands_for=(f"kubelet/{data['node']}",),
         kind="component",
         name=f"kubelet/{data['node']}",
+        state="stopped" if stopped else "",
         label=name,
     )
     return y + 24

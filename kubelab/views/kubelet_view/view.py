@@ -10,10 +10,11 @@ from collections.abc import Callable, Iterable
 from typing import Any
 
 from kubelab.api.clusterlike import ClusterLike
-from kubelab.api.objects import get
+from kubelab.api.objects import Obj, get
 from kubelab.sim.kernel import Event
+from kubelab.views.cluster_view.frame import get_pod_state
 from kubelab.views.core.arguments import find_similar_pods, parse_pod_name
-from kubelab.views.core.cursor import Cursor
+from kubelab.views.core.cursor import STATE, Cursor
 from kubelab.views.core.decisions import is_decision
 from kubelab.views.core.desk import index_of
 from kubelab.views.core.evidence import cite, cite_fields
@@ -23,8 +24,10 @@ from kubelab.views.core.picture import Picture
 from kubelab.views.core.stand_ins import get_stand_in_name
 from kubelab.views.core.view import Kind, View
 from kubelab.views.core.words import Table, Words, plural
+from kubelab.views.core.workload_colors import get_workload_colors
 from kubelab.views.kubelet_view import lives, station, strip
 from kubelab.views.kubelet_view.life import CALLS, STAGES, PodLifecycle, to_cri_name
+from kubelab.views.outages import Outages
 
 # CRI calls that only query state.
 QUERY_CALLS = ("pod_sandbox_status", "image_status")
@@ -133,14 +136,22 @@ def build_frame(cluster: ClusterLike, cursor: Cursor, options: dict[str, Any]) -
     """
     pod = options["pod"]
     moment = cluster.at(event=cursor.event)
+    outages, colors = Outages(cluster, cursor.event), get_workload_colors(cluster)
     if pod is None:
         now = cluster.trace[cursor.event - 1].ns if cursor.event else 0
+        rows = lives.read_progress(moment, now, cursor.event)
+        for row in rows:
+            row["tone"] = colors.get_tone("Pod", row["name"])
+            state, word = outages.correct_pod(row["name"], row["node"], row["state"], row["word"])
+            if word != row["word"]:
+                row |= {"state": state, "word": word, "stuck": 0, "done": False}
+        rows.sort(key=lambda row: row["done"])
         return {
             "revision": moment.revision,
             "pod": "",
             "node": "",
             "focus": cursor.focus,
-            "pods": lives.read_progress(moment, now, cursor.event),
+            "pods": rows,
         }
     numbers = index_of(cluster, "pods", get_pod).list_until(pod, cursor.event)
     life = _replay_lifecycle(cluster, pod, numbers, cursor.event)
@@ -154,6 +165,8 @@ def build_frame(cluster: ClusterLike, cursor: Cursor, options: dict[str, Any]) -
         **life,
         "sends": [],
         "was": None,
+        "tone": colors.get_tone("Pod", pod),
+        **_describe_outage(outages, pod, obj, life),
     }
     if not life["node"]:
         data["bound"] = get(obj, "spec", "nodeName", default="")
@@ -162,11 +175,39 @@ def build_frame(cluster: ClusterLike, cursor: Cursor, options: dict[str, Any]) -
         data["stand_in"] = name
     data["flavour"] = getattr(runtime, "flavour", "")
     data["chain"] = list(getattr(runtime, "chain", ()))
-    if cursor.focus and get_pod(cluster.trace[cursor.focus - 1]) == pod:
+    if cursor.focus and cursor.shows != STATE and get_pod(cluster.trace[cursor.focus - 1]) == pod:
         data["sends"] = build_messages(cluster.trace[cursor.focus - 1])
         earlier = [number for number in numbers if number < cursor.focus]
         data["was"] = _replay_lifecycle(cluster, pod, earlier, cursor.focus - 1)
     return data
+
+
+def _describe_outage(
+    outages: Outages, pod: str, obj: Obj | None, life: dict[str, Any]
+) -> dict[str, Any]:
+    """Say what has become of a pod whose kubelet is stopped or cannot report."""
+    node = life["node"]
+    reachable = outages.list_reachable(f"kubelet/{node}", outages.servers)
+    server = next(iter(reachable), "apiserver-1")
+    stopped = sorted(outages.stopped & {server, f"kubelet/{node}", f"runtime/{node}"})
+    data = {"server": server, "stopped": stopped, "outage": "", "real_state": ""}
+    stored = get_pod_state(obj) if obj else ("leaving", "that it is deleted")
+    state, word = outages.correct_pod(pod, node, *stored)
+    if life["station"] == "gone" or stored[0] == "stopped":
+        return data
+    if f"kernel/{node}" in outages.stopped:
+        state, note = (
+            "unknown",
+            f"{node} is off, so the pod is not running. The API says {stored[1]}.",
+        )
+    elif word != stored[1]:
+        note = f"The kubelet cannot report. The pod is {word.replace(', API', ', but the API')}."
+    else:
+        return data
+    if state != "unreported":
+        ended = {"state": "stopped", "word": "not running"}
+        data["containers"] = [row | ended for row in life["containers"]]
+    return data | {"outage": note, "real_state": state}
 
 
 def _changes_pod(event: Event) -> bool:
@@ -324,6 +365,8 @@ def describe_frame(data: dict[str, Any]) -> Words:
         f"{data['phase'] or 'No phase'}, IP address {data['address'] or 'none'}, "
         f"{plural(len(data['containers']), 'container')}, {plural(restarts, 'restart')}."
     )
+    if data["outage"]:
+        alt += f" {data['outage']}"
     if strip.is_restored(data):
         alt += f" {strip.RESTORED}"
     stations = tuple(

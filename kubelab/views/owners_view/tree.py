@@ -373,9 +373,9 @@ def _draw_card(
     symbol, left = get_pod_symbol(state, row["word"]), LEFT
     style = {"ready": "solid", "leaving": "dashed"}.get(state, "outline")
     icon = (
-        draw_pod(symbol, 13)
+        draw_pod(symbol, 13, row["tone"])
         if is_pod
-        else diagram.draw_heptagon(0, 0, row["kind"], r=13, style=style)
+        else diagram.draw_heptagon(0, 0, row["kind"], r=13, tone=row["tone"], style=style)
     )
     body += translate_markup(18, CARD_HEIGHT / 2, icon)
     room = w - left - 8
@@ -515,7 +515,7 @@ def _draw_service(
     ends = f"{svc['ready']} of {svc['endpoints']} endpoints ready"
     body, room = "", w - 24
     body += diagram.draw_heptagon(
-        18, 21, "Service", r=13, style="solid" if svc["ready"] else "outline"
+        18, 21, "Service", r=13, tone=svc["tone"], style="solid" if svc["ready"] else "outline"
     )
     body += diagram.draw_label(LEFT, 18, svc["short"], w - LEFT - 6, bold=True)
     short = ends if measure_text(ends, 11) <= w - LEFT - 6 else ends.replace(" endpoints", "")

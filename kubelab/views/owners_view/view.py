@@ -28,6 +28,7 @@ from kubelab.views.core.facts import find_object, split_name
 from kubelab.views.core.stand_ins import get_stand_in_names
 from kubelab.views.core.view import Kind, View
 from kubelab.views.core.words import Table, Words, get_natural_sort_key, plural
+from kubelab.views.core.workload_colors import WorkloadColors, get_workload_colors
 from kubelab.views.owners_view import tree, trial
 
 OWNER_KINDS = (
@@ -137,6 +138,8 @@ def build_frame(cluster: ClusterLike, cursor: Cursor, options: dict[str, Any]) -
     previous = None
     if step is not None and who is not None and cursor.event == cursor.focus:
         previous = _read_objects(step.before, options, selected, None, step.write.event - 1)
+    for objects in filter(None, (seen, previous)):
+        _add_tones([*objects["trees"], *objects["services"]], get_workload_colors(cluster))
     return {
         "revision": moment.revision,
         "focus": cursor.focus,
@@ -147,6 +150,12 @@ def build_frame(cluster: ClusterLike, cursor: Cursor, options: dict[str, Any]) -
         "who": who,
         "was": previous,
     }
+
+
+def _add_tones(rows: list[dict[str, Any]], colors: WorkloadColors) -> None:
+    for row in rows:
+        row["tone"] = colors.get_tone(row.get("kind", "Service"), row["name"])
+        _add_tones(row.get("children", []), colors)
 
 
 class Step(NamedTuple):

@@ -1,9 +1,11 @@
-"""RS256 keys for signing and verifying service account tokens.
+"""RSA keys for service account tokens and certificates.
 
 Keys are derived from a seed so that identical runs produce identical tokens. They protect only a
-simulation and offer no real security. The modulus has the 2,048 bits that clients require, but it
-is the product of 32 primes instead of two, which RFC 8017 allows. This lets pure Python generate a
-key and sign a token in milliseconds, and clients cannot tell the difference.
+simulation and offer no real security. Every modulus has the 2,048 bits that clients require.
+
+The key that signs tokens is the product of 32 primes, which RFC 8017 allows. This lets pure Python
+sign a token for every pod quickly, and clients cannot tell the difference. However, OpenSSL cannot
+sign with such a key, so the keys that are files on a node have two primes (see `primes.py`).
 
 Upstream: jwt.go and openidmetadata.go in pkg/serviceaccount. See also RFCs 7515, 7517 and 8017.
 """
@@ -26,6 +28,14 @@ WITNESSES = (2, 325, 9375, 28178, 450775, 9780504, 1795265022)
 # The DER DigestInfo prefix for a SHA-256 hash.
 SHA256_PREFIX = bytes.fromhex("3031300d060960864801650304020105000420")
 RSA_ENCRYPTION = bytes.fromhex("300d06092a864886f70d0101010500")
+# The keys that sign other credentials. No other key of the same cluster equals one of them.
+SIGNING_KEYS = ("ca", "front-proxy-ca", "etcd/ca", "sa")
+
+
+class LegacySeed(str):
+    """The seed of a saved cluster whose certificates were made with keys of 32 primes."""
+
+    __slots__ = ()
 
 
 class RSAKey(NamedTuple):
@@ -65,9 +75,27 @@ def build_key(primes: list[int]) -> RSAKey:
     return RSAKey(modulus, tuple(parts), name)
 
 
+@lru_cache(maxsize=256, typed=True)
 def derive_pki_key(name: str, seed: object) -> RSAKey:
     """Derive the key for one of a cluster's CA or component certificates."""
-    return derive_key(f"{seed}/pki/{name}")
+    label = f"{seed}/pki/{name}"
+    if isinstance(seed, LegacySeed):
+        return derive_key(label)
+    from kubelab.api.primes import OFFSETS, get_prime
+
+    # Two pairs differ if their primes are different distances apart in the table.
+    count, reserved = len(OFFSETS), len(SIGNING_KEYS)
+    distances = count // 2 - 1
+    rest, first = divmod(_hash_text(label), count)
+    slot = reserved + rest % (distances - reserved)
+    if name in SIGNING_KEYS:
+        slot = SIGNING_KEYS.index(name)
+    distance = 1 + (_hash_text(str(seed)) + slot) % distances
+    return build_key([get_prime(first), get_prime((first + distance) % count)])
+
+
+def _hash_text(text: str) -> int:
+    return int.from_bytes(hashlib.sha256(text.encode()).digest(), "big")
 
 
 def encode_public_key(key: RSAKey) -> bytes:
@@ -120,6 +148,7 @@ def encode_base64url(data: bytes) -> str:
     return base64.urlsafe_b64encode(data).decode().rstrip("=")
 
 
+@lru_cache(maxsize=256)
 def sign_bytes(key: RSAKey, message: bytes) -> bytes:
     """Sign a message and return the raw signature."""
     padded = _pad_digest(message)

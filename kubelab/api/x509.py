@@ -10,6 +10,7 @@ import base64
 import hashlib
 import hmac
 import ipaddress
+import math
 import re
 from datetime import datetime
 from typing import NamedTuple
@@ -303,6 +304,11 @@ def encode_pem(what: str, data: bytes) -> str:
 def encode_private_key(key: signing.RSAKey) -> str:
     """Encode a private key in PEM."""
     first, second, *others = key.parts
+    if not others:
+        (p, dp, _), (q, dq, _) = first, second
+        private = pow(signing.EXPONENT, -1, math.lcm(p - 1, q - 1))
+        fields = (0, key.modulus, signing.EXPONENT, private, p, q, dp, dq, pow(q, -1, p))
+        return encode_pem("RSA PRIVATE KEY", _encode_sequence(*map(signing.encode_integer, fields)))
     rest = signing.encode_der(
         0x30,
         b"".join(
@@ -329,10 +335,10 @@ def read_private_key(text: str) -> signing.RSAKey:
     try:
         start = text.index("-----BEGIN RSA PRIVATE KEY-----")
         fields = _split_der(_split_der(_decode_pem(text[start:], "RSA PRIVATE KEY"))[0][1])
-        others = [_split_der(part)[0] for _, part in _split_der(fields[9][1])]
+        others = [_split_der(part)[0] for _, part in _split_der(fields[9][1])] if fields[9:] else []
         primes = [int.from_bytes(value, "big") for _, value in (fields[4], fields[5], *others)]
         sizes = [prime.bit_length() for prime in primes]
-        if sizes != [signing.PRIME_BITS] * signing.PRIME_COUNT:
+        if sizes not in ([1024, 1024], [signing.PRIME_BITS] * signing.PRIME_COUNT):
             raise ValueError("unexpected primes")
         return signing.build_key(primes)
     except (IndexError, ValueError) as error:

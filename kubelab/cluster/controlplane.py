@@ -78,7 +78,7 @@ def _add_host(
     nodes.add_node(world, freeze(node), offset, servers, runtime, proxy_in_pod=True)
     disk = cast(Runtime, world.components[f"runtime/{host.name}"]).disk
     for path, text in certificates.create_pki_files(
-        host, to_datetime(world.now), world.seed
+        host, to_datetime(world.now), world.pki_seed
     ).items():
         disk.write(path, text)
         if path.endswith("/admin.conf"):
@@ -93,7 +93,7 @@ def build_kubeadm_objects(
 ) -> list[Obj]:
     """Return the API objects that kubeadm creates in a new cluster."""
     known = get_control_plane_hosts(count, given)
-    authority = certificates.create_ca("ca", to_datetime(world.now), world.seed)
+    authority = certificates.create_ca("ca", to_datetime(world.now), world.pki_seed)
     (proxy,) = defaults.build_kube_proxy_objects(cidrs)
     return [
         *map(objects.mark_control_plane, known),

@@ -218,7 +218,9 @@ class FaultInjector(LinkFaultInjector):
 
         self.note(node=node, certificate=certificate)
         address = cast("Kernel", self.world.components[f"kernel/{node}"]).node_ip
-        expired = create_expired(certificate, node, address, to_datetime(self.now), self.world.seed)
+        expired = create_expired(
+            certificate, node, address, to_datetime(self.now), self.world.pki_seed
+        )
         self.send(f"runtime/{node}", "write_file", expired.path, expired.text)
         if expired.program:
             pod = f"{expired.program}-{node}"

@@ -250,7 +250,7 @@ def _install_kubeadm(world: World, machine: Runtime, joined: bool) -> None:
     if joined:
         server = f"https://{CONTROL_PLANE}:{apiserver_endpoint.PORT}"
         files |= packages.build_joined_node_files(
-            machine.node, server, to_datetime(world.now), world.seed
+            machine.node, server, to_datetime(world.now), world.pki_seed
         )
     for path, text in files.items():
         machine.disk.write(path, text)

@@ -89,7 +89,7 @@ class ApiServerEndpoint(Component):
         )
         if payload.certificate and "Authorization" not in request.headers:
             try:
-                key = signing.derive_pki_key("ca", self.world.seed)
+                key = signing.derive_pki_key("ca", self.world.pki_seed)
                 user, groups = x509.authenticate_client(
                     payload.certificate, to_datetime(self.now), key=key
                 )

@@ -15,7 +15,6 @@ import ipaddress
 import secrets
 import ssl
 import tempfile
-from functools import cache
 from pathlib import Path
 from typing import Any, NamedTuple
 
@@ -190,7 +189,6 @@ def _to_pem(certificate: Any) -> bytes:
     return pem
 
 
-@cache
 def build_cluster_ca(seed: int | str) -> str:
     """Return the certificate of the CA that signs a cluster's CertificateSigningRequests."""
     key, name = signing.derive_pki_key("ca", seed), "kubernetes"

@@ -133,7 +133,7 @@ class Server:
     def _trust_cluster_ca(self) -> None:
         """Let the certificates that the cluster's signer issues through the TLS handshake."""
         if self.trust is not None:
-            authority = credentials.build_cluster_ca(self.cluster.world.seed)
+            authority = credentials.build_cluster_ca(self.cluster.world.pki_seed)
             self.trust.load_verify_locations(cadata=authority)
 
     def is_trusted(self, certificate: bytes) -> bool:

@@ -6,6 +6,7 @@ from ipaddress import ip_address
 
 from kubelab.addons.metrics.adapter import PrometheusAdapter
 from kubelab.api.objects import Obj, name_of, with_
+from kubelab.api.signing import LegacySeed
 from kubelab.cluster import builder, nodes
 from kubelab.cluster.cloud_provider import SimulatedCloudAutoscaler
 from kubelab.cluster.options import ClusterOptions
@@ -38,6 +39,8 @@ def assemble_world(saved: SavedWorld) -> World:
     world = World(saved.seed, saved.epoch_ns)
     # Without this, the cluster would generate the names and UIDs that it has used already.
     world.rng_seed = f"{saved.seed}/{saved.now_ns}/{saved.etcd.revision}"
+    if not saved.has_two_prime_keys:
+        world.pki_seed = LegacySeed(saved.seed)
     if saved.imported:
         _add_imported_control_plane(world, saved, saved.imported)
     else:

@@ -10,6 +10,7 @@ from kubelab.addons.defaults import AddonInstaller
 from kubelab.addons.metrics import adapter
 from kubelab.api import kinds
 from kubelab.api.objects import Obj, merge_fields, name_of, namespace_of
+from kubelab.api.signing import LegacySeed
 from kubelab.apiserver.server import APIServer
 from kubelab.apiserver.storage import etcd_keys
 from kubelab.apiserver.storage.snapshot import Moment
@@ -71,6 +72,10 @@ class WorldReader:
     def _list(self, kind: type[C]) -> list[C]:
         return [part for part in self.parts.values() if isinstance(part, kind)]
 
+    def _list_standalone_schedulers(self) -> list[Scheduler]:
+        """Return the schedulers other than those that an ordinary pod creates when it starts."""
+        return [part for part in self._list(Scheduler) if not part.name.startswith("scheduler/")]
+
     def capture(self, summary: ImportSummary | None = None) -> schema.SavedWorld:
         """Return the world's state. An imported cluster must pass its `summary`."""
         world, fabric = self.world, self._get(Fabric, FABRIC)
@@ -97,7 +102,7 @@ class WorldReader:
             stale_caches=self._capture_caches(),
             extra_schedulers={
                 part.name: part.configuration
-                for part in self._list(Scheduler)
+                for part in self._list_standalone_schedulers()
                 if not (
                     part.elects or part.name == "scheduler" or isinstance(part, ClusterAutoscaler)
                 )
@@ -107,6 +112,7 @@ class WorldReader:
             loads=tuple(load for part in self._list(LoadGenerator) for load in _iter_loads(part)),
             hollow_nodes=next(map(_capture_hollow_nodes, self._list(HollowNodes)), None),
             imported=self._capture_import(summary) if summary else None,
+            has_two_prime_keys=not isinstance(world.pki_seed, LegacySeed),
         )
 
     def _capture_options(self) -> schema.SavedOptions:
@@ -129,7 +135,7 @@ class WorldReader:
         return options._replace(
             apiservers=len(servers),
             controller_managers=len(self._list(ControllerManager)),
-            schedulers=sum(part.elects for part in self._list(Scheduler)) or 1,
+            schedulers=sum(part.elects for part in self._list_standalone_schedulers()) or 1,
         )
 
     def _capture_etcd(self) -> schema.SavedEtcd:

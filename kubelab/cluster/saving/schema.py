@@ -145,6 +145,7 @@ class SavedWorld(NamedTuple):
         identities: The name under which each component takes part in its leader election.
         stale_caches: The informer caches that differ from etcd, by component (see `caches.py`).
         hollow_nodes: The nodes without components of their own, or None in a small cluster.
+        has_two_prime_keys: False for a cluster that was first saved in format 1.
     """
 
     seed: int | str
@@ -167,6 +168,7 @@ class SavedWorld(NamedTuple):
     loads: tuple[SavedLoad, ...] = ()
     hollow_nodes: tuple[SavedHollowNode, ...] | None = None
     imported: SavedImport | None = None
+    has_two_prime_keys: bool = False
 
 
 class SavedDockerContainer(NamedTuple):

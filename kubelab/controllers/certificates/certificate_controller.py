@@ -107,7 +107,7 @@ class CertificateSigner(Controller):
             return
         self.note(desired="a certificate", current="", act="sign")
         try:
-            now, seed = self.process.now, self.process.world.seed
+            now, seed = self.process.now, self.process.world.pki_seed
             signer.validate_request(spec["signerName"], usages, _decode_request(request))
             pem = signer.sign_request(
                 _decode_request(request),

@@ -42,7 +42,7 @@ class TlsBootstrap(Client):
     @property
     def key(self) -> signing.RSAKey:
         """The kubelet's private key."""
-        return signing.derive_pki_key(f"kubelet/{self.node}", self.world.seed)
+        return signing.derive_pki_key(f"kubelet/{self.node}", self.world.pki_seed)
 
     def _send_request(self, method: str, path: str, body: Any, reply: str) -> None:
         """Send a request with the bootstrap token, or with the previous certificate if there is

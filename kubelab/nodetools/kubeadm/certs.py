@@ -173,7 +173,7 @@ def _renew_certificates(run: ProgramRun, machine: ControlPlaneNode, wanted: str)
 
 def renew_certificate(script: Any, machine: ControlPlaneNode, name: str) -> None:
     """Renew a single certificate."""
-    now, seed = to_datetime(script.process.now), script.process.runtime.world.seed
+    now, seed = to_datetime(script.process.now), script.process.runtime.world.pki_seed
     if name in CONFIGS:
         text = certificates.create_kubeconfig(CONFIGS[name], machine, now, seed)
     else:

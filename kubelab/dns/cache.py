@@ -1,4 +1,4 @@
-"""CoreDNS's cache plugin, which stores responses from upstream servers.
+"""CoreDNS's cache plugin, which sits in front of the kubernetes, hosts and forward plugins.
 
 A response is cached for the lowest TTL among its records, but for at least 5 seconds and no longer
 than the Corefile allows. A negative response uses the TTL of the accompanying SOA record, or 5
@@ -12,13 +12,12 @@ from __future__ import annotations
 
 from typing import NamedTuple
 
-from kubelab.dns.corefile import ServerBlock
+from kubelab.dns.corefile import MIN_TTL_SECONDS, ServerBlock
 from kubelab.dns.names import to_fqdn
 from kubelab.network.payloads import ResourceRecord
 from kubelab.sim.kernel import SECOND
 
 MAX_ENTRIES = 9984
-MIN_TTL_SECONDS = 5
 
 
 class CachedResponse(NamedTuple):
@@ -31,6 +30,9 @@ class CachedResponse(NamedTuple):
     authority: tuple[ResourceRecord, ...] = ()
     recursive: bool = True
     authoritative: bool = False
+    additional: tuple[ResourceRecord, ...] = ()
+    # The source of the records, such as `service default/web`.
+    origin: str = "upstream"
 
     def get_seconds_left(self, now_ns: int) -> int:
         return self.seconds - (now_ns - self.since_ns) // SECOND
@@ -44,6 +46,7 @@ class CachedResponse(NamedTuple):
         return self._replace(
             answers=tuple(record._replace(ttl=seconds) for record in self.answers),
             authority=tuple(record._replace(ttl=seconds) for record in self.authority),
+            additional=tuple(record._replace(ttl=seconds) for record in self.additional),
         )
 
 
@@ -67,14 +70,19 @@ class ResponseCache:
             return answer
         disabled_zones = block.uncached if is_positive else block.undenied
         lowered = to_fqdn(name.lower())
-        if any(lowered == zone or lowered.endswith("." + zone) for zone in disabled_zones):
+        if _is_in_zones(lowered, disabled_zones) or not _is_in_zones(lowered, block.cache_zones):
             return answer
         records = answer.answers if is_positive else (*answer.answers, *answer.authority)
         shortest = min((record.ttl for record in records), default=MIN_TTL_SECONDS)
-        seconds = min(max(shortest, MIN_TTL_SECONDS), block.cache_seconds)
+        longest, minimum = block.success_ttls if is_positive else block.denial_ttls
+        seconds = min(max(shortest, minimum), longest)
         entry = answer._replace(seconds=seconds).with_ttl(seconds)
         self.entries.pop((lowered, type_), None)
         if len(self.entries) >= MAX_ENTRIES:
             del self.entries[next(iter(self.entries))]
         self.entries[name.lower(), type_] = entry
         return entry
+
+
+def _is_in_zones(name: str, zones: tuple[str, ...]) -> bool:
+    return any(zone in (".", name) or name.endswith(f".{zone}") for zone in zones)

@@ -22,7 +22,7 @@ from kubelab.network.addresses import is_address
 
 PATH = "/etc/coredns/Corefile"
 HOSTS_TTL = 3600
-CACHE_SECONDS = 3600
+CACHE_SECONDS, MIN_TTL_SECONDS = 3600, 5
 
 DEFAULT_COREFILE = """.:53 {
     errors
@@ -87,7 +87,7 @@ IGNORED_PLUGINS = (
 SIMULATED_SETTINGS = {
     "kubernetes": "pods ttl fallthrough endpoint_pod_names namespaces ignore noendpoints",
     "forward": "max_concurrent",
-    "cache": "disable",
+    "cache": "disable success denial",
     "health": "lameduck",
     "hosts": "fallthrough ttl",
     "rewrite": "name answer",
@@ -149,6 +149,10 @@ class ServerBlock(NamedTuple):
     # Zones for which positive and negative responses, respectively, are not cached.
     uncached: tuple[str, ...] = ()
     undenied: tuple[str, ...] = ()
+    cache_zones: tuple[str, ...] = (".",)
+    # The longest and the shortest time for which positive and negative responses are cached.
+    success_ttls: tuple[int, int] = (CACHE_SECONDS, MIN_TTL_SECONDS)
+    denial_ttls: tuple[int, int] = (CACHE_SECONDS, MIN_TTL_SECONDS)
     hosts: tuple[tuple[str, str], ...] = ()
     hosts_used: bool = False
     hosts_fallthrough: bool = False
@@ -289,6 +293,9 @@ def _build_block(zones: tuple[str, ...], lines: list[Directive]) -> ServerBlock:
             seconds = int(words[0]) if words and words[0].isdigit() else CACHE_SECONDS
             block = block._replace(
                 cache_seconds=seconds,
+                cache_zones=tuple(to_fqdn(w.lower()) for w in words if not w.isdigit()) or (".",),
+                success_ttls=_parse_cache_ttls(line, "success", seconds),
+                denial_ttls=_parse_cache_ttls(line, "denial", seconds),
                 uncached=_parse_disabled_zones(line, "success", zones),
                 undenied=_parse_disabled_zones(line, "denial", zones),
             )
@@ -325,7 +332,6 @@ def _find_ignored(line: Directive) -> Iterator[str]:
         yield f"`{' '.join(line.words)}`"
         return
     unused = {
-        "cache": words[1:],
         "hosts": words,
         "log": words,
         "reload": words,
@@ -344,6 +350,18 @@ def _parse_duration(text: str) -> float:
     matched = re.fullmatch(r"(\d+(?:\.\d+)?)(ms|s|m|h)", text)
     factors = {"ms": 0.001, "s": 1.0, "m": 60.0, "h": 3600.0}
     return float(matched[1]) * factors[matched[2]] if matched else 0.0
+
+
+def _parse_cache_ttls(line: Directive, what: str, seconds: int) -> tuple[int, int]:
+    """Return the two times in `success|denial CAPACITY [TTL] [MINTTL]`."""
+    ttls = [seconds, MIN_TTL_SECONDS]
+    for name, *args in line.inner:
+        if name == what:
+            if not re.fullmatch(r"[0-9]{1,9}( [1-9][0-9]{0,8}( [0-9]{1,9})?)?", " ".join(args)):
+                usage = "a capacity, and optionally a positive TTL and a minimum TTL"
+                raise _make_parse_error(line, f"plugin/cache: {what} takes {usage}")
+            ttls[: len(args) - 1] = map(int, args[1:])
+    return ttls[0], ttls[1]
 
 
 def _parse_disabled_zones(line: Directive, what: str, zones: tuple[str, ...]) -> tuple[str, ...]:

@@ -18,6 +18,7 @@ REPLIES: Outcomes = {
         "{who} forwards the query for {forwarded} to {upstream} because it cannot answer the "
         "query itself."
     ),
+    "repeated": "{who} repeats its cached response for {name}, which expires in {seconds_left} s.",
     "missing": "{who} returns NXDOMAIN because {name} does not exist.",
     "failed": "{who} returns {rcode} for the {type} query for {name}.",
     "found": "{who} answers the query for {name} with the {record}{more}.",
@@ -93,6 +94,8 @@ def tell(event: Event) -> str:
     detail = event.detail
     answers, rcode = detail.get("answers") or (), detail.get("rcode")
     values: dict[str, Any] = {
+        "repeated": detail.get("cached") == str(detail.get("name")).lower()
+        and detail.get("origin") != "upstream",
         "missing": rcode == "NXDOMAIN",
         "failed": rcode not in (None, "NOERROR"),
         "found": bool(answers),

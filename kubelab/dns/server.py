@@ -5,8 +5,8 @@ contacting the API server. Names outside the cluster's zones are forwarded to an
 cached. CoreDNS listens only on its pod's IP address, so DNS stops working when its pods are gone,
 even if the API server is healthy.
 
-Invariants: until its caches have synced, CoreDNS is not ready and responds with SERVFAIL. Responses
-for the cluster's own zone are never cached.
+Invariants: until its caches have synced, CoreDNS is not ready and responds with SERVFAIL. The
+default Corefile turns off the response cache for the cluster's own zone.
 
 Upstream: CoreDNS with the plugins in kubeadm's Corefile (errors, health, ready, kubernetes,
 prometheus, forward, cache, loop, reload, loadbalance), plus log, any, rewrite, autopath, template,
@@ -20,7 +20,7 @@ from typing import Any
 
 from kubelab.api.objects import Obj
 from kubelab.dns import logs, names, narration, records, templates, transfer, wire
-from kubelab.dns.cache import ResponseCache
+from kubelab.dns.cache import CachedResponse, ResponseCache
 from kubelab.dns.corefile import DEFAULT_COREFILE, PATH, CorefileError, find_block
 from kubelab.dns.corefile import parse as read_corefile
 from kubelab.dns.forwarding import DNS_PORT, ForwardingMixin, PendingQuery
@@ -259,12 +259,7 @@ class CoreDNS(ForwardingMixin):
             reply = self._resolve_cluster_name(block.kubernetes, name, query.type, query_upstream)
         if reply is None:
             return PluginReply("", passed_on=True)
-        if name != query.name:
-            renamed = (
-                record._replace(name=query.name) if record.name == name else record
-                for record in reply.answers
-            )
-            reply = reply._replace(answers=tuple(renamed))
+        reply = reply._replace(answers=_rename_owner(reply.answers, name, query.name))
         return reply if reply.passed_on else reply._replace(plugin=plugin)
 
     def _resolve_cluster_name(
@@ -312,6 +307,8 @@ class CoreDNS(ForwardingMixin):
         if zone_transfer is not None:
             self._send_response(job, zone_transfer)
             return
+        if self._respond_from_cache(job):
+            return
         try:
             reply = self.answer(job.query, dict(job.known))
         except UpstreamLookupRequired as unknown:
@@ -326,7 +323,41 @@ class CoreDNS(ForwardingMixin):
                 self.note(unused_plugins=[name for name, value in settings.items() if not value])
             self._forward(job, name, job.query.type)
         else:
-            self._send_response(job, reply)
+            self._send_response(job, self._cache_reply(job.query, reply))
+
+    def _respond_from_cache(self, job: PendingQuery) -> bool:
+        """Repeat an earlier reply of this server's own plugins, if the cache has one."""
+        query, block = job.query, find_block(self.blocks, job.query.name.lower())
+        name = block.rewrite_name(query.name).lower() if block else ""
+        entry = self.cache.get(name, query.type, self.now)
+        if entry is None or entry.origin == "upstream":
+            return False
+        self.note(cached=name, seconds_left=entry.get_seconds_left(self.now))
+        entry = entry.with_remaining_ttl(self.now)
+        answers = _rename_owner(entry.answers, name, query.name)
+        reply = PluginReply(entry.rcode, answers, entry.authority, entry.additional)
+        self._send_response(job, reply._replace(origin=entry.origin))
+        return True
+
+    def _cache_reply(self, query: wire.Query, reply: PluginReply) -> PluginReply:
+        """Store a plugin's reply, and return it with the TTLs that the cache allows."""
+        block = find_block(self.blocks, query.name.lower())
+        is_cacheable = reply.plugin != "any" and (reply.answers or reply.authority)
+        if block is None or not block.cache_seconds or not is_cacheable:
+            return reply
+        name = block.rewrite_name(query.name).lower()
+        answers = _rename_owner(reply.answers, query.name, name)
+        entry = CachedResponse(self.now, 0, reply.rcode, answers, reply.authority)
+        entry = entry._replace(additional=reply.additional, origin=reply.origin)
+        entry = self.cache.put(name, query.type, entry, block)
+        if not entry.seconds:
+            return reply
+        self.note(cached_seconds=entry.seconds)
+        return reply._replace(
+            answers=_rename_owner(entry.answers, name, query.name),
+            authority=entry.authority,
+            additional=entry.additional,
+        )
 
     def _note_source(self, job: PendingQuery, reply: PluginReply) -> None:
         """Record the plugin that handled a query, and the objects that it consulted."""
@@ -401,6 +432,14 @@ class CoreDNS(ForwardingMixin):
     @staticmethod
     def tell(event: Event) -> str:
         return narration.tell(event)
+
+
+def _rename_owner(
+    rows: tuple[ResourceRecord, ...], old: str, new: str
+) -> tuple[ResourceRecord, ...]:
+    if old == new:
+        return rows
+    return tuple(row._replace(name=new) if row.name == old else row for row in rows)
 
 
 def index_by_pod_address(pod: Obj) -> str:

@@ -8,7 +8,7 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING, NamedTuple
 
-from kubelab.api.objects import Obj
+from kubelab.api.objects import EMPTY, Obj
 from kubelab.kubelet.static_pod_defaults import is_static
 
 if TYPE_CHECKING:
@@ -27,6 +27,9 @@ class KubeletCheckpoint(NamedTuple):
     static_pod_statuses: dict[str, Obj]
     # When the status of the node was last reported, or 0 if it has not registered.
     reported_ns: int
+    # The configuration that is in effect, and the flags that went into it.
+    config: Obj = EMPTY
+    flags: Obj = EMPTY
 
 
 def capture_checkpoint(kubelet: Kubelet) -> KubeletCheckpoint:
@@ -40,6 +43,8 @@ def capture_checkpoint(kubelet: Kubelet) -> KubeletCheckpoint:
         {uid: dict(worker.waiting) for uid, worker in workers if worker.waiting},
         {uid: worker.writer.status for uid, worker in workers if is_static(worker.pod)},
         kubelet.node.reported_ns if kubelet.node.registered else kubelet.node.saved_report_ns,
+        kubelet.config,
+        kubelet.flags,
     )
 
 

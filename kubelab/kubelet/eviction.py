@@ -127,6 +127,7 @@ class EvictionManager:
             used = sum(
                 sum(self.get_memory_usage(worker).values()) for worker in kubelet.workers.values()
             )
+            used += int(config.get_reserved(kubelet.config, resource))
             return total, max(0, total - used)
         return total, 0 if kubelet.runtime.disk.full else total
 

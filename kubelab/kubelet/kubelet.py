@@ -18,7 +18,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import Any, NamedTuple
 
-from kubelab.api.objects import Obj, get, key_of, merge_fields, name_of, uid_of
+from kubelab.api.objects import EMPTY, Obj, freeze, get, key_of, merge_fields, name_of, uid_of
 from kubelab.api.rest import Response
 from kubelab.client import sharedinformers
 from kubelab.client.events import EventRecorder
@@ -68,6 +68,8 @@ class Kubelet(PortForwarder):
 
     # The kubelet's version and the path of its configuration file.
     version, config_file = node_status.VERSION, config.PATH
+    # The flags with which systemd last started it.
+    flags: Obj = EMPTY
     worker_class: type[PodWorker] = PodWorker
     prober_class: type[Prober] = Prober
 
@@ -105,7 +107,7 @@ class Kubelet(PortForwarder):
         self.taken_over = taken_over
         # For a former hollow node, the state of its kubelet when it was instantiated.
         self.since = since
-        # The cluster DNS addresses that pods are configured with.
+        # The cluster DNS addresses that pods get unless the configuration file names others.
         self.cluster_dns = cluster_dns
         # Driver registrations are files on the node's disk, so they survive a kubelet restart.
         self.drivers = DriverRegistry(self)
@@ -115,8 +117,15 @@ class Kubelet(PortForwarder):
     def start(self) -> None:
         super().start()
         if self.config_file == config.PATH:
-            config.write_initial_file(self.runtime.disk)
-        self.config, problem = config.load_config(self.runtime.disk, self.config_file)
+            config.write_initial_file(self.runtime.disk, self.cluster_dns)
+        defaults = Obj({**config.DEFAULTS, "clusterDNS": freeze(list(self.cluster_dns))})
+        self.config, problem = config.load_config(
+            self.runtime.disk, self.config_file, self.flags, defaults
+        )
+        if self.checkpoint is not None and self.checkpoint.config:
+            # The file may have been edited since the saved kubelet read it.
+            self.config = config.build_config(self.checkpoint.config)
+            self.flags = self.checkpoint.flags
         if problem:
             self.note(error=problem)
         self.workers: dict[str, PodWorker] = {}

@@ -1,8 +1,9 @@
 """Static pods, which the kubelet runs directly from manifests on the node's disk.
 
-The kubelet scans `/etc/kubernetes/manifests` at startup, when a file is written, and on every node
+The kubelet scans its `staticPodPath` at startup, when a file is written, and on every node
 status check. A new file starts a pod, a changed file replaces its pod, and a removed file stops it.
-The pod's UID is a hash of the manifest, and its name ends with the node's name.
+The pod's UID is a hash of the manifest, and its name ends with the node's name. Every file
+whose name does not start with a dot counts, so a backup beside a manifest can mask an edit.
 
 To make a static pod visible, the kubelet maintains a mirror pod in the API server. The mirror has
 no effect on the pod, and it is recreated if it is deleted.
@@ -21,18 +22,18 @@ from typing import TYPE_CHECKING, Any
 from kubelab.api import manifests
 from kubelab.api.objects import EMPTY, Obj, freeze, get, key_of, merge_fields, name_of, namespace_of
 from kubelab.api.rest import Response
-from kubelab.kubelet import static_pod_defaults
+from kubelab.kubelet import config, static_pod_defaults
 from kubelab.kubelet.pod.pod_worker import PodWorker
 from kubelab.kubelet.static_pod_defaults import SOURCE, is_static
+from kubelab.runtime.filesystem.disk import normalize_path
 
 if TYPE_CHECKING:
     from kubelab.kubelet.kubelet import Kubelet
 
-DIRECTORY = "/etc/kubernetes/manifests"
+DIRECTORY = config.STATIC_POD_PATH
 HASH = "kubernetes.io/config.hash"
 MIRROR = "kubernetes.io/config.mirror"
 SEEN = "kubernetes.io/config.seen"
-SUFFIXES = (".yaml", ".yml", ".json")
 RETRY_SECONDS = 10.0
 
 
@@ -84,6 +85,11 @@ class StaticPods:
 
     def __init__(self, kubelet: Kubelet) -> None:
         self.kubelet = kubelet
+        # A relative path starts at the directory of the configuration file.
+        path = kubelet.config["staticPodPath"]
+        self.path: str = path and normalize_path(path, kubelet.config_file.rpartition("/")[0])
+        kubelet.runtime.disk.ensure_volume(DIRECTORY)
+        kubelet.runtime.watched_path = self.path or DIRECTORY
         # The contents of each file at the last scan, and the pod that it defines.
         self.files: dict[str, str] = {}
         self.pods: dict[str, Obj] = {}
@@ -100,27 +106,26 @@ class StaticPods:
         return None
 
     def get_desired_pod(self, key: str) -> Obj | None:
-        """Return the pod that the manifests define for a key. If several do, the first wins."""
-        return next((pod for pod in self.pods.values() if key_of(pod) == key), None)
+        """Return the pod that the manifests define for a key. If several do, the last wins."""
+        paths = [path for path, pod in self.pods.items() if key_of(pod) == key]
+        return self.pods[max(paths)] if paths else None
 
     # Manifest files.
 
     def scan(self) -> None:
         """Scan the manifest directory, and start or stop pods to match it."""
         kubelet = self.kubelet
-        directory = kubelet.runtime.disk.ensure_volume(DIRECTORY)
-        files = {name: directory[name] for name in sorted(directory) if name.endswith(SUFFIXES)}
+        listed = kubelet.runtime.disk.read_files(self.path) if self.path else {}
+        files = {path: listed[path] for path in sorted(listed) if path.rpartition("/")[2][0] != "."}
         if files == self.files:
             return
         keys = {key_of(pod): None for pod in self.pods.values()}
         for name, text in files.items():
             if text == self.files.get(name):
                 continue
-            pod = parse_static_pod(
-                text, f"{DIRECTORY}/{name}", kubelet.node_name, kubelet.timestamp
-            )
+            pod = parse_static_pod(text, name, kubelet.node_name, kubelet.timestamp)
             if pod is None:
-                kubelet.note(unreadable=f"{DIRECTORY}/{name}")
+                kubelet.note(unreadable=name)
                 self.pods.pop(name, None)
             else:
                 self.pods[name] = pod

@@ -33,6 +33,7 @@ class PodDnsConfig(NamedTuple):
 
     conf: Obj
     warnings: tuple[str, ...] = ()
+    lacks_cluster_dns: bool = False
 
 
 def get_pod_dns(
@@ -46,13 +47,21 @@ def get_pod_dns(
     policy = get(spec, "dnsPolicy", default="ClusterFirst")
     if policy == "ClusterFirst" and get(spec, "hostNetwork", default=False):
         policy = "Default"
+    lacks_cluster_dns = policy.startswith("ClusterFirst") and not cluster_dns
+    if lacks_cluster_dns:
+        policy = "Default"
     nameservers: list[str] = []
     searches: list[str] = []
     options: list[str] = []
     if policy in ("ClusterFirst", "ClusterFirstWithHostNet"):
         namespace = namespace_of(pod) or "default"
         nameservers = list(cluster_dns)
-        searches = [f"{namespace}.svc.{cluster_domain}", f"svc.{cluster_domain}", cluster_domain]
+        if cluster_domain:
+            searches = [
+                f"{namespace}.svc.{cluster_domain}",
+                f"svc.{cluster_domain}",
+                cluster_domain,
+            ]
         searches += get(node_conf, "searches", default=())
         options = ["ndots:5"]
     elif policy == "Default":
@@ -77,7 +86,7 @@ def get_pod_dns(
             f"the applied search line is: {' '.join(searches)}"
         )
     conf = freeze({"nameservers": nameservers, "searches": searches, "options": options})
-    return PodDnsConfig(conf, tuple(warnings))
+    return PodDnsConfig(conf, tuple(warnings), lacks_cluster_dns)
 
 
 def _omit_duplicates(items: list[str]) -> list[str]:

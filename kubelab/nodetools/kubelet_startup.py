@@ -18,7 +18,7 @@ from urllib.parse import urlsplit
 
 from kubelab.api import manifests, x509
 from kubelab.api.ignored_settings import describe_ignored_setting, find_ignored_settings
-from kubelab.api.objects import get
+from kubelab.api.objects import EMPTY, Obj, get
 from kubelab.kubeadm import certificates, flags, objects
 from kubelab.kubelet import config as kubelet_config
 from kubelab.runtime.filesystem.disk import Disk
@@ -33,6 +33,8 @@ FIELD_TYPES = {
     "staticPodPath": "string",
     "maxPods": "int32",
     "evictionHard": "map[string]string",
+    "kubeReserved": "map[string]string",
+    "systemReserved": "map[string]string",
     "cgroupDriver": "string",
     "containerRuntimeEndpoint": "string",
     "healthzPort": "int32",
@@ -81,6 +83,7 @@ class KubeletSettings(NamedTuple):
     login: str = ""
     # The journal's lines about flags and fields that have no effect.
     notices: tuple[str, ...] = ()
+    flags: Obj = EMPTY
 
 
 def get_unit_files(disk: Disk, unit: str) -> list[str]:
@@ -110,7 +113,9 @@ def get_command_line(disk: Disk, text: str) -> list[str]:
             values.update(_parse_assignments(value))
         elif name == "EnvironmentFile":
             for inner in (disk.text(value.lstrip("-")) or "").splitlines():
-                values.update(_parse_assignments(inner) if not inner.startswith("#") else {})
+                # Unlike in a shell, the value is the rest of the line even without quotes.
+                variable, _, rest = inner.strip().partition("=")
+                values[variable] = " ".join(_split_words(rest))
     words: list[str] = []
     for word in _split_words(line):
         if re.fullmatch(r"\$\w+", word):
@@ -160,14 +165,24 @@ def load_settings(disk: Disk, text: str, now: datetime) -> KubeletSettings:
     path = options.get("config", "")
     if path:
         _check_config(disk, path)
+    try:
+        document = manifests.load_configuration(disk.text(path) or "") if path else {}
+        kubelet_config.build_config(document, options)
+    except ValueError as error:
+        why = str(error).replace('"', '\\"')
+        raise StartupError(f"failed to validate kubelet configuration, error: {why}") from None
     notices = [
         describe_ignored_setting(f"--{name}", "the kubelet's command line")
         for name in options
-        if name not in ("config", "kubeconfig", "bootstrap-kubeconfig")
+        if name not in ("config", "kubeconfig", "bootstrap-kubeconfig", *kubelet_config.FLAG_FIELDS)
     ]
     notices += list_config_notices(disk, path)
     return KubeletSettings(
-        path, *_load_credentials(disk, options, now), options.get("kubeconfig", ""), tuple(notices)
+        path,
+        *_load_credentials(disk, options, now),
+        options.get("kubeconfig", ""),
+        tuple(notices),
+        Obj(options),
     )
 
 
@@ -175,7 +190,8 @@ def list_config_notices(disk: Disk, path: str = kubelet_config.PATH) -> list[str
     """Describe the fields of the configuration file that were changed but have no effect."""
     try:
         given = manifests.load_configuration(disk.text(path) or "")
-    except manifests.ManifestError as error:
+        kubelet_config.build_config(given)
+    except ValueError as error:
         return [f"kubelab: the kubelet uses its defaults, because {path} is invalid: {error}"]
     defaults = objects.build_kubelet_configuration(objects.RUNTIME)
     names = find_ignored_settings(given, defaults, kubelet_config.DEFAULTS)

@@ -131,6 +131,7 @@ class Systemd(Component):
             self.write(notice, f"kubelet[{self.process}]")
         version = packages.get_installed_version(self.disk.text(packages.DPKG))
         component.set_up(settings.config, self._resolve_servers(settings.server), version)
+        component.flags = settings.flags
         self.login_file = settings.login
         if settings.first:
             self._start_tls_bootstrap(settings.first, component.servers)

@@ -3,8 +3,8 @@
 The configuration selects the proxy mode. An unknown mode or invalid YAML is an error that would
 prevent kube-proxy from starting.
 
-Upstream: KubeProxyConfiguration and its validation in pkg/proxy/apis/config. Fields that do not
-affect the simulated rules are reported if they are changed.
+Upstream: KubeProxyConfiguration and its validation in pkg/proxy/apis/config. Fields that are not
+simulated are reported if they are changed.
 """
 
 from __future__ import annotations
@@ -15,21 +15,32 @@ from typing import NamedTuple
 from kubelab.api import manifests
 from kubelab.api.ignored_settings import find_ignored_settings
 from kubelab.api.objects import Obj, get
+from kubelab.network.addresses import is_address
 
 NAMESPACE, NAME, FILE = "kube-system", "kube-proxy", "config.conf"
 MODES = ("iptables", "ipvs", "nftables")
 SCHEDULERS = ("rr", "wrr", "lc", "wlc", "lblc", "lblcr", "sh", "dh", "sed", "nq", "mh")
 KIND = {"apiVersion": "kubeproxy.config.k8s.io/v1alpha1", "kind": "KubeProxyConfiguration"}
-SIMULATED = ("mode", "clusterCIDR", "ipvs.scheduler", *(f"{mode}.masqueradeAll" for mode in MODES))
+HEALTHZ_ADDRESS, METRICS_ADDRESS = ("0.0.0.0", 10256), ("127.0.0.1", 10249)
+SIMULATED = (
+    "mode",
+    "healthzBindAddress",
+    "metricsBindAddress",
+    "clusterCIDR",
+    "ipvs.scheduler",
+    *(f"{mode}.masqueradeAll" for mode in MODES),
+)
 
 
 class Config(NamedTuple):
-    """The configuration fields that affect the rules."""
+    """The configuration fields that take effect."""
 
     mode: str = "iptables"
     scheduler: str = "rr"
     masquerade_all: bool = False
     cluster_cidrs: tuple[str, ...] = ()
+    healthz_address: tuple[str, int] = HEALTHZ_ADDRESS
+    metrics_address: tuple[str, int] = METRICS_ADDRESS
 
 
 def read(config_map: Obj | None) -> Config:
@@ -51,6 +62,9 @@ def parse(text: str) -> Config:
             f"{','.join(MODES)} or blank (blank means the best-available proxy [currently "
             "iptables])"
         )
+    for name in MODES:
+        if not isinstance(fields.get(name) or {}, dict):
+            raise ValueError(f"failed to decode: KubeProxyConfiguration.{name} must be an object")
     section = fields.get(mode) or {}
     scheduler = (fields.get("ipvs") or {}).get("scheduler") or "rr"
     if scheduler not in SCHEDULERS:
@@ -60,7 +74,26 @@ def parse(text: str) -> Config:
             "algorithm method (currently rr)"
         )
     cidrs = tuple(part for part in str(fields.get("clusterCIDR") or "").split(",") if part)
-    return Config(mode, scheduler, bool(section.get("masqueradeAll")), cidrs)
+    return Config(
+        mode,
+        scheduler,
+        bool(section.get("masqueradeAll")),
+        cidrs,
+        _parse_bind_address(fields.get("healthzBindAddress"), "Healthz", HEALTHZ_ADDRESS),
+        _parse_bind_address(fields.get("metricsBindAddress"), "Metrics", METRICS_ADDRESS),
+    )
+
+
+def _parse_bind_address(value: object, name: str, default: tuple[str, int]) -> tuple[str, int]:
+    text = str(value or default[0])
+    if is_address(text):
+        return text, default[1]
+    host, _, port = text.rpartition(":")
+    if not (is_address(host.strip("[]")) and port.isdecimal() and 0 < int(port) < 65536):
+        raise ValueError(
+            f'KubeProxyConfiguration.{name}BindAddress: Invalid value: "{text}": must be IP:port'
+        )
+    return host.strip("[]"), int(port)
 
 
 @lru_cache(maxsize=8)

@@ -78,12 +78,27 @@ class KubeProxy(OnDemand):
         self.inform("v1/ConfigMap", namespace="kube-system", selector=selector).add_event_handler(
             "on_config"
         )
+        self._open_own_ports()
+
+    def _open_own_ports(self) -> None:
+        """Serve health and metrics at the configured addresses. A token names the default port."""
         kernel = self._get_kernel()
-        if kernel is not None:
-            for port in (health.HEALTHZ_PORT, health.METRICS_PORT):
-                address = kernel.node_ip if port == health.HEALTHZ_PORT else "127.0.0.1"
-                kernel.close(address, "TCP", port)
-                kernel.listen(address, "TCP", port, self.name, ("own", port))
+        if kernel is None:
+            return
+        for key, listener in list(kernel.listeners.items()):
+            if listener.owner == self.name and listener.token[0] == "own":
+                kernel.close(*key)
+        for default, (host, port) in (
+            (health.HEALTHZ_PORT, self.config.healthz_address),
+            (health.METRICS_PORT, self.config.metrics_address),
+        ):
+            address = kernel.node_ip if host in ("0.0.0.0", "::") else host
+            try:
+                if address != kernel.node_ip and not kernel.is_own(address):
+                    raise OSError(f"listen tcp {host}:{port}: cannot assign requested address")
+                kernel.listen(address, "TCP", port, self.name, ("own", default))
+            except OSError as error:
+                self.note(mistake=str(error))
 
     def run_startup_work(self) -> None:
         if self.timer is not None:
@@ -154,6 +169,7 @@ class KubeProxy(OnDemand):
         if new_config != self.config:
             self.note(mode=new_config.mode, before=self.config.mode)
             self.config = new_config
+            self._open_own_ports()
             self.everything = True
             self._schedule_sync()
 

@@ -35,7 +35,6 @@ if TYPE_CHECKING:
 
 # The ID of the temporary container that represents the machine.
 HOST = "host"
-# The static pod directory. The kubelet is notified immediately when it changes.
 MANIFESTS = "/etc/kubernetes/manifests"
 IMAGE = "kubelab.dev/kubelab/machine"
 Command = Callable[[Any, list[str]], Any]
@@ -55,6 +54,8 @@ class HostShellMixin(Component):
     node: str
     disk: Disk
     containers: dict[str, Container]
+    # The static pod path and its files. The kubelet is notified immediately when they change.
+    watched_path = MANIFESTS
     manifests: dict[str, str]
     machine_commands: Callable[[], Mapping[str, Command]]
 
@@ -94,7 +95,7 @@ class HostShellMixin(Component):
         if "log" in command:
             self.disk.volumes |= pod_logs.build_log_volumes(self.containers.values())
         if HOST not in self.containers:
-            self.manifests = dict(self.disk.volumes.get(MANIFESTS, {}))
+            self.manifests = self.disk.read_files(self.watched_path)
             self.containers[HOST] = self._create_host_container()
         return self.containers[HOST]
 
@@ -178,9 +179,9 @@ class HostShellMixin(Component):
         """
         if HOST in self.containers and not self.containers[HOST].sessions:
             del self.containers[HOST]
-        if self.manifests != self.disk.volumes.get(MANIFESTS, {}):
-            self.manifests = dict(self.disk.volumes.get(MANIFESTS, {}))
-            self.send(f"kubelet/{self.node}", "file_changed", MANIFESTS)
+        if self.manifests != (files := self.disk.read_files(self.watched_path)):
+            self.manifests = files
+            self.send(f"kubelet/{self.node}", "file_changed", self.watched_path)
         self.reload_certificates()
 
     def reload_certificates(self) -> None:

@@ -91,7 +91,7 @@ class NodeReporter:
             self.kubelet.shutdown.begun,
             self.kubelet.addresses,
             self.kubelet.kernel.booted_ns,
-            int(self.kubelet.config["maxPods"] or 0),
+            self.kubelet.config,
             self.kubelet.version,
         )
 

@@ -14,6 +14,7 @@ from collections.abc import Iterable
 from typing import Any, NamedTuple
 
 from kubelab.api.objects import EMPTY, NOTHING, Obj, freeze, get, merge_fields, name_of
+from kubelab.kubelet.config import DEFAULTS, compute_allocatable
 from kubelab.runtime.cri.api import ImageStatus
 from kubelab.runtime.filesystem.disk import OS_IMAGE
 
@@ -63,8 +64,8 @@ class ObservedState(NamedTuple):
     addresses: tuple[str, ...] = ()
     # The boot time, from which the boot ID is derived.
     booted_ns: int = 0
-    # The configured maximum number of pods, or 0 if it is not set.
-    max_pods: int = 0
+    # The kubelet's configuration, which can reduce the node's resources.
+    config: Obj = DEFAULTS
     version: str = VERSION
 
 
@@ -127,9 +128,11 @@ def build_status(node: Obj, before: Obj, seen: ObservedState, timestamp: str) ->
         declared, "allocatable", default=CAPACITY
     )
     allocatable = get(declared, "allocatable", default=None) or capacity
-    if seen.max_pods:
+    if reduced := compute_allocatable(seen.config, capacity):
+        allocatable = {**allocatable, **reduced}
+    if max_pods := int(seen.config["maxPods"]):
         capacity, allocatable = (
-            {**rows, "pods": str(seen.max_pods)} for rows in (capacity, allocatable)
+            {**rows, "pods": str(max_pods)} for rows in (capacity, allocatable)
         )
     digest = hashlib.sha256(name_of(node).encode()).hexdigest()
     old = get(before, "conditions", default=NOTHING)

@@ -12,8 +12,9 @@ from typing import TYPE_CHECKING
 
 from kubelab.api.objects import EMPTY, NOTHING, Obj, freeze, get, name_of, namespace_of
 from kubelab.kubelet.object_cache import ObjectRef
+from kubelab.network.addresses import is_address
 from kubelab.network.interfaces import HostPort
-from kubelab.network.resolvconf import CLUSTER_DOMAIN, PodDnsConfig, get_pod_dns
+from kubelab.network.resolvconf import PodDnsConfig, get_pod_dns
 from kubelab.runtime.cri.api import CallResult, Sandbox, SandboxConfig
 from kubelab.sim.kernel import SECOND
 
@@ -21,6 +22,10 @@ if TYPE_CHECKING:
     from kubelab.kubelet.pod.pod_worker import PodWorker
 
 RETRY_NS = 10 * SECOND
+MISSING_CLUSTER_DNS = (
+    'kubelet does not have ClusterDNS IP configured and cannot create Pod using "ClusterFirst" '
+    'policy. Falling back to "Default" policy.'
+)
 
 
 def get_host_ports(pod: Obj) -> tuple[HostPort, ...]:
@@ -74,6 +79,8 @@ class SandboxManager:
             message = "Pod sandbox changed, it will be killed and re-created."
             worker.record_event("Normal", "SandboxChanged", message)
         dns_config = self.build_resolv_conf()
+        if dns_config.lacks_cluster_dns:
+            worker.record_event("Warning", "MissingClusterDNS", MISSING_CLUSTER_DNS)
         for warning in dns_config.warnings:
             worker.record_event("Warning", "DNSConfigForming", warning)
         config = self.build_config(attempt, handler, dns_config.conf)
@@ -82,7 +89,9 @@ class SandboxManager:
 
     def build_resolv_conf(self) -> PodDnsConfig:
         """Build the pod's resolv.conf."""
-        return get_pod_dns(self.worker.pod, self.worker.kubelet.cluster_dns)
+        config = self.worker.kubelet.config
+        servers = tuple(filter(is_address, map(str, config["clusterDNS"])))
+        return get_pod_dns(self.worker.pod, servers, config["clusterDomain"])
 
     def build_config(self, attempt: int, handler: str, dns: Obj) -> SandboxConfig:
         """Build the sandbox configuration."""
@@ -118,7 +127,8 @@ class SandboxManager:
         hostname = (spec.get("hostname") or name_of(worker.pod))[:max_length].rstrip("-.")
         if not spec.get("subdomain"):
             return hostname, ""
-        domain = f"{spec['subdomain']}.{namespace_of(worker.pod)}.svc.{CLUSTER_DOMAIN}"
+        suffix = worker.kubelet.config["clusterDomain"]
+        domain = f"{spec['subdomain']}.{namespace_of(worker.pod)}.svc.{suffix}"
         return (f"{hostname}.{domain}" if spec.get("setHostnameAsFQDN") else hostname), domain
 
     def recreate_sandbox(self, sandbox: Sandbox, name: str) -> None:

@@ -15,7 +15,7 @@ from urllib.parse import parse_qsl
 
 from kubelab.api import quantity
 from kubelab.api.objects import Obj, get, merge_fields, name_of, namespace_of, thaw, uid_of
-from kubelab.kubelet import config, static_pods, usage
+from kubelab.kubelet import config, usage
 from kubelab.network.payloads import HttpRequest, HttpResponse
 from kubelab.runtime.cri.container import Container
 from kubelab.sim.kernel import SECOND, format_timestamp
@@ -277,16 +277,13 @@ def _build_configz(kubelet: Kubelet) -> dict[str, Any]:
         "kind": "KubeletConfiguration",
         "apiVersion": "kubelet.config.k8s.io/v1beta1",
         # These cannot be changed in the simulation.
-        "staticPodPath": static_pods.DIRECTORY,
         "address": "0.0.0.0",
         "port": 10250,
-        "clusterDomain": "cluster.local",
         "nodeStatusUpdateFrequency": "10s",
         "nodeStatusReportFrequency": "5m0s",
         "nodeLeaseDurationSeconds": 40,
         "podPidsLimit": -1,
         "cgroupDriver": "systemd",
-        "clusterDNS": list(kubelet.cluster_dns),
         # Upstream leaves out the empty fields.
         **{name: value for name, value in settings.items() if value or value is False},
     }

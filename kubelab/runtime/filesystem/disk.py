@@ -130,6 +130,18 @@ class Disk:
         files, key = self.locate_path(normalize_path(path))
         return files.get(key)
 
+    def read_files(self, path: str) -> dict[str, str]:
+        """Return the files directly inside a directory, or the one file at a path, by path."""
+        path = normalize_path(path)
+        files, key = self.locate_path(path)
+        if key in files:
+            return {path: files[key]}
+        return {
+            with_trailing_slash(path) + name.rpartition("/")[2]: text
+            for name, text in files.items()
+            if name.rpartition("/")[0] == key and not name.endswith("/")
+        }
+
     def write(self, path: str, text: str) -> None:
         """Write a file."""
         files, key = self.locate_path(normalize_path(path))

@@ -261,6 +261,8 @@ def _describe_origin(response: Event) -> str:
     detail = response.detail
     if detail.get("origin") == "upstream":
         return "cached" if "cached" in detail else "upstream"
+    if "cached" in detail and not detail.get("plugin"):
+        return "cached"
     missing = (detail.get("source") or {}).get("missing", "")
     return {
         "namespace": "no such namespace",

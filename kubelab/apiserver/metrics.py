@@ -2,26 +2,34 @@
 
 Requests are counted when they complete. Objects and watches are counted on each scrape.
 
-Upstream: k8s.io/apiserver/pkg/endpoints/metrics and pkg/storage/etcd3/metrics. Histograms and Go
-runtime metrics are not simulated.
+Upstream: k8s.io/apiserver/pkg/endpoints/metrics and pkg/storage/etcd3/metrics. Go runtime
+metrics are not simulated.
 """
 
 from __future__ import annotations
 
-from collections.abc import Iterable
 from typing import TYPE_CHECKING, Any
 
 from kubelab.api import kinds
 from kubelab.api.kinds import Kind
 from kubelab.api.objects import Obj
 from kubelab.api.rest import Response
+from kubelab.apiserver.handlers.pending import PendingRequest
 from kubelab.apiserver.routes import Route
+from kubelab.sim.metrics import (
+    CONTENT_TYPE,
+    Family,
+    Sample,
+    counter,
+    format_metrics,
+    gauge,
+)
 
 if TYPE_CHECKING:
     from kubelab.apiserver.server import APIServer
 
 PATH = "/metrics"
-TEXT = Obj({"Content-Type": "text/plain; version=0.0.4; charset=utf-8"})
+TEXT = Obj({"Content-Type": CONTENT_TYPE})
 VERBS = {
     "create": "POST",
     "update": "PUT",
@@ -34,6 +42,11 @@ VERBS = {
 }
 Labels = tuple[tuple[str, str], ...]
 LabelValues = tuple[str, ...]
+BUCKETS = (
+    0.005, 0.025, 0.05, 0.1, 0.2, 0.4, 0.6, 0.8, 1.0, 1.25, 1.5, 2, 3, 4, 5, 6, 8, 10, 15, 20, 30,
+    45, 60,
+)  # fmt: skip
+ETCD_LABELS = ("group", "operation", "resource")
 REQUEST_LABELS = (
     "code",
     "component",
@@ -68,15 +81,14 @@ def request_label_values(route: Route, code: int, *, dry: bool) -> LabelValues:
     )
 
 
-def _format_metric_family(
-    name: str, type_: str, help_text: str, samples: Iterable[tuple[Labels, int]]
-) -> list[str]:
-    """Format a metric family and its samples."""
-    lines = [f"# HELP {name} {help_text}", f"# TYPE {name} {type_}"]
-    for labels, value in sorted(samples):
-        text = ",".join(f'{key}="{label_value}"' for key, label_value in labels)
-        lines.append(f"{name}{{{text}}} {value}")
-    return lines
+def get_etcd_labels(pending: PendingRequest, method: str) -> LabelValues:
+    """Return the values for `ETCD_LABELS` of a call to etcd."""
+    route, write = pending.route, pending.write
+    if method == "range" or write is None:
+        operation = "get" if route.name else "list"
+    else:
+        operation = "delete" if write.obj is None else "update" if write.expected else "create"
+    return route.kind.group, operation, route.kind.plural
 
 
 def _index_kinds_by_prefix(server: APIServer) -> dict[str, Kind]:
@@ -89,14 +101,17 @@ def _index_kinds_by_prefix(server: APIServer) -> dict[str, Kind]:
 
 
 def serve_metrics(server: APIServer) -> Response:
-    """Serve all metrics."""
-    objects: list[tuple[Labels, int]] = []
+    return Response(200, TEXT, format_metrics(collect(server)))
+
+
+def collect(server: APIServer) -> list[Family]:
+    objects: list[Sample] = []
     watches: dict[Labels, int] = {}
     for prefix, kind in _index_kinds_by_prefix(server).items():
         cache: Any = server.caches.get(prefix)
         if cache is None:
             continue
-        objects.append(((("resource", kind.resource),), len(cache.objects)))
+        objects.append(({"resource": kind.resource}, len(cache.objects)))
         for watcher in cache.watchers.values():
             labels = (
                 ("component", "apiserver"),
@@ -108,30 +123,30 @@ def serve_metrics(server: APIServer) -> Response:
                 ("version", watcher.kind.version),
             )
             watches[labels] = watches.get(labels, 0) + 1
-    lines = [
-        *_format_metric_family(
+    durations = server.request_durations.collect(
+        "apiserver_request_duration_seconds", "The time to respond to a request.", ("code",)
+    )
+    # A watch is counted when it opens, which says nothing about how long it lasts.
+    timed = tuple(row for row in durations.rows if row[1]["verb"] != "WATCH")
+    writes = sum(pending.request.method != "GET" for pending in server.pending.values())
+    in_flight = {"mutating": writes, "readOnly": len(server.pending) - writes}
+    return [
+        durations._replace(rows=timed),
+        counter(
+            "apiserver_request_total", "Completed requests.", server.request_durations.iter_counts()
+        ),
+        gauge(
+            "apiserver_current_inflight_requests",
+            "Requests that are waiting for a response.",
+            (({"request_kind": name}, count) for name, count in in_flight.items()),
+        ),
+        gauge(
             "apiserver_longrunning_requests",
-            "gauge",
-            "[STABLE] Gauge of all active long-running apiserver requests broken out by verb, "
-            "group, version, resource, scope and component. Not all requests are tracked this way.",
-            watches.items(),
+            "Open watches.",
+            ((dict(pairs), count) for pairs, count in watches.items()),
         ),
-        *_format_metric_family(
-            "apiserver_request_total",
-            "counter",
-            "[STABLE] Counter of apiserver requests broken out for each verb, dry run value, "
-            "group, version, resource, scope, component, and HTTP response code.",
-            [
-                (tuple(zip(REQUEST_LABELS, labels, strict=True)), n)
-                for labels, n in server.answers.items()
-            ],
-        ),
-        *_format_metric_family(
-            "apiserver_storage_objects",
-            "gauge",
-            "[STABLE] Number of stored objects at the time of last check split by kind. In case of "
-            "a fetching error, the value will be -1.",
-            objects,
+        gauge("apiserver_storage_objects", "Stored objects.", objects),
+        server.etcd_durations.collect(
+            "etcd_request_duration_seconds", "The time that etcd took to respond."
         ),
     ]
-    return Response(200, TEXT, "\n".join(lines) + "\n")

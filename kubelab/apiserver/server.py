@@ -40,6 +40,7 @@ from kubelab.apiserver.storage.cacher import BOOKMARK_SECONDS, CacherMixin
 from kubelab.apiserver.storage.watch_cache import UNCACHED_PREFIX, WatchCache, Watcher
 from kubelab.etcd import records
 from kubelab.sim.kernel import Event, to_datetime
+from kubelab.sim.metrics import Family, Histogram
 from kubelab.sim.tree import intern_array, intern_object
 
 logger = logging.getLogger(__name__)
@@ -100,8 +101,7 @@ class APIServer(CacherMixin, WebhookMixin):
         self.api_services_by_service: dict[str, dict[str, None]] = {}
         # The indexes of the RBAC and Node authorizers.
         self.grants, self.relations = RuleResolver(), NodeGraph()
-        # Request counts by metric labels (see `metrics.py`).
-        self.answers: dict[metrics.LabelValues, int] = {}
+        self.request_durations = Histogram(metrics.REQUEST_LABELS, metrics.BUCKETS)
         self.last_token = 0
         self.connect()
         # Write the roles first, because a watch that starts behind etcd has to wait to catch up.
@@ -125,6 +125,9 @@ class APIServer(CacherMixin, WebhookMixin):
             for watcher in cache.watchers.values():
                 self.send(watcher.client, "closed", watcher.call_id)
         self.stop_streams()
+
+    def collect_metrics(self) -> list[Family]:
+        return metrics.collect(self)
 
     # Incoming requests.
 
@@ -178,7 +181,7 @@ class APIServer(CacherMixin, WebhookMixin):
             return
         self.last_token += 1
         pending = PendingRequest(self.last_token, client, call_id, request, route)
-        pending.asked = self.world.current
+        pending.asked, pending.received_ns = self.world.current, self.now
         self.pending[self.last_token] = pending
         pending.warnings += unsimulated.get_deprecation_warnings(route.kind)
         if not aggregation.proxy_request(self, pending):
@@ -274,7 +277,7 @@ class APIServer(CacherMixin, WebhookMixin):
             response = response._replace(headers=Obj({**response.headers, "Warning": warnings}))
         self.note(code=response.status)
         labels = metrics.request_label_values(pending.route, response.status, dry=pending.dry)
-        self.answers[labels] = self.answers.get(labels, 0) + 1
+        self.request_durations.observe(self.now - (pending.received_ns or self.now), labels)
         if not response.ok and isinstance(response.body, dict):
             self.note(reason=response.reason, message=response.message)
             if pending.gates:

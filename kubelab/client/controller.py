@@ -27,6 +27,7 @@ from kubelab.client.informer import HandlerFilter, Informer
 from kubelab.client.pending_writes import PendingWrites, Waiter
 from kubelab.client.workqueue import RetryPolicy, WorkQueue
 from kubelab.sim.kernel import RoutineTimer
+from kubelab.sim.metrics import Family, counter, gauge
 
 
 def adds_only_zero_values(new: Any, old: Any) -> bool:
@@ -118,6 +119,18 @@ class ControllerManager(Client):
     def _release_waiters(self, waiters: list[Waiter]) -> None:
         for controller, key in waiters:
             self.controllers[controller].queue.release(key)
+
+    def collect_metrics(self) -> list[Family]:
+        queues = [({"name": name}, one.queue) for name, one in self.controllers.items()]
+        depths = ((name, len(queue) + len(queue.dirty)) for name, queue in queues)
+        adds = ((name, queue.add_count) for name, queue in queues)
+        retries = ((name, queue.retry_count) for name, queue in queues)
+        return [
+            *super().collect_metrics(),
+            gauge("workqueue_depth", "Keys that are waiting to be synced.", depths),
+            counter("workqueue_adds_total", "Keys that were queued.", adds),
+            counter("workqueue_retries_total", "Failed syncs that were retried.", retries),
+        ]
 
     def sync(self, controller: str, key: str) -> None:
         """Sync one key of one controller."""

@@ -21,6 +21,7 @@ from kubelab.client.client import Client
 from kubelab.client.controller import ControllerManager
 from kubelab.client.events import EventRecorder
 from kubelab.sim.kernel import SECOND, RoutineTimer, format_micro_timestamp
+from kubelab.sim.metrics import Family, gauge
 
 LEASE, NAMESPACE = "coordination.k8s.io/v1/Lease", "kube-system"
 LEASE_SECONDS, RENEW_DEADLINE_SECONDS, RETRY_SECONDS = 15, 10, 2
@@ -232,6 +233,11 @@ class Candidate(Client):
             self.renewed_ns += gap_ns
             self.changed_ns += gap_ns
             self.requested_ns += gap_ns
+
+    def collect_metrics(self) -> list[Family]:
+        status = [({"name": self.lease_name}, self.leading)] if self.elects else []
+        text = "1 if this replica holds the Lease, and 0 if it stands by."
+        return [*super().collect_metrics(), gauge("leader_election_master_status", text, status)]
 
     def passed(self, verb: str, args: tuple[Any, ...], turns: int, due: int) -> None:
         """Account for skipped rounds, in which the Lease would have been renewed."""

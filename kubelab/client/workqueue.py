@@ -47,6 +47,8 @@ class WorkQueue:
         # The delayed keys, each with its due time, timer and cause.
         self.delayed: dict[str, tuple[int, int, int | None]] = {}
         self.opened = False
+        # How many times a key was queued, and how many times one failed and was retried.
+        self.add_count = self.retry_count = 0
 
     def __len__(self) -> int:
         return len(self.waiting)
@@ -60,6 +62,7 @@ class WorkQueue:
             self.waiting[key] = self._newer_cause(self.waiting[key], cause)
         else:
             self.waiting[key] = cause
+            self.add_count += 1
             if self.opened:
                 self.process.after(0, "sync", self.controller, key)
 
@@ -107,6 +110,7 @@ class WorkQueue:
             self.forget(key)
             return
         self.failures[key] = count + 1
+        self.retry_count += 1
         self.add_after(key, min(first * 2 ** min(count, 60), longest))
 
     def forget(self, key: str) -> None:

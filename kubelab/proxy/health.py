@@ -4,7 +4,7 @@ A LoadBalancer Service with `externalTrafficPolicy: Local` has a health check po
 The port responds with 200 if the node has an endpoint and with 503 if it does not.
 
 Upstream: pkg/proxy/healthcheck (service_health.go and proxy_health.go) and the metrics server in
-cmd/kube-proxy. Not simulated: metrics.
+cmd/kube-proxy.
 """
 
 from __future__ import annotations

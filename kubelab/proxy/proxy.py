@@ -10,7 +10,7 @@ Invariants: kube-proxy is never in the data path. If it stops, its rules become 
 still follow them.
 
 Upstream: pkg/proxy and cmd/kube-proxy. The real kube-proxy exits and is restarted when its mounted
-configuration file changes, which happens instantly here. Not simulated: metrics.
+configuration file changes, which happens instantly here.
 """
 
 from __future__ import annotations
@@ -22,10 +22,11 @@ from kubelab.api.objects import Obj, get, key_of, labels_of, namespace_of
 from kubelab.client.sharedinformers import OnDemand
 from kubelab.network.addresses import get_ip_version
 from kubelab.network.kernel import Kernel
-from kubelab.network.payloads import HttpRequest
+from kubelab.network.payloads import HttpRequest, HttpResponse
 from kubelab.proxy import config, endpoints, health, iptables, ipvs, narration, nftables, ports
 from kubelab.proxy.ports import Endpoint, RuleContext, ServicePort
 from kubelab.sim.kernel import SECOND, Event
+from kubelab.sim.metrics import HEADERS, Family, Histogram, counter, format_metrics, gauge
 
 MODES: dict[str, Any] = {"iptables": iptables, "ipvs": ipvs, "nftables": nftables}
 FAMILIES = (4, 6)
@@ -70,6 +71,8 @@ class KubeProxy(OnDemand):
         self.marked: dict[str, int | None] = {}
         self.timer: int | None = None
         self.last_sync_ns = 0
+        self.service_changes = self.endpoint_changes = 0
+        self.sync_durations = Histogram()
         self.everything = True
         self.inform("v1/Service").add_event_handler("on_service")
         self.inform("discovery.k8s.io/v1/EndpointSlice").add_event_handler("on_slice")
@@ -119,6 +122,7 @@ class KubeProxy(OnDemand):
 
     def on_service(self, old: Obj | None, new: Obj | None) -> None:
         """Handle an added, updated or deleted Service."""
+        self.service_changes += 1
         key = key_of(new or old or Obj())
         ports = endpoints.get_service_ports(new)
         if ports == self.ports.get(key, ()):
@@ -137,6 +141,7 @@ class KubeProxy(OnDemand):
         if not service or endpoints.HEADLESS in labels or endpoints.OTHER_PROXY in labels:
             return
         key = f"{namespace_of(slice_)}/{service}"
+        self.endpoint_changes += 1
         slices = self.slices.setdefault(key, {})
         name = slice_["metadata"]["name"]
         before = slices.pop(name, None)
@@ -199,6 +204,7 @@ class KubeProxy(OnDemand):
         if kernel is None:
             self.note(skipped="the node is off")
             return
+        self.sync_durations.observe(0)
         full, self.everything = self.everything, False
         mode = MODES[self.config.mode]
         if full:
@@ -362,7 +368,31 @@ class KubeProxy(OnDemand):
             return
         path = payload.path if isinstance(payload, HttpRequest) else ""
         page = health.serve_proxy_endpoint(port, path, self.config.mode, self.timestamp)
+        if (port, path) == (health.METRICS_PORT, "/metrics"):
+            page = HttpResponse(200, format_metrics(self.collect_metrics()), HEADERS)
         kernel.reply(flow_id, page)
+
+    def collect_metrics(self) -> list[Family]:
+        prefix = "kubeproxy_sync_proxy_rules"
+        return [
+            *super().collect_metrics(),
+            self.sync_durations.collect(
+                f"{prefix}_duration_seconds", "Syncs of the rules, which take no time in kubelab."
+            ),
+            gauge(
+                f"{prefix}_last_timestamp_seconds",
+                "The time of the last sync.",
+                self.last_sync_ns / SECOND,
+            ),
+            counter(
+                f"{prefix}_service_changes_total", "Changes to Services.", self.service_changes
+            ),
+            counter(
+                f"{prefix}_endpoint_changes_total",
+                "Changes to EndpointSlices.",
+                self.endpoint_changes,
+            ),
+        ]
 
     @staticmethod
     def tell(event: Event) -> str:

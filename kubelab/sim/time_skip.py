@@ -276,6 +276,8 @@ class Clock(Component):
     def discard(self, event: int, ns: int) -> None:
         """Let the components free their records up to an event that the history has discarded."""
         world = self.world
+        world.logbook.update(world.trace)
+        world.logbook.retain(world.components)
         world.trace.horizon, world.trace.firsts = event, {}
         # A canceled timer stays queued until it is due, and is never forgotten if it had fired.
         for heap in (world.work, world.periodic):

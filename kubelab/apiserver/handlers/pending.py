@@ -59,6 +59,7 @@ class PendingRequest:
         "node",
         "node_object",
         "peers",
+        "received_ns",
         "request",
         "route",
         "shared",
@@ -78,6 +79,7 @@ class PendingRequest:
         self.route = route
         # The event that delivered the request, recorded as the cause of later work.
         self.asked: int | None = None
+        self.received_ns = 0
         # The current object and revision, from the cache or (if `fresh`) from etcd.
         self.current: tuple[Obj, int] | None = None
         self.fresh = False

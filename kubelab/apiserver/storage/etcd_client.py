@@ -17,11 +17,13 @@ from typing import Any, NamedTuple
 from kubelab.api import errors
 from kubelab.api.objects import EMPTY
 from kubelab.api.rest import Response
+from kubelab.apiserver import metrics
 from kubelab.apiserver.handlers.pending import PendingRequest
 from kubelab.apiserver.storage import etcd_keys
 from kubelab.apiserver.storage.watch_cache import WatchCache
 from kubelab.etcd import records
 from kubelab.sim.kernel import Component
+from kubelab.sim.metrics import Histogram
 
 RETRY_SECONDS = 1
 # A read that tests whether a member can serve requests. The key never exists.
@@ -37,6 +39,7 @@ class EtcdCall(NamedTuple):
     token: Any
     method: str
     request: Any
+    sent_ns: int = 0
 
 
 class EtcdClientMixin(Component):
@@ -56,6 +59,7 @@ class EtcdClientMixin(Component):
         self.calls: dict[int, EtcdCall] = {}
         self.watches: dict[int, str] = {}
         self.member = 0
+        self.etcd_durations = Histogram(metrics.ETCD_LABELS, metrics.BUCKETS)
         # Whether the last call to etcd succeeded in reaching it.
         self.stores = True
         # While reconnecting, calls and watches are queued.
@@ -66,7 +70,7 @@ class EtcdClientMixin(Component):
     def etcd(self, method: str, request: Any, then: str, token: Any = 0) -> int:
         """Call etcd and return the call ID. The result is passed to `then(result, token)`."""
         self.last_call += 1
-        self.calls[self.last_call] = EtcdCall(then, token, method, request)
+        self.calls[self.last_call] = EtcdCall(then, token, method, request, self.now)
         self.send(self.members[self.member], method, self.name, self.last_call, request)
         return self.last_call
 
@@ -75,6 +79,8 @@ class EtcdClientMixin(Component):
         call = self.calls.pop(call_id, None)
         if call is None and call_id not in self.watches:
             return
+        if call is not None:
+            self._record_duration(call)
         unavailable = isinstance(result, records.Failure) and result.code == UNAVAILABLE
         if unavailable and len(self.members) > 1:
             # The other members may still have a quorum.
@@ -83,6 +89,13 @@ class EtcdClientMixin(Component):
             self.note(method=call.method)
             self.stores = not unavailable
             getattr(self, call.then)(result, call.token)
+
+    def _record_duration(self, call: EtcdCall) -> None:
+        """Time a read or write that was made for a client's request."""
+        pending = self.pending.get(call.token)
+        if pending is not None and call.method in ("range", "txn"):
+            labels = metrics.get_etcd_labels(pending, call.method)
+            self.etcd_durations.observe(self.now - call.sent_ns, labels)
 
     def watch_prefix(self, cache: WatchCache) -> None:
         """Watch a cache's prefix in etcd, starting after the cache's revision."""
@@ -123,6 +136,7 @@ class EtcdClientMixin(Component):
             self.dialing = True
             self.after(RETRY_SECONDS, "dial")
         for call in calls.values():
+            self._record_duration(call)
             pending = self.pending.get(call.token)
             if pending is not None:
                 error = errors.internal_error("etcdserver: request timed out")

@@ -51,6 +51,7 @@ nav:
       - build-your-own.md
       - reference-solutions.md
       - machines.md
+      - etcd.md
       - load.md
       - autoscaling.md
       - devices.md

@@ -58,6 +58,7 @@ YOU: Table = {
     "write": {"": "You write {bytes:byte} to an open stream."},
     "connect": {"": "You open a connection to forwarded port {port}."},
     "finished": {"": "You receive the result of the program that you ran in a pod."},
+    "etcd_answered": {"": "You receive the result of etcdctl's request."},
     "login_updated": {"": "You receive a response from your shell on a node."},
     "reconnect": {"": "You reconnect to the API server."},
     "undelivered": {

@@ -26,6 +26,7 @@ settings.load_profile("kubelab")
 # These tests need sockets, processes, threads or POSIX even to be imported.
 NATIVE_ONLY = [
     "browser/*",
+    "etcdctl/test_against_real.py",
     "grading/test_every_task.py",
     "grading/test_exports.py",
     "grading/test_tasks.py",

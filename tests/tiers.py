@@ -14,6 +14,7 @@ api/* apiserver/* client/* controllers/* dns/* etcd/* kubelet/* proxy/* schedule
 sim/test_history.py sim/test_kernel.py sim/test_trace.py sim/test_values.py
 apps/test_descriptions.py
 compat/*
+etcdctl/test_hosts.py
 imported/test_files.py imported/test_state.py
 ingress/test_routes.py
 kubeadm/test_setup.py

@@ -5631,10 +5631,11 @@ RENAMED: dict[str, dict[str, str]] = {
         "process_of": "get_pid",
     },
     "kubelab.nodetools.etcdctl": {
-        "LATE": "DEADLINE_ERROR",
-        "MEMBERS": "MEMBER_COLUMNS",
-        "SNAPSHOT": "SNAPSHOT_COLUMNS",
-        "STATUS": "STATUS_COLUMNS",
+        "LATE": "kubelab.etcdctl.connection:DEADLINE_ERROR",
+        "MEMBERS": "kubelab.etcdctl.printers:MEMBER_COLUMNS",
+        "SNAPSHOT": "kubelab.etcdctl.printers:SNAPSHOT_COLUMNS",
+        "STATUS": "kubelab.etcdctl.printers:STATUS_COLUMNS",
+        "etcdutl": "kubelab.nodetools.etcdutl:etcdutl",
     },
     "kubelab.nodetools.kubeadm.certs": {
         "ABOUT": "DESCRIPTIONS",

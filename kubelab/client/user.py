@@ -186,6 +186,10 @@ class UserClient(Client):
         """Store the result of a command that the user ran on a node."""
         self.answers[token] = answer
 
+    def etcd_answered(self, token: int, response: Obj) -> None:
+        """Store etcd's response to etcdctl in the terminal."""
+        self.answers[token] = response
+
     def login_updated(self, token: int, update: object) -> None:
         """Store the progress of the user's login to a node."""
         self.answers.setdefault(token, []).append(update)

@@ -11,6 +11,8 @@ from difflib import get_close_matches
 from typing import TYPE_CHECKING, Any, cast
 
 from kubelab.client.sharedinformers import OnDemand
+from kubelab.etcd.member import Member
+from kubelab.etcd.status import is_announced
 from kubelab.kubelet.hollow.imported_nodes import ImportedNodes
 from kubelab.sim import arguments, faults
 from kubelab.sim.faults import LinkFaultInjector, LinkFaults
@@ -153,6 +155,15 @@ class FaultInjector(LinkFaultInjector):
             host = get_static_pod_host(self.world, name)
             if not host or name in self._list_hosted_components(host):
                 self._start_component(name)
+
+    def add_member(self, name: str) -> None:
+        """Set up a new etcd member, and add it to the API servers' endpoints."""
+        self.note(member=name)
+        self.world.remove(name)
+        self.world.add(Member(name, joining=True), start=False)
+        for server in [one for one in self.world.components if get_role(one) == "apiserver"]:
+            if name not in self.world.components[server].members:
+                self.world.components[server].members += (name,)
 
     def _list_hosted_components(self, node: str) -> tuple[str, ...]:
         """Return the components that run in the containers of a node."""
@@ -320,7 +331,7 @@ class Faults(LinkFaults):
         """Restart a stopped component. It keeps only the state on its disk.
 
         Args:
-            component: The name of the component, as for `stop`.
+            component: The name of the component, as for `stop`, or of a newly added etcd member.
 
         Raises:
             ValueError: The component does not exist, or its node is powered off.
@@ -329,8 +340,10 @@ class Faults(LinkFaults):
             >>> c.faults.stop("scheduler")
             >>> c.faults.start("scheduler")
         """
-        names = self._resolve_component(component)
         world = self._cluster.world
+        if isinstance(component, str) and is_announced(world, component):
+            self._inject_fault("add_member", component)
+        names = self._resolve_component(component)
         node = get_static_pod_host(world, ALIASES.get(component, component))
         node = node or component.partition("/")[2]
         machine = world.components.get(f"kernel/{node}")
@@ -389,7 +402,8 @@ class Faults(LinkFaults):
         resolved = [self._resolve_group(group) for group in groups]
         faults.check_groups(resolved)
         if len(resolved) == 1:
-            known = self._cluster.world.components
+            # Like the user's other clients, the etcd client reaches both sides.
+            known = [name for name in self._cluster.world.components if name != "you/etcd"]
             resolved.append(
                 tuple(n for n in known if n not in resolved[0] and n not in SIMULATOR_COMPONENTS)
             )

@@ -64,6 +64,8 @@ class MoveLeaderResponse(NamedTuple):
 class MemberAddRequest(NamedTuple):
     peerURLs: tuple[str, ...] = ()
     isLearner: bool = False
+    # Not part of etcd's request: the new member's component, if it is not the host of its URL.
+    component: str = ""
 
 
 class MemberAddResponse(NamedTuple):

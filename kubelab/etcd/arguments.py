@@ -17,6 +17,7 @@ from typing import Any, TypeVar, get_type_hints
 from kubelab.etcd import admin, records
 from kubelab.etcd.records import KeyValue, RequestOp, TxnRequest, encode
 from kubelab.sim import arguments
+from kubelab.sim.tree import Obj
 
 T = TypeVar("T")
 
@@ -56,6 +57,8 @@ OPERATIONS: dict[str, Any] = {
     "request_put": records.PutRequest,
     "request_delete_range": records.DeleteRangeRequest,
 }
+# The fields that kubelab adds to a StatusResponse.
+EXTRA_FIELDS = ("state", "commit", "log")
 BYTES_FIELDS = ("key", "range_end", "value")
 
 
@@ -161,6 +164,18 @@ def _to_mapping(item: Any) -> Mapping[str, Any]:
         plain: Mapping[str, Any] = item._asdict()
         return plain
     raise TypeError(f"expected a dict of fields, got {item!r}")
+
+
+def convert_to_fields(value: object) -> object:
+    """Convert a response to mappings of etcd's own fields, for clients that lack its types."""
+    if isinstance(value, Obj):
+        return encode(value)
+    if not isinstance(value, tuple):
+        return value
+    if not hasattr(value, "_fields"):
+        return tuple(map(convert_to_fields, value))
+    pairs = zip(value._fields, value, strict=True)
+    return Obj({name: convert_to_fields(item) for name, item in pairs if name not in EXTRA_FIELDS})
 
 
 def encode_values(value: Any) -> Any:

@@ -119,6 +119,11 @@ class ExternalEtcdProxy(Member):
         super().start()
         self.poll()
 
+    def explain_unsupported(self, method: str) -> str:
+        if method.startswith(("range", "put", "delete", "txn", "watch", "compact", "lease")):
+            return ""
+        return f"this cluster uses a real etcd, so run the real etcdctl against {self.address}"
+
     def publish(self) -> None:
         """Do nothing, because the real members publish their own attributes."""
 

@@ -13,6 +13,7 @@ Upstream: go.etcd.io/etcd/server/v3/etcdserver (`api/v3rpc/maintenance.go`, `quo
 
 from __future__ import annotations
 
+from collections.abc import Mapping
 from typing import Any, NamedTuple
 
 from kubelab.etcd import admin, hashing, records, snapshot
@@ -20,6 +21,7 @@ from kubelab.etcd.entries import Entry
 from kubelab.etcd.errors import (
     BAD_LEADER_TRANSFEREE,
     CANNOT_PROMOTE,
+    INVALID_MEMBER_URLS,
     LEARNER_NOT_READY,
     MEMBER_NOT_FOUND,
     NO_SPACE,
@@ -48,6 +50,15 @@ OVERHEAD_BYTES = 256
 OBJECT_BYTES = 16_384
 
 
+class Attributes(NamedTuple):
+    """The name and URLs of a member, if they do not follow from the name of its component."""
+
+    component: str
+    name: str
+    peer_urls: tuple[str, ...]
+    client_urls: tuple[str, ...] = ()
+
+
 class ReplicatedState(NamedTuple):
     """The replicated state that a snapshot carries: member IDs, names, alarms and the keys."""
 
@@ -57,10 +68,16 @@ class ReplicatedState(NamedTuple):
     version: str
     cluster_id: int
     image: Any
+    attributes: tuple[Attributes, ...] = ()
 
 
 class MaintenanceMixin(Peer):
     """The part of a member that implements the Cluster and Maintenance services."""
+
+    version = VERSION
+    advertised: Attributes | None = None
+    # Whether a new member could build this member's state by replaying the log from its start.
+    is_log_replayable = True
 
     def __init__(
         self,
@@ -75,6 +92,8 @@ class MaintenanceMixin(Peer):
         self.quota_bytes = quota_bytes
         self.ids = {} if joining else {n: compute_member_id(n) for n in members or (name,)}
         self.published: dict[str, None] = {}
+        # This includes former members, so that a URL keeps its component when it is added again.
+        self.attributes: dict[str, Attributes] = {}
         self.alarms: dict[admin.AlarmMember, None] = {}
         # The file only shrinks when defragmented. `grown` bounds its growth since it was measured.
         self.file_bytes = snapshot.EMPTY_BYTES
@@ -90,7 +109,7 @@ class MaintenanceMixin(Peer):
         used = self.measure_size()
         response = records.StatusResponse(
             store.build_header(),
-            VERSION,
+            self.version,
             self.file_bytes,
             self.ids.get(raft.leader, 0),
             raft.log.last_index,
@@ -199,17 +218,15 @@ class MaintenanceMixin(Peer):
 
     def list_members(self) -> tuple[records.EtcdMember, ...]:
         """Return the members, sorted by ID."""
-        known = [
-            records.EtcdMember(
-                member_id,
-                name if name in self.published else "",
-                (f"http://{name}:2380",),
-                (f"http://{name}:2379",) if name in self.published else (),
-                name in self.raft.learners,
-            )
-            for name, member_id in self.ids.items()
-        ]
-        return tuple(sorted(known))
+        return tuple(sorted(map(self._describe_member, self.ids)))
+
+    def _describe_member(self, component: str) -> records.EtcdMember:
+        default = Attributes(component, "", (f"http://{component}:2380",))
+        _, name, peer_urls, client_urls = self.attributes.get(component, default)
+        if component in self.published and not name:
+            name, client_urls = component, (f"http://{component}:2379",)
+        is_learner = component in self.raft.learners
+        return records.EtcdMember(self.ids[component], name, peer_urls, client_urls, is_learner)
 
     def _get_membership_header(self) -> ResponseHeader:
         """Return the header for a membership response, which has no revision."""
@@ -225,9 +242,14 @@ class MaintenanceMixin(Peer):
 
     def member_add(self, client: str, call_id: int, request: admin.MemberAddRequest) -> None:
         """Add a voting member or a learner. The new member is started afterward."""
-        name = parse_member_name(request.peerURLs)
+        known = (one for one in self.attributes.values() if {*one.peer_urls} & {*request.peerURLs})
+        name = request.component or next(
+            (one.component for one in known), parse_member_name(request.peerURLs)
+        )
         refusal = None
-        if name in self.ids:
+        if not isinstance(self.world.components.get(name, self), Peer):
+            refusal = INVALID_MEMBER_URLS
+        elif name in self.ids:
             refusal = PEER_URL_EXISTS
         elif request.isLearner and self.raft.learners:
             refusal = TOO_MANY_LEARNERS
@@ -238,7 +260,7 @@ class MaintenanceMixin(Peer):
             return
         member_id = compute_added_member_id(name, self.now // SECOND)
         kind = "add_learner" if request.isLearner else "add"
-        self.propose(ConfChange(kind, name, client, call_id, member_id))
+        self.propose(ConfChange(kind, name, client, call_id, member_id, request.peerURLs))
 
     def member_remove(self, client: str, call_id: int, request: admin.MemberRemoveRequest) -> None:
         """Remove a member, which stops once it applies the change."""
@@ -312,10 +334,20 @@ class MaintenanceMixin(Peer):
         if change.kind == "remove":
             self.ids.pop(change.member, None)
             self.published.pop(change.member, None)
+            self.is_log_replayable = False
         elif change.kind != "promote":
             self.ids[change.member] = change.member_id or compute_member_id(change.member)
+            if change.peer_urls:
+                self.attributes[change.member] = Attributes(change.member, "", change.peer_urls)
+            was_alone = change.member_id and len(self.ids) == 2
+            if (was_alone or not self.is_log_replayable) and not self.raft.log.start:
+                # Without the first entry, the leader has to send the new member a snapshot.
+                self.raft.log.compact(1)
             if change.member == self.name:
                 self.store.member_id = self.ids[self.name]
+                self.publish()
+            elif not change.member_id:
+                self.store.cluster_id = compute_cluster_id(tuple(self.ids))
         self.note(change=change.kind, member=change.member, voters=list(self.raft.voters))
         if change.client:
             result: Any = admin.MembersResponse(self._get_membership_header(), self.list_members())
@@ -336,7 +368,31 @@ class MaintenanceMixin(Peer):
     def publish(self) -> None:
         """Publish this member's name and client URLs to the cluster, unless it already has."""
         if self.name in self.ids and self.name not in self.published:
-            self.propose(Entry("publish", self.name, "", 0))
+            self.propose(Entry("publish", self.advertised or self.name, "", 0))
+
+    def apply_publication(self, published: Attributes | str) -> None:
+        """Record that a member has started, along with its name and URLs."""
+        name = published if isinstance(published, str) else published.component
+        if name in self.ids:
+            self.published[name] = None
+            if not isinstance(published, str):
+                self.attributes[name] = published
+
+    def advertise(self, flags: Mapping[str, str], image_tag: str) -> None:
+        """Take the names and URLs from etcd's command line, before the member starts."""
+        self.version, self.is_log_replayable = image_tag.lstrip("v").partition("-")[0], False
+        self.advertised = Attributes(
+            self.name,
+            flags.get("name", "default"),
+            tuple(flags.get("initial-advertise-peer-urls", "http://localhost:2380").split(",")),
+            tuple(flags.get("advertise-client-urls", "http://localhost:2379").split(",")),
+        )
+        initial = [pair.partition("=") for pair in flags.get("initial-cluster", "").split(",")]
+        if not self.attributes and len(initial) == len(self.ids):
+            for component, (name, _, url) in zip(self.ids, initial, strict=True):
+                self.attributes[component] = Attributes(component, name, (url,))
+        if self.attributes.get(self.name) != self.advertised:
+            self.published.pop(self.name, None)
 
     # Leadership transfer.
 

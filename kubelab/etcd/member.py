@@ -9,7 +9,7 @@ State on disk (the store, the leases and the log) survives a restart. Watches, p
 remaining TTLs of leases do not.
 
 Upstream: go.etcd.io/etcd/server/v3/etcdserver (`server.go`, `v3_server.go`, `apply.go`).
-Authentication and disk latency are not simulated.
+Authentication is not simulated.
 """
 
 from __future__ import annotations
@@ -73,6 +73,10 @@ class Member(WatchServer):
         for client in dict.fromkeys((*self.clients, *(client for client, _ in self.waiting))):
             self.send(client, "closed", (self.name, 0))
 
+    def explain_unsupported(self, method: str) -> str:
+        """Return why etcdctl cannot call a method on this kind of member, or an empty string."""
+        return ""
+
     def on_leadership_change(self) -> None:
         """React to a change of role, leader or term."""
         raft = self.raft
@@ -110,7 +114,7 @@ class Member(WatchServer):
 
     def serve(self, read: PendingRead) -> None:
         """Respond to a read from the local store."""
-        method, client, call_id, request, _ = read
+        method, client, call_id, request = read[:4]
         if method == "member_list":
             result: Any = records.MemberListResponse(
                 self._get_membership_header(), self.list_members()
@@ -282,8 +286,7 @@ class Member(WatchServer):
         if method == "alarm":
             return self.apply_alarm(request)
         if method == "publish":
-            if request in self.ids:
-                self.published[request] = None
+            self.apply_publication(request)
             if self.is_leader and not self.cluster_version:
                 if len(self.published) == len(self.ids):
                     self.propose(Entry("cluster_version", STORAGE_VERSION, "", 0))
@@ -346,6 +349,7 @@ class Member(WatchServer):
         ids = self.store.cluster_id, self.store.member_id
         self.store = snapshot.load(blob)
         self.store.cluster_id, self.store.member_id = ids
+        self.is_log_replayable = False
 
     def fill(self, objects: Mapping[str, tuple[int, Obj]], revision: int) -> None:
         """Load objects and their revisions into the store. Call this before the member first
@@ -357,6 +361,7 @@ class Member(WatchServer):
         """Use a store whose history starts now. Call this before the member first starts."""
         store.cluster_id, store.member_id = self.store.cluster_id, self.store.member_id
         self.store, self.first_revision = store, store.revision
+        self.is_log_replayable = False
 
     def dump_state(self) -> ReplicatedState:
         """Return the state produced by all applied entries."""
@@ -367,15 +372,17 @@ class Member(WatchServer):
             self.cluster_version,
             self.store.cluster_id,
             snapshot.capture_image(self.store),
+            tuple(self.attributes.values()),
         )
 
     def load_state(self, state: ReplicatedState) -> None:
         """Replace this member's state with another member's. Open watches continue where they
         were.
         """
-        before = self.store.revision
+        before, is_joining = self.store.revision, self.name not in self.ids
         self.ids = dict(state.ids)
         self.published = dict.fromkeys(state.published)
+        self.attributes = {one.component: one for one in state.attributes}
         self.alarms = dict.fromkeys(state.alarms)
         self.cluster_version = state.version
         self.store = snapshot.restore_image(state.image)
@@ -387,6 +394,8 @@ class Member(WatchServer):
             assert self.world.current is not None
             self.written.append((self.store.revision, self.world.current))
         self.note(revision=self.store.revision)
+        if is_joining:
+            self.after(0, "publish")
 
     def discard_past(self, event: int, ns: int) -> None:
         # The last write up to the event is kept, because it gives the revision at that event.

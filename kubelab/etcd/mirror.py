@@ -31,6 +31,11 @@ class MirrorMember(Member):
         self.note(**told)
         self._commit_changes(objects)
 
+    def explain_unsupported(self, method: str) -> str:
+        if method in ("range", "watch"):
+            return ""
+        return "this etcd only mirrors a real cluster, so use get or watch, or work on a fork"
+
     def gap(self, objects: Changes, told: Obj) -> None:
         """Apply all changes to one kind that occurred while its watch was disconnected."""
         self.change(objects, told)

@@ -226,6 +226,10 @@ RAFT: Table = {
     "call_answered": {"": "{who} receives the leader's response to a forwarded request."},
     "disturb": {"": "{who} now has an unreliable link to {to}."},
     "set_clock_rate": {"": "The clock on {who} now runs at a different speed."},
+    "fsync": {
+        "": "{who} has waited {took_ms} ms for its disk to store the log up to entry {synced}."
+    },
+    "publish": {"": "{who} announces its name and client URLs to the cluster."},
     "leave": {"": "{who} stops because it is no longer a member of the cluster."},
     "member_add": {"": "{who} receives {whose} request to add a member."},
     "member_remove": {"": "{who} receives {whose} request to remove a member."},
@@ -250,6 +254,13 @@ CLIENT: Table = {
         "canceled": "Your watch is canceled by {by}.",
         "": "You receive {events:event} from your watch at revision {revision}.",
     },
+    "relay": {
+        "key": "etcdctl sends a {call} for key {key} to {member}.",
+        "member": "etcdctl sends a {call} to {member}.",
+        "": "etcdctl waits for the next response from etcd.",
+    },
+    "abandon": {"": "etcdctl stops waiting for etcd."},
+    "hang_up": {"": "etcdctl closes its connection to etcd."},
     "watch_again": {"": "You resume your watch from the last revision that you received."},
     "undelivered": {"": "You get no response from {unanswered}."},
 }

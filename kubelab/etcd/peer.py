@@ -7,6 +7,10 @@ gets its response when this member applies it. Calls that have to wait, mostly r
 
 A single-member cluster commits immediately, without messages or timers.
 
+Disks take no time unless a fault slows them down. A member with a slow disk waits for one fsync per
+batch of new entries or votes, and sends nothing meanwhile, not even heartbeats. A leader sends its
+entries before it writes them, whereas a follower acknowledges them afterward (D§10.2.1).
+
 Upstream: go.etcd.io/etcd/server/v3/etcdserver (`raft.go`, `server.go`, `v3_server.go`). One
 difference: when the leader changes during a read, the member retries it here, whereas in etcd the
 client does.
@@ -38,8 +42,22 @@ class LinkFaults(NamedTuple):
     jitter_ns: int = 0
 
 
+class DurableState(NamedTuple):
+    """What Raft must have on disk before it acts on it."""
+
+    last_index: int = 0
+    last_term: int = 0
+    term: int = 0
+    vote: str = ""
+
+
 class Peer(PendingCalls):
     """The part of a member that reaches consensus with the other members."""
+
+    # How long an fsync takes, the timer of the one in progress, and what the last one wrote.
+    fsync_ns = 0
+    fsync_timer: int | None = None
+    durable = DurableState()
 
     def __init__(self, name: str, *, members: tuple[str, ...] = (), joining: bool = False) -> None:
         super().__init__(name)
@@ -66,6 +84,9 @@ class Peer(PendingCalls):
         # The index of the last entry that is scheduled to be applied.
         self.planned = 0
         self.seen = ("", "", 0)
+        self.fsync_timer, self.durable = None, self._get_durable_state()
+        # The event that appended each entry that waits for a slow disk, by index.
+        self.appended_by: dict[int, int | None] = {}
         self.raft.restart(self._read_clock(), self.chance)
         if self.raft.alone:
             self.raft.campaign(self._read_clock(), pre=False)
@@ -152,6 +173,44 @@ class Peer(PendingCalls):
         self.raft_timer = self.after(wait_ns / SECOND, verb, background=True)
         self.raft_due = due
 
+    # The disk.
+
+    def set_disk_latency(self, fsync_ns: int) -> None:
+        """Set how long each fsync takes from now on."""
+        if not self.fsync_ns:
+            self.durable = self._get_durable_state()
+        self.fsync_ns = fsync_ns
+
+    def is_impaired(self) -> bool:
+        return self.fsync_ns >= SECOND
+
+    @property
+    def commits_at_once(self) -> bool:
+        """Whether a write waits neither for another member nor for the disk."""
+        return self.raft.alone and not self.fsync_ns and self.fsync_timer is None
+
+    def _get_durable_state(self) -> DurableState:
+        raft = self.raft
+        return DurableState(raft.log.last_index, raft.log.last_term, raft.term, raft.vote)
+
+    def _start_fsync(self) -> None:
+        """Write everything that is new, and hold back the messages that depend on it."""
+        raft, state = self.raft, self._get_durable_state()
+        if state == self.durable:
+            return
+        if self.is_leader:
+            self._send_all()
+        held, raft.outbox = tuple(raft.outbox), []
+        self.fsync_timer = self.after(self.fsync_ns / SECOND, "fsync", state, held, self.fsync_ns)
+
+    def fsync(self, state: DurableState, held: tuple[Message, ...], took_ns: int) -> None:
+        """Continue after the disk has stored a batch."""
+        self.note(took_ms=took_ns // 1_000_000, synced=state.last_index)
+        self.fsync_timer, self.durable = None, state
+        for message in held:
+            self._transmit(message)
+        self.ready()
+
     # Messages.
 
     def receive(self, message: Message) -> None:
@@ -185,6 +244,13 @@ class Peer(PendingCalls):
         seen = (raft.role, raft.leader, raft.term)
         if seen != self.seen:
             self._on_state_change(seen)
+        if self.fsync_ns and raft.log.last_index > self.durable.last_index:
+            self.appended_by.setdefault(raft.log.last_index, self.world.current)
+        if self.fsync_timer is not None:
+            self._reset_timer()
+            return
+        if self.fsync_ns:
+            self._start_fsync()
         if raft.outbox:
             self._send_all()
         if raft.reads_done:
@@ -192,7 +258,7 @@ class Peer(PendingCalls):
             for context, index in done:
                 self._on_read_index(context, index)
         if raft.applied < raft.commit:
-            if raft.alone:
+            if self.commits_at_once:
                 while raft.applied < raft.commit:
                     self._apply_next()
             else:
@@ -277,7 +343,7 @@ class Peer(PendingCalls):
         """Propose an entry. The client gets a response when it is applied or the request times
         out.
         """
-        if self.raft.alone:
+        if self.commits_at_once:
             if entry.client:
                 self.waiting[entry.client, entry.call_id] = 0
             self.raft.propose(entry)
@@ -303,9 +369,13 @@ class Peer(PendingCalls):
 
     def _schedule_apply(self) -> None:
         """Schedule an `apply` event for each newly committed entry, caused by the current event."""
-        for _ in range(max(self.planned, self.raft.applied), self.raft.commit):
+        last = min(self.raft.commit, self.durable.last_index) if self.fsync_ns else self.raft.commit
+        for index in range(max(self.planned, self.raft.applied), last):
+            # Entries that shared an fsync keep their own causes.
+            before = self.because(self.appended_by.pop(index + 1, None))
             self.after(0, "apply")
-        self.planned = self.raft.commit
+            self.because(before)
+        self.planned = max(self.planned, last)
 
     def apply(self) -> None:
         """Apply the next committed entry."""
@@ -319,13 +389,14 @@ class Peer(PendingCalls):
         log_entry = raft.log.get_entry(raft.applied + 1)
         raft.applied = log_entry.index
         entry = log_entry.entry
-        if not raft.alone:
+        has_waited = not self.commits_at_once
+        if has_waited:
             self.note(index=log_entry.index, entry_term=log_entry.term, begins_term=entry is None)
         if isinstance(entry, ConfChange):
             raft.apply_change(entry, self._read_clock())
             self.apply_change(entry)
         elif entry is not None:
-            if entry.client and not raft.alone:
+            if entry.client and has_waited:
                 self.note(method=entry.method, client=entry.client)
                 self.promote()
             self.apply_write(entry)

@@ -37,6 +37,8 @@ class PendingRead(NamedTuple):
     request: Any
     # The ID of the event that delivered the call.
     came: int | None = None
+    # The number of the first read index request that was sent after the call arrived.
+    first_round: int = 0
 
 
 class PendingCalls(Component):
@@ -93,9 +95,9 @@ class PendingCalls(Component):
     def _request_read_index(self) -> None:
         """Request the index that must be applied before the queued reads can be served."""
         raft = self.raft
-        self.asked += self.queued
-        self.queued = []
         self.rounds_asked, self.asked_for = self.rounds_asked + 1, None
+        self.asked += [read._replace(first_round=self.rounds_asked) for read in self.queued]
+        self.queued = []
         context = self.round = (self.name, self.rounds_asked)
         if raft.role == LEADER:
             raft.read(context, self.name)
@@ -114,15 +116,20 @@ class PendingCalls(Component):
         self.ready()
 
     def _on_read_index(self, context: Any, index: int) -> None:
-        if context != self.round:
+        """Release the reads that a round covers, even if it has been retried in the meantime."""
+        covered = [read for read in self.asked if read.first_round <= context[1]]
+        if not covered and context != self.round:
             return
         self.note(read_index=index)
         trigger = self.asked_for
         self.readable += [
-            (index, read if read.came != trigger else read._replace(came=None))
-            for read in self.asked
+            (index, read if read.came != trigger else read._replace(came=None)) for read in covered
         ]
-        self.asked, self.round = [], None
+        self.asked = self.asked[len(covered) :]
+        if self.asked:
+            self._serve_readable()
+            return
+        self.round = None
         self.cancel(self.retry_timer)
         self.retry_timer = None
         self._serve_readable()

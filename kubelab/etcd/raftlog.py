@@ -4,8 +4,8 @@ The log is a list of entries with ascending indexes. Its beginning may have been
 store, in which case `start` and `start_term` identify the last discarded entry. A member that needs
 discarded entries receives a snapshot instead. Entries and messages are immutable.
 
-Upstream: go.etcd.io/raft/v3 (`log.go`, `storage.go`, `raftpb`). Writes are treated as durable
-immediately, so `fsync` latency is not simulated.
+Upstream: go.etcd.io/raft/v3 (`log.go`, `storage.go`, `raftpb`). The time that it takes to make
+the log durable is modeled in `peer.py`.
 """
 
 from __future__ import annotations
@@ -50,6 +50,7 @@ class ConfChange(NamedTuple):
     client: str = ""
     call_id: int = 0
     member_id: int = 0
+    peer_urls: tuple[str, ...] = ()
 
 
 class Message(NamedTuple):

@@ -112,13 +112,15 @@ def capture_image(store: Store) -> StoreImage:
 
 def restore_image(image: StoreImage) -> Store:
     """Build a store from an image."""
-    store = Store()
-    for lease, ttl in image.leases:
-        store.lessor.grant(lease, ttl, 0)
+    # Compacted revisions are not replayed. After `--bump-revision`, there can be billions.
+    first = max(image.compacted, 2)
+    older = {kv.key: kv for kv in image.records if kv.mod_revision < first}
+    live = (kv for kv in older.values() if kv.version)
+    store = build_compacted_store(live, first - 1, image.leases)
     changes: dict[int, list[KeyValue]] = {}
     for kv in image.records:
         changes.setdefault(kv.mod_revision, []).append(kv)
-    for revision in range(2, image.revision + 1):
+    for revision in range(first, image.revision + 1):
         store.commit(changes.get(revision, ()))
     store.compacted = image.compacted
     store.numbers = {(at, key): number for at, key, number in image.numbers}

@@ -12,6 +12,7 @@ from typing import NamedTuple
 from kubelab.etcd.member import Member
 from kubelab.etcd.raftlog import LogEntry
 from kubelab.sim.kernel import World
+from kubelab.sim.links import get_role
 
 
 class MemberStatus(NamedTuple):
@@ -52,6 +53,16 @@ def list_members(world: World) -> list[Member]:
     return [world.components[name] for name in sorted(names)]
 
 
+def is_announced(world: World, name: str) -> bool:
+    """Check whether a member has been added, and has to start with an empty disk."""
+    members = list_members(world)
+    if not members or get_role(name) != "etcd" or any(one.advertised for one in members):
+        return False
+    member_id = max(members, key=lambda one: one.raft.applied).ids.get(name)
+    existing = world.components.get(name)
+    return bool(member_id) and not (existing and existing.store.member_id in (0, member_id))
+
+
 def find_leader(world: World) -> str | None:
     """Return the name of the running leader with the highest term, or None."""
     leading = [m for m in list_members(world) if not m.stopped and m.is_leader]
@@ -77,7 +88,7 @@ def list_statuses(world: World) -> list[MemberStatus]:
 
 def _get_status(member: Member) -> MemberStatus:
     raft, log = member.raft, member.raft.log
-    due = member.raft_due
+    due = None if member.stopped or member.starting else member.raft_due
     return MemberStatus(
         member.name,
         "stopped" if member.stopped else member.state,

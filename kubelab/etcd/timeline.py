@@ -15,6 +15,8 @@ from kubelab.sim.log import AppendOnlyLog
 from kubelab.sim.public import PublicApi
 from kubelab.sim.trace import DISCARDED, Events, Trace
 
+MEMBER_NAMES = tuple(f"etcd-{number}" for number in range(1, 8))
+
 
 class Timeline(PublicApi):
     """Advances a simulation that contains etcd, and finds its past events and revisions."""
@@ -139,14 +141,18 @@ class Timeline(PublicApi):
         """Return the etcd member with the highest revision, preferring those that are running."""
         components: Any = (world or self.world).components
         first = components["etcd-1"]
-        members = [first, *(components[name] for name in first.raft.members if name != "etcd-1")]
+        if first.raft.alone:
+            return first
+        # A member may have been added but not started, and etcd-1 itself may have been removed.
+        names = dict.fromkeys((*MEMBER_NAMES, *first.raft.members))
+        members = [components[name] for name in names if name in components]
         return max(members, key=lambda member: (not member.stopped, member.store.revision))
 
     def _get_revision_after(self, event: int) -> int:
         """Return the highest revision that any etcd member had applied just after an event."""
         newest = self._get_latest_member()
         revision = newest.first_revision
-        for name in (newest.name, *newest.raft.members):
+        for name in dict.fromkeys(("etcd-1", newest.name, *newest.raft.members)):
             written = getattr(self.world.components.get(name), "written", ())
             if count := bisect.bisect_right(written, event, key=lambda row: row[1]):
                 revision = max(revision, written[count - 1][0])

@@ -220,6 +220,7 @@ class ControlPlane(StatefulHostedProgram):
             door.listen()
         if self.program == "etcd":
             self.load_etcd_data(process, world, name)
+            world.components[name].advertise(self.flags, process.image.tag)
         self.component = name
         self.load_certificates()
         world.begin(name)

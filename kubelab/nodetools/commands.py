@@ -9,7 +9,17 @@ import re
 from functools import partial
 from typing import Any
 
-from kubelab.nodetools import apt, crictl, etcdctl, kubectl, login_commands, openssl, ssh, systemd
+from kubelab.nodetools import (
+    apt,
+    crictl,
+    etcdctl,
+    etcdutl,
+    kubectl,
+    login_commands,
+    openssl,
+    ssh,
+    systemd,
+)
 from kubelab.nodetools.kubeadm import command as kubeadm
 from kubelab.runtime.host_shell import Command
 from kubelab.runtime.shell import commands, processes
@@ -56,7 +66,7 @@ COMMANDS: dict[str, Command] = {
     "crictl": crictl.crictl,
     "openssl": openssl.openssl,
     "etcdctl": etcdctl.etcdctl,
-    "etcdutl": etcdctl.etcdutl,
+    "etcdutl": etcdutl.etcdutl,
     "kubeadm": kubeadm.kubeadm,
     "kubectl": kubectl.kubectl,
     "k": kubectl.kubectl,

@@ -1,191 +1,119 @@
-"""etcdctl and etcdutl, which operate on the node's etcd member and its snapshots.
-
-Upstream: go.etcd.io/etcd, version 3.6. Only the subcommands in this module are simulated. To write
-keys directly, bypassing the API server, use `c.etcd`.
-"""
+"""Runs etcdctl (`kubelab/etcdctl`) as a shell command, on a node or in a pod."""
 
 from __future__ import annotations
 
-import hashlib
-import json
-import re
-from typing import Any
+from collections.abc import Callable, Mapping
+from typing import cast
 
-from kubelab.kubeadm.processes import DATABASE, get_component_name
-from kubelab.runtime.shell.options import NotSimulated, Options, Syntax
+from kubelab.etcdctl import commands, endpoints
+from kubelab.etcdctl.host import CLIENT, Host, Message
+from kubelab.network.payloads import Exchange
+from kubelab.nodetools.requests import ProgramRun, run_program
+from kubelab.runtime.host_shell import HOST
+from kubelab.runtime.shell import control
+from kubelab.runtime.shell.shell import Script
 from kubelab.runtime.shell.textcommands import resolve_path
-
-# Table headings. The endpoint status has only the columns that are simulated.
-MEMBER_COLUMNS = "ID|STATUS|NAME|PEER ADDRS|CLIENT ADDRS|IS LEARNER"
-STATUS_COLUMNS = "ENDPOINT|ID|VERSION|IS LEADER|IS LEARNER|RAFT TERM|RAFT INDEX"
-SNAPSHOT_COLUMNS = "HASH|REVISION|TOTAL KEYS|TOTAL SIZE"
-DEADLINE_ERROR = "Error: context deadline exceeded"
-ETCDUTL = Syntax("write-out|w=", style="pflag")
-ETCDCTL = ETCDUTL.extend("endpoints= cacert= cert= key=", harmless="dial-timeout= command-timeout=")
-# The options and the number of operands of each subcommand.
-SUBCOMMANDS = {
-    "version": ("", 0),
-    "snapshot save": ("", 1),
-    "member list": ("", 0),
-    "endpoint health": ("cluster", 0),
-    "endpoint status": ("cluster", 0),
-    "get": ("prefix keys-only print-value-only limit=", 1),
-}
-RESTORE = Syntax(
-    "data-dir=",
-    harmless="name= initial-cluster= initial-cluster-token= initial-advertise-peer-urls=",
-    style="pflag",
-)
+from kubelab.sim.kernel import SECOND
 
 
-def _print_table(script: Any, flags: Options, head: str, *rows: tuple[str, ...]) -> None:
-    """Print rows as comma-separated values, or as a table if `--write-out` requests one."""
-    if flags.get_choice("write-out", ("simple", "table")) != "table":
-        script.write("".join(f"{', '.join(row)}\n" for row in rows))
-        return
-    names = head.split("|")
-    widths = [max(map(len, column)) for column in zip(names, *rows, strict=True)]
-    line = "+".join(["", *("-" * (width + 2) for width in widths), ""])
-    heads = [
-        f" {' ' * ((width - len(name)) // 2)}{name}".ljust(width + 2)
-        for name, width in zip(names, widths, strict=True)
-    ]
-    cells = [
-        [
-            f" {value.rjust(width) if value.isdigit() else value.ljust(width)} "
-            for value, width in zip(row, widths, strict=True)
-        ]
-        for row in rows
-    ]
-    body = [f"|{'|'.join(row)}|" for row in cells]
-    drawn = (line, f"|{'|'.join(heads)}|", line, *body, line)
-    script.write("".join(f"{row}\n" for row in drawn))
+class InputNeeded(Exception):
+    """Raised to suspend the program until more input has arrived."""
 
 
-def etcdctl(script: Any, args: list[str]) -> int:
-    """Run `etcdctl [--endpoints URL --cacert FILE --cert FILE --key FILE] COMMAND …`."""
-    command, rest = ETCDCTL.require_subcommand(args, SUBCOMMANDS)
-    own, count = SUBCOMMANDS[command]
-    flags = ETCDCTL.extend(own).parse(rest)
-    words = flags.operands
-    if len(words) != count:
-        raise NotSimulated(f"`{command}` with {len(words)} arguments", f"Pass {count}.")
-    if command not in ("member list", "endpoint status"):
-        flags.get_choice("write-out", ("simple",))
-    for name in ("endpoints", "cacert", "cert", "key"):
-        if name not in flags and (value := script.get_environment().get(f"ETCDCTL_{name.upper()}")):
-            flags.add(name, value)
-    local = ("127.0.0.1", "localhost", script.process.ip, script.process.runtime.node)
-    hosts = [re.sub(r"^https://|:2379/?$|[][]", "", url) for url in flags.get_list("endpoints")]
-    if any(host not in local for host in hosts) or (
-        "cluster" in flags and _list_members(script)[1:]
-    ):
-        raise NotSimulated("any endpoint but this node's", "Use https://127.0.0.1:2379.")
-    if command == "version":
-        script.write("etcdctl version: 3.6.8\nAPI version: 3.6\n")
-        return 0
-    member = _connect(script, flags)
-    if isinstance(member, str):
-        script.error(member)
-        return 1
-    where = flags.get("endpoints", "127.0.0.1:2379")
-    if command == "snapshot save":
-        script.files.write(resolve_path(script, words[0]), member.save_snapshot().decode())
-        script.write(f"Snapshot saved at {words[0]}\nServer version 3.6.0\n")
-    elif command == "member list":
-        _print_table(script, flags, MEMBER_COLUMNS, *_list_members(script))
-    elif command == "endpoint health":
-        script.write(f"{where} is healthy: successfully committed proposal: took = 8.9ms\n")
-    elif command == "endpoint status":
-        number, index = f"{member.store.member_id:x}", str(member.raft.commit)
-        is_leader, term = str(member.raft.role == "leader").lower(), str(member.raft.term)
-        _print_table(
-            script, flags, STATUS_COLUMNS, (where, number, "3.6.8", is_leader, "false", term, index)
-        )
-    else:
-        _print_keys(script, member, words[0], flags)
-    return 0
+class NodeHost(Host):
+    """The host of a program that is replayed after each wait (see `requests.py`)."""
+
+    def __init__(self, run: ProgramRun) -> None:
+        self.run = run
+        self.script: Script = run.script
+        self.token = run.call_once(self.create_token)
+
+    def create_token(self) -> int:
+        """Return a number that tells this command's responses from those of earlier commands."""
+        return self.script.process.runtime.world.seq
+
+    @property
+    def is_replaying(self) -> bool:
+        return self.run.place < len(self.script.heard)
+
+    def get_time_ns(self) -> int:
+        return self.run.now
+
+    def get_environment(self) -> Mapping[str, str]:
+        return self.script.get_environment()
+
+    def get_default_endpoints(self) -> tuple[str, ...]:
+        return (f"127.0.0.1:{endpoints.PORT}",)
+
+    def dial(self, endpoint: str, credentials: endpoints.Credentials) -> endpoints.Route:
+        process, address = self.script.process, endpoints.parse_endpoint(endpoint)
+        route = self.run.call_once(endpoints.dial_from_node, process, endpoint, credentials)
+        if route is not None or process.container_id == HOST or not address.port:
+            return route or address.fail(endpoints.REFUSED)
+        if not self.is_replaying:
+            self.script.pending = ("again", "again")
+            target = (address.host, address.port, "TCP")
+            process.runtime.ask(process, self.script.key, "connect", *target, "ping")
+            raise self.run.suspend()
+        error = cast(Exchange, self.run.call_once(object)).error
+        return address.fail(error) if error else endpoints.Route()
+
+    def exchange(self, member: str, method: str, fields: Message, seconds: float) -> Message:
+        if self.is_replaying:
+            return self.run.call_once(dict)
+        script, runtime = self.script, self.script.process.runtime
+        script.pending = ("etcd", str(self.token))
+        caller = (runtime.name, (script.process.container_id, script.key, self.token))
+        runtime.send(CLIENT, "relay", caller, member, method, fields, seconds)
+        if script.deadline is not None:
+            control.suspend_script(script, control.FOREVER_SECONDS)
+        raise self.run.suspend()
+
+    def sleep(self, seconds: float, *, is_periodic: bool = False) -> None:
+        process = self.script.process
+        remaining = (self.run.now + round(seconds * SECOND) - process.now) / SECOND
+        if remaining <= 0:
+            return
+        if is_periodic and self.script.deadline is None:
+            process.after(remaining, self.script.key, background=True)
+        else:
+            control.suspend_script(self.script, remaining)
+        raise self.run.suspend()
+
+    def repeat(self, step: Callable[[], bool]) -> None:
+        start = self.run.place
+        while step():
+            # A finished round need not be replayed.
+            del self.script.heard[start:]
+            self.run.place = start
+
+    def write(self, text: str, *, is_error: bool = False) -> None:
+        if text:
+            self.run.call_once(self.script.write_error if is_error else self.script.write, text)
+
+    def read_input(self, *, one_line: bool = False) -> str:
+        def read() -> str:
+            text = self.script.take_line() if one_line else self.script.take_all()
+            if text is None:
+                raise InputNeeded
+            return text
+
+        return self.run.call_once(read)
+
+    def read_file(self, path: str) -> str | None:
+        return self.run.call_once(self.script.files.text, resolve_path(self.script, path))
+
+    def write_file(self, path: str, text: str) -> bool:
+        files, path = self.script.files, resolve_path(self.script, path)
+        if not files.is_directory(path.rpartition("/")[0] or "/"):
+            return False
+        self.run.call_once(files.write, path, text)
+        return True
 
 
-def _list_members(script: Any) -> list[tuple[str, ...]]:
-    """Return a table row for each member. There is one on each control plane node."""
-    world = script.process.runtime.world
-    result: list[tuple[str, ...]] = []
-    for name in list(world.components):
-        role, _, node = name.partition("/")
-        runtime = world.components.get(f"runtime/{node}") if role == "kernel" else None
-        slot = getattr(runtime, "control_plane_slot", "")
-        member: Any = world.components.get(get_component_name("etcd", slot)) if slot else None
-        if member is not None:
-            ip, number = world.components[name].node_ip, f"{member.store.member_id:x}"
-            peers, clients = f"https://{ip}:2380", f"https://{ip}:2379"
-            result.append((number, "started", node, peers, clients, "false"))
-    return result
-
-
-def _connect(script: Any, flags: Options) -> Any:
-    """Return the local etcd member, or an error message if it cannot be reached."""
-    for name in ("cacert", "cert", "key"):
-        path = flags.get(name, "")
-        if path and not script.files.is_file(resolve_path(script, path)):
-            return f"Error: open {path}: no such file or directory"
-    runtime = script.process.runtime
-    name = get_component_name("etcd", runtime.control_plane_slot or runtime.node)
-    member: Any = runtime.world.components.get(name)
-    has_credentials = {"cacert", "cert", "key"} <= {*flags.values}
-    return (
-        member if member is not None and not member.stopped and has_credentials else DEADLINE_ERROR
-    )
-
-
-def _print_keys(script: Any, member: Any, wanted: str, flags: Options) -> None:
-    """Print the matching keys and their values."""
-    start = wanted.encode(errors="surrogateescape")
-    keys = [
-        key
-        for key in sorted(member.store.latest)
-        if key == start or ("prefix" in flags and key.startswith(start))
-    ]
-    for key in keys[: flags.get_number("limit", 0) or None]:
-        if "print-value-only" not in flags:
-            script.write(f"{key.decode(errors='replace')}\n")
-        if "keys-only" not in flags:
-            value = member.store.latest[key].value
-            text = value.decode() if isinstance(value, bytes) else json.dumps(value, default=dict)
-            script.write(f"{text}\n")
-
-
-def etcdutl(script: Any, args: list[str]) -> int:
-    """Run `etcdutl snapshot status FILE` or `etcdutl snapshot restore FILE --data-dir DIR`."""
-    command, rest = ETCDUTL.extend("data-dir=").require_subcommand(
-        args, ("snapshot status", "snapshot restore")
-    )
-    flags = (RESTORE if command == "snapshot restore" else ETCDUTL).parse(rest)
-    words = flags.operands
-    if len(words) != 1:
-        script.error("Error: expected snapshot status FILE or snapshot restore FILE --data-dir DIR")
-        return 1
-    text = script.files.text(resolve_path(script, words[0]))
-    if text is None:
-        script.error(f"Error: stat {words[0]}: no such file or directory")
-        return 1
-    body, newline, digest = text.rpartition("\n")
-    if hashlib.sha256((body + newline).encode()).hexdigest() != digest:
-        script.error("Error: snapshot file integrity check failed. db is malformed")
-        return 1
-    if command == "snapshot status":
-        head = json.loads(body.partition("\n")[0])
-        size = f"{len(text) / 1e3:.0f} kB"
-        count = str(body.count(newline))
-        _print_table(
-            script, flags, SNAPSHOT_COLUMNS, (digest[:8], str(head["revision"]), count, size)
-        )
-        return 0
-    folder = flags.get("data-dir", "default.etcd").rstrip("/")
-    data_dir = resolve_path(script, folder)
-    if script.files.is_file(f"{data_dir}/{DATABASE}"):
-        script.error(f'Error: data-dir "{folder}" not empty or could not be read')
-        return 1
-    script.files.make_directory(f"{data_dir}/{DATABASE}".rpartition("/")[0])
-    script.files.write(f"{data_dir}/{DATABASE}", text)
-    return 0
+def etcdctl(script: Script, args: list[str], host: type[NodeHost] = NodeHost) -> object:
+    """Run `etcdctl COMMAND …`, and return its exit status, READ or AGAIN."""
+    try:
+        return run_program(script, lambda run: commands.execute(host(run), args))
+    except InputNeeded:
+        return control.READ

@@ -49,6 +49,7 @@ class TaskTerminal:
         self.session.disable_commands(scripts.VERBS, "is only for pack authors")
         # A built image can run Python, which replaying a hand-in must never do.
         self.session.disable_commands(STAND_INS, "is not available in a task")
+        self.session.disable_commands(("etcdctl", "etcdutl"), "runs on a node, after `ssh NODE`")
         self.screen = self.reply = ""
         self.page: Page | None = None
         self.requests: list[str] = []

@@ -25,7 +25,7 @@ from kubelab.runtime.cri.login_session import LoginSession
 from kubelab.runtime.filesystem import pod_logs
 from kubelab.runtime.filesystem.disk import Disk
 from kubelab.runtime.process import Process, Server
-from kubelab.runtime.shell import jobs
+from kubelab.runtime.shell import control, jobs
 from kubelab.runtime.shell.shell import Script
 from kubelab.sim.kernel import Component
 
@@ -172,6 +172,25 @@ class HostShellMixin(Component):
         from kubelab.runtime.shell import netcommands
 
         self.resume((HOST, key), netcommands.on_network_result, answer)
+
+    def etcd_answered(self, token: tuple[str, str, int], response: object) -> None:
+        """Resume etcdctl on the node or in a pod, or hang up if it has been interrupted."""
+        self.note(node=self.node)
+        is_awaited = False
+
+        def accept(script: Script, response: object) -> object:
+            nonlocal is_awaited
+            is_awaited = script.pending == ("etcd", str(token[2]))
+            if not is_awaited:
+                return control.WAIT
+            script.process.stop_timer(script.key)
+            script.pending, script.expires = (), False
+            script.heard.append(response)
+            return 0
+
+        self.resume(token[:2], accept, response)
+        if not is_awaited:
+            self.send("you/etcd", "hang_up", (self.name, token))
 
     def leave(self) -> None:
         """Clean up after a command, and notify the components that watch files it may have

@@ -70,11 +70,20 @@ RUNTIME: Table = {
         "": "You send input to {node}.",
     },
     "login_reply": {"": "You return to your shell on {node}."},
+    "etcd_answered": {"": "etcdctl on {node} receives the result of its request."},
     "logout": {"": "You log out of {node}."},
     "exec_left": {"": "{who} stops a command because its client disconnected."},
     "attach": {"": "{who} attaches a client to container {container} in pod {pod}."},
     "close_registry": {"": "{who} now needs credentials to pull from {registry}."},
     "remove_image": {"": "{who} removes an unused image."},
+    "leak": {
+        "pod": "Container {container} in pod {pod} now uses {mebibytes} MiB of memory.",
+        "": "{who} finds that a leaking container has exited.",
+    },
+    "assign_worker": {
+        "pod": "A worker in pod {pod} takes the next waiting request.",
+        "": "{who} closes a connection whose container has exited.",
+    },
     "overuse": {
         "": "{who} detects that container {container} in pod {pod} is exceeding its memory limit.",
     },

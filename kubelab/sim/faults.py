@@ -46,6 +46,12 @@ class LinkFaultInjector(Component):
         self.note(member=name, rate=rate)
         self.send(name, "set_clock_rate", rate)
 
+    def slow_disk(self, name: str, seconds: float) -> None:
+        """Set how long a member's fsync takes. The disk is slow even while the member is down."""
+        self.note(member=name, fsync_ms=f"{seconds * 1000:g}" if seconds else "")
+        self.world.free_until = 0
+        self.world.components[name].set_disk_latency(round(seconds * SECOND))
+
     def wake(self, name: str) -> None:
         """Expire a member's election timer."""
         self.note(member=name)
@@ -137,6 +143,22 @@ class LinkFaults:
         """
         thousandths = round(arguments.validate_number(rate, "rate", 0.001, 1000) * 1000)
         self._inject_fault("clock", self._resolve_etcd_member(member), thousandths)
+
+    def slow_disk(self, member: str, seconds: float) -> None:
+        """Slow down an etcd member's disk, so that it waits for each write to its Raft log.
+
+        Args:
+            member: The name of the member.
+            seconds: How long one fsync takes, up to 60. Pass 0 to repair the disk.
+
+        Raises:
+            ValueError: The name is not an etcd member, or the time is out of range.
+
+        Example:
+            >>> c.faults.slow_disk("etcd-1", 0.05)
+        """
+        arguments.validate_number(seconds, "seconds", 0, 60)
+        self._inject_fault("slow_disk", self._resolve_etcd_member(member), seconds)
 
     def time_out(self, member: str) -> None:
         """Expire an etcd member's election timer, so that it starts an election.

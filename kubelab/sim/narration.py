@@ -19,6 +19,11 @@ FAULTS: Table = {
     },
     "spoil": {"": "You make the network drop {share}% of the messages from {sender} to {to}."},
     "clock": {"": "You change the speed of the clock on {member}."},
+    "slow_disk": {
+        "fsync_ms": "You slow down the disk of {member}, so that each fsync takes {fsync_ms} ms.",
+        "": "You repair the disk of {member}.",
+    },
+    "add_member": {"": "You set up {member} with an empty disk."},
     "wake": {"": "You trigger the election timeout on {member} early."},
     "halt": {"": "You stop {stopped}."},
     "begin": {"": "You start {started}."},

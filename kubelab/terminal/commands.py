@@ -12,7 +12,7 @@ from kubelab.nodetools import commands as node_commands
 from kubelab.runtime.shell import builtins, commands, control, jobs, nodecommands, processes
 from kubelab.runtime.shell.options import Syntax
 from kubelab.runtime.shell.shell import Script
-from kubelab.terminal import editor, kubectl, preview, ssh
+from kubelab.terminal import editor, etcdctl, kubectl, preview, ssh
 from kubelab.terminal.computer import USER, Computer, get_computer
 
 Command = Callable[[Script, list[str]], Any]
@@ -23,6 +23,7 @@ This is a simulated bash. Its files exist only in this session, and it has no in
   kubectl, k                    the Kubernetes client, including -w, logs -f, exec -it and edit
   minikube, kind, k3d, docker   stand-ins that create clusters and build images
   curl, wget, open URL          reach NodePorts, LoadBalancers, Ingresses and forwarded ports
+  etcdctl                       the etcd client, already set up for this cluster
   ssh NODE                      a root shell on a node
   vi, vim, nano                 edit a file
   grep, sed, awk, jq, watch     and the other usual text tools
@@ -42,7 +43,7 @@ UNAVAILABLE = {
     "skaffold k9s stern yq kubectx kubens podman docker-compose tmux screen top htop scp": (
         f"{REAL_SHELL} if you need it."
     ),
-    "kubeadm crictl etcdctl systemctl journalctl": "Run it on a node, after `ssh NODE`.",
+    "kubeadm crictl systemctl journalctl": "Run it on a node, after `ssh NODE`.",
     " ".join([*nodecommands.COMMANDS, "nslookup dig host hey ab stress stress-ng"]): (
         "Run it in a pod with `kubectl exec`, or on a node after `ssh NODE`."
     ),
@@ -185,12 +186,13 @@ COMMANDS: dict[str, Command] = {
     **{name: partial(run_stand_in, name) for name in STAND_INS},
     **dict.fromkeys(editor.NAMES, editor.edit),
     **dict.fromkeys(("open", "xdg-open", "firefox", "chrome"), open_url),
-    **{name: node_commands.COMMANDS[name] for name in ("less", "more", "openssl")},
+    **{name: node_commands.COMMANDS[name] for name in ("less", "more", "openssl", "etcdutl")},
     **dict.fromkeys(
         ("complete", "compdef", "compinit", "autoload"), builtins.accept_completion_setup
     ),
     "kubectl": kubectl.kubectl,
     "k": kubectl.kubectl,
+    "etcdctl": etcdctl.etcdctl,
     "kustomize": kustomize,
     "ssh": ssh.ssh,
     "help": show_help,

@@ -68,6 +68,7 @@ class Wait:
         job: The key of a job that has to end.
         reads_input: Whether new input wakes the command.
         is_endless: Whether the command runs until it is interrupted.
+        relay: The component that waits for `answer` on the command's behalf, if there is one.
     """
 
     cluster: ClusterLike
@@ -79,6 +80,7 @@ class Wait:
     job: str = ""
     reads_input: bool = False
     is_endless: bool = False
+    relay: str = ""
 
     def is_over(self, script: Script) -> bool:
         if self.reads_input and (script.peek_input() or not script.expects_input):
@@ -268,6 +270,8 @@ class Computer:
         for table in (self.process.timers, self.process.busy, self.waits, self.results):
             table.pop(key, None)
         for connection in self.open_streams.pop(key, ()):
+            if connection.relay:
+                connection.cluster.act(connection.relay, "hang_up", ("you", connection.answer))
             for token in connection.streams:
                 if token in get_user_client(connection.cluster).streams:
                     connection.cluster.act("you", "close", token)

@@ -5,7 +5,8 @@ import shlex
 import pytest
 
 from kubelab import Cluster
-from kubelab.nodetools import crictl, etcdctl, openssl, systemd
+from kubelab.etcdctl import commands as etcdctl
+from kubelab.nodetools import crictl, openssl, systemd
 from kubelab.nodetools.kubeadm import command as kubeadm
 
 

@@ -223,6 +223,7 @@ class WorldReader:
             etcd_clock_rates={
                 one.name: one.clock_rate for one in members if one.clock_rate != 1000
             },
+            etcd_fsync_ns={one.name: one.fsync_ns for one in members if one.fsync_ns},
         )
 
     def _capture_caches(self) -> dict[str, dict[str, tuple[Obj, ...]] | None]:

@@ -125,6 +125,8 @@ def _restore_link_faults(cluster: Cluster, faults: SavedFaults) -> None:
         cluster.faults.drop(sender, target, loss, duplicate=duplication, delay=jitter_ns / SECOND)
     for member, rate in faults.etcd_clock_rates.items():
         cluster.faults.set_clock(member, rate / 1000)
+    for member, fsync_ns in faults.etcd_fsync_ns.items():
+        cluster.faults.slow_disk(member, fsync_ns / SECOND)
     if faults.etcd_links or faults.etcd_clock_rates:
         # These reach their members by message.
         cluster.run(0.001)

@@ -111,6 +111,7 @@ class SavedFaults(NamedTuple):
     latencies_ns: tuple[tuple[str, str, int], ...] = ()
     etcd_links: tuple[tuple[str, str, LinkFaults], ...] = ()
     etcd_clock_rates: dict[str, int] = {}
+    etcd_fsync_ns: dict[str, int] = {}
 
 
 class SavedAutoscaler(NamedTuple):

@@ -34,7 +34,7 @@ IMAGE_CLIENTS = {
     "mariadb": ("mysql", "mysqladmin", "mariadb", "mariadb-admin", "healthcheck.sh"),
     "mongo": ("mongosh", "mongo"),
     "rabbitmq": ("rabbitmq-diagnostics", "rabbitmqctl"),
-    "etcd": ("etcdctl",),
+    "etcd": ("etcdctl", "etcdutl"),
     "redis": ("redis-cli",),
     "agnhost": ("agnhost",),
     "nginx": ("nginx",),
@@ -94,7 +94,7 @@ def run(script: Script, name: str, args: list[str]) -> Any:
         return {"nginx": nginx, "perl": perl, "agnhost": agnhost}[name](script, args)
     if snippet := python.parse_snippet((name, *args)):
         return _run_snippet(script, snippet)
-    if name not in NODE_TOOLS:
+    if name not in (*NODE_TOOLS, *IMAGE_CLIENTS["etcd"]):
         return dbclients.run_client(script, name, args)
     if tool := script.process.runtime.machine_commands().get(name):
         return tool(script, args)

@@ -55,11 +55,6 @@ CLIENTS = {
         "Error: unable to perform an operation on node",
         69,
     ),
-    "etcdctl": ClientProgram(
-        2379,
-        "{host}:{port} is healthy: successfully committed proposal: took = 1.8ms\n",
-        "{host}:{port} is unhealthy",
-    ),
     "redis-cli": ClientProgram(6379, "", "Could not connect to Redis at {host}:{port}: {reason}"),
 }
 UNKNOWN_HOST = {
@@ -98,11 +93,6 @@ OPTIONS = {
         harmless="quiet norc authenticationDatabase= disableImplicitSessions",
     ),
     "rabbitmq-diagnostics": Syntax("host|n|node= port=", harmless="q|quiet s|silent t|timeout="),
-    "etcdctl": Syntax(
-        "host|endpoints= port=",
-        harmless="cacert= cert= key= dial-timeout= command-timeout=",
-        style="pflag",
-    ),
     "redis-cli": Syntax(
         "host|h= port|p= password|a|pass= u= n= user= raw",
         harmless="no-auth-warning c",
@@ -111,7 +101,6 @@ OPTIONS = {
 }
 # The commands of the administration tools that only check whether the server responds.
 HEALTH_CHECKS = {
-    "etcdctl": "endpoint health",
     "mysqladmin": "ping|status|version",
     "rabbitmq-diagnostics": r"ping|status|await_startup|is_running|node_health_check|check_.*",
 }
@@ -151,8 +140,7 @@ def _start_session(script: Script, name: str, args: list[str]) -> Session:
     arguments = OPTIONS[name].parse(args)
     command = " ".join(arguments.operands)
     if name in HEALTH_CHECKS and not re.fullmatch(HEALTH_CHECKS[name], command):
-        advice = "Run it on the node." if name == "etcdctl" else "Only health checks are."
-        raise NotSimulated(f"the command '{command}'", advice)
+        raise NotSimulated(f"the command '{command}'", "Only health checks are.")
     OPTIONS[name].report_ignored(arguments, name, script.error)
     if name == "redis-cli" and arguments.get("n", "0") != "0":
         script.error("kubelab: this Redis has a single database, so -n was ignored")

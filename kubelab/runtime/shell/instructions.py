@@ -46,9 +46,12 @@ def is_endless(code: Sequence[Instruction]) -> bool:
 
 
 def is_endless_command(words: Sequence[str]) -> bool:
-    """Check whether a command is `tail -f`, `watch`, or `ping` without a count."""
+    """Check whether a command runs until it is interrupted, as `tail -f` and `watch` do."""
     flags = set("".join(word for word in words if word[:1] == "-"))
     name = words[0] if words else ""
+    if name == "etcdctl":
+        commands = [word for word in words if word in ("get", "put", "del", "watch", "keep-alive")]
+        return commands[:1] in (["watch"], ["keep-alive"]) and "--once" not in words
     if name == "ping":
         return not flags & set("cw")
     return name == "watch" or (name == "tail" and bool(flags & set("fF")))

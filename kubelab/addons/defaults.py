@@ -179,7 +179,7 @@ def build_dns_rbac_objects(name: str = "coredns") -> list[dict[str, Any]]:
     ]
 
 
-def build_dns_objects(replicas: int = 2) -> list[Obj]:
+def build_dns_objects(replicas: int = 2, address: str = DNS_ADDRESS) -> list[Obj]:
     """Return the objects of the DNS add-on, in creation order."""
     metadata = {"name": "coredns", "namespace": "kube-system"}
     objects: list[dict[str, Any]] = [
@@ -205,7 +205,7 @@ def build_dns_objects(replicas: int = 2) -> list[Obj]:
                 },
             },
             "spec": {
-                "clusterIP": DNS_ADDRESS,
+                "clusterIP": address,
                 "selector": LABELS,
                 "ports": [
                     {"name": "dns", "port": 53, "protocol": "UDP", "targetPort": 53},

@@ -12,6 +12,7 @@ from __future__ import annotations
 
 import re
 from collections.abc import Iterator, Sequence
+from ipaddress import ip_network
 from typing import Any
 
 from kubelab.api import kinds
@@ -34,7 +35,7 @@ KUBERNETES_SERVICE_PATH = re.compile(
 )
 
 
-def build_bootstrap_objects(address: str) -> list[Obj]:
+def build_bootstrap_objects(address: str, service_cidr: str = "10.96.0.0/12") -> list[Obj]:
     """Return the bootstrap objects in creation order. `address` is the API server's IP."""
     manifests: list[dict[str, object]] = [
         {"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": name}} for name in NAMESPACES
@@ -69,7 +70,7 @@ def build_bootstrap_objects(address: str) -> list[Obj]:
             "kind": "Service",
             "metadata": {"name": "kubernetes", "namespace": "default", "labels": labels},
             "spec": {
-                "clusterIP": "10.96.0.1",
+                "clusterIP": str(ip_network(service_cidr, strict=False).network_address + 1),
                 "type": "ClusterIP",
                 "ports": [{"name": "https", "port": 443, "protocol": "TCP", "targetPort": PORT}],
             },

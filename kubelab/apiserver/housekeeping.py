@@ -125,7 +125,7 @@ class HousekeepingMixin(Component):
     def reconcile_kubernetes_service(self) -> None:
         """Create the `kubernetes` Service and its endpoints again if they are missing."""
         server, missing = cast("APIServer", self), []
-        for obj in bootstrap.build_bootstrap_objects(server.address):
+        for obj in bootstrap.build_bootstrap_objects(server.address, *server.service_cidrs[:1]):
             prefix = kinds.get_by_kind(obj["apiVersion"], obj["kind"]).prefix
             if name_of(obj) == "kubernetes" and not server.get_cached_object(
                 prefix, "default/kubernetes"

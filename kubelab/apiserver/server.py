@@ -110,7 +110,8 @@ class APIServer(CacherMixin, WebhookMixin):
         for kind in kinds.ALL:
             if kind.stored and kind.prefix != UNCACHED_PREFIX:
                 self.open_cache(kind.prefix)
-        for obj in () if self.restored else bootstrap.build_bootstrap_objects(self.address):
+        defaults = bootstrap.build_bootstrap_objects(self.address, *self.service_cidrs[:1])
+        for obj in () if self.restored else defaults:
             self.send(self.name, "request", self.name, 0, bootstrap.build_create_request(obj))
         self.start_housekeeping()
         self.after(BOOKMARK_SECONDS, "bookmark", background=True)

@@ -43,6 +43,7 @@ def build_cluster(world: World, nodes: list[Obj], options: ClusterOptions) -> No
     servers = tuple(f"apiserver-{number}" for number in range(1, options.apiservers + 1))
     # With kubeadm, the control plane runs in static pods, and the kubelet starts it.
     starts_directly = not options.control_plane
+    is_manual = options.control_plane == "manual"
     hollow = preregistered.are_hollow(nodes, options)
     preloaded = (
         preregistered.build_preloaded_objects(world, nodes, options.runtime) if hollow else {}
@@ -60,7 +61,8 @@ def build_cluster(world: World, nodes: list[Obj], options: ClusterOptions) -> No
         address, cidrs = machines.CONTROL_PLANE, machines.get_service_cidrs(options.ip_families)
         server = APIServer(name, etcd=members, address=address, service_cidrs=cidrs)
         world.add(server, start=starts_directly)
-    hosts = [] if starts_directly else machines.find_control_plane_hosts(nodes, len(servers))
+    count = options.control_plane_machines
+    hosts = [] if starts_directly else machines.find_control_plane_hosts(nodes, count)
     if hosts:
         nodes = [node for node in nodes if node not in hosts]
         machines.add_network(world, host=name_of(hosts[0]))
@@ -75,15 +77,20 @@ def build_cluster(world: World, nodes: list[Obj], options: ClusterOptions) -> No
         configuration = options.scheduler_config
         scheduler = Scheduler(name, servers, configuration, elects=True, alone=alone)
         world.add(scheduler, start=starts_directly)
+    if is_manual and len(nodes) > machines.LARGE:
+        raise ValueError(f"control_plane='manual' is limited to {machines.LARGE} worker machines")
     machines.add_shared_informers(world, nodes, servers, hollow=hollow)
     stored: list[Obj] = []
     if not starts_directly:
         # Imported lazily, because most clusters do not use kubeadm.
         from kubelab.cluster import controlplane
 
-        controlplane.add_control_plane(world, servers, options.runtime, hosts)
-        networks = machines.get_pod_cidrs(options.ip_families)
-        stored = controlplane.build_kubeadm_objects(world, options.apiservers, networks, hosts)
+        if is_manual:
+            controlplane.add_empty_machines(world, count, servers, options.runtime, hosts)
+        else:
+            controlplane.add_control_plane(world, servers, options.runtime, hosts)
+            networks = machines.get_pod_cidrs(options.ip_families)
+            stored = controlplane.build_kubeadm_objects(world, count, networks, hosts)
     for number, node in enumerate(() if hollow else nodes, 1):
         machines.add_node(
             world,
@@ -93,12 +100,13 @@ def build_cluster(world: World, nodes: list[Obj], options: ClusterOptions) -> No
             options.runtime,
             options.ip_families,
             proxy_in_pod=not starts_directly,
+            joined=not is_manual,
         )
     addons = [
         *(build_dns_objects() if options.dns else ()),
         *(build_storage_objects() if options.storage else ()),
     ]
-    if options.storage:
+    if options.storage or is_manual:
         addons += (
             build_kube_proxy_objects(machines.get_pod_cidrs(options.ip_families))
             if starts_directly
@@ -107,7 +115,7 @@ def build_cluster(world: World, nodes: list[Obj], options: ClusterOptions) -> No
         world.add(MetricsServer(servers))
         addons += build_metrics_objects()
     addons += stored
-    world.add(AddonInstaller("kubeadm", addons, servers=servers))
+    world.add(AddonInstaller("kubeadm", [] if is_manual else addons, servers=servers))
     world.add(UserClient(servers=servers))
     world.add(FaultInjector("faults"))
 

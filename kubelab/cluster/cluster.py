@@ -94,7 +94,8 @@ class Cluster(InspectionMixin):
         ip_families: The IP families. Use `("IPv4", "IPv6")` for a dual-stack cluster.
         control_plane: Pass `"kubeadm"` to run the control plane in static pods on its own node.
             A manifest in `nodes` with the `node-role.kubernetes.io/control-plane` label describes
-            that node.
+            that node. Pass `"manual"` for the same machines with nothing but their packages, and
+            run `kubeadm` yourself. It installs CoreDNS regardless of `dns`.
 
     Attributes:
         etcd: A client for the cluster's etcd.

@@ -1,6 +1,7 @@
 """A kubeadm control plane: nodes that run its four components as static pods.
 
-There is no load balancer in front of the API servers. Instead, clients know all of their addresses.
+With `control_plane="kubeadm"`, the files and objects of every phase of `kubeadm init` are in place
+from the start, and clients know all API servers. With `"manual"`, the machines are empty.
 
 Upstream: `kubeadm init`, and `kubeadm join --control-plane` for the second and third nodes.
 """
@@ -12,14 +13,17 @@ from ipaddress import ip_address
 from typing import cast
 
 from kubelab.addons import defaults
-from kubelab.api.objects import Obj, freeze, name_of, without
+from kubelab.api.objects import Obj, freeze, name_of, with_, without
 from kubelab.cluster import nodes
 from kubelab.kubeadm import certificates, manifests, objects
 from kubelab.kubeadm.processes import FIRST_NODE
 from kubelab.kubelet.static_pods import DIRECTORY
+from kubelab.network import load_balancer
 from kubelab.network.apiserver_endpoint import ApiServerEndpoint
 from kubelab.runtime.cri.runtime_service import Runtime
 from kubelab.sim.kernel import World, to_datetime
+
+ROLE_LABEL = ("metadata", "labels", objects.ROLE)
 
 
 def get_control_plane_hosts(
@@ -51,6 +55,28 @@ def add_control_plane(
             world.add(ApiServerEndpoint(host.address, servers[index], f"kernel/{host.name}"))
 
 
+def add_empty_machines(
+    world: World, count: int, servers: tuple[str, ...], runtime: str, given: Sequence[Obj]
+) -> None:
+    """Add the machines for a control plane, and the load balancer in front of them."""
+    from kubelab.network.plugin_manifests import POD_NETWORK, POD_NETWORK_PATH
+
+    load_balancer.add_load_balancer(world)
+    for index, host in enumerate(get_control_plane_hosts(count, given)):
+        node = given[index] if given else nodes.build_node_manifests(1)[0]
+        node = with_(without(node, ROLE_LABEL), ("metadata", "name"), host.name)
+        offset = _get_offset(host)
+        nodes.add_node(world, node, offset, servers, runtime, proxy_in_pod=True, joined=False)
+        machine = world.components[f"runtime/{host.name}"]
+        machine.disk.write(POD_NETWORK_PATH, POD_NETWORK)
+        machine.control_plane_slot = "" if index else FIRST_NODE
+
+
+def _get_offset(host: manifests.ControlPlaneNode) -> int:
+    # Control plane addresses precede those of the worker nodes, so this offset is negative.
+    return int(ip_address(host.address)) - int(nodes.FIRST_ADDRESS)
+
+
 def _add_host(
     world: World,
     host: manifests.ControlPlaneNode,
@@ -59,7 +85,7 @@ def _add_host(
     given: Obj | None,
 ) -> None:
     # A kubelet may not give its node a role, so kubeadm adds that label later.
-    node = (given and without(given, ("metadata", "labels", objects.ROLE))) or {
+    node = (given and without(given, ROLE_LABEL)) or {
         "apiVersion": "v1",
         "kind": "Node",
         "metadata": {"name": host.name},
@@ -73,9 +99,7 @@ def _add_host(
         ],
     }
     node = {**node, "status": {**status, **(node.get("status") or {})}}
-    # Control plane addresses precede those of the worker nodes, so this offset is negative.
-    offset = int(ip_address(host.address)) - int(nodes.FIRST_ADDRESS)
-    nodes.add_node(world, freeze(node), offset, servers, runtime, proxy_in_pod=True)
+    nodes.add_node(world, freeze(node), _get_offset(host), servers, runtime, proxy_in_pod=True)
     disk = cast(Runtime, world.components[f"runtime/{host.name}"]).disk
     for path, text in certificates.create_pki_files(
         host, to_datetime(world.now), world.pki_seed

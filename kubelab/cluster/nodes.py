@@ -32,7 +32,7 @@ from kubelab.kubelet.hollow.hollow_nodes import HollowNodes
 from kubelab.kubelet.hollow.on_demand import KubeletHandover
 from kubelab.kubelet.kubelet import Kubelet
 from kubelab.kubelet.node.node_status import get_internal_ips
-from kubelab.network import apiserver_endpoint
+from kubelab.network import apiserver_endpoint, load_balancer
 from kubelab.network.fabric import FABRIC, Fabric
 from kubelab.network.kernel import Kernel
 from kubelab.network.resolvconf import CLUSTER_DNS
@@ -220,8 +220,9 @@ def add_node(
         KubeProxy(f"kube-proxy/{name}", servers=servers, service_cidrs=cidrs, in_pod=proxy_in_pod),
         PolicyAgent(f"kube-network-policies/{name}", servers=servers),
     )
+    writers[1].in_pod = load_balancer.is_manual(world)
     for writer in writers:
-        world.add(writer, start=shared is None and not (proxy_in_pod and writer is writers[0]))
+        world.add(writer, start=shared is None and not writer.in_pod)
     if shared is not None:
         shared.subscribers[name] = None
         kernel.rule_writers = tuple(writer.name for writer in writers)
@@ -247,6 +248,11 @@ def _install_kubeadm(world: World, machine: Runtime, joined: bool) -> None:
     machine.disk.ensure_volume(static_pods.DIRECTORY)
     machine.disk.ensure_volume(config.DIRECTORY)
     files = packages.build_package_files()
+    if load_balancer.is_manual(world):
+        files["/etc/hosts"] = (
+            f"127.0.0.1 localhost\n{CONTROL_PLANE} control-plane\n"
+            f"{load_balancer.ADDRESS} {load_balancer.HOST}\n"
+        )
     if joined:
         server = f"https://{CONTROL_PLANE}:{apiserver_endpoint.PORT}"
         files |= packages.build_joined_node_files(

@@ -42,8 +42,11 @@ class ClusterOptions:
             raise ValueError(f"store={store!r} uses an external etcd, so etcd must be 1")
         if ip_families not in (["IPv4"], ["IPv4", "IPv6"], ("IPv4",), ("IPv4", "IPv6")):
             raise ValueError(f"ip_families={ip_families!r}: expected ['IPv4'] or ['IPv4', 'IPv6']")
-        if control_plane not in (None, "kubeadm"):
-            raise ValueError(f"control_plane={control_plane!r}: expected 'kubeadm' or None")
+        if control_plane not in (None, "kubeadm", "manual"):
+            raise ValueError(
+                f"control_plane={control_plane!r}: expected 'kubeadm' or None, "
+                "or 'manual' for empty machines"
+            )
         if control_plane:
             if store or etcd == 5 or max(apiservers, controller_managers, schedulers) > 1:
                 text = (
@@ -53,6 +56,12 @@ class ClusterOptions:
                 )
                 raise ValueError(f"control_plane={control_plane!r} {text}")
             apiservers = controller_managers = schedulers = etcd
+        self.control_plane_machines = etcd
+        if control_plane == "manual":
+            if len(ip_families) > 1:
+                raise ValueError("control_plane='manual' supports only IPv4; omit ip_families")
+            # The other machines get their components when they join.
+            etcd = apiservers = controller_managers = schedulers = 1
         self.control_plane = control_plane
         self.ip_families = tuple(ip_families)
         self.controller_managers, self.schedulers = controller_managers, schedulers

@@ -10,6 +10,7 @@ Upstream: cmd/kube-controller-manager/app/controllermanager.go.
 from __future__ import annotations
 
 from collections.abc import Sequence
+from ipaddress import IPv4Network
 
 from kubelab.client.controller import Controller
 from kubelab.client.leaderelection import ElectedProcess
@@ -30,7 +31,7 @@ from kubelab.controllers.endpoint.endpointslice_mirroring import EndpointSliceMi
 from kubelab.controllers.garbagecollector import GarbageCollector
 from kubelab.controllers.job.job_controller import JobController
 from kubelab.controllers.namespace import NamespaceController
-from kubelab.controllers.nodeipam import NodeIPAMController
+from kubelab.controllers.nodeipam import DEFAULT_CLUSTER_CIDR, NodeIPAMController
 from kubelab.controllers.nodelifecycle.node_lifecycle_controller import NodeLifecycleController
 from kubelab.controllers.nodelifecycle.taint_eviction import TaintEvictionController
 from kubelab.controllers.nodettl import TTLController
@@ -116,6 +117,7 @@ class ControllerManager(ElectedProcess):
     lease_name = "kube-controller-manager"
     # The node monitor grace period in seconds, if a flag overrides the default.
     node_grace = 0.0
+    cluster_cidr = DEFAULT_CLUSTER_CIDR
 
     def __init__(
         self,
@@ -153,6 +155,14 @@ class ControllerManager(ElectedProcess):
         self.kinds = tuple(
             by_name[name] for name in names.get_enabled_controllers(words, [*by_name])
         )
+
+    def allocate_node_cidrs(self, cluster_cidr: str) -> None:
+        """Take pod CIDRs from a range, or assign none if it is empty. Raises ValueError."""
+        if not cluster_cidr:
+            self.kinds = tuple(kind for kind in self.kinds if kind is not NodeIPAMController)
+        elif IPv4Network(cluster_cidr, strict=False).prefixlen > 24:
+            raise ValueError("mask size of cluster CIDR must be less than or equal to 24")
+        self.cluster_cidr = cluster_cidr
 
     @staticmethod
     def tell(event: Event) -> str:

@@ -10,7 +10,7 @@ Upstream: pkg/controller/nodeipam/ipam/range_allocator.go, where flags configure
 
 from __future__ import annotations
 
-from ipaddress import IPv4Address, IPv6Address
+from ipaddress import IPv4Address, IPv4Network, IPv6Address
 
 from kubelab.api.objects import NOTHING, Obj, get, key_of, name_of
 from kubelab.client.controller import Controller
@@ -18,6 +18,7 @@ from kubelab.client.controller import Controller
 # The first address and number of /24 blocks in each range: 10.244.0.0 to 10.255.255.255, then the
 # RFC 6598 shared address space for clusters of more than 3,071 nodes.
 RANGES = ((int(IPv4Address("10.244.0.0")), 12 * 256), (int(IPv4Address("100.64.0.0")), 64 * 256))
+DEFAULT_CLUSTER_CIDR, MACHINE_NETWORK = "10.244.0.0/16", "192.168.0.0/24"
 BLOCKS = sum(count for _, count in RANGES)
 
 
@@ -59,6 +60,16 @@ class NodeIPAMController(Controller):
         self.allocates_existing_nodes = not getattr(self.process, "restored", False)
         self.nodes = self.watch("v1/Node", "on_node")
 
+    def _get_block(self, index: int) -> str:
+        """Return the /24 with this index, or an empty string if the range has no more."""
+        cluster_cidr = getattr(self.process, "cluster_cidr", DEFAULT_CLUSTER_CIDR)
+        if cluster_cidr == DEFAULT_CLUSTER_CIDR:
+            return get_ipv4_block(index) if index < BLOCKS else ""
+        network = IPv4Network(cluster_cidr, strict=False)
+        count = network.num_addresses // 256
+        block = f"{network[index % count * 256]}/24" if index <= count else ""
+        return "" if block == MACHINE_NETWORK else block
+
     def event_source(self) -> str:
         return "cidrAllocator"
 
@@ -80,14 +91,13 @@ class NodeIPAMController(Controller):
         node = self.nodes.get(key)
         if node is None or get(node, "spec", "podCIDR"):
             return
-        while self.lowest < BLOCKS and get_ipv4_block(self.lowest) in self.taken:
+        while (cidr := self._get_block(self.lowest)) in self.taken:
             self.lowest += 1
-        if self.lowest == BLOCKS:
+        if not cidr:
             text = f"Node {key} status is now: CIDRNotAvailable"
             self.recorder.event(node, "Normal", "CIDRNotAvailable", text)
             self.note(desired=1, current=0, act="no CIDR is available")
             return
-        cidr = get_ipv4_block(self.lowest)
         self.taken[cidr] = key
         self.note(desired=1, current=0, act=f"assign {cidr}", cidr=cidr)
         cidrs = [cidr, get_ipv6_block(self.lowest)] if has_ipv6(node) else [cidr]

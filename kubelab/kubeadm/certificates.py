@@ -10,12 +10,14 @@ from __future__ import annotations
 
 import base64
 import re
+from collections.abc import Callable
 from datetime import datetime, timedelta
 from typing import NamedTuple
 
 from kubelab.api import signing, x509, yamltext
 from kubelab.api.objects import freeze
 from kubelab.kubeadm.manifests import KUBERNETES_DIR, PKI, ControlPlaneNode
+from kubelab.network.addresses import get_indexed_ip
 
 # The kubelet's client certificate, which it rotates before it expires.
 KUBELET_CLIENT_CERT = "/var/lib/kubelet/pki/kubelet-client-current.pem"
@@ -60,11 +62,12 @@ USERS = {
 def get_subject_alt_names(name: str, machine: ControlPlaneNode) -> tuple[str, ...]:
     """Return the subject alternative names for a server certificate."""
     if name == "apiserver":
-        first, _, _ = machine.service_cidr.rpartition(".")
         service = [
             ".".join(("kubernetes", "default", "svc", "cluster.local")[:n]) for n in (1, 2, 3, 4)
         ]
-        return (machine.name, *service, f"{first}.1", machine.address)
+        own = (machine.name, *service, get_indexed_ip(machine.service_cidr, 1), machine.address)
+        names = (*own, machine.endpoint.partition(":")[0], *machine.extra_names)
+        return tuple(dict.fromkeys(filter(None, names)))
     if name in ("etcd/server", "etcd/peer"):
         return (machine.name, "localhost", machine.address, "127.0.0.1", "::1")
     return ()
@@ -143,7 +146,7 @@ def create_kubeconfig(name: str, machine: ControlPlaneNode, now: datetime, seed:
                         "name": "kubernetes",
                         "cluster": {
                             "certificate-authority-data": encoded["authority"],
-                            "server": f"https://{machine.address}:6443",
+                            "server": machine.url if "admin" in name else machine.local_url,
                         },
                     }
                 ],
@@ -154,18 +157,37 @@ def create_kubeconfig(name: str, machine: ControlPlaneNode, now: datetime, seed:
     )
 
 
+def create_key_pair(
+    name: str, machine: ControlPlaneNode, now: datetime, seed: object
+) -> dict[str, str]:
+    """Return the two files of a CA, a certificate or the service account key `sa`, by path."""
+    key = derive_private_key(name, seed)
+    private = {f"{PKI}/{name}.key": x509.encode_private_key(key)}
+    if name == "sa":
+        public = x509.encode_pem("PUBLIC KEY", signing.encode_public_key(key))
+        return {**private, f"{PKI}/sa.pub": public}
+    if name in AUTHORITIES:
+        return {f"{PKI}/{name}.crt": create_ca(name, now, seed), **private}
+    return {f"{PKI}/{name}.crt": issue_certificate(name, machine, now, seed), **private}
+
+
+def keep_names(machine: ControlPlaneNode, read: Callable[[str], str | None]) -> ControlPlaneNode:
+    """Add the names and the endpoint in a node's files, which a renewal must preserve."""
+    server = re.search(
+        r"server: https://([\w.-]+:6443)", read(f"{KUBERNETES_DIR}/admin.conf") or ""
+    )
+    try:
+        names = x509.parse_certificate(read(f"{PKI}/apiserver.crt") or "").names
+    except ValueError:
+        names = machine.extra_names
+    return machine._replace(endpoint=server[1] if server else machine.endpoint, extra_names=names)
+
+
 def create_pki_files(machine: ControlPlaneNode, now: datetime, seed: object) -> dict[str, str]:
     """Return all certificates, keys and kubeconfigs by path."""
-    contents = {}
-    for name in AUTHORITIES:
-        contents[f"{PKI}/{name}.crt"] = create_ca(name, now, seed)
-        contents[f"{PKI}/{name}.key"] = x509.encode_private_key(derive_private_key(name, seed))
-    for name in CERTIFICATE_SPECS:
-        contents[f"{PKI}/{name}.crt"] = issue_certificate(name, machine, now, seed)
-        contents[f"{PKI}/{name}.key"] = x509.encode_private_key(derive_private_key(name, seed))
-    accounts = derive_private_key("sa", seed)
-    contents[f"{PKI}/sa.key"] = x509.encode_private_key(accounts)
-    contents[f"{PKI}/sa.pub"] = x509.encode_pem("PUBLIC KEY", signing.encode_public_key(accounts))
+    contents: dict[str, str] = {}
+    for name in (*AUTHORITIES, *CERTIFICATE_SPECS, "sa"):
+        contents |= create_key_pair(name, machine, now, seed)
     for name in USERS:
         contents[f"{KUBERNETES_DIR}/{name}.conf"] = create_kubeconfig(name, machine, now, seed)
     return contents

@@ -7,6 +7,7 @@ from typing import NamedTuple
 
 from kubelab.kubeadm import certificates, packages
 from kubelab.kubeadm.manifests import KUBERNETES_DIR, PKI, ControlPlaneNode
+from kubelab.runtime.filesystem.disk import Disk
 
 # How long ago the certificate expired.
 EXPIRED_FOR = timedelta(hours=1)
@@ -32,7 +33,7 @@ class ExpiredCertificate(NamedTuple):
 
 
 def create_expired(
-    name: str, node: str, address: str, now: datetime, seed: object
+    name: str, node: str, address: str, now: datetime, seed: object, disk: Disk | None = None
 ) -> ExpiredCertificate:
     """Return one of the certificates in `NAMES` as it would be if it had not been renewed."""
     issued_at = now - timedelta(certificates.VALIDITY_DAYS) - EXPIRED_FOR
@@ -40,6 +41,8 @@ def create_expired(
         ControlPlaneNode(node, address, ((node, address),)),
         LOADED_AT_STARTUP.get(name, ""),
     )
+    if disk is not None:
+        machine = certificates.keep_names(machine, disk.text)
     if name == "kubelet":
         return ExpiredCertificate(
             certificates.KUBELET_CLIENT_CERT,

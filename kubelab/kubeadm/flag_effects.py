@@ -7,7 +7,8 @@ In addition to the required files and addresses, these flags take effect:
   `--service-cluster-ip-range`, `--service-node-port-range`, `--service-account-issuer`,
   `--secure-port`, `--default-not-ready-toleration-seconds` and
   `--default-unreachable-toleration-seconds`.
-- Controller manager: `--controllers` and `--node-monitor-grace-period`.
+- Controller manager: `--controllers`, `--allocate-node-cidrs`, `--cluster-cidr` and
+  `--node-monitor-grace-period`.
 - Scheduler: `--config`.
 
 For any other flag that kubeadm does not set itself, the container logs that it has no effect.
@@ -20,12 +21,12 @@ from __future__ import annotations
 import re
 from collections.abc import Mapping
 from functools import cache
+from ipaddress import ip_network
 from typing import Any
 
 from kubelab.api.ignored_settings import describe_ignored_setting, find_ignored_settings
 from kubelab.api.manifests import load_configuration
 from kubelab.kubeadm import flags, manifests
-from kubelab.network.addresses import is_address
 from kubelab.runtime.process import Process
 
 TRUE_VALUES = ("true", "1", "t", "T", "TRUE", "True")
@@ -85,7 +86,7 @@ def validate_flags(part: Any, given: Mapping[str, str], process: Process) -> str
         limits = "must be between 1 and 65535, inclusive. It cannot be turned off with 0"
         return f"--secure-port {port} {limits}"
     for index, cidr in enumerate(given.get("service-cluster-ip-range", "").split(",")):
-        if cidr and not is_address(cidr.rpartition("/")[0]):
+        if "service-cluster-ip-range" in given and not _is_cidr(cidr):
             return f"service-cluster-ip-range[{index}] is not a valid cidr"
     for name, text in MISSING_FILE_ERRORS.items():
         path = given.get(name, "")
@@ -100,6 +101,13 @@ def validate_flags(part: Any, given: Mapping[str, str], process: Process) -> str
     except ValueError as error:
         return str(error).replace('"', '\\"')
     return ""
+
+
+def _is_cidr(text: str) -> bool:
+    try:
+        return ip_network(text, strict=False).num_addresses > 1
+    except ValueError:
+        return False
 
 
 def _parse_plugin_list(flag_values: Mapping[str, str], verb: str) -> list[str]:
@@ -142,6 +150,8 @@ def apply_flags(program: str, part: Any, given: Mapping[str, str], process: Proc
         plugins = configure_api_server(part, given, process)
     elif program == "kube-controller-manager":
         part.select_controllers(given.get("controllers", "*").split(","))
+        allocates = given.get("allocate-node-cidrs") in TRUE_VALUES
+        part.allocate_node_cidrs(given.get("cluster-cidr", "").split(",")[0] if allocates else "")
         part.node_grace = parse_seconds(given.get("node-monitor-grace-period", ""))
     elif program == "kube-scheduler" and "config" in given:
         text = process.files.text(given["config"]) or ""

@@ -10,6 +10,7 @@ from typing import Any, NamedTuple
 
 from kubelab.api import yamltext
 from kubelab.api.objects import freeze
+from kubelab.network.addresses import get_indexed_ip
 
 KUBERNETES_DIR, PKI = "/etc/kubernetes", "/etc/kubernetes/pki"
 VERSION, ETCD_IMAGE = "v1.36.2", "registry.k8s.io/etcd:3.6.8-0"
@@ -25,7 +26,13 @@ FLEXVOLUME_DIR = "/usr/libexec/kubernetes/kubelet-plugins/volume/exec"
 
 
 class ControlPlaneNode(NamedTuple):
-    """A control plane node. `members` lists the name and address of every etcd member."""
+    """A control plane node. `members` lists the name and address of every etcd member.
+
+    Attributes:
+        endpoint: The address that all API servers share, if they have one.
+        extra_names: Further names for the API server's certificate.
+        extra_args: Further flags, each as a program, a name and a value.
+    """
 
     name: str
     address: str
@@ -33,6 +40,25 @@ class ControlPlaneNode(NamedTuple):
     pod_cidr: str = "10.244.0.0/16"
     service_cidr: str = "10.96.0.0/12"
     version: str = VERSION
+    endpoint: str = ""
+    extra_names: tuple[str, ...] = ()
+    extra_args: tuple[tuple[str, str, str], ...] = ()
+
+    @property
+    def local_url(self) -> str:
+        return f"https://{self.address}:6443"
+
+    @property
+    def url(self) -> str:
+        """The URL at which other machines reach the control plane."""
+        return f"https://{self.endpoint.partition(':')[0] or self.address}:6443"
+
+    @property
+    def dns_address(self) -> str:
+        return get_indexed_ip(self.service_cidr, 10)
+
+    def get_extra_args(self, program: str) -> dict[str, str]:
+        return {name: value for owner, name, value in self.extra_args if owner == program}
 
 
 class HealthEndpoints(NamedTuple):
@@ -158,7 +184,7 @@ def build_etcd_manifest(machine: ControlPlaneNode) -> str:
     }
     return _build_manifest(
         "etcd",
-        flags,
+        flags | machine.get_extra_args("etcd"),
         HealthEndpoints("127.0.0.1", 2381, "HTTP"),
         {"cpu": "100m", "memory": "100Mi"},
         {"etcd-data": data, "etcd-certs": certificates},
@@ -203,7 +229,7 @@ def build_api_server_manifest(machine: ControlPlaneNode) -> str:
     endpoint = f"{machine.address}:6443"
     return _build_manifest(
         "kube-apiserver",
-        flags,
+        flags | machine.get_extra_args("kube-apiserver"),
         HealthEndpoints(machine.address, 6443, "HTTPS"),
         {"cpu": "250m"},
         _sort_mounts({"k8s-certs": PKI, **CA_CERT_DIRS}),
@@ -235,6 +261,9 @@ def build_controller_manager_manifest(machine: ControlPlaneNode) -> str:
         "service-cluster-ip-range": machine.service_cidr,
         "use-service-account-credentials": "true",
     }
+    if not machine.pod_cidr:
+        del flags["allocate-node-cidrs"], flags["cluster-cidr"], flags["service-cluster-ip-range"]
+    flags |= machine.get_extra_args("kube-controller-manager")
     mounts = {
         "k8s-certs": PKI,
         "kubeconfig": kubeconfig,
@@ -259,6 +288,7 @@ def build_scheduler_manifest(machine: ControlPlaneNode) -> str:
         "kubeconfig": kubeconfig,
         "leader-elect": "true",
     }
+    flags |= machine.get_extra_args("kube-scheduler")
     probe = HealthEndpoints("127.0.0.1", 10259, "HTTPS")
     image, mounts = _get_image("kube-scheduler", machine), {"kubeconfig": kubeconfig}
     return _build_manifest("kube-scheduler", flags, probe, {"cpu": "100m"}, mounts, image)

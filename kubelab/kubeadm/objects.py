@@ -13,7 +13,7 @@ import hashlib
 from typing import Any
 
 from kubelab.api import yamltext
-from kubelab.api.objects import Obj, freeze
+from kubelab.api.objects import Obj, freeze, get
 from kubelab.kubeadm.manifests import VERSION, ControlPlaneNode
 
 SYSTEM, RBAC = "kube-system", "rbac.authorization.k8s.io"
@@ -22,6 +22,13 @@ RUNTIME = "unix:///var/run/containerd/containerd.sock"
 ROLE = "node-role.kubernetes.io/control-plane"
 PROXY = {"k8s-app": "kube-proxy"}
 HASH = "kubeadm.kubernetes.io/component-config.hash"
+# The place of each program's settings in the ClusterConfiguration.
+SECTIONS = {
+    "etcd": ("etcd", "local"),
+    "kube-apiserver": ("apiServer",),
+    "kube-controller-manager": ("controllerManager",),
+    "kube-scheduler": ("scheduler",),
+}
 PROXY_KUBECONFIG = """\
 apiVersion: v1
 kind: Config
@@ -54,8 +61,8 @@ def mark_control_plane(machine: ControlPlaneNode) -> Obj:
 
 def build_cluster_configuration(machine: ControlPlaneNode) -> dict[str, Any]:
     """Return the ClusterConfiguration, which all nodes share."""
-    return {
-        "apiServer": {},
+    config: dict[str, Any] = {
+        "apiServer": {"certSANs": machine.extra_names} if machine.extra_names else {},
         "apiVersion": "kubeadm.k8s.io/v1beta4",
         "caCertificateValidityPeriod": "87600h0m0s",
         "certificateValidityPeriod": "8760h0m0s",
@@ -67,15 +74,21 @@ def build_cluster_configuration(machine: ControlPlaneNode) -> dict[str, Any]:
         "etcd": {"local": {"dataDir": "/var/lib/etcd"}},
         "imageRepository": "registry.k8s.io",
         "kind": "ClusterConfiguration",
-        "kubernetesVersion": VERSION,
+        "kubernetesVersion": machine.version,
         "networking": {
             "dnsDomain": "cluster.local",
-            "podSubnet": machine.pod_cidr,
+            **({"podSubnet": machine.pod_cidr} if machine.pod_cidr else {}),
             "serviceSubnet": machine.service_cidr,
         },
         "proxy": {},
         "scheduler": {},
     }
+    if machine.endpoint:
+        config["controlPlaneEndpoint"] = machine.endpoint
+    for program, name, value in machine.extra_args:
+        section = get(config, *SECTIONS[program])
+        section.setdefault("extraArgs", []).append({"name": name, "value": value})
+    return config
 
 
 def build_kubelet_configuration(endpoint: str = "") -> dict[str, Any]:
@@ -144,15 +157,15 @@ def _build_config_map(name: str, data: dict[str, str], namespace: str = SYSTEM) 
     return {"apiVersion": "v1", "kind": "ConfigMap", "metadata": metadata, "data": data}
 
 
-def _build_config_map_reader_rbac(
-    role: str, config_map: str, subjects: list[Any], namespace: str = SYSTEM
+def _build_reader_rbac(
+    role: str, name: str, subjects: list[Any], namespace: str = SYSTEM, resource: str = "configmaps"
 ) -> list[Any]:
-    """Return a Role that can read one ConfigMap, and a RoleBinding for the subjects."""
+    """Return a Role that can read one object, and a RoleBinding for the subjects."""
     metadata = {"name": role, "namespace": namespace}
     rule = {
         "apiGroups": [""],
-        "resourceNames": [config_map],
-        "resources": ["configmaps"],
+        "resourceNames": [name],
+        "resources": [resource],
         "verbs": ["get"],
     }
     reference = {"apiGroup": RBAC, "kind": "Role", "name": role}
@@ -195,7 +208,7 @@ def build_bootstrap_objects(machine: ControlPlaneNode, authority: str) -> list[A
                 "name": "",
                 "cluster": {
                     "certificate-authority-data": base64.b64encode(authority.encode()).decode(),
-                    "server": f"https://{machine.address}:6443",
+                    "server": machine.url,
                 },
             }
         ],
@@ -228,17 +241,17 @@ def build_bootstrap_objects(machine: ControlPlaneNode, authority: str) -> list[A
         _build_config_map(
             "cluster-info", {"kubeconfig": yamltext.to_yaml(freeze(kubeconfig))}, "kube-public"
         ),
-        *_build_config_map_reader_rbac(
+        *_build_reader_rbac(
             "kubeadm:bootstrap-signer-clusterinfo", "cluster-info", anonymous, "kube-public"
         ),
     ]
 
 
-def build_kube_proxy_objects() -> list[Any]:
+def build_kube_proxy_objects(version: str = VERSION) -> list[Any]:
     """Return the kube-proxy DaemonSet and its RBAC objects. Its ConfigMap has the same name."""
     container = {
         "name": "kube-proxy",
-        "image": f"registry.k8s.io/kube-proxy:{VERSION}",
+        "image": f"registry.k8s.io/kube-proxy:{version}",
         "imagePullPolicy": "IfNotPresent",
         "command": [
             "/usr/local/bin/kube-proxy",
@@ -297,10 +310,42 @@ def add_checksum(config_map: Any) -> Obj:
 def build_kube_proxy_config_map(machine: ControlPlaneNode, config_map: Any) -> Obj:
     """Add the kubeconfig to kube-proxy's ConfigMap."""
     folder = "/var/run/secrets/kubernetes.io/serviceaccount"
-    kubeconfig = PROXY_KUBECONFIG.format(folder=folder, server=f"https://{machine.address}:6443")
+    kubeconfig = PROXY_KUBECONFIG.format(folder=folder, server=machine.url)
     return add_checksum(
         {**config_map, "data": {**config_map["data"], "kubeconfig.conf": kubeconfig}}
     )
+
+
+def build_kubeadm_config_objects(machine: ControlPlaneNode) -> list[Obj]:
+    """Return the ConfigMap with the ClusterConfiguration, and the RBAC objects for reading it."""
+    text = yamltext.to_yaml(freeze(build_cluster_configuration(machine)))
+    readers = [_group_subject(BOOTSTRAP_GROUP), _group_subject(NODES)]
+    return [
+        freeze(_build_config_map("kubeadm-config", {"ClusterConfiguration": text})),
+        *_build_reader_rbac("kubeadm:nodes-kubeadm-config", "kubeadm-config", readers),
+    ]
+
+
+def build_kubelet_config_objects(configuration: dict[str, object]) -> list[Obj]:
+    """Return the ConfigMap with the KubeletConfiguration, and the RBAC objects for reading it."""
+    text = yamltext.to_yaml(freeze(configuration))
+    readers = [_group_subject(NODES), _group_subject(BOOTSTRAP_GROUP)]
+    return [
+        add_checksum(_build_config_map("kubelet-config", {"kubelet": text})),
+        *_build_reader_rbac("kubeadm:kubelet-config", "kubelet-config", readers),
+    ]
+
+
+def build_shared_certs_objects(data: dict[str, str], token: Obj) -> list[Obj]:
+    """Return the Secret of `--upload-certs`, which is deleted with a token, and its RBAC."""
+    kind, name = {"apiVersion": "v1", "kind": "Secret"}, "kubeadm-certs"
+    owner = {**kind, "name": token["metadata"]["name"], "uid": token["metadata"]["uid"]}
+    metadata = {"name": name, "namespace": SYSTEM, "ownerReferences": [owner]}
+    readers = [_group_subject(BOOTSTRAP_GROUP)]
+    return [
+        freeze({**kind, "metadata": metadata, "data": data}),
+        *_build_reader_rbac(f"kubeadm:{name}", name, readers, resource="secrets"),
+    ]
 
 
 def create_objects(machine: ControlPlaneNode, authority: str, proxy_map: Obj) -> list[Obj]:
@@ -309,14 +354,9 @@ def create_objects(machine: ControlPlaneNode, authority: str, proxy_map: Obj) ->
     `authority` is the cluster's CA certificate in PEM, and `proxy_map` is the ConfigMap with
     kube-proxy's configuration.
     """
-    configuration = yamltext.to_yaml(freeze(build_cluster_configuration(machine)))
-    kubelets = yamltext.to_yaml(freeze(build_kubelet_configuration()))
-    both = [_group_subject(BOOTSTRAP_GROUP), _group_subject(NODES)]
     result = [
-        _build_config_map("kubeadm-config", {"ClusterConfiguration": configuration}),
-        *_build_config_map_reader_rbac("kubeadm:nodes-kubeadm-config", "kubeadm-config", both),
-        add_checksum(_build_config_map("kubelet-config", {"kubelet": kubelets})),
-        *_build_config_map_reader_rbac("kubeadm:kubelet-config", "kubelet-config", both[::-1]),
+        *build_kubeadm_config_objects(machine),
+        *build_kubelet_config_objects(build_kubelet_configuration()),
         *build_bootstrap_objects(machine, authority),
         build_kube_proxy_config_map(machine, proxy_map),
         *build_kube_proxy_objects(),

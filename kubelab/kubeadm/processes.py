@@ -12,6 +12,7 @@ Upstream: cmd/kube-apiserver/app and its counterparts for the other programs.
 from __future__ import annotations
 
 from collections.abc import Mapping
+from contextlib import suppress
 from typing import Any
 from urllib.parse import urlsplit
 
@@ -83,7 +84,7 @@ def locate_manifest(component: str) -> tuple[str, str]:
     components.
     """
     number = component.rpartition("-")[2]
-    node = f"{FIRST_NODE}-{number}" if number in ("2", "3") else FIRST_NODE
+    node = f"{FIRST_NODE}-{number}" if number.isdigit() and number != "1" else FIRST_NODE
     for program in COMPONENTS:
         if component == get_component_name(program, node):
             return node, f"{program}.yaml"
@@ -124,6 +125,8 @@ class ControlPlane(StatefulHostedProgram):
         problem = self.check_files(process) or flag_effects.validate_flags(
             component, self.flags, process
         )
+        if self.program == "etcd":
+            problem = problem or self.check_membership(process, name)
         if problem:
             self.fail(process, problem)
         elif self.program == "kube-apiserver":
@@ -140,6 +143,24 @@ class ControlPlane(StatefulHostedProgram):
                     return f"{verb} {path}: {NO_SUCH_FILE}"
         path = self.flags.get("kubeconfig", "")
         return NO_CONFIGURATION if path and not process.files.text(path) else ""
+
+    def check_membership(self, process: Process, name: str) -> str:
+        """Return the error for a member without data that its peers do not expect."""
+        if process.files.is_file(f"{self.flags.get('data-dir', 'default.etcd')}/{DATABASE}"):
+            return ""
+        parts = process.runtime.world.components
+        others = (parts[one] for one in list(parts) if one.startswith("etcd-") and one != name)
+        peer = next((one for one in others if not one.stopped), None)
+        if self.flags.get("initial-cluster-state") != "existing":
+            is_second = peer is not None and "," not in self.flags.get("initial-cluster", "")
+            return "kubelab: a second etcd cluster is not simulated" if is_second else ""
+        if peer is None:
+            return "cannot fetch cluster info from peer urls"
+        if name not in peer.ids:
+            return "error validating peerURLs: member count is unequal"
+        if name in peer.published:
+            return f"member {peer.ids[name]:x} has already been bootstrapped"
+        return ""
 
     def fail(self, process: Process, why: str) -> None:
         """Log an error and exit immediately."""
@@ -261,12 +282,20 @@ class ControlPlane(StatefulHostedProgram):
         text, component = process.files.text(self.data), world.components[name]
         if self.was_serving or text == component.kept:
             return
-        if "," in self.flags.get("initial-cluster", ""):
+        joins = text is None and self.flags.get("initial-cluster-state") == "existing"
+        has_peers = "," in self.flags.get("initial-cluster", "") or (
+            text is not None and len(component.raft.members) > 1
+        )
+        if has_peers and not joins:
             # In a multi-member cluster, each member catches up from the others.
             return
-        fresh = type(component)(name, members=(name,))
+        fresh = type(component)(name, members=(name,), joining=joins)
         if text:
             fresh.restore(text.encode())
+        elif text is None:
+            with suppress(OSError):
+                process.files.make_directory(self.data.rpartition("/")[0])
+                process.files.write(self.data, "")
         world.remove(name)
         world.add(fresh, start=False)
 
@@ -278,7 +307,9 @@ class ControlPlane(StatefulHostedProgram):
             component.login_ends = 0
         if self.program == "etcd" and component is not None and self.process is not None:
             component.kept = component.save_snapshot().decode()
-            self.process.files.write(self.data, component.kept)
+            # The data directory may have been deleted.
+            with suppress(OSError):
+                self.process.files.write(self.data, component.kept)
 
     # Serving.
 

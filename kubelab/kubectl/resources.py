@@ -202,12 +202,29 @@ def _build_target(session: Session, kind: Kind, name: str) -> Target:
 # Manifests.
 
 
+def _read_url(session: Session, url: str) -> str:
+    """Download a manifest. Without internet access, a network plugin's has a stand-in."""
+    try:
+        return filesystem.download_manifest(url)
+    except CommandError as error:
+        from kubelab.network.plugin_manifests import find_manifest
+
+        try:
+            text = None if "server reported" in str(error) else find_manifest(url)
+        except LookupError as refusal:
+            raise CommandError(str(refusal)) from None
+        if text is None:
+            raise
+    session.warn(f"kubelab: using a built-in stand-in for {url.rpartition('/')[2]}")
+    return text
+
+
 def read_sources(session: Session, path: str) -> list[tuple[str, str]]:
     """Return the name and text of a file, a URL, stdin (`-`) or each file in a directory."""
     if path == "-":
         return [("STDIN", session.stdin)]
     if path.startswith(("http://", "https://")):
-        return [(path, filesystem.download_manifest(path))]
+        return [(path, _read_url(session, path))]
     if filesystem.is_directory(path):
         paths = [os.path.join(path, name) for name in filesystem.list_directory(path)]
         deep = session.flags.on("recursive")

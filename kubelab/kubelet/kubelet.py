@@ -470,6 +470,7 @@ class Kubelet(PortForwarder):
         self.image_gc.collect_if_due()
         self.runtime_state.record_gc_failures()
         self.static.scan()
+        self.node.sync_network_plugin()
         self.node.sync_node_status()
 
     def is_impaired(self) -> bool:
@@ -496,8 +497,9 @@ class Kubelet(PortForwarder):
             self.node.skip_to(due)
 
     def file_changed(self, path: str) -> None:
-        """Rescan the static pods after a file on the node's disk changes."""
+        """Rescan the static pods and the network plugin after a file on the node's disk changes."""
         self.note(file=path)
+        self.node.sync_network_plugin()
         self.static.scan()
 
     def reflect(self, key: str) -> None:

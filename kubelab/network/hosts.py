@@ -11,6 +11,7 @@ from __future__ import annotations
 from typing import Any
 
 from kubelab.api.objects import Obj
+from kubelab.network.addresses import is_address
 
 DEFAULT_ENTRIES = (
     ("127.0.0.1", "localhost"),
@@ -40,3 +41,13 @@ def render(ips: tuple[str, ...], names: tuple[str, ...], aliases: tuple[Obj, ...
         text += "\n# Entries added by HostAliases.\n"
         text += "".join("\t".join((alias["ip"], *alias["hostnames"])) + "\n" for alias in aliases)
     return text
+
+
+def parse(text: str) -> dict[str, str]:
+    """Return the first address of each name in a hosts file."""
+    addresses: dict[str, str] = {}
+    for line in text.lower().splitlines():
+        address, *names = line.partition("#")[0].split() or [""]
+        for name in names if is_address(address) else ():
+            addresses.setdefault(name, address)
+    return addresses

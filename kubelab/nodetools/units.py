@@ -15,6 +15,7 @@ from typing import Any, NamedTuple, cast
 from kubelab.api import x509
 from kubelab.kubeadm import certificates, packages
 from kubelab.kubelet.node.tls_bootstrap import TlsBootstrap
+from kubelab.network import hosts, load_balancer
 from kubelab.nodetools import kubelet_startup
 from kubelab.runtime.filesystem.disk import Disk
 from kubelab.sim.kernel import SECOND, Component, Event, from_datetime, to_datetime
@@ -200,11 +201,22 @@ class Systemd(Component):
             self.login in self.world.components or not self.world.components[self.kubelet].stopped
         )
 
+    def reaches(self, server: str) -> bool:
+        """Check whether the address in the kubelet's kubeconfig leads to an API server."""
+        url = kubelet_startup.get_server_url(self.disk.text(self.login_file) or "")
+        return server in self._resolve_servers(url)
+
     def _resolve_servers(self, url: str) -> tuple[str, ...]:
         """Return the API servers behind a kubeconfig's URL. A wrong URL yields one that never
         responds.
         """
         door = kubelet_startup.get_listener_for_url(url)
+        names = hosts.parse(self.disk.text("/etc/hosts") or "")
+        if address := names.get(door.removeprefix("door/")):
+            door = f"door/{address}"
+        is_direct = load_balancer.is_manual(self.world) and door != load_balancer.NAME
+        if is_direct and door in self.world.components:
+            return (self.world.components[door].server,)
         servers = [name for name in self.world.components if name.startswith("apiserver-")]
         if not url or door in self.world.components:
             return tuple(servers)

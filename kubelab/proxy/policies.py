@@ -28,6 +28,9 @@ CACHES = ("networkpolicies", "pods", "namespaces")
 class PolicyAgent(OnDemand):
     """The NetworkPolicy agent of a node, named `kube-network-policies/<node>`."""
 
+    # Whether it runs only while the pod of a network plugin does.
+    in_pod = False
+
     def __init__(self, name: str, *, servers: Sequence[str] = ("apiserver-1",)) -> None:
         user = "system:serviceaccount:kube-system:kube-network-policies"
         super().__init__(name, servers=servers, agent="kube-network-policies", user=user)

@@ -10,7 +10,8 @@ from __future__ import annotations
 from collections.abc import Callable, Mapping
 from typing import TYPE_CHECKING, Any, cast
 
-from kubelab.network import resolvconf
+from kubelab.api.objects import Obj, merge_fields
+from kubelab.network import hosts, resolvconf
 from kubelab.runtime.cri.api import (
     RUNNING,
     CallResult,
@@ -46,6 +47,11 @@ class HostProcess(Process):
     @property
     def commands(self) -> Mapping[str, Command]:  # type: ignore[override]
         return self.runtime.machine_commands()
+
+    def lookup(self) -> Obj:
+        conf, names = super().lookup(), hosts.parse(self.runtime.disk.text("/etc/hosts") or "")
+        entries = [{"ip": ip, "hostnames": [name]} for name, ip in names.items()]
+        return merge_fields(conf, hosts=[*entries, *conf["hosts"]])
 
 
 class HostShellMixin(Component):

@@ -115,6 +115,13 @@ class PodClients(Component):
         """
         text = url if "://" in url else f"http://{url}"
         self.note(program="curl", pod=pod, url=url)
+        if pod.startswith("/"):
+            # The request comes from the node's own shell.
+            from kubelab.network.plugin_manifests import serve_manifest
+
+            if manifest := serve_manifest(url):
+                self.send(reply_to, "finished", token, manifest)
+                return
         try:
             parts = urlsplit(text)
             port = parts.port or (443 if parts.scheme == "https" else 80)

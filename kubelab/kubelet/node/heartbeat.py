@@ -1,9 +1,9 @@
 """Node registration, heartbeats and status reports.
 
 The kubelet creates its Node at startup, or updates the status if the Node already exists. The node
-is not ready until it has a pod network (spec.podCIDR). The heartbeat is a Lease that is renewed
-every 10 seconds. The status is checked every 10 seconds and sent if it has changed or is 5 minutes
-old.
+is not ready until it has a pod network: spec.podCIDR, or in a cluster that you assemble yourself, a
+network plugin's configuration. The heartbeat is a Lease that is renewed every 10 seconds. The
+status is checked every 10 seconds and sent if it has changed or is 5 minutes old.
 
 Upstream: pkg/kubelet/kubelet_node_status.go and k8s.io/component-helpers/apimachinery/lease.
 """
@@ -21,6 +21,8 @@ from kubelab.client.events import EventRecorder
 from kubelab.kubelet.images.image_gc import PERIOD_NS
 from kubelab.kubelet.node import node_status
 from kubelab.kubelet.status.inherited import merge_with_imported
+from kubelab.network import cni
+from kubelab.network.load_balancer import is_manual
 from kubelab.sim import time_skip
 from kubelab.sim.kernel import SECOND, RoutineTimer, format_micro_timestamp
 
@@ -32,7 +34,7 @@ STATUS_SECONDS = 10.0
 REPORT_NS = 300 * SECOND
 RETRY_SECONDS = 1.0
 # The file that stores the pod CIDR so that it survives a restart.
-CNI_DIRECTORY, CNI_FILE = "/etc/cni/net.d", "10-kubelab.conf"
+CNI_DIRECTORY, CNI_FILE = cni.DIRECTORY, "10-kubelab.conf"
 # The Event reasons for when each pressure condition clears and when it is set.
 PRESSURE_EVENT_REASONS = {
     "MemoryPressure": ("NodeHasSufficientMemory", "NodeHasInsufficientMemory"),
@@ -66,6 +68,7 @@ class NodeReporter:
         self.imported_status: Obj = EMPTY
         self.own: Obj = EMPTY
         self.pod_cidr = ""
+        self.plugin: cni.NetworkConfig | None = None
         # The pods that use or wait for each attached volume, by unique volume name.
         self.in_use: dict[str, dict[str, None]] = {}
         # The reference to the node in Events. Its UID is the node's name.
@@ -75,7 +78,7 @@ class NodeReporter:
     @property
     def ready(self) -> bool:
         """Whether pods can be assigned IP addresses."""
-        return bool(self.pod_cidr)
+        return bool(self.pod_cidr or self.plugin)
 
     def observe_node(self) -> node_status.ObservedState:
         """Return the currently observed state of the node."""
@@ -102,7 +105,10 @@ class NodeReporter:
         kubelet = self.kubelet
         if not self.saved_report_ns:
             self.recorder.event(self.reference, "Normal", *STARTING_EVENT)
-        pod_cidr = get(kubelet.manifest, "spec", "podCIDR", default="") or self._load_pod_cidr()
+        pod_cidr = ""
+        if not is_manual(kubelet.world):
+            pod_cidr = get(kubelet.manifest, "spec", "podCIDR", default="") or self._load_pod_cidr()
+        self.sync_network_plugin()
         self.set_pod_cidr(pod_cidr)
         kubelet.kernel.install_kubelet_chains()
         if not pod_cidr:
@@ -195,13 +201,29 @@ class NodeReporter:
             for worker in self.kubelet.workers.values():
                 if worker.mounting.pending:
                     self.kubelet.after(0, "wake", worker.uid, "a volume was attached")
-        if new is not None and not self.pod_cidr:
+        if new is not None and not (self.pod_cidr or is_manual(kubelet.world)):
             cidr = get(new, "spec", "podCIDR", default="")
             if cidr:
                 self.set_pod_cidr(cidr)
                 if self.registered:
                     self.sync_node_status()
                 self.kubelet.network_ready()
+
+    def sync_network_plugin(self) -> None:
+        """Follow the network plugin's configuration, unless the pod network is built in."""
+        kubelet = self.kubelet
+        if not is_manual(kubelet.world):
+            return
+        plugin = cni.load_config(kubelet.runtime.disk.ensure_volume(cni.DIRECTORY))
+        if plugin == self.plugin:
+            return
+        self.plugin = plugin
+        if plugin is not None:
+            kubelet.kernel.cni_error = plugin.error
+            self.configure_network(plugin.subnet)
+            kubelet.network_ready()
+        if self.registered:
+            self.sync_node_status()
 
     def set_pod_cidr(self, cidr: str) -> None:
         """Configure the pod CIDR from which this node assigns IP addresses."""

@@ -1,0 +1,42 @@
+"""The load balancer for the API servers of a cluster that you assemble yourself.
+
+It runs on a machine of its own, and passes each connection to the first API server that is up.
+
+Upstream: HAProxy in TCP mode, as in kubeadm's guide to high availability.
+"""
+
+from __future__ import annotations
+
+from kubelab.network.apiserver_endpoint import PORT, ApiServerEndpoint
+from kubelab.network.kernel import Kernel
+from kubelab.sim.kernel import World
+
+HOST, ADDRESS = "load-balancer", "192.168.0.9"
+NAME = f"door/{ADDRESS}"
+
+
+class ApiLoadBalancer(ApiServerEndpoint):
+    def listen(self) -> None:
+        kernel = self._get_kernel()
+        kernel.close(self.address, "TCP", PORT)
+        kernel.listen(self.address, "TCP", PORT, self.name, "https")
+
+    def received(self, token: str, flow_id: int, payload: object) -> None:
+        healthy = (
+            name
+            for name, part in self.world.components.peek_items()
+            if name.startswith("apiserver-")
+            and not (part.stopped or self.world.links.is_partitioned(self.name, name))
+        )
+        self.server = next(healthy, self.server)
+        super().received(token, flow_id, payload)
+
+
+def add_load_balancer(world: World) -> None:
+    world.add(Kernel(f"kernel/{HOST}"))
+    world.add(ApiLoadBalancer(ADDRESS, "apiserver-1", f"kernel/{HOST}"))
+
+
+def is_manual(world: World) -> bool:
+    """Check whether a world began as empty machines, with `control_plane="manual"`."""
+    return NAME in world.components

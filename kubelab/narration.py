@@ -31,6 +31,7 @@ YOU: Table = {
     "close_registry": {"": "You make the registry {registry} private."},
     "push_image": {"": "You make the image {image} available to the nodes."},
     "offer": {"": "You configure node group {group} for the cluster autoscaler to manage."},
+    "attach": {"": "You connect another program to the API server."},
     "add_load_generator": {"": "You start the load generator."},
     "serve_metrics": {"": "You start {adapter}, which serves custom and external metrics."},
     "ask": {
@@ -140,6 +141,7 @@ def _describe_metrics_event(event: Event) -> str:
 # The narration function for each role. A string names a function to import on first use.
 NARRATORS: dict[str, str | Callable[[Event], str]] = {
     "you": _describe_user_event,
+    "outside": "client.narration:describe_outside_event",
     "kubeadm": _describe_kubeadm_event,
     "faults": _describe_fault_event,
     "metrics-server": _describe_metrics_event,

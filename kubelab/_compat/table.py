@@ -3001,7 +3001,7 @@ RENAMED: dict[str, dict[str, str]] = {
         "from_hosts": "look_up_hosts",
     },
     "kubelab.dns.http": {
-        "metrics": "render_metrics",
+        "metrics": "collect_metrics",
         "page": "handle_http_request",
     },
     "kubelab.dns.logs": {

@@ -48,6 +48,14 @@ def is_stamped(secret: bytes, token: str) -> bool:
         return False
 
 
+def read_subject(token: str) -> str:
+    """Return the user that a JWT claims to be, or an empty string. Nothing is verified."""
+    try:
+        return str(_read_claims(token)["sub"])
+    except (ValueError, LookupError, TypeError, RecursionError):
+        return ""
+
+
 def remove_stamps(document: bytes, secret: bytes, seed: int | str) -> bytes:
     """Make the tokens in a document useless on the socket. They still work in the simulation."""
     return _replace_stamps(document, secret, secret + SAVED_SUFFIX, seed)

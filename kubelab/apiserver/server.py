@@ -40,6 +40,7 @@ from kubelab.apiserver.storage.cacher import BOOKMARK_SECONDS, CacherMixin
 from kubelab.apiserver.storage.watch_cache import UNCACHED_PREFIX, WatchCache, Watcher
 from kubelab.etcd import records
 from kubelab.sim.kernel import Event, to_datetime
+from kubelab.sim.links import is_user_client
 from kubelab.sim.metrics import Family, Histogram
 from kubelab.sim.tree import intern_array, intern_object
 
@@ -297,7 +298,7 @@ class APIServer(CacherMixin, WebhookMixin):
         route: routes.Route | None,
         response: Response,
     ) -> None:
-        if client == "you":
+        if is_user_client(client):
             response = flow_control.add_classification_headers(self, request, route, response)
         self.send(client, "response", call_id, response)
 

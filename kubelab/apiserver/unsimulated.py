@@ -63,12 +63,33 @@ def get_unsimulated_warnings(
                 else "it has no class"
             )
             messages.append(f"kubelab stores this Ingress, but does not act on it: {reason}")
+    messages += get_webhook_warnings(kind, obj)
     spec, path = _find_pod_spec(kind, obj)
     if spec is not None and not _is_fully_simulated(spec):
         messages += [
             f"kubelab does not simulate {text}" for text in _iter_unsimulated_fields(spec, path)
         ]
     return messages
+
+
+def get_webhook_warnings(kind: Kind, obj: Obj) -> list[str]:
+    """Return a warning for each admission or conversion webhook that has a URL."""
+    if kind.group == "admissionregistration.k8s.io":
+        hooks = obj.get("webhooks") or NOTHING
+    elif kind.group == "apiextensions.k8s.io":
+        hooks = [get(obj, "spec", "conversion", "webhook")]
+    else:
+        return []
+    return [
+        describe_webhook_url(url) for hook in hooks if (url := get(hook, "clientConfig", "url"))
+    ]
+
+
+def describe_webhook_url(url: str) -> str:
+    return (
+        f"kubelab does not call the webhook at {url}, so every call fails: run the webhook in a "
+        "pod, and set clientConfig.service instead of clientConfig.url"
+    )
 
 
 def _find_pod_spec(kind: Kind, obj: Obj) -> tuple[Any, str]:

@@ -72,6 +72,21 @@ OPERATOR: Table = {
     },
 }
 
+# Templates for a real program that uses a served cluster.
+OUTSIDE: Table = {
+    "start": {"": "{who} connects from outside the simulation."},
+    "ask": {
+        "inferred": "{who} sends a request to {request}, probably due to {inferred} (inferred).",
+        "request": "{who} sends a request to {request}.",
+    },
+    "watched": {"is_data": "{who} receives data on channel {channel} of its stream."},
+    "closed": {"": "{who} loses a connection to the API server."},
+    "undelivered": {"": "{who} cannot reach an API server."},
+    "close": {"": "{who} closes a stream or watch."},
+    "write": {"": "{who} writes {bytes:byte} to an open stream."},
+    "connect": {"": "{who} opens a connection to forwarded port {port}."},
+}
+
 VERBS = {"POST": "create", "PUT": "update", "PATCH": "patch", "DELETE": "delete", "GET": "get"}
 
 
@@ -92,6 +107,17 @@ def describe_operator_event(event: Event) -> str:
     """Describe an event that a custom controller handled."""
     acts = "act" in event.detail and "desired" in event.detail
     return from_table(OPERATOR, event, acts=acts) or describe_client_event(event)
+
+
+def describe_outside_event(event: Event) -> str:
+    """Describe an event of a real program."""
+    detail, who = event.detail, event.target.partition("/")[2]
+    who += f" ({detail['account']})" if "account" in detail else ""
+    request = derive_values(detail)["request"]
+    if detail.get("watches"):
+        request = request.replace("get", "watch", 1)
+    sentence = from_table(OUTSIDE, event, who=who, request=request, is_data="channel" in detail)
+    return sentence or describe_client_event(event)
 
 
 def derive_values(detail: Any) -> dict[str, Any]:

@@ -174,6 +174,10 @@ class UserClient(Client):
         if adapter.name not in self.world.components:
             self.world.add(adapter)
 
+    def attach(self, make: Callable[[str, tuple[str, ...]], Component], name: str) -> None:
+        """Add the component for a real program that sends its first request."""
+        self.world.add(make(name, self.servers))
+
     def add_load_generator(self, install: Callable[[World], str]) -> None:
         """Add the component that runs loads."""
         install(self.world)
@@ -207,6 +211,12 @@ def _with_default_headers(headers: Obj) -> Obj:
     return Obj({**missing, **headers})
 
 
+def list_stream_events(world: World, client: str, token: int) -> list[tuple[str, Obj]]:
+    """Return what a watch or stream has received. A rewind may have removed it or its client."""
+    component = world.components.get(client)
+    return component.streams.get(token, []) if isinstance(component, UserClient) else []
+
+
 class Stream:
     """An open connection to a process in a pod, a forwarded port, or a followed log.
 
@@ -216,8 +226,9 @@ class Stream:
     the stream has ended.
     """
 
-    def __init__(self, cluster: Any, token: int) -> None:
+    def __init__(self, cluster: Any, token: int, client: str = "you") -> None:
         self._cluster = cluster
+        self._client = client
         self._token = token
         self._connections = 0
 
@@ -227,10 +238,7 @@ class Stream:
         return self._token
 
     def _list_events(self) -> list[tuple[str, Obj]]:
-        events: list[tuple[str, Obj]] = self._cluster.world.components["you"].streams.get(
-            self._token, []
-        )
-        return events
+        return list_stream_events(self._cluster.world, self._client, self._token)
 
     def get_chunks_since(self, count: int) -> list[tuple[int, Any]]:
         """Return the chunks received after the first `count`."""
@@ -250,13 +258,13 @@ class Stream:
 
     def write(self, data: Any = "", *, end: bool = False, channel: int = 0) -> None:
         """Send input to the stream. Pass `end=True` to close the input."""
-        self._cluster.act("you", "write", self._token, data, end, channel)
+        self._cluster.act(self._client, "write", self._token, data, end, channel)
 
     def connect(self, port: int, number: int | None = None) -> int:
         """Open a connection to a forwarded port, and return the connection's number."""
         number = self._connections if number is None else number
         self._connections = max(self._connections, number + 1)
-        self._cluster.act("you", "connect", self._token, port, number)
+        self._cluster.act(self._client, "connect", self._token, port, number)
         return number
 
     def text(self, channel: int = 1) -> str:
@@ -269,7 +277,7 @@ class Stream:
 
     def cancel(self) -> None:
         """Close the stream from the client side."""
-        self._cluster.act("you", "close", self._token)
+        self._cluster.act(self._client, "close", self._token)
 
 
 def _decode_chunk(data: Any) -> str:

@@ -28,7 +28,13 @@ from kubelab.apiserver.storage.snapshot import format_label_selector
 from kubelab.apiserver.tables.tables import convert_to_table
 from kubelab.client.events import BUFFER_COMPONENT as SHARED
 from kubelab.client.operator import validate_controller
-from kubelab.client.user import Stream, UserClient, is_streaming_request, make_request
+from kubelab.client.user import (
+    Stream,
+    UserClient,
+    is_streaming_request,
+    list_stream_events,
+    make_request,
+)
 from kubelab.cluster import nodes as machines
 from kubelab.cluster import provisioning
 from kubelab.cluster.builder import build_cluster, build_imported_cluster
@@ -50,6 +56,7 @@ from kubelab.sim import arguments
 from kubelab.sim.gc_pause import pause_gc
 from kubelab.sim.history import History
 from kubelab.sim.kernel import EPOCH_NS, SECOND, Event, World, from_datetime
+from kubelab.sim.links import OUTSIDE
 
 if TYPE_CHECKING:
     from matplotlib.figure import Figure
@@ -377,15 +384,17 @@ class Cluster(InspectionMixin):
     def act(self, target: str, verb: str, *args: Any) -> int:
         """Inject an event from the actor `you`, handle it, and return its ID."""
         with self.lock, self.history.batch_run():
-            seq = self.history.inject(target, verb, *args, cause=self._acts)
+            # A real program acts for itself.
+            actor = target if target.startswith(OUTSIDE) else "you"
+            seq = self.history.inject(target, verb, *args, cause=self._acts, actor=actor)
             while self.world.handled != seq:
                 self.history.step()
             return len(self.world.trace)
 
-    def await_answer(self, token: int, minutes: int = 2) -> Any:
+    def await_answer(self, token: int, minutes: int = 2, client: str = "you") -> Any:
         """Advance the simulation until the response to a call has arrived, and return it."""
         deadline = self.world.now + minutes * 60 * SECOND
-        you = self.world.components["you"]
+        you = self.world.components[client]
         assert isinstance(you, UserClient)
         while token not in you.answers:
             due = self.world.next_time()
@@ -425,16 +434,23 @@ class Cluster(InspectionMixin):
         """
         return self.ask(make_request(method, path, body, headers))
 
-    def ask(self, request: Request) -> Response:
-        """Send a prepared request. See `request`."""
+    def ask(self, request: Request, *, is_outside: bool = False) -> Response:
+        """Send a prepared request (see `request`), which may come from a real program."""
         with self.lock, self.history.batch_run():
+            client = "you"
+            if is_outside and not self.history.followed:
+                from kubelab.client import outside
+
+                client = outside.identify_client(self.world, request)
+                if client not in self.world.components:
+                    self.act("you", "attach", outside.OutsideProgram, client)
             token = self.new_token()
             watch = routes.is_watch(request)
             stream = not watch and is_streaming_request(request)
-            self.act("you", "ask", token, request, watch or stream)
-            response: Response = self.await_answer(token)
+            self.act(client, "ask", token, request, watch or stream)
+            response: Response = self.await_answer(token, client=client)
             if (watch or stream) and response.ok and response.body is None:
-                body = Stream(self, token) if stream else Watch(self, token)
+                body = (Stream if stream else Watch)(self, token, client)
                 return response._replace(body=body)
             return response
 
@@ -1516,7 +1532,8 @@ class Watch:
         >>> watch = c.request("GET", "/api/v1/namespaces/default/pods?watch=true").body
     """
 
-    def __init__(self, cluster: Cluster, token: int) -> None:
+    def __init__(self, cluster: Cluster, token: int, client: str = "you") -> None:
+        self._client = client
         self._cluster = cluster
         self._token = self.token = token
         self.closed = False
@@ -1531,13 +1548,22 @@ class Watch:
             >>> watch.events[0]["type"]
             'ADDED'
         """
-        you = self._cluster.world.components["you"]
-        assert isinstance(you, UserClient)
         return [
             Obj(type=type_, object=obj)
-            for type_, obj in you.streams.get(self._token, ())
+            for type_, obj in list_stream_events(self._cluster.world, self._client, self._token)
             if type_ != "CLOSED"
         ]
+
+    @property
+    def over(self) -> bool:
+        """Whether the API server has closed the watch.
+
+        Example:
+            >>> c.request("GET", "/api/v1/pods?watch=true").body.over
+            False
+        """
+        events = list_stream_events(self._cluster.world, self._client, self._token)
+        return bool(events) and events[-1][0] == "CLOSED"
 
     def cancel(self) -> None:
         """Close the watch.
@@ -1547,4 +1573,4 @@ class Watch:
         """
         if not self.closed:
             self.closed = True
-            self._cluster.act("you", "close", self._token)
+            self._cluster.act(self._client, "close", self._token)

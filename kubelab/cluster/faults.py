@@ -17,7 +17,7 @@ from kubelab.kubelet.hollow.imported_nodes import ImportedNodes
 from kubelab.sim import arguments, faults
 from kubelab.sim.faults import LinkFaultInjector, LinkFaults
 from kubelab.sim.kernel import World, to_datetime
-from kubelab.sim.links import get_role
+from kubelab.sim.links import OUTSIDE, get_role
 
 if TYPE_CHECKING:
     from kubelab.cluster.cluster import Cluster
@@ -281,6 +281,8 @@ class Faults(LinkFaults):
         self._cluster.make_whole(name.partition("/")[2])
         if name == "coredns":
             return tuple(n for n in components if get_role(n) == "coredns")
+        if name.startswith(OUTSIDE):
+            raise ValueError(f"{name} is a real program, so stop its process to make it fail")
         if name not in components or name in (*SIMULATOR_COMPONENTS, SHARED):
             raise ValueError(f"there is no component {name!r}: {self._suggest_names(name)}")
         return (name,)
@@ -405,7 +407,13 @@ class Faults(LinkFaults):
             # Like the user's other clients, the etcd client reaches both sides.
             known = [name for name in self._cluster.world.components if name != "you/etcd"]
             resolved.append(
-                tuple(n for n in known if n not in resolved[0] and n not in SIMULATOR_COMPONENTS)
+                tuple(
+                    n
+                    for n in known
+                    if n not in resolved[0]
+                    and n not in SIMULATOR_COMPONENTS
+                    and not n.startswith(OUTSIDE)
+                )
             )
         self._inject_fault("partition", tuple(resolved))
 

@@ -113,6 +113,52 @@ class InspectionMixin(Timeline):
         resolved_event = self.event(event)
         return describe_event(resolved_event, self.world.components.get(resolved_event.target))
 
+    def logs(self, component: str, tail: int | None = None) -> str:
+        """Return the log of a component, whether or not it runs in a pod.
+
+        Args:
+            component: A name such as `scheduler`, `etcd-1` or `kube-proxy/node-1`.
+            tail: The number of lines to return from the end. The default is all of them.
+
+        Returns:
+            Up to 1,000 recent entries, including those from before a restart.
+
+        Raises:
+            ValueError: There is no such component.
+
+        Example:
+            >>> "Using iptables Proxier" in c.logs("kube-proxy/node-1")
+            True
+        """
+        from kubelab.cluster import telemetry
+
+        self.refuse_watched()
+        with self.lock:
+            return telemetry.read_log(self.world, component, tail, self.tell)
+
+    def metrics(self, component: str, prefix: str = "") -> str:
+        """Return the current metrics of a component, in the Prometheus text format.
+
+        Args:
+            component: A name such as `scheduler`, `etcd-1` or `kube-proxy/node-1`.
+            prefix: Return only the metrics whose names start with this.
+
+        Returns:
+            The text of the component's `/metrics` page.
+
+        Raises:
+            ValueError: There is no such component, or it is not running.
+
+        Example:
+            >>> c.metrics("etcd-1", "etcd_server_has_leader").splitlines()[-1]
+            'etcd_server_has_leader 1'
+        """
+        from kubelab.cluster import telemetry
+
+        self.refuse_watched()
+        with self.lock:
+            return telemetry.read_metrics(self.world, component, prefix)
+
     # The past.
 
     def moment(self) -> Moment:

@@ -19,7 +19,7 @@ from collections.abc import Sequence
 from typing import Any
 
 from kubelab.api.objects import Obj
-from kubelab.dns import logs, names, narration, records, templates, transfer, wire
+from kubelab.dns import http, logs, names, narration, records, templates, transfer, wire
 from kubelab.dns.cache import CachedResponse, ResponseCache
 from kubelab.dns.corefile import DEFAULT_COREFILE, PATH, CorefileError, find_block
 from kubelab.dns.corefile import parse as read_corefile
@@ -33,6 +33,7 @@ from kubelab.network.addresses import join_host_port
 from kubelab.network.kernel import Kernel
 from kubelab.network.payloads import HttpRequest, ResourceRecord
 from kubelab.sim.kernel import SECOND, Event, RoutineTimer
+from kubelab.sim.metrics import Family
 
 RELOAD_SECONDS = 30.0
 # The trace lists at most this many records of a response.
@@ -78,8 +79,7 @@ class CoreDNS(ForwardingMixin):
         self.pending = {}
         self.cache = ResponseCache()
         self.probes = {}
-        # Response counts by query type and rcode, for the metrics endpoint.
-        self.counts: dict[tuple[str, str], int] = {}
+        self.counts: http.Counts = {}
         self.modified_seconds = self.now // SECOND
         self.ready = False
         services = self.inform("v1/Service").add_event_handler("on_change")
@@ -188,6 +188,9 @@ class CoreDNS(ForwardingMixin):
         self.slices.on_slice_changed(old, new)
         self.modified_seconds = self.now // SECOND
 
+    def collect_metrics(self) -> list[Family]:
+        return http.collect_metrics(self.counts, self.cache.entries.values())
+
     # Requests.
 
     def received(self, token: tuple[str, int], flow_id: int, payload: Any) -> None:
@@ -199,10 +202,7 @@ class CoreDNS(ForwardingMixin):
         if port != DNS_PORT:
             path = payload.path if isinstance(payload, HttpRequest) else ""
             self.note(path=path)
-            kernel.reply(
-                flow_id,
-                handle_http_request(port, path, self.ready, self.counts, len(self.cache.entries)),
-            )
+            kernel.reply(flow_id, handle_http_request(port, path, self.ready, self.collect_metrics))
             return
         query = wire.read_query(payload) if isinstance(payload, bytes) else None
         if query is None:
@@ -401,7 +401,10 @@ class CoreDNS(ForwardingMixin):
             self.note(negative_ttl=reply.authority[0].ttl)
         if job.problem or not self.ready:
             self.note(problem=job.problem or "its caches have not synced yet")
-        metric_key = (job.query.type, reply.rcode)
+        cache_result = "miss" if block is not None and block.cache_seconds else ""
+        if "cached" in self.world.detail:
+            cache_result = http.get_cache_type(reply)
+        metric_key = (job.protocol, job.query.type, reply.rcode, cache_result)
         self.counts[metric_key] = self.counts.get(metric_key, 0) + 1
         kernel = self._get_kernel()
         if kernel is not None:

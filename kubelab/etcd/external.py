@@ -40,6 +40,7 @@ from kubelab.etcd.records import Failure
 from kubelab.etcd.versions import RecordVersion
 from kubelab.sim.kernel import SECOND
 from kubelab.sim.log import AppendOnlyLog
+from kubelab.sim.metrics import Family
 
 POLL_SECONDS = 1
 # This is shorter than the API server's write timeout of 34 seconds.
@@ -245,6 +246,10 @@ class ExternalEtcdProxy(Member):
 
     def _route_to_leader(self, read: PendingRead) -> None:
         self._enqueue(Entry(read.method, read.request, read.client, read.call_id))
+
+    def collect_metrics(self) -> list[Family]:
+        """Return nothing, because the real etcd serves its own metrics."""
+        return []
 
     def serve(self, read: PendingRead) -> None:
         """Forward a read-only transaction. Other reads only concern this proxy and are served

@@ -28,6 +28,7 @@ from kubelab.etcd.records import EtcdError, Failure, KeyValue, ResponseHeader
 from kubelab.etcd.watch_server import WatchServer
 from kubelab.sim.kernel import SECOND, Event
 from kubelab.sim.log import AppendOnlyLog
+from kubelab.sim.metrics import Family
 from kubelab.sim.tree import Obj
 
 EXPIRY_SECONDS = 0.5
@@ -396,6 +397,11 @@ class Member(WatchServer):
         self.note(revision=self.store.revision)
         if is_joining:
             self.after(0, "publish")
+
+    def collect_metrics(self) -> list[Family]:
+        from kubelab.etcd import metrics
+
+        return metrics.collect(self)
 
     def discard_past(self, event: int, ns: int) -> None:
         # The last write up to the event is kept, because it gives the revision at that event.

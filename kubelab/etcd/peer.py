@@ -27,6 +27,7 @@ from kubelab.etcd.pending_calls import PendingCalls
 from kubelab.etcd.raft import LEADER, Raft
 from kubelab.etcd.raftlog import ConfChange, LogEntry, Message, Snapshot
 from kubelab.sim.kernel import SECOND
+from kubelab.sim.metrics import Histogram
 
 # The number of applied entries that triggers log compaction, and the number retained for slow
 # followers. The real etcd uses 10,000 and 5,000.
@@ -84,6 +85,7 @@ class Peer(PendingCalls):
         # The index of the last entry that is scheduled to be applied.
         self.planned = 0
         self.seen = ("", "", 0)
+        self.leader_changes, self.fsync_durations = 0, Histogram()
         self.fsync_timer, self.durable = None, self._get_durable_state()
         # The event that appended each entry that waits for a slow disk, by index.
         self.appended_by: dict[int, int | None] = {}
@@ -207,6 +209,7 @@ class Peer(PendingCalls):
         """Continue after the disk has stored a batch."""
         self.note(took_ms=took_ns // 1_000_000, synced=state.last_index)
         self.fsync_timer, self.durable = None, state
+        self.fsync_durations.observe(took_ns)
         for message in held:
             self._transmit(message)
         self.ready()
@@ -276,6 +279,7 @@ class Peer(PendingCalls):
             self.note(was=before[0])
         self.on_leadership_change()
         if leader and leader != before[1]:
+            self.leader_changes += 1
             unproposed, self.unproposed = self.unproposed, []
             for entry in unproposed:
                 self._submit_to_leader(entry)

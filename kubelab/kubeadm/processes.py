@@ -17,11 +17,12 @@ from typing import Any
 from urllib.parse import urlsplit
 
 from kubelab.api import x509
-from kubelab.kubeadm import certificates, flag_effects, flags
-from kubelab.network.payloads import HttpRequest, HttpResponse
-from kubelab.runtime.process import Process, Refuse
+from kubelab.kubeadm import certificates, flag_effects, flags, metrics_port
+from kubelab.network.payloads import Exchange, HttpRequest, HttpResponse
+from kubelab.runtime.process import Deferred, Process, Refuse
 from kubelab.runtime.programs.hosted import StatefulHostedProgram
 from kubelab.sim.kernel import from_datetime, to_datetime
+from kubelab.sim.logbook import format_klog
 
 # The component that each program runs. Components on additional nodes are numbered.
 COMPONENTS = {
@@ -314,11 +315,24 @@ class ControlPlane(StatefulHostedProgram):
     # Serving.
 
     def request(self, process: Process, port: int, protocol: str, payload: Any) -> Any:
-        """Respond to a health check."""
+        """Respond to a health check or a scrape."""
         component = process.runtime.world.components.get(self.component)
         if component is None or component.stopped or not isinstance(payload, HttpRequest):
             return Refuse
-        return HttpResponse(200, "ok", tls=payload.tls)
+        if payload.path.partition("?")[0] != metrics_port.PATH:
+            return HttpResponse(200, "ok", tls=payload.tls)
+        if self.program == "etcd":
+            return metrics_port.build_page(component, tls=payload.tls)
+        if not payload.tls:
+            return HttpResponse(400, "Client sent an HTTP request to an HTTPS server.\n")
+        return Deferred
+
+    def handle(self, process: Process, flow: int, port: int, payload: HttpRequest) -> None:
+        metrics_port.check_access(process, flow, payload)
+
+    def answered(self, process: Process, key: str, result: Exchange) -> None:
+        component = process.runtime.world.components[self.component]
+        process.respond(int(key), metrics_port.build_response(component, result))
 
 
 def _get_expiration_time(text: str) -> int:
@@ -331,8 +345,7 @@ def _get_expiration_time(text: str) -> int:
 
 def format_klog_line(process: Process, level: str, where: str, text: str) -> str:
     """Format a log line in klog's format."""
-    moment = to_datetime(process.now)
-    return f"{level}{moment:%m%d %H:%M:%S.%f}       1 {where}] {text}"
+    return format_klog(process.now, level, where, text)
 
 
 def check_etcd_connection(process: Process, given: Mapping[str, str]) -> str:

@@ -31,6 +31,7 @@ from kubelab.practice.verdicts import CheckFailedError as CheckFailedError
 from kubelab.practice.verdicts import NotStartedError as NotStartedError
 from kubelab.practice.verdicts import require as require
 from kubelab.practice.verdicts import truncate_value as truncate_value
+from kubelab.sim.links import is_user_client
 
 # Re-exported for the judges.
 __all__ = ["CheckFailedError", "NotStartedError", "CannotGradeError", "require", "truncate_value"]
@@ -227,7 +228,11 @@ def require_no_shortcuts(cluster: Cluster, since: int) -> None:
                 "changes only through the API server",
             )
         detail = event.detail
-        if event.actor != "you" or event.verb != "request" or detail.get("method") == "GET":
+        if (
+            not is_user_client(event.actor)
+            or event.verb != "request"
+            or detail.get("method") == "GET"
+        ):
             continue
         if detail.get("subresource") in ("status", "binding"):
             what = f"{detail.get('kind')} {detail.get('name')}"

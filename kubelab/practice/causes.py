@@ -12,6 +12,8 @@ from collections.abc import Iterable
 from pathlib import PurePosixPath
 from typing import Any
 
+from kubelab.sim.links import is_user_client
+
 _WORD = re.compile(r"[\w.:/-]+")
 
 
@@ -30,7 +32,12 @@ def matches_cause(what: str, events: Iterable[Any], moment: Any) -> bool:
         elif event.target == "faults" or event.verb == "write_file":
             if what in set(_iter_fault_targets(event)):
                 return True
-        elif event.actor == "you" and event.verb == "request" and detail.get("stores") and rest:
+        elif (
+            is_user_client(event.actor)
+            and event.verb == "request"
+            and detail.get("stores")
+            and rest
+        ):
             stored = detail["stores"].rpartition("/")[2], detail.get("kind")
             if (name, moment.row_of(kind).kind) == stored and space in (
                 "",

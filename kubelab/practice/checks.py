@@ -24,6 +24,7 @@ from kubelab.practice.runner import CommandFailedError, Runner
 from kubelab.practice.verdicts import CheckFailedError, fork_cluster, require, truncate_value
 from kubelab.sim.history import EventLimitReached
 from kubelab.sim.kernel import Event
+from kubelab.sim.links import is_user_client
 
 if TYPE_CHECKING:
     from kubelab.cluster.cluster import Cluster
@@ -340,7 +341,7 @@ def _check_not_forced(runner: Runner, spec: CheckSpec, before: InitialState) -> 
             while request.verb != "request" and request.cause:
                 request = trace[request.cause - 1]
             expected = "its kubelet to confirm that it has stopped"
-            require(request.actor != "you", spec.what, "it was force-deleted", expected)
+            require(not is_user_client(request.actor), spec.what, "it was force-deleted", expected)
 
 
 def _iter_pod_writes(cluster: Cluster, before: InitialState, namespace: str) -> Iterator[Event]:

@@ -159,6 +159,16 @@ def print_notice(text: str) -> None:
     sys.stderr.flush()
 
 
+def explain_event_ages(now: datetime) -> None:
+    """Print a notice if a cluster's clock is far enough from the real one to confuse clients."""
+    if abs(time.time() - now.timestamp()) > MAX_LEAD_SECONDS:
+        print_notice(
+            f"this cluster's clock reads {now:%Y-%m-%d %H:%M} UTC. `kubectl describe` and `kubectl "
+            "events` calculate ages from the real time, so theirs are wrong. For matching ages, "
+            "create the cluster with Cluster(epoch=datetime.now(timezone.utc))."
+        )
+
+
 def validate_speed(speed: float | None) -> float | None:
     """Return the speed, or raise ValueError if it is negative or not finite."""
     if speed is not None and not (math.isfinite(speed) and speed >= 0):

@@ -19,7 +19,7 @@ from kubelab.api import bodies, errors
 from kubelab.api.rest import ADMIN, Response
 from kubelab.client.user import make_request
 from kubelab.network import httpwire
-from kubelab.serve import origins, streams
+from kubelab.serve import origins, scraping, streams
 
 # The virtual time allowed for a watch's initial events while the clock is paused.
 ARRIVAL_SECONDS = 0.01
@@ -130,9 +130,13 @@ class Handler(BodyReader):
         if service is not None:
             self._send_answer(service(body))
             return
+        if user == ADMIN and self.path.startswith(scraping.PATHS):
+            address = f"{self.owner.host}:{self.owner.port}"
+            self._send_answer(scraping.handle_request(self.owner.cluster, self.path, address))
+            return
         request = make_request(self.command, self.path, body or None, headers, user)
         try:
-            response = self.owner.cluster.ask(request._replace(groups=groups))
+            response = self.owner.cluster.ask(request._replace(groups=groups), is_outside=True)
         except TimeoutError as error:
             self._send_api_error(errors.new_service_unavailable(str(error)))
             return

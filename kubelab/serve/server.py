@@ -34,7 +34,7 @@ from kubelab.api.users import EXPIRED_CERTIFICATE_USER
 from kubelab.client.kubeconfig.contexts import Endpoint
 from kubelab.network import podclient
 from kubelab.serve import credentials, logins, registration
-from kubelab.serve.clock import KEEP_EVENTS_IN_NOTEBOOK, Clock, validate_speed
+from kubelab.serve.clock import KEEP_EVENTS_IN_NOTEBOOK, Clock, explain_event_ages, validate_speed
 from kubelab.serve.handler import Handler
 from kubelab.sim import arguments
 from kubelab.sim.kernel import to_datetime
@@ -260,6 +260,9 @@ def serve(
         raise RuntimeError(
             "cannot serve from a browser, which has no sockets; use c.kubectl or c.request instead"
         )
-    return Server(
+    server = Server(
         cluster, port, speed, kubeconfig, http, host, served_by=served_by, keep_events=keep_events
     )
+    if served_by == registration.SERVED_BY_PYTHON:
+        explain_event_ages(cluster.now)
+    return server

@@ -156,7 +156,7 @@ def stream_watch(handler: Any, held: Any, deadline: float) -> None:
         while not handler.owner.stopping.is_set() and time.monotonic() < deadline:
             with lock:
                 events = held.events[sent:]
-                over = bool(getattr(held, "over", False))
+                over = held.over
             sent += len(events)
             for event in events:
                 feed.send(_to_bytes(json.dumps(event, ensure_ascii=False)) + b"\n")

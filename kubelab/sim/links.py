@@ -13,6 +13,9 @@ from typing import Any
 
 MS = 1_000_000
 
+# The prefix of the components that stand for real programs (see `client/outside.py`).
+OUTSIDE = "outside/"
+
 # One-way latency by the roles of both ends, in alphabetical order. Other pairs use `DEFAULT_NS`.
 LATENCY_NS = {
     ("apiserver", "etcd"): 1 * MS,
@@ -61,6 +64,11 @@ REPEATED_VERBS = frozenset(
         "runtime_gone",
     )
 )
+
+
+def is_user_client(name: str) -> bool:
+    """Check whether an API client is outside the simulation: the user, or one of their programs."""
+    return name == "you" or name.startswith(OUTSIDE)
 
 
 def get_role(name: str) -> str:

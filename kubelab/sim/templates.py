@@ -71,8 +71,8 @@ def describe_component(component: str) -> str:
     """Name a component for use within a sentence, such as `the kubelet on node-1`."""
     role, place = get_role(component), component.partition("/")[2]
     place = HOST_NAMES.get(place, place)
-    if role == "kernel":
-        # A node's kernel goes by the name of the node.
+    if role in ("kernel", "outside"):
+        # A node's kernel goes by the name of the node, and a real program by its own.
         return place
     if role not in ROLE_NAMES or role == "you":
         return ROLE_NAMES.get(role, component)

@@ -28,6 +28,7 @@ from kubelab.api.users import (
 from kubelab.apiserver.access import rbac, tokens
 from kubelab.apiserver.access.rules import AccessAttributes
 from kubelab.apiserver.handlers.decoding import get_header
+from kubelab.sim.links import is_user_client
 
 if TYPE_CHECKING:
     from kubelab.apiserver.server import APIServer
@@ -40,7 +41,7 @@ def authenticate(server: APIServer, client: str, request: Request) -> Request:
     """Return the request with its user and groups filled in, or raise ApiError 401 or 403."""
     if request.user == EXPIRED_CERTIFICATE_USER:
         raise errors.new_unauthorized()
-    if request.user and client != "you" and not client.startswith("door/"):
+    if request.user and not is_user_client(client) and not client.startswith("door/"):
         # A component's connection supplies its identity and groups.
         return request
     scheme, _, token = get_header(request, "Authorization").partition(" ")

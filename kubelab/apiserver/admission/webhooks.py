@@ -7,7 +7,7 @@ responses
 collected so far. The webhook's `failurePolicy` decides how failed calls are handled.
 
 Upstream: k8s.io/apiserver/pkg/admission/plugin/webhook/{mutating,validating}. TLS is not simulated.
-Webhooks configured by URL fail with a DNS error, because they are outside the simulated network.
+A webhook with a URL is never called, so that a manifest cannot make kubelab contact a real server.
 """
 
 from __future__ import annotations
@@ -17,7 +17,6 @@ import binascii
 import json
 from collections.abc import Iterator
 from typing import TYPE_CHECKING, Any, NamedTuple, cast
-from urllib.parse import urlsplit
 
 from kubelab.api import errors, patch
 from kubelab.api.cel.evaluation import CelError
@@ -26,6 +25,7 @@ from kubelab.apiserver.admission import inferred_mutations, matching, policies
 from kubelab.apiserver.admission.matching import Attributes
 from kubelab.apiserver.handlers.pending import PendingRequest
 from kubelab.apiserver.streaming.streams import StreamingMixin
+from kubelab.apiserver.unsimulated import describe_webhook_url
 from kubelab.network.payloads import HttpRequest, HttpResponse
 
 if TYPE_CHECKING:
@@ -153,6 +153,8 @@ def _get_webhook_response(
         server.note(webhook=name, failed=reason)
         if hook.get("failurePolicy", "Fail") == "Ignore":
             pending.record_stage(f"webhook {name} (ignored)")
+            if url := hook["clientConfig"].get("url"):
+                pending.warn(describe_webhook_url(url))
             return None
         raise errors.internal_error(f'failed calling webhook "{name}": {reason}') from None
 
@@ -183,8 +185,7 @@ def resolve_endpoint(server: APIServer, hook: Obj, review: Obj) -> WebhookEndpoi
     """Find a ready endpoint of the webhook's Service, or raise `WebhookCallError`."""
     service = hook["clientConfig"].get("service")
     if service is None:
-        host = urlsplit(hook["clientConfig"].get("url", "")).hostname or ""
-        raise WebhookCallError(f"dial tcp: lookup {host}: no such host")
+        raise WebhookCallError(describe_webhook_url(hook["clientConfig"].get("url", "")))
     namespace, name, port = service["namespace"], service["name"], service.get("port", 443)
     service_object = server.get_cached_object("/registry/services/specs/", f"{namespace}/{name}")
     if service_object is None:

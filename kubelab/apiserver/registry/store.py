@@ -374,6 +374,8 @@ def plan_update(
         pending.warn(*warnings.get_warnings(kind, new, old))
     dynamic.run_validating_admission(server, pending, kind, "UPDATE", new, old)
     admission.validate_admission(server, pending, new, creates=False)
+    if not route.subresource:
+        pending.warn(*unsimulated.get_webhook_warnings(kind, new))
     new = etcd_keys.without_revision(new)
     stored = conversion_webhook.convert_for_storage(server, pending, kind, new)
     key = etcd_keys.build_key_path(kind, route.namespace, route.name)

@@ -28,6 +28,7 @@ from kubelab.apiserver.handlers import decoding
 from kubelab.apiserver.handlers.pending import PendingRequest
 from kubelab.apiserver.registry import store
 from kubelab.apiserver.streaming.streams import is_upgrade_request
+from kubelab.sim.links import is_user_client
 
 if TYPE_CHECKING:
     from kubelab.apiserver.server import APIServer
@@ -136,7 +137,7 @@ def _validate_log_options(options: dict[str, Any]) -> list[Any]:
 
 def _authorize_create(server: APIServer, pending: PendingRequest) -> None:
     """Require the `create` verb for a WebSocket, even though its handshake is a GET."""
-    if pending.client == "you" and pending.route.verb == "get":
+    if is_user_client(pending.client) and pending.route.verb == "get":
         rbac.require_permission(
             server,
             pending.request,

@@ -14,6 +14,7 @@ from kubelab.practice.parser import substitute_variables
 from kubelab.practice.runner import Runner
 from kubelab.practice.stage import Stage
 from kubelab.practice.verdicts import CheckFailedError
+from kubelab.sim.links import is_user_client
 
 STARS = "★★★"
 ALWAYS = "any kubectl command"
@@ -77,7 +78,7 @@ class Incident(Renderable):
                 raise CheckFailedError(
                     "your actions", f"a new fault ({event.verb})", "only repairs"
                 )
-            if event.actor != "you":
+            if not is_user_client(event.actor):
                 continue
             if event.target.startswith("etcd"):
                 action = f"a {event.verb} sent directly to etcd"

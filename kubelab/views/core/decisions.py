@@ -89,7 +89,7 @@ def is_user_action(event: Event) -> bool:
 
 def is_direct_etcd_write(event: Event) -> bool:
     """Check whether the user sends a write to etcd, without going through the API server."""
-    is_call = event.target == "you/etcd" and event.verb == "call"
+    is_call = event.target == "you/etcd" and event.verb in ("call", "relay")
     return is_call and event.detail.get("method") in ("put", "txn", "delete_range")
 
 

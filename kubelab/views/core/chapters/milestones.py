@@ -84,7 +84,7 @@ def describe_action(cluster: ClusterLike, event: Event) -> Milestone:
     label = ACTION_LABELS.get(event.verb, event.verb.replace("_", " ").capitalize())
     if event.verb in ("halt", "begin") and event.detail.get("node"):
         label = "Power cut" if event.verb == "halt" else "Power on"
-    elif event.verb in ("act", "ask", "call"):
+    elif event.verb in ("act", "ask", "call", "relay"):
         label = "Your action"
     text = "You enlarge the cluster" if event.verb == "join" else cluster.tell(event)
     return Milestone(event.id, event.ns, Transition(label, "{notes}", text.rstrip("."), USER))
@@ -106,7 +106,7 @@ class MilestoneReader:
         if "change" in detail and "revision" in detail:
             writes = (*detail.get("earlier", ()), detail)
             return [one for write in writes for one in self._read_write(cluster, event, write)]
-        if is_action(event) and event.verb not in ("act", "ask", "call"):
+        if is_action(event) and event.verb not in ("act", "ask", "call", "relay"):
             return [describe_action(cluster, event)]
         milestone = _read_other_event(cluster, event) if detail else None
         if milestone is None or self._is_boot(cluster.trace, event):

@@ -5,17 +5,17 @@ Upstream: pkg/cmd/kind and pkg/apis/config/v1alpha4 in sigs.k8s.io/kind.
 
 from __future__ import annotations
 
-import re
 from collections.abc import Sequence
 from typing import Any
 
-from kubelab.api.objects import thaw
 from kubelab.kubelet.node.node_status import VERSION
 from kubelab.proxy import config as proxy_config
 from kubelab.runtime.cri.api import ImageStatus
 from kubelab.standins import images, provisioning, services
+from kubelab.standins.component_settings import ComponentSettings
 from kubelab.standins.docker_images import ImageCommands
 from kubelab.standins.invocation import CommandError, NotSimulated
+from kubelab.standins.kind_patches import NodePatcher, format_scalar
 from kubelab.standins.local_cluster import CONTROL_PLANE_ROLE, LocalCluster, PortMapping
 from kubelab.standins.tool import Session, Tool, get_field, parse_number
 from kubelab.standins.workstation import validate_cluster_name
@@ -27,19 +27,17 @@ API_VERSION = "kind.x-k8s.io/v1alpha4"
 DEFAULT_NAME = "kind"
 ROLES = ("control-plane", "worker")
 # The fields of the configuration that have an effect.
-CLUSTER_FIELDS = ("kind", "apiVersion", "name", "nodes", "networking")
+CLUSTER_FIELDS = ("kind", "apiVersion", "name", "nodes", "networking", "kubeadmConfigPatches")
 NODE_FIELDS = ("role", "image", "labels", "extraPortMappings", "kubeadmConfigPatches")
 NETWORKING_FIELDS = ("kubeProxyMode", "disableDefaultCNI")
 PORT_FIELDS = ("containerPort", "hostPort", "listenAddress", "protocol")
 # The other fields that kind accepts, by the name of their Go type.
 IGNORED_FIELDS = {
-    "Cluster": "featureGates runtimeConfig kubeadmConfigPatches kubeadmConfigPatchesJSON6902 "
+    "Cluster": "featureGates runtimeConfig kubeadmConfigPatchesJSON6902 "
     "containerdConfigPatches containerdConfigPatchesJSON6902",
     "Node": "extraMounts kubeadmConfigPatchesJSON6902",
     "Networking": "ipFamily apiServerPort apiServerAddress podSubnet serviceSubnet dnsSearch",
 }
-# The kubelet's node-labels argument, in the map and in the list syntax of kubeadm.
-NODE_LABELS = re.compile(r"""node-labels["']?(?::|\s+value:)[ \t]*["']?([^"'\n]*)""")
 
 
 def _get_name(session: Session, default: str = DEFAULT_NAME) -> str:
@@ -73,7 +71,12 @@ def create_cluster(session: Session) -> None:
         )
     entries = get_field(config, "nodes", list) or [{}]
     provisioning.check_node_count(len(entries))
-    nodes, mappings = _parse_nodes(session, name, entries)
+    settings = ComponentSettings(session)
+    mode = _parse_networking(session, get_field(config, "networking", dict))
+    if mode != "iptables":
+        settings.patch_proxy({"mode": mode})
+    patches = get_field(config, "kubeadmConfigPatches", list)
+    nodes, mappings = _parse_nodes(settings, name, entries, patches)
     leaders = sum(CONTROL_PLANE_ROLE in node["metadata"]["labels"] for node in nodes)
     if not leaders:
         raise CommandError(
@@ -83,14 +86,12 @@ def create_cluster(session: Session) -> None:
         raise NotSimulated(f"a cluster with {leaders} control plane nodes", "Use one or three.")
     wanted = [session.get_flag("image"), *(get_field(entry, "image", str) for entry in entries)]
     provisioning.note_version(session, next(filter(None, wanted), "").partition("@")[0])
-    mode = _parse_networking(session, get_field(config, "networking", dict))
 
     def prepare(local: LocalCluster) -> None:
         provisioning.replace_storage_class(
             local, "standard", "rancher.io/local-path", "WaitForFirstConsumer"
         )
-        if mode != "iptables":
-            _set_proxy_mode(local, mode)
+        settings.apply(local)
         provisioning.wait_for_deployments(local)
 
     local = session.workstation.create_cluster(
@@ -144,9 +145,10 @@ def _read_config(session: Session) -> dict[str, Any]:
 
 
 def _parse_nodes(
-    session: Session, cluster: str, entries: Sequence[Any]
+    settings: ComponentSettings, cluster: str, entries: Sequence[Any], patches: Sequence[object]
 ) -> tuple[list[dict[str, Any]], list[PortMapping]]:
     """Return the Node manifests and port mappings for the `nodes` of a configuration."""
+    session = settings.session
     roles = [get_field(entry, "role", str) or "control-plane" for entry in entries]
     nodes, mappings = [], []
     for index, (entry, role) in enumerate(zip(entries, roles, strict=True)):
@@ -158,11 +160,13 @@ def _parse_nodes(
         number = roles[: index + 1].count(role)
         name = f"{cluster}-{role}{number if number > 1 else ''}"
         labels = {
-            key: str(value).lower() if isinstance(value, bool) else str(value)
-            for key, value in get_field(entry, "labels", dict).items()
+            key: format_scalar(value) for key, value in get_field(entry, "labels", dict).items()
         }
+        patcher = NodePatcher(settings, name, (role, number) == ("control-plane", 1), labels)
+        for patch in patches:
+            patcher.apply(patch, is_shared=True)
         for patch in get_field(entry, "kubeadmConfigPatches", list):
-            labels |= _parse_patch(session, str(patch))
+            patcher.apply(patch, is_shared=False)
         taints = []
         if role == "control-plane":
             labels[CONTROL_PLANE_ROLE] = ""
@@ -172,19 +176,6 @@ def _parse_nodes(
         for row in get_field(entry, "extraPortMappings", list):
             mappings += _parse_port_mapping(session, row, name)
     return nodes, mappings
-
-
-def _parse_patch(session: Session, patch: str) -> dict[str, str]:
-    """Return the node labels that a kubeadm patch sets."""
-    match = NODE_LABELS.search(patch)
-    keys = re.findall(r"([\w-]+):(?!\S)", NODE_LABELS.sub("", patch))
-    structure = ("apiVersion", "kind", "nodeRegistration", "kubeletExtraArgs", "name")
-    if match is None or any(key not in structure for key in keys):
-        session.note("kubeadmConfigPatches are not simulated, except for node-labels.")
-    if match is None:
-        return {}
-    pairs = (pair.strip().partition("=") for pair in match[1].split(","))
-    return {key: value for key, _, value in pairs if key}
 
 
 def _parse_port_mapping(session: Session, row: Any, node: str) -> list[PortMapping]:
@@ -210,15 +201,6 @@ def _parse_networking(session: Session, networking: dict[str, Any]) -> str:
     if mode not in proxy_config.MODES:
         raise CommandError(f"ERROR: failed to create cluster: invalid kubeProxyMode: {mode}")
     return mode
-
-
-def _set_proxy_mode(local: LocalCluster, mode: str) -> None:
-    config_map = thaw(local.find_object("ConfigMap", "kube-proxy", "kube-system"))
-    text = config_map["data"]["config.conf"]
-    config_map["data"]["config.conf"] = re.sub(r"(?m)^mode:.*$", f"mode: {mode}", text)
-    local.cluster.request("PUT", "/api/v1/namespaces/kube-system/configmaps/kube-proxy", config_map)
-    local.cluster.kubectl("delete pods -n kube-system -l k8s-app=kube-proxy")
-    local.cluster.settle(provisioning.READY_TIMEOUT_SECONDS)
 
 
 @TOOL.command("delete cluster", "name|n= kubeconfig=")

@@ -14,6 +14,7 @@ from kubelab.api.objects import get
 from kubelab.kubelet.node.node_status import VERSION
 from kubelab.network import podclient
 from kubelab.standins import minikube_addons, minikube_images, nodes, provisioning, services
+from kubelab.standins.component_settings import ComponentSettings, copy_kubelet_flags
 from kubelab.standins.invocation import CommandError, OpenNodeShell, OpenUrl, RunKubectl
 from kubelab.standins.jupyter_urls import note_browser_urls
 from kubelab.standins.local_cluster import CONTROL_PLANE_ROLE, LocalCluster
@@ -33,6 +34,14 @@ __all__ = ["TOOL", "minikube_addons", "minikube_images"]
 
 MINIKUBE_VERSION = "v1.37.0"
 RUNTIMES = ("containerd", "docker", "cri-o", "crio")
+# The programs behind the component names of `--extra-config`.
+COMPONENTS = {
+    "apiserver": "kube-apiserver",
+    "controller-manager": "kube-controller-manager",
+    "etcd": "etcd",
+    "kubelet": "kubelet",
+    "scheduler": "kube-scheduler",
+}
 # The exit code of `minikube status` when something is stopped.
 EXIT_STOPPED = 7
 # These flags only concern the virtual machine or the download, so they need no note.
@@ -53,8 +62,8 @@ TOOL.advice |= {
 @TOOL.command(
     "start",
     "nodes|n= cpus= memory= cni= kubernetes-version= container-runtime|c= addons= ports= ha "
-    "dry-run download-only " + MACHINE_FLAGS,
-    ignored="extra-config= feature-gates= mount mount-string= apiserver-ips= apiserver-name= "
+    "dry-run download-only extra-config= " + MACHINE_FLAGS,
+    ignored="feature-gates= mount mount-string= apiserver-ips= apiserver-name= "
     "apiserver-names= apiserver-port= dns-domain= service-cluster-ip-range= listen-address= "
     "network= subnet= static-ip= gpus|g= docker-env= docker-opt= bootstrapper|b= namespace= "
     "enable-default-cni keep-context extra-disks= cert-expiration= disable-metrics output|o=",
@@ -62,7 +71,7 @@ TOOL.advice |= {
 def start(session: Session) -> None:
     """Create a cluster, or start one that is stopped."""
     workstation, name = session.workstation, get_profile_name(session)
-    addons = session.get_list("addons")
+    addons, settings = session.get_list("addons"), _parse_extra_config(session)
     provisioning.note_version(session, _get_setting(session, "kubernetes-version"))
     if session.get_flag("cni", "auto") != "auto":
         session.note(
@@ -79,7 +88,7 @@ def start(session: Session) -> None:
         return
     local = workstation.find_cluster("minikube", name)
     if local is None:
-        local = _create_cluster(session, validate_cluster_name(name))
+        local = _create_cluster(session, validate_cluster_name(name), settings)
     else:
         count = session.get_number("nodes", len(local.nodes), 1, provisioning.MAX_NODES)
         if count != len(local.nodes):
@@ -91,6 +100,7 @@ def start(session: Session) -> None:
         session.print(f'* {action} "{name}" cluster')
         workstation.start_cluster(local)
         _resume_control_plane(session, local)
+        settings.apply(local)
     for addon in addons:
         try:
             minikube_addons.enable_addon(session, local, addon)
@@ -107,7 +117,27 @@ def _get_setting(session: Session, name: str) -> str:
     return session.get_flag(name, session.workstation.minikube_config.get(name, ""))
 
 
-def _create_cluster(session: Session, name: str) -> LocalCluster:
+def _parse_extra_config(session: Session) -> ComponentSettings:
+    settings = ComponentSettings(session)
+    for text in session.flags.get("extra-config", ()):
+        match = re.fullmatch(r"([\w-]+)\.([^=]{1,200})=(.*)", text)
+        if match is None:
+            raise CommandError(f"error: --extra-config must be COMPONENT.KEY=VALUE, got {text!r}")
+        component, key, value = match.groups()
+        if component in COMPONENTS:
+            settings.add_flag(COMPONENTS[component], key, value)
+        elif component == "kube-proxy":
+            *sections, name = key.split(".")
+            patch: dict[str, object] = {name: {"true": True, "false": False}.get(value, value)}
+            for section in reversed(sections):
+                patch = {section: patch}
+            settings.patch_proxy(patch)
+        else:
+            settings.note_ignored(f"--extra-config={component}.{key}")
+    return settings
+
+
+def _create_cluster(session: Session, name: str, settings: ComponentSettings) -> LocalCluster:
     leaders = 3 if session.is_on("ha") else 1
     count = max(session.get_number("nodes", 1, 1, 5000), leaders)
     provisioning.check_node_count(count)
@@ -129,6 +159,7 @@ def _create_cluster(session: Session, name: str) -> LocalCluster:
         provisioning.replace_storage_class(local, *minikube_addons.STORAGE_CLASS)
         local.addons += minikube_addons.DEFAULT_ADDONS
         local.cluster.kubectl("scale deployment coredns -n kube-system --replicas=1")
+        settings.apply(local)
         provisioning.wait_for_deployments(local)
 
     local = session.workstation.create_cluster(
@@ -433,6 +464,7 @@ def add_node(session: Session) -> None:
     resources = {name: capacity[name] for name in ("cpu", "memory") if name in capacity}
     name = _get_node_name(local.name, number)
     local.add_node(_make_node(local.name, number, resources))
+    copy_kubelet_flags(local, name)
     nodes.wait_for_node(session, local, name)
     session.print(f"* Successfully added m{number:02} to {local.name}!")
 

@@ -179,6 +179,24 @@ def make_control_plane_program(process: Process) -> HostedProgram | None:
     return get_control_plane_program(process)
 
 
+def start_scheduler(process: Process) -> str:
+    """Start an additional scheduler in a container."""
+    from kubelab.cluster.pod_scheduler import create_scheduler
+
+    scheduler = create_scheduler(process, _get_apiservers(process))
+    return _add_component(process, scheduler) if scheduler else ""
+
+
+def make_scheduler(process: Process) -> HostedProgram | None:
+    """Return the control plane's own scheduler, or an additional one for any other pod."""
+    from kubelab.cluster.pod_scheduler import PROGRAM, SchedulerProgram
+
+    if process.pod_name == f"{PROGRAM}-{process.runtime.node}":
+        return make_control_plane_program(process)
+    command = (*process.config.command, PROGRAM)[0]
+    return SchedulerProgram(start_scheduler) if command.endswith(PROGRAM) else None
+
+
 def get_root_commands() -> Mapping[str, Command]:
     """Return the additional commands that are available to root on a node."""
     from kubelab.nodetools.commands import COMMANDS
@@ -202,11 +220,11 @@ PROGRAM_FACTORIES: dict[str, Maker] = {
     "etcd": make_control_plane_program,
     "kube-apiserver": make_control_plane_program,
     "kube-controller-manager": make_control_plane_program,
-    "kube-scheduler": make_control_plane_program,
+    "kube-scheduler": make_scheduler,
 }
 # The images of the cluster's own infrastructure.
 INFRASTRUCTURE_IMAGES = [
     image
     for image in PROGRAM_FACTORIES
-    if PROGRAM_FACTORIES[image] in (make_kube_proxy, make_control_plane_program)
+    if PROGRAM_FACTORIES[image] in (make_kube_proxy, make_scheduler, make_control_plane_program)
 ]

@@ -64,10 +64,20 @@ class SchedulerClient(PublicApi):
         components = self._cluster.world.components
         scheduler = components[self._name]
         # If there are several replicas, use the leader.
-        others = (components[name] for name in components if get_role(name) == self._name)
+        others = (
+            components[name]
+            for name in components
+            if get_role(name) == self._name and "/" not in name
+        )
         scheduler = next((part for part in others if part.leading and not part.stopped), scheduler)
         assert isinstance(scheduler, Scheduler)
         return scheduler
+
+    def _find_pod_scheduler(self, key: str) -> Scheduler | None:
+        """Return the additional scheduler in a pod that has decided on a pod, if there is one."""
+        components = self._cluster.world.components
+        parts = (components[name] for name in components if name.startswith(f"{self._name}/"))
+        return next((part for part in parts if not part.starting and part.explain(key)), None)
 
     def _is_running(self, _: Cluster) -> bool:
         """Return whether the scheduler's caches are filled. This is a `run_until` condition."""
@@ -92,7 +102,7 @@ class SchedulerClient(PublicApi):
             True
         """
         key = self._get_pod_key(pod, namespace)
-        decision = self.component().explain(key)
+        decision = (self._find_pod_scheduler(key) or self.component()).explain(key)
         if decision is None:
             namespace, _, name = key.partition("/")
             for obj in self._cluster.moment().list("Pod", namespace):
@@ -119,7 +129,7 @@ class SchedulerClient(PublicApi):
             1
         """
         key = self._get_pod_key(pod, namespace)
-        return list(self._get_process().decisions.get(key, ()))
+        return list((self._find_pod_scheduler(key) or self._get_process()).decisions.get(key, ()))
 
     def refusals(
         self, moment: Moment, pod: Obj, names: Iterable[str], ns: int

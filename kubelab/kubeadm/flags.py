@@ -7,6 +7,7 @@ listed in `flags.txt`.
 from __future__ import annotations
 
 import re
+from collections.abc import Sequence
 from functools import cache
 from pathlib import Path
 
@@ -35,6 +36,18 @@ def load_flag_types(program: str) -> dict[str, str]:
         elif kind:
             result.update(dict.fromkeys(line.split(), kind))
     return result
+
+
+def join_values(program: str, words: Sequence[str]) -> tuple[str, ...]:
+    """Rewrite each `--flag value` as `--flag=value`."""
+    known, joined, rest = load_flag_types(program), list[str](), list(words)
+    while rest:
+        word = rest.pop(0)
+        name = word.lstrip("-")
+        if word.startswith("-") and "=" not in word and known.get(name, "bool") != "bool" and rest:
+            word = f"{word}={rest.pop(0)}"
+        joined.append(word)
+    return tuple(joined)
 
 
 def parse_flags(program: str, words: tuple[str, ...]) -> dict[str, str]:

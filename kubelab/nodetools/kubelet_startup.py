@@ -139,15 +139,8 @@ def _parse_assignments(text: str) -> dict[str, str]:
 
 def _parse_flags(words: list[str]) -> dict[str, str]:
     """Parse the kubelet's flags, whose values can be separate arguments. Raises StartupError."""
-    known, joined, rest = flags.load_flag_types("kubelet"), list[str](), list(words)
-    while rest:
-        word = rest.pop(0)
-        name = word.lstrip("-")
-        if word.startswith("-") and "=" not in word and known.get(name, "bool") != "bool" and rest:
-            word = f"{word}={rest.pop(0)}"
-        joined.append(word)
     try:
-        return flags.parse_flags("kubelet", tuple(joined))
+        return flags.parse_flags("kubelet", flags.join_values("kubelet", words))
     except ValueError as error:
         text = str(error).removeprefix("Error: ").replace('"', '\\"')
         raise StartupError(f"failed to parse kubelet flag: {text}") from None

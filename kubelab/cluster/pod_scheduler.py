@@ -1,0 +1,150 @@
+"""An additional scheduler, which runs in any pod of the `kube-scheduler` image.
+
+It reads its profiles and its leader election settings from `--config` and its flags. It has the
+permissions of its kubeconfig's certificate, or else of the pod's service account. Unless it is told
+otherwise, it competes with the default scheduler for the Lease `kube-scheduler`.
+
+Upstream: cmd/kube-scheduler/app.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+
+from kubelab.api import manifests, signing, x509
+from kubelab.api.ignored_settings import describe_ignored_setting, find_ignored_settings
+from kubelab.api.objects import EMPTY, Obj, freeze
+from kubelab.api.rest import Response
+from kubelab.api.users import get_effective_groups
+from kubelab.kubeadm import certificates, flags
+from kubelab.kubeadm.flag_effects import SCHEDULER_DEFAULTS, SCHEDULER_FIELDS, TRUE_VALUES
+from kubelab.kubeadm.processes import NO_CONFIGURATION, NO_SUCH_FILE, format_klog_line
+from kubelab.network.payloads import HttpRequest, HttpResponse
+from kubelab.runtime.process import ANONYMOUS, Process, Refuse
+from kubelab.runtime.programs.hosted import HostedProgram
+from kubelab.scheduler.scheduler import Scheduler
+from kubelab.sim.kernel import to_datetime
+
+PROGRAM, PORT = "kube-scheduler", 10259
+ELECTION_FLAGS = {
+    "leader-elect": "leaderElect",
+    "leader-elect-resource-name": "resourceName",
+    "leader-elect-resource-namespace": "resourceNamespace",
+}
+FLAGS = ("config", "kubeconfig", "secure-port", *ELECTION_FLAGS)
+FIELDS = (
+    *SCHEDULER_FIELDS,
+    "clientConnection.kubeconfig",
+    *(f"leaderElection.{field}" for field in ELECTION_FLAGS.values()),
+)
+
+
+class PodScheduler(Scheduler):
+    """The component `scheduler/<pod>`, which exists while its container runs."""
+
+    def __init__(self, process: Process, servers: tuple[str, ...], configuration: Obj) -> None:
+        suffix = "" if process.namespace == "kube-system" else f".{process.namespace}"
+        name = f"scheduler/{process.pod_name}{suffix}"
+        super().__init__(name, servers, configuration, alone=False)
+        self.hostname = process.sandbox.config.hostname
+        self.container = (process.runtime.name, process.container_id)
+
+    def _get_hostname(self) -> str:
+        return self.hostname
+
+    def campaign(self) -> None:
+        lease = f"{self.lease_namespace}/{self.lease_name}"
+        self._log("I", "leaderelection.go:257", f"attempting to acquire leader lease {lease}...")
+        super().campaign()
+
+    def lead(self) -> None:
+        lease = f"{self.lease_namespace}/{self.lease_name}"
+        self._log("I", "leaderelection.go:271", f"successfully acquired lease {lease}")
+        super().lead()
+
+    def response(self, call_id: int, response: Response) -> None:
+        if response.status in (401, 403):
+            self._log("E", "runtime.go:226", response.message)
+            # The retries go on until the user grants a role, so settling must not wait for them.
+            self.world.background = True
+        super().response(call_id, response)
+
+    def _log(self, level: str, where: str, text: str) -> None:
+        container = self.world.components[self.container[0]].containers.get(self.container[1])
+        if container is not None:
+            container.process.log(format_klog_line(container.process, level, where, text))
+
+
+class SchedulerProgram(HostedProgram):
+    """The scheduler's container, which answers its probes."""
+
+    def request(self, process: Process, port: int, protocol: str, payload: object) -> object:
+        scheduler = process.runtime.world.components.get(self.component)
+        if scheduler is None or scheduler.stopped or not isinstance(payload, HttpRequest):
+            return Refuse
+        status, body = 200, "ok"
+        if payload.path not in ("/healthz", "/livez", "/readyz"):
+            status, body = 501, "kubelab: this scheduler serves only its health checks\n"
+        elif payload.path == "/readyz":
+            if scheduler.starting or not all(one.synced for one in scheduler.informers.values()):
+                status, body = 500, "[-]sched-handler-sync failed\nreadyz check failed\n"
+        return HttpResponse(status, body, tls=payload.tls)
+
+
+def create_scheduler(process: Process, servers: tuple[str, ...]) -> PodScheduler | None:
+    """Create the scheduler that a container's command line describes, or exit with the error."""
+    try:
+        given = flags.parse_flags(PROGRAM, flags.join_values(PROGRAM, process.argv))
+        path = given.get("config", "")
+        config = freeze(manifests.load_configuration(_read_file(process, path))) if path else EMPTY
+        try:
+            scheduler = PodScheduler(process, servers, config)
+            _configure_election(scheduler, config, given)
+            # As upstream, the flag is ignored if there is a configuration file.
+            source = (config.get("clientConnection") or EMPTY) if path else given
+            kubeconfig = str(source.get("kubeconfig") or "")
+        except (TypeError, AttributeError, KeyError):
+            raise ValueError(f"decoding {path}: a field is missing or has the wrong type") from None
+        scheduler.user, groups = _get_identity(process, kubeconfig)
+        scheduler.groups = get_effective_groups(scheduler.user, groups)
+        if port := int(given.get("secure-port", PORT)):
+            process.listen(port)
+    except (ValueError, OSError) as error:
+        process.log(format_klog_line(process, "E", "run.go:72", f'"command failed" err="{error}"'))
+        process.exit(1)
+        return None
+    for name in given:
+        if name not in FLAGS:
+            process.log(describe_ignored_setting(f"--{name}", "the scheduler's command line"))
+    for name in find_ignored_settings(config, SCHEDULER_DEFAULTS, FIELDS):
+        process.log(describe_ignored_setting(name, path))
+    return scheduler
+
+
+def _read_file(process: Process, path: str) -> str:
+    text = process.files.text(path)
+    if text is None:
+        raise ValueError(f"open {path}: {NO_SUCH_FILE}")
+    return text
+
+
+def _configure_election(scheduler: PodScheduler, config: Obj, given: Mapping[str, str]) -> None:
+    section = config.get("leaderElection") or EMPTY
+    elects, name, namespace = (
+        str(given.get(flag, section.get(field, ""))) for flag, field in ELECTION_FLAGS.items()
+    )
+    scheduler.elects = elects in ("", *TRUE_VALUES)
+    scheduler.lease_name = name or scheduler.lease_name
+    scheduler.lease_namespace = namespace or scheduler.lease_namespace
+
+
+def _get_identity(process: Process, kubeconfig: str) -> tuple[str, tuple[str, ...]]:
+    if not kubeconfig:
+        if process.account() == ANONYMOUS:
+            raise ValueError(NO_CONFIGURATION)
+        return process.account(), ()
+    pem = certificates.extract_client_certificate(_read_file(process, kubeconfig))
+    if not pem:
+        raise ValueError(f"kubelab: {kubeconfig} must contain client-certificate-data")
+    key = signing.derive_pki_key("ca", process.runtime.world.pki_seed)
+    return x509.authenticate_client(pem, to_datetime(process.now), key=key)

@@ -5622,7 +5622,7 @@ RENAMED: dict[str, dict[str, str]] = {
         "VALUES": "kubelab._compat.retired_tools:SHORT_VALUE_FLAGS",
     },
     "kubelab.nodetools.crictl_inspect": {
-        "FIRST_PROCESS": "FIRST_PID",
+        "FIRST_PROCESS": "kubelab.runtime.pid_namespace:FIRST_HOST_PID",
         "container": "describe_container",
         "image": "describe_image",
         "moment": "format_time",
@@ -6626,7 +6626,7 @@ RENAMED: dict[str, dict[str, str]] = {
         "FOREVER": "LIFETIME_LINE",
         "kernel_of": "get_kernel",
         "on_node": "is_host_network",
-        "sockets": "list_sockets",
+        "sockets": "kubelab.runtime.shell.sockets:ss",
     },
     "kubelab.runtime.shell.ownercommands": {
         "looks": "format_permissions",

@@ -24,7 +24,7 @@ from kubelab.api.tolerations import (
 )
 from kubelab.kubelet import eviction
 from kubelab.kubelet.node import node_status, shutdown
-from kubelab.kubelet.pod import container_actions
+from kubelab.kubelet.pod.sandbox import get_host_ports
 from kubelab.kubelet.status import pod_resources
 
 if TYPE_CHECKING:
@@ -174,25 +174,12 @@ def _check_node_affinity(pod: Obj, node: Obj) -> tuple[str, str] | None:
     return "NodeAffinity", f"Predicate NodeAffinity failed: {message}"
 
 
-def get_host_ports(pod: Obj) -> list[tuple[str, int]]:
-    """Return the host ports that a pod requests."""
-    return [
-        (port.get("protocol", "TCP"), port["hostPort"])
-        for container in [
-            *container_actions.init_containers(pod),
-            *container_actions.get_regular_containers(pod),
-        ]
-        for port in container.get("ports") or ()
-        if port.get("hostPort")
-    ]
-
-
 def _check_host_ports(pod: Obj, others: list[Obj]) -> tuple[str, str] | None:
     wanted = get_host_ports(pod)
     if not wanted:
         return None
-    taken = {port: None for other in others for port in get_host_ports(other)}
-    if any(port in taken for port in wanted):
+    taken = [port for other in others for port in get_host_ports(other)]
+    if any(port.conflicts_with(other) for port in wanted for other in taken):
         message = "node(s) didn't have free ports for the requested pod ports"
         return "NodePorts", f"Predicate NodePorts failed: {message}"
     return None

@@ -40,6 +40,7 @@ from kubelab.kubelet.pod.backoff import Backoff
 from kubelab.kubelet.pod.env import ServiceLinks
 from kubelab.kubelet.pod.pod_worker import PodWorker
 from kubelab.kubelet.prober.prober_manager import Prober
+from kubelab.kubelet.server import node_ports
 from kubelab.kubelet.server.port_forward import PortForwarder
 from kubelab.kubelet.server.server import LogStream
 from kubelab.kubelet.static_pods import StaticPods, is_mirror
@@ -128,6 +129,7 @@ class Kubelet(PortForwarder):
             self.flags = self.checkpoint.flags
         if problem:
             self.note(error=problem)
+        node_ports.open_ports(self.kernel, self.name, self.address)
         self.workers: dict[str, PodWorker] = {}
         self.cri_calls: dict[int, RuntimeCall] = {}
         self.recorder = EventRecorder(self, "kubelet", host=self.node_name)
@@ -216,6 +218,17 @@ class Kubelet(PortForwarder):
         kernel = self.world.components[f"kernel/{self.node_name}"]
         assert isinstance(kernel, Kernel)
         return kernel
+
+    def read_cgroups(self, container_id: str, path: str) -> dict[str, str]:
+        """Return the cgroup files that a container sees, even while the kubelet is stopped."""
+        from kubelab.kubelet import cgroups
+
+        return cgroups.read_files(self, container_id, path)
+
+    def received(self, port: int, flow_id: int, payload: object) -> None:
+        """Respond to a request on one of the kubelet's ports."""
+        self.note(port=port)
+        self.kernel.reply(flow_id, node_ports.serve(port, payload))
 
     def cri(
         self, worker: PodWorker, reply: str, verb: str, *args: Any, context: tuple[Any, ...] = ()

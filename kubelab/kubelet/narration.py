@@ -122,6 +122,7 @@ KUBELET: Table = {
         "": "{who} runs a command in container {container} in pod {pod}, as {by} requested.",
     },
     "exec_output": {"": "{who} returns {bytes:byte} of output from a command."},
+    "received": {"": "{who} responds to a request on port {port}."},
     "file_changed": {"": "{who} detects that {file} has changed."},
     "follow": {
         "lines": "{who} streams {lines:new log line} to a client.",

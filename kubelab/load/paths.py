@@ -15,6 +15,7 @@ from kubelab.network import packet as packets
 from kubelab.network.fabric import FABRIC, Fabric
 from kubelab.network.ipvs import HASH_SCHEDULERS, Ipvs, Key, RealServer
 from kubelab.network.kernel import FIRST_EPHEMERAL_PORT, LOOPBACK, Kernel
+from kubelab.network.nat import RuleMatch
 from kubelab.network.packet import Packet
 from kubelab.network.payloads import Hop
 from kubelab.sim.kernel import SECOND, World
@@ -39,6 +40,7 @@ class NetworkPath(NamedTuple):
         error: `refused` or `timeout` if the packet does not arrive.
         reason: An explanation of the error.
         in_turn: Whether IPVS chose this path by round robin.
+        matches: The iptables rules that the packet matches on each of the machines.
     """
 
     probability: float
@@ -49,6 +51,14 @@ class NetworkPath(NamedTuple):
     error: str = ""
     reason: str = ""
     in_turn: bool = False
+    matches: tuple[tuple[RuleMatch, ...], ...] = ()
+
+    def count_connections(self, world: World, count: int) -> None:
+        """Add new TCP connections on this path to the counters of its rules."""
+        size = Packet("TCP", "", 0, self.address, self.port).get_size()
+        for node, matches in zip(self.nodes, self.matches, strict=False):
+            if kernel := world.components.get(f"kernel/{node}"):
+                kernel.get_tables(self.address).count(matches, size, count)
 
 
 class _ScriptedRandom(Rng):
@@ -98,12 +108,14 @@ class _ScriptedIpvs(Ipvs):
         return self.chance.choice(reals)
 
 
-def _traverse_rules(kernel: Kernel, packet: Packet, chance: Rng, local: bool) -> tuple[Packet, str]:
+def _traverse_rules(
+    kernel: Kernel, packet: Packet, chance: Rng, local: bool, matches: list[RuleMatch]
+) -> tuple[Packet, str]:
     """Walk a packet through a kernel's rules. Only session affinity changes in the real kernel."""
     scratch = object.__new__(Kernel)
-    vars(scratch).update(vars(kernel), connections={}, _chance=chance)
+    vars(scratch).update(vars(kernel), connections={}, untranslated={}, _chance=chance)
     scratch.ipvs = _ScriptedIpvs(kernel.ipvs, chance)
-    return packets.traverse_rules(scratch, packet, local=local)
+    return packets.traverse_rules(scratch, packet, matches, local=local)
 
 
 def is_running(world: World, node: str) -> bool:
@@ -163,11 +175,12 @@ class PathFinder:
         kernel.ensure_rules()
         # A Service with session affinity remembers this first, truly random choice, so that the
         # scripted walks then find only one branch.
-        _traverse_rules(kernel, packet, self.chance, local)
+        _traverse_rules(kernel, packet, self.chance, local, [])
         untried: list[tuple[int, ...]] = [()]
         while untried:
             script = _ScriptedRandom(untried.pop())
-            after, verdict = _traverse_rules(kernel, packet, script, local)
+            matches: list[RuleMatch] = []
+            after, verdict = _traverse_rules(kernel, packet, script, local, matches)
             untried += script.untried
             branch = path._replace(
                 probability=path.probability * script.probability,
@@ -175,6 +188,7 @@ class PathFinder:
                 port=after.destination_port,
                 hops=after.hops,
                 in_turn=path.in_turn or script.in_turn,
+                matches=(*path.matches, tuple(matches)),
             )
             if verdict != "ACCEPT":
                 yield _explain_blocked_path(branch, verdict)

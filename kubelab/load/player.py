@@ -11,15 +11,33 @@ request that is still queued when its container is killed fails.
 from __future__ import annotations
 
 from bisect import bisect
+from collections import defaultdict
 from heapq import heappop, heappush
 from math import log
 from random import Random
-from typing import TYPE_CHECKING, NamedTuple
+from typing import TYPE_CHECKING
 
+from kubelab.load import workers
 from kubelab.load.paths import find_obstacle
 from kubelab.load.routing import UNSUPPORTED, NotReady, Route, RouteTarget
+from kubelab.load.steps import (
+    ARRIVE,
+    DELIVER,
+    EXPIRE,
+    GATE,
+    PROCESS,
+    RETURN,
+    SEND,
+    SERVE,
+    CallFrame,
+    Request,
+    RequestResult,
+    build_response_result,
+)
 from kubelab.runtime import cpu
-from kubelab.runtime.work import MAX_RPS
+from kubelab.runtime.cri.container import Container
+from kubelab.runtime.work import MAX_RPS, extend_history
+from kubelab.sim.kernel import new_tuple
 
 if TYPE_CHECKING:
     from kubelab.load.generator import LoadGenerator
@@ -29,66 +47,8 @@ if TYPE_CHECKING:
 MAX_CALL_DEPTH = 16
 # How long a worker of hey or ab pauses while its route is not ready.
 RETRY_SECONDS = 0.01
-
-# The name of a request's load, the time at which it started, and its connection or worker.
-Request = tuple[str, float, int]
-
-
-class RequestResult(NamedTuple):
-    """How a request or a call ended.
-
-    Attributes:
-        status: The HTTP status, or 0 if there was no response.
-        pod: The pod that responded. An ingress controller reports the pod behind it.
-        error: The kind of failure, such as `timeout` or `HTTP 502`.
-        reason: An explanation of the failure.
-        targets: The servers that a failed request passed, from the outermost one.
-    """
-
-    status: int
-    pod: str
-    error: str = ""
-    reason: str = ""
-    targets: tuple[RouteTarget, ...] = ()
-
-
-class CallFrame(NamedTuple):
-    """A server that is working on a request, and the callers that wait for it.
-
-    Attributes:
-        target: The server.
-        call: The index of the call that it is making, or will make next.
-        deadline: When its client stops waiting.
-        caller: The frame of that client, or None if it is the load itself.
-        depth: The number of callers.
-        fallbacks: The targets that it tries next if its current call gets no response.
-    """
-
-    target: RouteTarget
-    call: int
-    deadline: float
-    caller: CallFrame | None
-    depth: int
-    fallbacks: tuple[RouteTarget, ...] = ()
-
-
-# What a step does: a Poisson arrival, a worker's next request, a server that is done with the CPU,
-# and a result that reaches a caller.
-ARRIVE, SEND, PROCESS, RETURN = range(4)
-# The time, a sequence number, the kind, the request, and the frame and result that it concerns.
-Step = tuple[float, int, int, Request, CallFrame | None, RequestResult | None]
-
-
-def delay_step(step: Step, seconds: float) -> Step:
-    """Move a step into the future, together with the start and the deadlines of its request."""
-
-    def delay_frame(frame: CallFrame | None) -> CallFrame | None:
-        if frame is None:
-            return None
-        return frame._replace(deadline=frame.deadline + seconds, caller=delay_frame(frame.caller))
-
-    time, number, kind, (name, start, slot), frame, result = step
-    return time + seconds, number, kind, (name, start + seconds, slot), delay_frame(frame), result
+# A request whose DNS lookup takes less than this is delivered without a step of its own.
+SHORT_LOOKUP_SECONDS = 0.01
 
 
 class RequestPlayer:
@@ -104,6 +64,11 @@ class RequestPlayer:
         # The route of each load that can send, and the queue of each container that is running.
         self.routes: dict[str, Route] = {}
         self.queues: dict[str, cpu.CpuQueue | None] = {}
+        # Those containers, and the bytes that requests have leaked in them.
+        self.containers: dict[str, Container] = {}
+        self.leaks: dict[str, int] = defaultdict(int)
+        # The number of new connections to each target of a route, by the key of the route.
+        self.opened: dict[str, tuple[Route, list[int]]] = {}
 
     def play(self) -> None:
         """Play every step that is due by the end time."""
@@ -112,8 +77,9 @@ class RequestPlayer:
             if route is not None:
                 self.routes[load.name] = route
                 if load.rps and not load.spec.workers:
-                    # Poisson arrivals have no memory, so each player can start afresh.
-                    self._schedule_arrival(load, self.start)
+                    self._schedule_arrival(load)
+            load.next_arrival = load.next_arrival if route else None
+        self.generator.apps.drop_lost_requests(self)
         steps, end = self.steps, self.end
         while steps and steps[0][0] <= end:
             time, _, kind, request, frame, result = heappop(steps)
@@ -124,11 +90,23 @@ class RequestPlayer:
             elif kind == PROCESS:
                 assert frame is not None
                 self._process_frame(time, request, frame)
-            else:
+            elif kind == RETURN:
                 assert result is not None
-                self._return_result(time, request, frame, result)
+                self.return_result(time, request, frame, result)
+            else:
+                assert frame is not None
+                if kind == EXPIRE:
+                    workers.expire(self, time, request, frame)
+                elif kind == SERVE:
+                    workers.serve(self, time, request, frame)
+                else:
+                    self._deliver_request(time, request, frame.target, frame.deadline, frame.caller)
+        workers.publish_waits(self)
+        for key, size in self.leaks.items():
+            if process := self.containers[key].process:
+                process.runtime.add_memory(process, size)
 
-    def _schedule_step(
+    def schedule_step(
         self,
         time: float,
         kind: int,
@@ -141,10 +119,12 @@ class RequestPlayer:
 
     # Clients.
 
-    def _schedule_arrival(self, load: Load, after: float) -> None:
-        time = after - log(1.0 - self.random()) / load.rps
+    def _schedule_arrival(self, load: Load) -> None:
+        # Poisson arrivals have no memory, so each player can start afresh.
+        time = load.next_arrival or self.start - log(1.0 - self.random()) / load.rps
         if time <= self.end:
-            self._schedule_step(time, ARRIVE, (load.name, time, 0))
+            load.next_arrival = None
+            self.schedule_step(time, ARRIVE, (load.name, time, 0))
 
     def _send_arrivals(self, time: float, load: Load) -> None:
         """Send the requests of an open-loop load until another step is due."""
@@ -152,7 +132,7 @@ class RequestPlayer:
         route, connections = self.routes[load.name], len(load.connections)
         while time <= end:
             if steps and steps[0][0] < time:
-                self._schedule_step(time, ARRIVE, (load.name, time, 0))
+                self.schedule_step(time, ARRIVE, (load.name, time, 0))
                 return
             self._begin(time, load, route, int(random() * connections) if connections else 0)
             time -= log(1.0 - random()) / rps
@@ -163,33 +143,75 @@ class RequestPlayer:
             return
         route = self.routes.get(load.name)
         if route is None:
-            self._schedule_step(self.end + RETRY_SECONDS, SEND, (load.name, time, worker))
+            self.schedule_step(self.end + RETRY_SECONDS, SEND, (load.name, time, worker))
             return
         load.unsent -= 1
         self._begin(time, load, route, worker)
 
     def _begin(self, time: float, load: Load, route: Route, slot: int) -> None:
         """Start a request on a connection, or on a new one if the load keeps none open."""
-        connections = load.connections
-        if connections:
-            target = connections[slot] or route.targets[self._choose_target(route)]
-            connections[slot] = None if target.error else target
-        else:
+        connections, spec = load.connections, load.spec
+        target = connections[slot] if connections else None
+        request, deadline = (load.name, time, slot), time + spec.timeout
+        if target is None:
             target = route.targets[self._choose_target(route)]
-        self._deliver_request(time, (load.name, time, slot), target, time + load.spec.timeout, None)
+            if connections:
+                connections[slot] = None if target.error else target
+            if not spec.dns_cache:
+                self._deliver_after_lookup(time, request, route, target, deadline, None)
+                return
+        self._deliver_request(time, request, target, deadline, None)
+
+    def look_up(self, time: float, route: Route, deadline: float) -> float | RouteTarget:
+        """Return when a lookup of a route's name ends, or the DNS server that is too busy."""
+        servers = self.generator.router.get_dns_servers(route)
+        if not servers:
+            return time
+        server = servers[int(self.random() * len(servers))]
+        queue = self.queues.get(server.container) or self.get_cpu_queue(server)
+        done = queue.admit(time, server.cost, deadline - server.delay) if queue else time
+        return server if done is None else done + server.delay
+
+    def _deliver_after_lookup(
+        self,
+        time: float,
+        request: Request,
+        route: Route,
+        target: RouteTarget,
+        deadline: float,
+        caller: CallFrame | None,
+    ) -> None:
+        done = self.look_up(time, route, deadline)
+        if isinstance(done, RouteTarget):
+            reason = f"the DNS lookup took too long, because {done.pod} is overloaded"
+            self.fail_request(time, request, done, deadline, caller, "timeout", reason)
+        elif done <= self.end and done - time < SHORT_LOOKUP_SECONDS and target.container:
+            self._deliver_request(done, request, target, deadline, caller)
+        else:
+            self.schedule_step(done, DELIVER, request, CallFrame(target, 0, deadline, caller, 0))
 
     def _choose_target(self, route: Route) -> int:
         """Return the index of the target of a new connection."""
-        if not route.in_turn:
-            return bisect(route.thresholds, self.random())
-        turns = self.generator.turns
-        turn = turns[route.key] = (turns.get(route.key, 0) + 1) % len(route.targets)
-        return turn
+        key = route.key
+        if route.in_turn:
+            turns = self.generator.turns
+            index = turns[key] = (turns.get(key, 0) + 1) % len(route.targets)
+        else:
+            index = bisect(route.thresholds, self.random())
+        opened = self.opened.get(key)
+        if opened is None or opened[0] is not route:
+            if opened is not None:
+                self._count_connections(key)
+            opened = self.opened[key] = (route, [0] * len(route.targets))
+        opened[1][index] += 1
+        return index
 
     def _record_result(self, time: float, request: Request, result: RequestResult) -> None:
         """Record the result that a load's client receives."""
         name, start, slot = request
         load = self.loads[name]
+        if (sampled := self.generator.apps.sampled) and sampled.pop(request, True) is None:
+            load.recorder.sampled += 1
         if result.status:
             load.recorder.add_response(time - start, result.pod, result.status)
         if result.error:
@@ -201,19 +223,25 @@ class RequestPlayer:
         if spec.workers:
             load.last_response = max(load.last_response, time)
             gap = max(spec.worker_gap, spec.workers / MAX_RPS)
-            self._schedule_step(max(time, start + gap), SEND, (load.name, time, worker))
+            self.schedule_step(max(time, start + gap), SEND, (load.name, time, worker))
 
     # Servers.
 
-    def _get_cpu_queue(self, target: RouteTarget) -> cpu.CpuQueue | None:
-        """Return the queue of a target's container, or None if the container is not running."""
-        queue = None
+    def find_container(self, target: RouteTarget) -> Container | None:
+        """Return a target's container if it is running."""
         runtime = self.generator.world.components.get(f"runtime/{target.node}")
-        if runtime is not None and (runtime.orphaned or not runtime.stopped):
-            container = runtime.containers.get(target.container)
-            if container is not None and container.running:
-                queue = cpu.get_cpu_queue(container, runtime.containers.values(), self.start)
-        self.queues[target.container] = queue
+        if runtime is None or (runtime.stopped and not runtime.orphaned):
+            return None
+        container: Container | None = runtime.containers.get(target.container)
+        return container if container is not None and container.running else None
+
+    def get_cpu_queue(self, target: RouteTarget) -> cpu.CpuQueue | None:
+        """Return the queue of a target's container, or None if the container is not running."""
+        queue = self.queues.get(target.container)
+        if queue is None and (container := self.find_container(target)) and container.process:
+            neighbors = container.process.runtime.containers.values()
+            queue = self.queues[container.id] = cpu.get_cpu_queue(container, neighbors, self.start)
+            self.containers[container.id] = container
         return queue
 
     def _deliver_request(
@@ -230,36 +258,63 @@ class RequestPlayer:
         edges[edge] = edges.get(edge, 0) + 1
         if not target.container:
             if not target.error:
-                self._return_result(time, request, caller, _build_response_result(target))
+                self.return_result(time, request, caller, build_response_result(target))
             elif target.error == UNSUPPORTED and caller is not None:
                 # Calls to servers outside the model, such as the internet, succeed at no cost.
-                self._return_result(time, request, caller, RequestResult(200, target.pod))
+                self.return_result(time, request, caller, RequestResult(200, target.pod))
             else:
-                self._fail_request(
+                self.fail_request(
                     time, request, target, deadline, caller, target.error, target.reason
                 )
             return
-        queue = self.queues.get(target.container) or self._get_cpu_queue(target)
+        queue = self.queues.get(target.container) or self.get_cpu_queue(target)
         if queue is None:
-            self._drop_request(time, request, target, deadline, caller)
-            return
+            self.drop_request(time, request, target, deadline, caller)
+        elif target.behavior is None:
+            self.use_cpu(time, request, target, deadline, caller, queue)
+        else:
+            workers.deliver(self, time, request, target, deadline, caller, queue)
+
+    def use_cpu(
+        self,
+        time: float,
+        request: Request,
+        target: RouteTarget,
+        deadline: float,
+        caller: CallFrame | None,
+        queue: cpu.CpuQueue,
+    ) -> None:
+        """Put a request in the queue for its target's CPU."""
         done = queue.admit(time, target.cost, deadline - target.delay)
         if done is None:
-            reason = f"{target.pod} is overloaded: its queue for the CPU is longer than the timeout"
-            if time + queue.get_service_time(target.cost) + target.delay > deadline:
-                reason = f"{target.pod} takes longer than the timeout even without a queue"
-            self._fail_request(time, request, target, deadline, caller, "timeout", reason)
-            return
-        done += target.delay
+            needed = queue.get_service_time(target.cost) + target.delay
+            reason = workers.explain_timeout(target, needed, deadline - time)
+            self.fail_request(time, request, target, deadline, caller, "timeout", reason)
+        else:
+            self.finish_work(done + target.delay, request, target, deadline, caller)
+
+    def finish_work(
+        self,
+        done: float,
+        request: Request,
+        target: RouteTarget,
+        deadline: float,
+        caller: CallFrame | None,
+    ) -> None:
+        """Let a server make its calls or respond at the time `done`."""
         if done <= self.end and caller is None and not target.calls and target.status < 400:
             # The common case needs no step, because nothing can happen to the request now.
-            load.recorder.add_response(done - time, edge[1], target.status)
-            self._continue_worker(done, load, time, request[2])
+            name, start, slot = request
+            load = self.loads[name]
+            load.recorder.add_response(done - start, target.edge[1], target.status)
+            if load.spec.workers:
+                self._continue_worker(done, load, start, slot)
             return
         depth = 0 if caller is None else caller.depth + 1
-        self._schedule_step(done, PROCESS, request, CallFrame(target, 0, deadline, caller, depth))
+        frame = new_tuple(CallFrame, (target, 0, deadline, caller, depth, (), 0, 0, None))
+        self.schedule_step(done, PROCESS, request, frame)
 
-    def _fail_request(
+    def fail_request(
         self,
         time: float,
         request: Request,
@@ -271,11 +326,11 @@ class RequestPlayer:
     ) -> None:
         """End a request without a response. The client notices a timeout only at its deadline."""
         result = RequestResult(0, target.pod, error, reason, (target,))
-        self._schedule_step(
+        self.schedule_step(
             max(time, deadline) if error == "timeout" else time, RETURN, request, caller, result
         )
 
-    def _drop_request(
+    def drop_request(
         self,
         time: float,
         request: Request,
@@ -288,21 +343,21 @@ class RequestPlayer:
             error, reason = "timeout", f"the request was in flight to {target.pod}, but {why}"
         else:
             error, reason = "reset", f"the container of {target.pod} exited before it responded"
-        self._fail_request(time, request, target, deadline, caller, error, reason)
+        self.fail_request(time, request, target, deadline, caller, error, reason)
 
     def _process_frame(self, time: float, request: Request, frame: CallFrame) -> None:
         """Let a server make its next call, or respond if it has made them all."""
         target = frame.target
-        if (self.queues.get(target.container) or self._get_cpu_queue(target)) is None:
-            self._drop_request(time, request, target, frame.deadline, frame.caller)
+        if (self.queues.get(target.container) or self.get_cpu_queue(target)) is None:
+            self.drop_request(time, request, target, frame.deadline, frame.caller)
             return
         if frame.call == len(target.calls):
-            self._return_result(time, request, frame.caller, _build_response_result(target))
+            self.return_result(time, request, frame.caller, build_response_result(target))
             return
         call, destination = target.calls[frame.call]
         if frame.depth >= MAX_CALL_DEPTH:
             reason = f"the calls form a loop, which kubelab ends after {MAX_CALL_DEPTH} servers"
-            self._schedule_step(
+            self.schedule_step(
                 frame.deadline,
                 RETURN,
                 request,
@@ -314,10 +369,10 @@ class RequestPlayer:
             route = self.generator.router.route(destination)
         except NotReady:
             if time < frame.deadline:
-                self._schedule_step(self.end + RETRY_SECONDS, PROCESS, request, frame)
+                self.schedule_step(self.end + RETRY_SECONDS, PROCESS, request, frame)
             else:
                 reason = f"{target.pod} could not reach {call.url} in time"
-                self._fail_request(
+                self.fail_request(
                     time, request, target, frame.deadline, frame.caller, "timeout", reason
                 )
             return
@@ -325,22 +380,40 @@ class RequestPlayer:
         if route.fallbacks:
             frame = frame._replace(fallbacks=route.fallbacks[index])
         deadline = min(time + call.timeout, frame.deadline)
-        self._deliver_request(time, request, route.targets[index], deadline, frame)
+        if frame.history is None and self.loads[request[0]].spec.dns_cache:
+            self._deliver_request(time, request, route.targets[index], deadline, frame)
+        else:
+            self._deliver_after_lookup(time, request, route, route.targets[index], deadline, frame)
 
-    def _return_result(
+    def return_result(
         self, time: float, request: Request, frame: CallFrame | None, result: RequestResult
     ) -> None:
         """Hand a result to the server that made the call, or to the load's client."""
         if frame is None:
             self._record_result(time, request, result)
             return
-        target, index, deadline, caller, depth, fallbacks = frame
+        target, index, deadline, caller, depth, fallbacks, retries, _, history = frame
+        if index == GATE:
+            if workers.close_gate(self, time, frame):
+                self.return_result(time, request, caller, result)
+            return
         call = target.calls[index][0]
         has_failed = not result.status or result.status >= 500
         if time >= deadline and not result.status:
             outcome = _build_dependent_failure(
                 result, target, 0, f"{target.pod} was waiting for {call.url}"
             )
+        elif history is not None:
+            frame = frame._replace(history=extend_history(history, call.url, result.status))
+            self.generator.apps.sample(self, time, request, frame, result)
+            return
+        elif has_failed and retries < call.retries:
+            if (again := time + call.backoff * 2**retries) < deadline:
+                self.schedule_step(again, PROCESS, request, frame._replace(retries=retries + 1))
+            else:
+                reason = f"{target.pod} was waiting to retry {call.url}: {result.reason}"
+                self.fail_request(time, request, target, deadline, caller, "timeout", reason)
+            return
         elif not result.status and fallbacks:
             retry = frame._replace(fallbacks=fallbacks[1:])
             self._deliver_request(
@@ -360,16 +433,7 @@ class RequestPlayer:
                 time, request, CallFrame(target, index + 1, deadline, caller, depth)
             )
             return
-        self._return_result(time, request, caller, outcome)
-
-
-def _build_response_result(target: RouteTarget) -> RequestResult:
-    """Return the result of a target that responds with its own status."""
-    status, pod = target.status, target.pod
-    if status < 400:
-        return RequestResult(status, pod)
-    reason = target.reason or f"{pod} responded with status {status}"
-    return RequestResult(status, pod, f"HTTP {status}", reason, (target,))
+        self.return_result(time, request, caller, outcome)
 
 
 def _build_dependent_failure(

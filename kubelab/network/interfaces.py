@@ -33,6 +33,10 @@ class HostPort(NamedTuple):
     container_port: int
     host_ip: str = ""
 
+    def conflicts_with(self, other: HostPort) -> bool:
+        hosts = {self.host_ip or "0.0.0.0", other.host_ip or "0.0.0.0"}
+        return self[:2] == other[:2] and (len(hosts) == 1 or "0.0.0.0" in hosts)
+
 
 class Interfaces:
     """The part of `Kernel` that manages addresses."""
@@ -236,6 +240,10 @@ class Interfaces:
         for tables in (self.tables, self.tables6):
             if tables.nat.pop(chain, None) is not None:
                 remaining = tuple(rule for rule in tables.nat[HOSTPORT] if rule.target != chain)
+                for rule in tables.nat[HOSTPORT]:
+                    if rule.target == chain:
+                        tables.counters.get(("nat", HOSTPORT), {}).pop(rule, None)
+                tables.reset_counters("nat", chain)
                 tables.nat[HOSTPORT] = remaining
 
 

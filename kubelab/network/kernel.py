@@ -23,6 +23,7 @@ from kubelab.network.fabric import FABRIC, Fabric
 from kubelab.network.interfaces import Interfaces
 from kubelab.network.ipsets import IpSets
 from kubelab.network.ipvs import Ipvs
+from kubelab.network.nat import RuleMatch
 from kubelab.network.nftables import Table
 from kubelab.network.packet import ConntrackEntry, Packet
 from kubelab.network.payloads import Hop, RequestOutcome
@@ -102,6 +103,8 @@ class Kernel(Interfaces, Component):
         self.sockets: dict[int, Socket] = {}
         self.flows: dict[int, Flow] = {}
         self.connections: dict[tuple[str, str, int, str, int], ConntrackEntry] = {}
+        # The connections that no rule has translated. Their entries do not affect any packet.
+        self.untranslated: dict[packets.Tuple5, ConntrackEntry] = {}
         # When each client last used an endpoint, for `-m recent` rules, by list and client.
         self.recent: dict[tuple[str, str], int] = {}
         # The number of local endpoints behind each health check port.
@@ -239,6 +242,16 @@ class Kernel(Interfaces, Component):
             for key, connection in self.connections.items()
         )
 
+    def list_connections(self) -> list[ConntrackEntry]:
+        """Return the tracked connections that have not expired."""
+        entries = (*self.untranslated.items(), *self.connections.items())
+        return [one for key, one in entries if key == one.original and one.expires_ns > self.now]
+
+    def delete_connection(self, entry: ConntrackEntry) -> None:
+        self.untranslated.pop(entry.original, None)
+        self.connections.pop(entry.original, None)
+        self.connections.pop(entry.get_reply_tuple(), None)
+
     def forget(self, address: str, port: int, protocol: str = "UDP") -> int:
         """Delete the conntrack entries for a removed endpoint, and return how many there were."""
         stale = [
@@ -281,7 +294,10 @@ class Kernel(Interfaces, Component):
         """
         before = since if since >= 0 else len(packet.hops)
         origin = packet
-        packet, verdict = packets.traverse_rules(self, packet, local=local)
+        matches: list[RuleMatch] = []
+        packet, verdict = packets.traverse_rules(self, packet, matches, local=local)
+        if matches:
+            self.get_tables(origin.destination).count(matches, origin.get_size())
         if local and packet.kind == "request" and packet.request in self.sockets:
             # Record the path so far, in case no response arrives.
             socket = self.sockets[packet.request]

@@ -14,7 +14,7 @@ pkg/kubelet/kubelet_network_linux.go, and the host port chains from the portmap 
 from __future__ import annotations
 
 import re
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 from functools import lru_cache
 from typing import NamedTuple
 
@@ -127,6 +127,8 @@ def parse_mark(text: str) -> tuple[int, int]:
 
 
 Rules = tuple[Rule, ...]
+# A table, a chain and the rule in it that a packet matched. None stands for the chain's policy.
+RuleMatch = tuple[str, str, Rule | None]
 
 
 class ServiceChain:
@@ -192,6 +194,26 @@ class Tables:
         self.nat: dict[str, Rules | ServiceChain] = {}
         self.filter: dict[str, Rules | ServiceChain] = {}
         self.mangle: dict[str, Rules | ServiceChain] = {}
+        # The packets and bytes that have matched each rule, by table and chain.
+        self.counters: dict[tuple[str, str], dict[Rule | None, tuple[int, int]]] = {}
+
+    def count(self, matches: Iterable[RuleMatch], size: int, packets: int = 1) -> None:
+        """Add packets of one size to the counters of the rules that they matched."""
+        for table, chain, rule in matches:
+            counters = self.counters.setdefault((table, chain), {})
+            before = counters.get(rule, (0, 0))
+            counters[rule] = (before[0] + packets, before[1] + packets * size)
+
+    def get_counters(self, table: str, chain: str, rule: Rule | None) -> tuple[int, int]:
+        return self.counters.get((table, chain), {}).get(rule, (0, 0))
+
+    def reset_counters(self, table: str, chain: str) -> None:
+        self.counters.pop((table, chain), None)
+
+    def list_chains(self, table: str) -> list[str]:
+        """Return the names of a table's chains, with the built-in ones first."""
+        custom = (chain for chain in self.get_table(table) if chain not in BUILT_IN[table])
+        return [*BUILT_IN[table], *sorted(custom)]
 
     def get_table(self, name: str) -> dict[str, Rules | ServiceChain]:
         """Return the chains of the `nat`, `filter` or `mangle` table."""
@@ -209,6 +231,7 @@ class Tables:
             chains = self.get_table(table)
             for name in targets:
                 chains.pop(name, None)
+                self.reset_counters(table, name)
             for name in BUILT_IN[table]:
                 remaining = tuple(
                     rule for rule in chains.get(name, ()) if rule.target not in targets
@@ -236,16 +259,20 @@ class Tables:
                 last = Rule(KUBELET_FIREWALL)
                 self.filter[hook] = (*self.filter.get(hook, ()), last)
 
-    def save(self, table: str = "") -> str:
+    def save(self, table: str = "", *, with_counters: bool = False) -> str:
         """Format one table or all tables as `iptables-save` does."""
         out: list[str] = []
         for name in (table,) if table else ("mangle", "filter", "nat"):
             chains = self.get_table(name)
             out.append(f"*{name}")
-            out.extend(f":{chain} ACCEPT [0:0]" for chain in BUILT_IN[name])
-            custom_chains = sorted(chain for chain in chains if chain not in BUILT_IN[name])
-            out.extend(f":{chain} - [0:0]" for chain in custom_chains)
-            for chain in (*BUILT_IN[name], *custom_chains):
-                out.extend(f"-A {chain} {rule.text()}" for rule in chains.get(chain, ()))
+            names = self.list_chains(name)
+            for chain in names:
+                packets, size = self.get_counters(name, chain, None) if with_counters else (0, 0)
+                policy = "ACCEPT" if chain in BUILT_IN[name] else "-"
+                out.append(f":{chain} {policy} [{packets}:{size}]")
+            for chain in names:
+                for rule in chains.get(chain, ()):
+                    counters = "[{}:{}] ".format(*self.get_counters(name, chain, rule))
+                    out.append(f"{counters * with_counters}-A {chain} {rule.text()}")
             out.append("COMMIT")
         return "\n".join(out) + "\n"

@@ -17,6 +17,7 @@ from __future__ import annotations
 from typing import TYPE_CHECKING, Any, NamedTuple
 
 from kubelab.network import addresses
+from kubelab.network.nat import RuleMatch
 from kubelab.network.payloads import Hop
 from kubelab.network.walk import RuleTraversal
 from kubelab.sim.kernel import SECOND
@@ -65,6 +66,12 @@ class Packet(NamedTuple):
             self.destination_port,
         )
 
+    def get_size(self) -> int:
+        """Return the bytes in a connection's first packet: a SYN, an echo request or a datagram."""
+        data = len(self.payload) if isinstance(self.payload, bytes | str) else 0
+        header = 40 if ":" in self.destination else 20
+        return header + {"TCP": 40, "ICMP": 64}.get(self.protocol, 8 + data)
+
     def format_ends(self) -> str:
         """Format the packet's source and destination."""
         source = addresses.join_host_port(self.source, self.source_port)
@@ -108,14 +115,22 @@ class ConntrackEntry(NamedTuple):
         return (protocol, destination, destination_port, source, source_port)
 
 
-def traverse_rules(kernel: Kernel, packet: Packet, *, local: bool) -> tuple[Packet, str]:
-    """Return the packet after this machine's rules, and `ACCEPT`, `DROP` or `REJECT`."""
+def traverse_rules(
+    kernel: Kernel, packet: Packet, matches: list[RuleMatch], *, local: bool
+) -> tuple[Packet, str]:
+    """Return the packet after this machine's rules, and `ACCEPT`, `DROP` or `REJECT`.
+
+    The iptables rules that the packet matches are appended to `matches`.
+    """
     connection = kernel.connections.get(packet.get_five_tuple())
     if connection is not None and connection.expires_ns > kernel.now:
         return _apply_conntrack(kernel, packet, connection), "ACCEPT"
     if packet.kind != "request":
+        key = (packet.protocol, *packet[3:5], *packet[1:3])
+        if entry := kernel.untranslated.get(key):
+            kernel.untranslated[key] = entry._replace(is_answered=True)
         return packet, "ACCEPT"
-    walk = RuleTraversal(kernel, packet)
+    walk = RuleTraversal(kernel, packet, matches)
     from_here = local and kernel.is_own(packet.source)
     verdict = walk.run_nat_hook("OUTPUT" if from_here else "PREROUTING")
     balanced, inward = "", kernel.is_own(walk.packet.destination)
@@ -157,26 +172,27 @@ def _is_permitted(kernel: Kernel, walk: RuleTraversal) -> bool:
 
 
 def _track_connection(kernel: Kernel, before: Packet, after: Packet) -> None:
-    if before[1:5] == after[1:5]:
-        return
     lifetime = UDP_NS if before.protocol == "UDP" else TCP_NS
     connection = ConntrackEntry(
         before.get_five_tuple(), after.get_five_tuple(), kernel.now + lifetime
     )
-    _purge_expired(kernel)
+    if connection.original == connection.translated:
+        _purge_expired(kernel.untranslated, kernel.now)
+        kernel.untranslated.pop(connection.original, None)
+        kernel.untranslated[connection.original] = connection
+        return
+    _purge_expired(kernel.connections, kernel.now)
     kernel.connections[connection.original] = connection
     kernel.connections[connection.get_reply_tuple()] = connection
 
 
-def _purge_expired(kernel: Kernel) -> None:
+def _purge_expired(entries: dict[Tuple5, ConntrackEntry], now: int) -> None:
     """Remove up to two expired entries, oldest first, to make room for each new connection."""
     for _ in range(2):
-        if not kernel.connections:
+        oldest = next(iter(entries), None)
+        if oldest is None or entries[oldest].expires_ns > now:
             return
-        oldest = next(iter(kernel.connections))
-        if kernel.connections[oldest].expires_ns > kernel.now:
-            return
-        del kernel.connections[oldest]
+        del entries[oldest]
 
 
 def _apply_conntrack(kernel: Kernel, packet: Packet, connection: ConntrackEntry) -> Packet:

@@ -14,7 +14,7 @@ from typing import TYPE_CHECKING
 
 from kubelab.network import addresses, nftwalk
 from kubelab.network.addresses import get_ip_version
-from kubelab.network.nat import CLEAR_MARK, Rule, ServiceChain, parse_mark
+from kubelab.network.nat import CLEAR_MARK, Rule, RuleMatch, ServiceChain, parse_mark
 from kubelab.network.payloads import Hop
 from kubelab.sim.kernel import SECOND
 
@@ -35,7 +35,8 @@ def _parse_ctstate(states: str) -> tuple[bool, tuple[str, ...]]:
 class RuleTraversal:
     """The traversal of one machine's rules by a packet."""
 
-    def __init__(self, kernel: Kernel, packet: Packet) -> None:
+    def __init__(self, kernel: Kernel, packet: Packet, matches: list[RuleMatch]) -> None:
+        self.matched = matches
         self.kernel = kernel
         self.packet = packet
         self.tables = kernel.get_tables(packet.destination)
@@ -45,14 +46,14 @@ class RuleTraversal:
         verdict = nftwalk.run_hook(self, f"{name.lower()}-pre-dnat")
         if verdict:
             return verdict
-        verdict = self.run("nat", name)
+        verdict = self._run_built_in("nat", name)
         if verdict in BLOCKING_VERDICTS:
             return verdict
         return nftwalk.run_hook(self, name.lower())
 
     def filter(self, name: str) -> str:
         """Run the filter for INPUT, FORWARD or OUTPUT. Return DROP, REJECT or an empty string."""
-        verdict = self.run("filter", name)
+        verdict = self._run_built_in("filter", name)
         if verdict in BLOCKING_VERDICTS:
             return verdict
         return nftwalk.run_hook(self, f"filter-{name.lower()}")
@@ -99,6 +100,12 @@ class RuleTraversal:
 
     # iptables.
 
+    def _run_built_in(self, table: str, chain: str) -> str:
+        verdict = self.run(table, chain)
+        if verdict == "RETURN":
+            self.matched.append((table, chain, None))
+        return verdict
+
     def run(self, table: str, chain: str) -> str:
         """Evaluate a chain and return its verdict, or `RETURN` if no rule gave one."""
         packet = self.packet
@@ -112,6 +119,7 @@ class RuleTraversal:
         for number, rule in enumerate(rules, 1):
             if not self.matches_rule(rule):
                 continue
+            self.matched.append((table, chain, rule))
             verdict = self.apply_rule(table, chain, rule, number if of == len(rules) else 0, of)
             if verdict:
                 return verdict

@@ -7,11 +7,11 @@ from __future__ import annotations
 
 from typing import Any
 
+from kubelab.kubelet import cgroups
 from kubelab.runtime.cri.api import ImageStatus, Sandbox
 from kubelab.runtime.cri.container import Container
 from kubelab.runtime.filesystem import pod_logs
-
-FIRST_PID = 1200
+from kubelab.runtime.pid_namespace import get_host_pid
 
 
 def format_time(ns: int) -> str:
@@ -21,8 +21,23 @@ def format_time(ns: int) -> str:
 
 def get_pid(container: Container) -> int:
     """Return the host PID of a container's main process, or 0 if it has exited."""
-    containers = container.process.runtime.containers if container.process is not None else {}
-    return FIRST_PID + 13 * list(containers).index(container.id) if container.running else 0
+    return get_host_pid(container.process) if container.running and container.process else 0
+
+
+def _describe_cgroup(container: Container) -> dict[str, object]:
+    """Build the part of the OCI specification that the cgroup is created from."""
+    config = container.config
+    cpu = {"period": cgroups.PERIOD_USEC, "shares": cgroups.to_shares(config.cpu.request)}
+    if config.cpu.limit:
+        cpu["quota"] = cgroups.to_quota_usec(config.cpu.limit)
+    memory = {"limit": config.memory_limit_bytes} if config.memory_limit_bytes else {}
+    fields: dict[str, object] = {"resources": {"cpu": cpu, "memory": memory}}
+    if container.process is not None:
+        runtime = container.process.runtime
+        kubelet = runtime.world.components[f"kubelet/{runtime.node}"]
+        *_, parent, scope = cgroups.get_path(kubelet, container)
+        fields["cgroupsPath"] = f"{parent}:{scope.rpartition('-')[0]}:{container.id}"
+    return fields
 
 
 def build_labels(owner: Container | Sandbox) -> dict[str, str]:
@@ -64,11 +79,12 @@ def describe_container(held: Container) -> dict[str, Any]:
             "pid": get_pid(held),
             "runtimeType": "io.containerd.runc.v2",
             "runtimeSpec": {
+                "linux": _describe_cgroup(held),
                 "process": {
                     "args": argv,
                     "cwd": config.working_dir or "/",
                     "user": {"uid": config.user[0], "gid": config.user[1]},
-                }
+                },
             },
             "sandboxID": held.sandbox.id,
         },
@@ -99,6 +115,7 @@ def describe_pod(held: Sandbox) -> dict[str, Any]:
             "annotations": dict(config.annotations),
             "createdAt": format_time(held.created_ns),
             "id": held.id,
+            "labels": build_labels(held),
             "linux": {
                 "namespaces": {
                     "options": {

@@ -13,6 +13,7 @@ from typing import Any
 from kubelab.narration import describe_event
 from kubelab.nodetools import kubelet_startup
 from kubelab.runtime.host_shell import HOST
+from kubelab.runtime.pid_namespace import get_host_pid
 from kubelab.runtime.shell import processes
 from kubelab.runtime.shell.options import NotSimulated, Syntax
 from kubelab.runtime.shell.processes import get_process_title
@@ -293,9 +294,9 @@ class NodeProcesses(processes.ProcessTable):
             for unit in reversed(UNITS)
             if not runtime.world.components[get_unit_component(script, unit)].stopped
         ]
-        for number, container in enumerate(runtime.containers.values()):
+        for container in runtime.containers.values():
             if container.running and container.process is not None and container.id != HOST:
-                rows.append((1200 + 13 * number, get_process_title(container.process)))
+                rows.append((get_host_pid(container.process), get_process_title(container.process)))
         jobs = [row for row in super().list_rows(script) if row.is_target and row.pid != 1]
         return [processes.ProcessRow(pid, "root", line) for pid, line in rows] + jobs
 

@@ -360,6 +360,9 @@ def replace_service_port(
 ) -> None:
     """Install a service port's new chains, and remove those that it no longer needs."""
     tables = _get_tables(kernel, version)
+    # iptables-restore resets the counters of every chain that it rewrites.
+    for table, chain, _ in (*old.chains, *old.portals, *new.portals) if tables.counters else ():
+        tables.reset_counters(table, chain)
     kept = {(table, chain): None for table, chain, _ in new.chains}
     for table, chain, _ in old.chains:
         if (table, chain) not in kept:

@@ -17,6 +17,14 @@ if TYPE_CHECKING:
 
 # The distance between the PIDs of main processes, which leaves room for each container's jobs.
 PID_STEP = 100
+# The PIDs that a node sees: those of the services that run outside pods, and of containers.
+SERVICE_PIDS = {"kubelet": 812, "kube-proxy": 905}
+FIRST_HOST_PID = 1200
+
+
+def get_host_pid(process: Process) -> int:
+    """Return the PID of a container's main process on its node."""
+    return FIRST_HOST_PID + 13 * list(process.runtime.containers).index(process.container_id)
 
 
 def list_main_processes(process: Process) -> dict[int, Process | None]:

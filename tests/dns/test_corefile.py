@@ -86,7 +86,7 @@ def lab() -> Lab:
 @pytest.mark.parametrize(
     ("name", "rcode", "answers"),
     [
-        ("db.corp.", "NOERROR", ["db.corp. 3600 A 10.9.9.9"]),
+        ("db.corp.", "NOERROR", ["db.corp. 10 A 10.9.9.9"]),
         ("old.example.org.", "NOERROR", ["old.example.org. 7 A 10.97.3.4"]),
         ("web.lab.example.", "NOERROR", ["web.lab.example. 7 A 10.97.3.4"]),
         ("10-1-1-1.default.pod.cluster.local.", "NXDOMAIN", []),

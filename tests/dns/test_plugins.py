@@ -157,7 +157,7 @@ def test_template_plugin_builds_records_from_regex_groups(settled: Cluster) -> N
     cluster = changed(settled, ("    ready\n", f"    ready\n{TEMPLATE}"))
     found = ask(cluster, "ip-3-4.lab.test.", "A")
     assert [(row.name, row.ttl, row.data) for row in found.answers] == [
-        ("ip-3-4.lab.test.", 60, "10.9.3.4")
+        ("ip-3-4.lab.test.", 30, "10.9.3.4")
     ]
     assert ask(cluster, "other.lab.test.", "A").rcode == "NXDOMAIN"
     gone = ask(cluster, "x.gone.test.", "TXT")

@@ -59,9 +59,10 @@ def test_every_subcommand_refuses_an_unknown_option(c):
         ("crictl inspectp $(crictl pods -qn2) | grep -c SANDBOX_READY", "2\n"),
         ("kubeadm reset -f --dry-run 2>/dev/null; systemctl is-active kubelet", "active\n"),
         ("systemctl -q is-active kubelet; echo $?", "0\n"),
-        ("iptables -t nat -nL", "kubelab: iptables: option -L is not simulated. Use"),
+        ("iptables -t nat -nL", "Chain PREROUTING (policy ACCEPT)\n"),
+        ("iptables -F", "kubelab: iptables: option -F is not simulated. The rules"),
         ("kubeadm token show", "kubelab: kubeadm: the command 'token show' is unknown or not"),
-        ("ip neigh", "kubelab: ip: `ip neigh` is not simulated"),
+        ("ip rule", "kubelab: ip: `ip rule` is not simulated"),
         ("ps -p $(pidof containerd) -o comm=", "containerd\n"),
         ("sleep 9; journalctl -u containerd --since '1s ago' | grep -c sandbox", "0\n"),
         (
@@ -96,7 +97,7 @@ def test_pod_commands(c, line, expected):
 def test_conntrack_deletes_only_the_matching_entries(c):
     in_pod(c, "curl -s web.default")
     assert "dport=53" in c.shell("node-1", "conntrack -D -d 10.96.0.10")
-    left = c.shell("node-1", "conntrack -L")
+    left = c.shell("node-1", "conntrack -L --dst-nat")
     assert "dport=53 " not in left
     assert "dport=80 src=" in left
 

@@ -93,8 +93,8 @@ def test_pods_and_nodes_list_their_own_listening_ports(settled: Cluster) -> None
         if item["metadata"]["name"].startswith("web-")
     )
     shown = run(settled, web, "ss", "-tln")
-    assert [line.split()[4] for line in shown.splitlines()[1:]] == ["*:80"]
-    assert "*:10256 " in run(settled, "on-node", "netstat", "-tln")
+    assert [line.split()[3] for line in shown.splitlines()[1:]] == ["*:80"]
+    assert "0.0.0.0:10256 " in run(settled, "on-node", "netstat", "-tln")
 
 
 def test_conntrack_shows_the_service_and_pod_addresses(settled: Cluster) -> None:

@@ -22,6 +22,7 @@ if TYPE_CHECKING:
 
 # The path prefix of network storage, which all nodes share.
 NETWORK_PREFIX = "/network/"
+CGROUP_ROOT = "/sys/fs/cgroup"
 # The directories that Debian and the kubelet create on a node.
 NODE_DIRECTORIES = (
     "bin", "boot", "dev", "etc", "home", "lib", "lib64", "media", "mnt", "opt", "proc", "root",
@@ -141,6 +142,15 @@ class Disk:
             for name, text in files.items()
             if name.rpartition("/")[0] == key and not name.endswith("/")
         }
+
+    def read_cgroups(self, container_id: str, path: str) -> dict[str, str]:
+        """Return the cgroup files around a path, in the layout that the node's kubelet sets up."""
+        if self.runtime is None:
+            return {}
+        kubelet = self.runtime.world.components.get(
+            self.runtime.name.replace("runtime", "kubelet", 1)
+        )
+        return dict(kubelet.read_cgroups(container_id, path)) if kubelet else {}
 
     def write(self, path: str, text: str) -> None:
         """Write a file."""

@@ -21,7 +21,7 @@ from typing import TYPE_CHECKING
 
 from kubelab.runtime.cri.api import Mount
 from kubelab.runtime.filesystem import modes
-from kubelab.runtime.filesystem.disk import Disk, normalize_path, with_trailing_slash
+from kubelab.runtime.filesystem.disk import CGROUP_ROOT, Disk, normalize_path, with_trailing_slash
 from kubelab.runtime.filesystem.modes import FileContents, with_permissions
 
 if TYPE_CHECKING:
@@ -84,6 +84,7 @@ class FileSystem:
         self.read_only = read_only
         # Symbolic links by path. They are private to the container, even inside a volume.
         self.links: dict[str, str] = {}
+        # The ID of the container, and how often it has read a random device.
         self.seed, self.draws = "", 0
         # The filesystems of the containers that share this one's PIDs, by `/proc/PID/root`.
         self.process_roots: dict[str, FileSystem] = {}
@@ -131,6 +132,8 @@ class FileSystem:
         read-only.
         """
         mount = self._find_mount(path)
+        if path.startswith(CGROUP_ROOT) and (mount is None or mount.container_path == "/"):
+            return self.disk.read_cgroups(self.seed, path), path, True
         if mount is None:
             return self.own, path, self.read_only and not path.startswith("/dev/")
         part = self.parts.get(mount.container_path)

@@ -1,29 +1,31 @@
-"""Shell commands that inspect the kernel's network state, such as ip, ss and iptables-save.
+"""Shell commands that inspect the kernel's network state, such as ip, conntrack and ipvsadm.
 
 In a pod with `hostNetwork: true`, they show the node's state. In any other pod, they show the pod's
 own network namespace, which has an address and a route but no rules.
 
-Upstream: iproute2, iptables, ipset, ipvsadm, nftables and conntrack-tools. Apart from deleting
+Upstream: iproute2, ipset, ipvsadm, nftables and conntrack-tools. Apart from deleting
 tracked connections, only read-only operations are simulated.
 """
 
 from __future__ import annotations
 
 import hashlib
+import uuid
 from typing import TYPE_CHECKING, Any
 
 from kubelab.network.addresses import (
     get_indexed_ip,
     get_ip_version,
     is_address,
+    is_in_network,
     parse_address,
     parse_cidr,
 )
 from kubelab.network.fabric import FABRIC, Fabric
 from kubelab.network.ipvs import DEVICE, Ipvs
 from kubelab.network.kernel import Kernel
-from kubelab.network.nat import BUILT_IN, Tables
-from kubelab.runtime.shell.options import NotSimulated, Syntax
+from kubelab.network.packet import ConntrackEntry
+from kubelab.runtime.shell.options import NotSimulated, Options, Syntax
 from kubelab.sim.kernel import SECOND
 
 if TYPE_CHECKING:
@@ -33,26 +35,22 @@ LIFETIME_LINE = "       valid_lft forever preferred_lft forever"
 UP = "<BROADCAST,MULTICAST,UP,LOWER_UP>"
 LOOPBACK = "1: lo: <LOOPBACK,UP,LOWER_UP> mtu 65536 qdisc noqueue qlen 1000"
 IP = Syntax("4 6", harmless="c|color=?", style="go")
-SOCKETS = Syntax(
-    "t|tcp u|udp l|listening a|all H|no-header",
-    harmless="n|numeric 4 W|wide",
-    ignored="p|processes|programs",
-)
 # The filters of conntrack, in the order of the original tuple and the reply's addresses and ports.
 CONNTRACK_FILTERS = ("p", "s", "sport", "d", "dport", "r", "reply-port-src", "q", "reply-port-dst")
 CONNTRACK = Syntax(
     "L|dump D|delete F|flush C|count p|proto= s|src|orig-src= d|dst|orig-dst= r|reply-src= "
-    "q|reply-dst= sport|orig-port-src= dport|orig-port-dst= reply-port-src= reply-port-dst=",
+    "q|reply-dst= sport|orig-port-src= dport|orig-port-dst= reply-port-src= reply-port-dst= "
+    "n|src-nat g|dst-nat j|any-nat state= f|family= o|output=",
+    refused={"E|event": "Send the request, and then use `conntrack -L`."},
 )
-IPTABLES = Syntax(
-    "t|table= S|list-rules",
-    harmless="n|numeric w|wait",
-    refused={
-        "L|list v|verbose line-numbers": "Use `iptables -t TABLE -S [CHAIN]` to see the rules.",
-        "A|append I|insert D|delete F|flush N|new-chain X P|policy": "The rules are read-only.",
-    },
-    max_operands=1,
-)
+# The names that /etc/services has for the ports that are common in a cluster.
+PORT_NAMES = {
+    ("tcp", 22): "ssh", ("tcp", 25): "smtp", ("tcp", 53): "domain", ("udp", 53): "domain",
+    ("tcp", 80): "http", ("tcp", 443): "https", ("udp", 443): "https", ("tcp", 3306): "mysql",
+    ("tcp", 5432): "postgresql", ("tcp", 5672): "amqp", ("tcp", 6379): "redis",
+    ("tcp", 8080): "http-alt", ("tcp", 8081): "tproxy",
+}  # fmt: skip
+PROTOCOL_NUMBERS = {"": 0, "icmp": 1, "tcp": 6, "udp": 17, "sctp": 132}
 
 
 def is_host_network(script: Script) -> bool:
@@ -76,23 +74,30 @@ def _derive_mac_address(text: str) -> str:
 
 
 def ip(script: Script, args: list[str]) -> int:
-    """Run `ip [-4|-6] addr|link|route`."""
+    """Run `ip [-4|-6] addr|link|route|neigh|netns`."""
     options = IP.parse(args)
     version = int(options.find_last("4", "6") or 0)
     subcommand, *words = options.operands or ["help"]
-    kind = next((name for name in ("address", "link", "route") if name.startswith(subcommand)), "")
+    kinds = ("address", "link", "route", "neighbor", "neighbour", "netns")
+    kind = next((name for name in kinds if name.startswith(subcommand)), "")
     if not kind:
-        raise NotSimulated(f"`ip {subcommand}`", "Use ip addr, ip link or ip route.")
+        raise NotSimulated(
+            f"`ip {subcommand}`", "Use ip addr, ip link, ip route, ip neigh or ip netns."
+        )
     if words and words[0] not in ("show", "sh", "s", "list", "ls", "l"):
         raise NotSimulated(f"`ip {subcommand} {words[0]}`")
     if kind == "route":
         lines = _format_routes(script, version or 4)
+    elif kind.startswith("neigh"):
+        lines = _format_neighbors(script, version)
+    elif kind == "netns":
+        lines = _format_namespaces(script)
     else:
         lines = _format_interfaces(script, version, addresses=kind == "address")
     match words[1:]:
         case []:
             pass
-        case [target] if kind == "route":
+        case [target] if kind.startswith(("route", "neigh")):
             lines = [line for line in lines if line.startswith(f"{target} ")]
         case ["dev", device] | [device] if device != "up":
             lines = _filter_by_device(lines, device)
@@ -199,6 +204,42 @@ def _format_routes(script: Script, version: int) -> list[str]:
     return [*lines, f"{network} dev eth0 scope link src {address}"]
 
 
+def _format_neighbors(script: Script, version: int) -> list[str]:
+    """List the next hops. ARP is not simulated, so this does not depend on recent traffic."""
+    kernel = get_kernel(script)
+    # The address and device of each neighbor, and the source of its MAC address if it is up.
+    rows: list[tuple[str, str, str]] = []
+    if is_host_network(script):
+        for sandbox in script.process.runtime.sandboxes.values():
+            if sandbox.ready and sandbox.ip in kernel.pods:
+                veth = _get_veth_name(kernel.pods[sandbox.ip])
+                rows += [(address, veth, sandbox.ip) for address in sandbox.ips]
+        world = kernel.world
+        for _, name in world.components[FABRIC].list_routes(4):
+            other = world.components[name]
+            is_up = not (other.stopped or world.links.is_partitioned(kernel.name, name))
+            if name != kernel.name:
+                rows += [(one, "eth0", other.node_ip * is_up) for one in other.node_ips.values()]
+    else:
+        veth = _get_veth_name(kernel.pods.get(script.process.ip, ""))
+        rows = [(gateway, "eth0", veth) for gateway in kernel.gateways.values()]
+    return [
+        f"{address} dev {device} "
+        + (f"lladdr {_derive_mac_address(owner)} REACHABLE" if owner else "FAILED")
+        for address, device, owner in rows
+        if version in (0, get_ip_version(address))
+    ]
+
+
+def _format_namespaces(script: Script) -> list[str]:
+    kernel = get_kernel(script)
+    sandboxes = [id_ for id_, address in kernel.sandboxes.items() if address in kernel.pods]
+    return [
+        f"cni-{uuid.uuid5(uuid.NAMESPACE_OID, id_)} (id: {number})"
+        for number, id_ in enumerate(sandboxes if is_host_network(script) else (), 1)
+    ]
+
+
 def traceroute(script: Script, args: list[str]) -> int:
     """Run `traceroute [-n] ADDRESS` for an address in the cluster."""
     words = Syntax(harmless="n I w= 4 6", max_operands=1).parse(args).operands
@@ -228,33 +269,51 @@ def _format_hop(number: int, address: str) -> str:
     return f"{number:2}  {address} ({address})  0.004 ms  0.003 ms  0.003 ms\n"
 
 
-# Sockets and connections.
+# Connections.
 
 
-def list_sockets(script: Script, args: list[str]) -> int:
-    """Run `ss -tuln` or `netstat -tuln`, which list the listening ports."""
-    options = SOCKETS.parse(args)
-    if options.operands:
-        raise NotSimulated("a filter expression", "Use grep.")
-    SOCKETS.report_ignored(options, script.foreground[0], script.error)
-    if not options.has("l", "a"):
-        script.error("kubelab: open connections are not simulated; these are the listening ports")
-    wanted = [name for name, letter in (("TCP", "t"), ("UDP", "u")) if letter in options]
-    pod_ips = script.process.sandbox.ips
-    kernel = get_kernel(script)
-    lines = ["Netid  State   Recv-Q  Send-Q   Local Address:Port    Peer Address:Port"]
-    rows = sorted((key[1], key[2], key[0]) for key in kernel.listeners if key[2])
-    for protocol, port, address in rows:
-        if address not in (*pod_ips, "127.0.0.1") or (wanted and protocol not in wanted):
-            continue
-        if address == "127.0.0.1" and not is_host_network(script):
-            continue
-        shown = "*" if address in pod_ips else address
-        state = "LISTEN" if protocol == "TCP" else "UNCONN"
-        local = f"{shown}:{port}"
-        lines.append(f"{protocol.lower():<6} {state:<7} 0       4096     {local:>18}    *:*")
-    script.write("".join(f"{line}\n" for line in lines["H" in options :]))
-    return 0
+def _get_tcp_state(entry: ConntrackEntry) -> str:
+    if entry.original[0] != "TCP":
+        return ""
+    return "TIME_WAIT" if entry.is_answered else "SYN_SENT"
+
+
+def _matches_filters(entry: ConntrackEntry, options: Options) -> bool:
+    before, after = entry.original, entry.translated
+    values = map(str, (*before, *entry.get_reply_tuple()[1:]))
+    fields = dict(zip(CONNTRACK_FILTERS, values, strict=True))
+    fields |= {"state": _get_tcp_state(entry), "f": f"ipv{get_ip_version(before[1])}"}
+    for name, value in fields.items():
+        wanted = options.get(name, value)
+        if not (is_in_network(wanted, value) if "/" in wanted else wanted.lower() == value.lower()):
+            return False
+    changes = {"n": before[1:3] != after[1:3], "g": before[3:] != after[3:], "j": before != after}
+    return all(is_changed for name, is_changed in changes.items() if name in options)
+
+
+def _format_connection(entry: ConntrackEntry, now: int) -> str:
+    protocol, directions = entry.original[0].lower(), (entry.original, entry.get_reply_tuple())
+    request, reply = (
+        f"src={source} dst={target} "
+        + (
+            f"type={icmp_type} code=0 id={entry.original[2]}"
+            if protocol == "icmp"
+            else f"sport={source_port} dport={port}"
+        )
+        for (_, source, source_port, target, port), icmp_type in zip(
+            directions, (8, 0), strict=True
+        )
+    )
+    words = (
+        f"{protocol:<8} {PROTOCOL_NUMBERS[protocol]} {(entry.expires_ns - now) // SECOND}",
+        _get_tcp_state(entry),
+        request,
+        "[UNREPLIED]" * (not entry.is_answered),
+        reply,
+        "[ASSURED]" * (entry.is_answered and protocol != "icmp"),
+        "mark=0 use=1\n",
+    )
+    return " ".join(filter(None, words))
 
 
 def conntrack(script: Script, args: list[str]) -> int:
@@ -262,29 +321,17 @@ def conntrack(script: Script, args: list[str]) -> int:
     options, kernel = CONNTRACK.parse(args), get_kernel(script)
     if options.operands not in ([], ["conntrack"]):
         raise NotSimulated(f"the table {options.operands[0]}")
-    if any("/" in value for _, value in options.sequence):
-        raise NotSimulated("filtering by a network", "Use a single address.")
+    is_extended = options.get_choice("o", ("extended",))
     action, count = options.find_last("L", "D", "F", "C") or "L", 0
-    for key, connection in list(kernel.connections.items()) if is_host_network(script) else ():
-        left, back = (connection.expires_ns - kernel.now) // SECOND, connection.get_reply_tuple()
-        fields = zip(CONNTRACK_FILTERS, map(str, (*key, *back[1:])), strict=True)
-        matches = all(options.get(name, value).lower() == value.lower() for name, value in fields)
-        if key != connection.original or left <= 0 or not matches:
+    for entry in kernel.list_connections() if is_host_network(script) else ():
+        if not _matches_filters(entry, options):
             continue
         count += 1
         if action in "DF":
-            del kernel.connections[key]
-            kernel.connections.pop(back, None)
+            kernel.delete_connection(entry)
         if action in "LD":
-            is_answered = connection.is_answered
-            tcp_state = "TIME_WAIT " if is_answered else "SYN_SENT "
-            number, state = (6, tcp_state) if key[0] == "TCP" else (17, "")
-            script.write(
-                f"{key[0].lower():<8} {number} {left} {state}src={key[1]} dst={key[3]} "
-                f"sport={key[2]} dport={key[4]} {'[UNREPLIED] ' * (not is_answered)}"
-                f"src={back[1]} dst={back[3]} sport={back[2]} dport={back[4]} "
-                f"{'[ASSURED] ' * is_answered}mark=0 use=1\n"
-            )
+            family = "ipv6     10 " if ":" in entry.original[1] else "ipv4     2 "
+            script.write(family * bool(is_extended) + _format_connection(entry, kernel.now))
     if action == "C":
         script.write(f"{count}\n")
         return 0
@@ -295,53 +342,6 @@ def conntrack(script: Script, args: list[str]) -> int:
 
 
 # Rules.
-
-
-def _get_tables(script: Script, version: int) -> Tables:
-    kernel = get_kernel(script)
-    if not is_host_network(script):
-        return Tables()
-    kernel.ensure_rules()
-    return kernel.tables if version == 4 else kernel.tables6
-
-
-def _print_rules(script: Script, args: list[str], version: int) -> int:
-    table = Syntax("t|table=", max_operands=0).parse(args).get_choice("t", BUILT_IN)
-    script.write(_get_tables(script, version).save(table))
-    return 0
-
-
-def iptables_save(script: Script, args: list[str]) -> int:
-    """Run `iptables-save [-t TABLE]`."""
-    return _print_rules(script, args, 4)
-
-
-def ip6tables_save(script: Script, args: list[str]) -> int:
-    """Run `ip6tables-save [-t TABLE]`."""
-    return _print_rules(script, args, 6)
-
-
-def iptables(script: Script, args: list[str]) -> int:
-    """Run `iptables [-t TABLE] -S [CHAIN]`, which prints the rules as commands."""
-    options = IPTABLES.parse(args)
-    table, chain = options.get_choice("t", BUILT_IN, "filter"), "".join(options.operands)
-    if "S" not in options:
-        script.error("iptables v1.8.9 (nf_tables): no command specified\nTry `iptables -S'.")
-        return 2
-    lines = _get_tables(script, 4).save(table).splitlines()
-    out = []
-    for line in lines:
-        if line.startswith(":"):
-            name, policy = line[1:].split()[:2]
-            out.append((name, f"-N {name}" if policy == "-" else f"-P {name} {policy}"))
-        elif line.startswith("-A"):
-            out.append((line.split()[1], line))
-    shown = [text for name, text in out if not chain or name == chain]
-    if chain and not shown:
-        script.error("iptables: No chain/target/match by that name.")
-        return 1
-    script.write("".join(f"{text}\n" for text in shown))
-    return 0
 
 
 def ipvsadm(script: Script, args: list[str]) -> int:
@@ -407,13 +407,8 @@ def nft(script: Script, args: list[str]) -> int:
 
 COMMANDS: dict[str, Any] = {
     "ip": ip,
-    "ss": list_sockets,
-    "netstat": list_sockets,
     "traceroute": traceroute,
     "conntrack": conntrack,
-    "iptables-save": iptables_save,
-    "ip6tables-save": ip6tables_save,
-    "iptables": iptables,
     "ipvsadm": ipvsadm,
     "ipset": ipset,
     "nft": nft,

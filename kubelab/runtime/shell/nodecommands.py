@@ -10,7 +10,6 @@ tracked connections, only read-only operations are simulated.
 from __future__ import annotations
 
 import hashlib
-import uuid
 from typing import TYPE_CHECKING, Any
 
 from kubelab.network.addresses import (
@@ -27,6 +26,7 @@ from kubelab.network.kernel import Kernel
 from kubelab.network.packet import ConntrackEntry
 from kubelab.runtime.shell.options import NotSimulated, Options, Syntax
 from kubelab.sim.kernel import SECOND
+from kubelab.sim.rng import Rng
 
 if TYPE_CHECKING:
     from kubelab.runtime.shell.shell import Script
@@ -235,7 +235,7 @@ def _format_namespaces(script: Script) -> list[str]:
     kernel = get_kernel(script)
     sandboxes = [id_ for id_, address in kernel.sandboxes.items() if address in kernel.pods]
     return [
-        f"cni-{uuid.uuid5(uuid.NAMESPACE_OID, id_)} (id: {number})"
+        f"cni-{Rng(id_, 'netns').generate_uid()} (id: {number})"
         for number, id_ in enumerate(sandboxes if is_host_network(script) else (), 1)
     ]
 

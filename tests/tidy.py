@@ -63,13 +63,14 @@ BY_IDENTITY = (
     "kubelab/sim/tree.py",
     "kubelab/api/apply.py",
     "kubelab/api/podspecs.py",
-    "kubelab/runtime/pyapp/compiler.py",
+    "kubelab/runtime/pyapp/object_rules.py",
+    "kubelab/runtime/pyapp/packing.py",
     "kubelab/runtime/pyapp/snapshot.py",
 )
 TOUCHES_SOME = {
     # An app's modules use these only with the simulated clock and a seeded generator.
     "kubelab/runtime/pyapp/interpreter.py": {"random"},
-    "kubelab/runtime/pyapp/snapshot.py": {"random"},
+    "kubelab/runtime/pyapp/object_rules.py": {"random"},
     "kubelab/runtime/pyapp/library/logs.py": {"time"},
     "kubelab/runtime/pyapp/library/servers.py": {"time"},
     "kubelab/runtime/pyapp/library/system.py": {"random", "time", "uuid"},

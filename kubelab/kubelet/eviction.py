@@ -194,9 +194,9 @@ class EvictionManager:
             self.evict_pod(victim, self._build_eviction_message(victim, shortage, resource), grace)
 
     def _is_exhausted(self) -> bool:
-        """Check whether the disk or PIDs are exhausted, which can happen without any pod change."""
+        """Check whether a resource may have run out without any pod change."""
         runtime = self.kubelet.runtime
-        return runtime.disk.full or runtime.pids_gone
+        return runtime.disk.full or runtime.pids_gone or runtime.has_varying_memory
 
     def _delete_unused_images(self) -> bool:
         """Delete unused images, and return whether there were any."""

@@ -84,9 +84,7 @@ def get_memory_bytes(pod: Obj, container: Container) -> int:
     annotated = _get_annotation(pod, MEMORY_ANNOTATION)
     if annotated:
         return quantity.to_whole_units(annotated) // _get_container_count(pod)
-    return quantity.to_whole_units(
-        resource_usage.get_memory_usage(container.config, container.program)
-    )
+    return resource_usage.get_memory_bytes(container)
 
 
 def get_cpu_nanocores(pod: Obj, container: Container, at_ns: int | None = None) -> int:

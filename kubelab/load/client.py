@@ -81,6 +81,7 @@ class LoadClient:
         connections: int | None = None,
         timeout: float | None = None,
         headers: Mapping[str, str] | None = None,
+        dns_cache: bool | None = None,
     ) -> None:
         """Start sending GET requests to a URL, or change a load that is running.
 
@@ -104,6 +105,9 @@ class LoadClient:
             connections: The number of keep-alive connections, up to 1,000. The default is 20.
             timeout: How long the client waits for a response, up to 120 seconds. The default is 5.
             headers: Additional request headers, such as `{"Host": "shop.example.com"}`.
+            dns_cache: Whether the client and the servers that it reaches reuse the results of DNS
+                lookups, which is the default. Otherwise, each new connection waits for a lookup
+                that uses CoreDNS's CPU. Python apps always look up the names that they call.
 
         Raises:
             ValueError: An argument is invalid, the source pod is not running, or too many loads are
@@ -140,6 +144,8 @@ class LoadClient:
                 spec = spec._replace(timeout=seconds)
             if headers is not None:
                 spec = spec._replace(headers=_parse_headers(headers))
+            if dns_cache is not None:
+                spec = spec._replace(dns_cache=arguments.validate_flag(dns_cache, "dns_cache"))
             if namespace is not None:
                 spec = spec._replace(namespace=_validate_label(namespace, "namespace"))
             if source is not None:

@@ -11,18 +11,20 @@ for traffic that would reach them as messages. It keeps only names and IDs betwe
 each component can still be copied on its own.
 
 Once per second, a `tick` event records the results of each load. Every ten seconds, one sample
-request is traced in full.
+request is traced in full. Requests that reach a Python app run its code (see `apps.py`).
 """
 
 from __future__ import annotations
 
+from collections import deque
 from collections.abc import Iterator
 from contextlib import contextmanager, suppress
-from heapq import heappush
+from heapq import heappop, heappush
+from math import ceil, log
 
-from kubelab.load import narration
+from kubelab.load import apps, narration
 from kubelab.load.paths import is_running
-from kubelab.load.player import SEND, RequestPlayer, Step, delay_step
+from kubelab.load.player import RequestPlayer
 from kubelab.load.routing import Client, NotReady, Route, Router, RouteTarget, parse_destination
 from kubelab.load.state import Load, LoadSpec
 from kubelab.load.statistics import (
@@ -33,11 +35,21 @@ from kubelab.load.statistics import (
     summarize,
     to_record,
 )
+from kubelab.load.steps import EXPIRE, SEND, Step, delay_frame, delay_request, delay_step
+from kubelab.load.workers import Workers
 from kubelab.network import resolvconf
 from kubelab.network.payloads import Exchange, Resolution
 from kubelab.network.podclient import OUTSIDE
 from kubelab.runtime import cpu
-from kubelab.runtime.work import MAX_RPS, SAMPLE_AGENT, Benchmark, BenchmarkResult
+from kubelab.runtime.work import (
+    MAX_RPS,
+    MAX_TIMEOUT_SECONDS,
+    SAMPLE_AGENT,
+    Benchmark,
+    BenchmarkResult,
+    FinishedCall,
+    iter_live_programs,
+)
 from kubelab.sim import arguments
 from kubelab.sim.guard import call_function
 from kubelab.sim.kernel import SECOND, Component, Event, World
@@ -76,7 +88,7 @@ CHANGES_PATHS: dict[str, tuple[str, ...] | None] = {
 # The roles whose events can change what happens at the end of a path.
 CHANGES_TARGETS = ("runtime", "ingress-nginx", "traefik", "nginx-gateway-proxy")
 # The verbs that use a container's queue without changing anything else.
-USES_QUEUES = ("probe", "received")
+USES_QUEUES = ("probe", "received", "leak")
 
 
 def install_generator(world: World) -> str:
@@ -119,6 +131,13 @@ class LoadGenerator(Component):
         self.last_benchmark = 0
         # Hollow nodes that have been asked to become real ones since the last tick.
         self.requested_nodes: dict[str, None] = {}
+        # The workers of each container and port, and the load of each gate whose caller waits.
+        self.workers: dict[tuple[str, int], Workers] = {}
+        self.tickets: dict[int, str] = {}
+        self.apps = apps.AppTraffic()
+        # The timer for the next step while requests run an app's code, and when it is due.
+        self.advance_timer: int | None = None
+        self.advance_ns = 0
 
     @property
     def seconds(self) -> float:
@@ -151,14 +170,76 @@ class LoadGenerator(Component):
         start_ns, self.played_ns = self.played_ns, self.now
         if self.world.continuous and start_ns < self.now:
             with self._suppress_notes():
+                background, self.world.background = self.world.background, True
                 RequestPlayer(self, (start_ns - self.world.epoch) / SECOND, self.seconds).play()
+                self.world.background = background
+            self._schedule_advance()
+
+    def _schedule_advance(self) -> None:
+        """Set a timer for the next step of the loads whose requests run an app's code."""
+        loads = {n: load for n, load in self.loads.items() if load.reaches_app and load.budget >= 1}
+        if not loads or not self.world.continuous:
+            return
+        while self.steps and self._is_obsolete(self.steps[0]):
+            heappop(self.steps)
+        steps = self.steps[:1] if self.steps and self.steps[0][3][0] in loads else self.steps
+        times = [(step[0], step[3][0]) for step in steps if step[3][0] in loads]
+        for name, load in loads.items():
+            if load.is_running and load.rps and not load.spec.workers:
+                if load.next_arrival is None:
+                    load.next_arrival = self.seconds - log(1.0 - self.chance.random()) / load.rps
+                times.append((load.next_arrival, name))
+        if times:
+            time, name = min(times)
+            due_ns = max(self.now + 1, self.world.epoch + ceil(time * SECOND))
+            if self.advance_timer is None or self.advance_ns > due_ns:
+                self.cancel(self.advance_timer)
+                with self._suppress_notes(loads[name].cause):
+                    delay, self.advance_ns = (due_ns - self.now) / SECOND, due_ns
+                    self.advance_timer = self.after(delay, "advance", name, background=True)
+
+    def _is_obsolete(self, step: Step) -> bool:
+        """Check for the timeout of a request that has already been answered."""
+        return step[2] == EXPIRE and step[4] is not None and step[4].ticket not in self.tickets
+
+    def advance(self, name: str) -> None:
+        """Play the step for which the timer was set."""
+        self.note(load=name)
+        self.advance_timer, load = None, self.loads.get(name)
+        budget = load.budget if load else 0.0
+        self.catch_up()
+        if load is not None and load.budget == budget:
+            load.budget -= apps.ADVANCE_COST
+        self._schedule_advance()
+
+    def responded(self, ticket: int, status: int, calls: tuple[FinishedCall, ...]) -> None:
+        """Handle the response of an app."""
+        self.catch_up()
+        self.note(status=status)
+        with self._suppress_notes():
+            player = RequestPlayer(self, self.seconds, self.seconds)
+            self.apps.finish(player, ticket, status, calls)
+            player.play()
+        self._schedule_advance()
 
     def on_wake(self, gap_ns: int) -> None:
         """Continue each load and each request in flight from where it was before the suspend."""
         gap = gap_ns / SECOND
         self.played_ns += gap_ns
         self.steps = sorted(delay_step(step, gap) for step in self.steps)
+        self.advance_ns += gap_ns
+        self.apps.sampled = {delay_request(request, gap): None for request in self.apps.sampled}
+        for handed in self.apps.handed.values():
+            for ticket, (request, gate) in handed.items():
+                handed[ticket] = delay_request(request, gap), delay_frame(gate, gap)
+        for pool in self.workers.values():
+            pool.free = [time + gap for time in pool.free]
+            pool.waiting = deque(
+                (time + gap, delay_request(request, gap), delay_frame(gate, gap))
+                for time, request, gate in pool.waiting
+            )
         for load in self.loads.values():
+            load.next_arrival = None
             load.since += gap
             load.ends += gap
             load.last_response += gap
@@ -189,9 +270,12 @@ class LoadGenerator(Component):
             return None
         if client != load.client or load.destination is None:
             load.client = client
-            load.destination = parse_destination(client, spec.url, spec.method, spec.headers)
+            load.destination = parse_destination(
+                client, spec.url, spec.method, spec.headers, spec.body
+            )
             load.connections = [None] * (spec.connections if spec.keepalive else 0)
         route = self.router.prepare_route(load.destination)
+        load.reaches_app = load.reaches_app or self.router.reaches_app(route)
         if load.connections and self.checked.get(load.name) is not route:
             self.checked[load.name] = route
             current: dict[tuple[str, int], RouteTarget | None] = {}
@@ -287,12 +371,14 @@ class LoadGenerator(Component):
         elif not load.is_running or spec._replace(rps=0) != load.spec._replace(rps=0):
             self._release_client(load)
             load.client = load.destination = None
+            load.reaches_app, load.budget = False, apps.BUDGET
         load.spec, load.since, load.cause = spec, self.seconds, self.world.current
         load.is_running, load.problem = True, ""
         self._update_rate(load)
         self.note(rps=round(load.rps, 3), varies=callable(spec.rps))
         self.world.continuous = self.name
         self.get_route(load)
+        self._schedule_advance()
         if load.timer is None:
             load.ticks = 0
             self._schedule_tick(load)
@@ -331,6 +417,7 @@ class LoadGenerator(Component):
             timeout=benchmark.timeout,
             method=benchmark.method,
             headers=benchmark.headers,
+            body=benchmark.body,
             workers=benchmark.workers,
             worker_gap=1 / benchmark.worker_rps if benchmark.worker_rps else 0.0,
         )
@@ -342,8 +429,10 @@ class LoadGenerator(Component):
             self.last_step += 1
             request = (name, self.seconds, worker)
             heappush(self.steps, (self.seconds, self.last_step, SEND, request, None, None))
+        self._schedule_advance()
 
     def _update_rate(self, load: Load) -> None:
+        load.next_arrival = None
         try:
             seed = f"{self.world.rng_seed}/{load.name}/{self.now}"
             load.rps = get_rate_at(load.spec, round(self.seconds - load.since, 6), seed)
@@ -385,7 +474,13 @@ class LoadGenerator(Component):
             self.after(0, "failed", name, index)
         recorder.reported = len(recorder.failures)
         is_sending = load.is_running and not load.spec.workers
-        if is_sending or any(step[3][0] == name for step in self.steps):
+        load.budget = min(apps.BUDGET, load.budget + apps.BUDGET_PER_SECOND)
+        if self.apps.sampled:
+            # A server can still call an app after the request's own result has been recorded.
+            oldest = self.seconds - MAX_TIMEOUT_SECONDS
+            self.apps.sampled = {key: None for key in self.apps.sampled if key[1] >= oldest}
+        if is_sending or any(s[3][0] == name and not self._is_obsolete(s) for s in self.steps):
+            self._schedule_advance()
             self._schedule_tick(load)
             if load.ticks % SAMPLE_TICKS == 0:
                 self._send_sample_request(load)
@@ -416,9 +511,14 @@ class LoadGenerator(Component):
     def _send_sample_request(self, load: Load) -> None:
         """Send one request that is traced in full. It does not count in the statistics."""
         spec, client = load.spec, load.client
+        if spec.workers and (
+            load.reaches_app or (not load.ticks and any(iter_live_programs(self.world)))
+        ):
+            # An app must receive exactly as many requests as hey or ab reports.
+            return
         if client is not None and load.is_running and (load.rps or spec.workers):
             headers = (*spec.headers, ("User-Agent", SAMPLE_AGENT))
-            request = (spec.url, spec.method, headers, "", spec.timeout, True)
+            request = (spec.url, spec.method, headers, spec.body, spec.timeout, True)
             self.ask_tools(client.node, "curl", ("sample", load.name), *client.identity, *request)
 
     def finished(self, token: tuple[str, ...], result: Exchange | Resolution) -> None:
@@ -427,6 +527,10 @@ class LoadGenerator(Component):
             self.catch_up()
             self.note(name=token[2], addresses=list(result.addresses), reply=result.reply)
             self.router.on_resolved(token[1], token[2], token[3], result)
+            if any(iter_live_programs(self.world)):
+                for name in self.running:
+                    self.get_route(self.loads[name])
+                self._schedule_advance()
             return
         self.note(load=token[1], status=result.status, pod=result.pod or "", error=result.error)
         if (load := self.loads.get(token[1])) is not None:
@@ -441,6 +545,7 @@ class LoadGenerator(Component):
         self.checked.pop(load.name, None)
         if all(other.timer is None for other in self.loads.values()):
             self.world.continuous, self.router, self.turns = "", Router(self), {}
+            self.steps, self.workers, self.apps = [], {}, apps.AppTraffic()
         if load.caller is not None and not load.problem:
             self.promote()
             self.send(load.caller[0], "finished", load.caller[1], _build_benchmark_result(load))
@@ -479,4 +584,6 @@ def _build_benchmark_result(load: Load) -> BenchmarkResult:
         histogram=tuple(get_merged_histogram(stats.history)),
         statuses=tuple(sorted(recorder.statuses.items())),
         errors=tuple(errors.items()),
+        sampled=stats.sampled,
+        reaches_app=load.reaches_app,
     )

@@ -20,12 +20,21 @@ GENERATOR: Table = {
     "tick": {
         "problem": "The {title} has stopped: {problem:…}.",
         "finished": "The {title} ends, with {requests:request} in its last second.",
+        "sampled": (
+            "The {title} completed {requests:request} in one second, with {errors:error}; "
+            "{sampled} did not run the app's code."
+        ),
         "errors": ("The {title} completed {requests:request} in one second, with {errors:error}."),
         "requests": (
             "The {title} completed {requests:request} in one second, with a median latency of "
             "{median} ms."
         ),
         "": "The {title} completed no requests in the last second.",
+    },
+    "advance": {"": "The {title} moves its next request toward a Python app."},
+    "responded": {
+        "status": "A Python app answers a request from a load with status {status}.",
+        "": "A Python app closes the connection of a request from a load.",
     },
     "failed": {"": "A request from the {title} failed ({error}): {reason:…}."},
     "finished": {

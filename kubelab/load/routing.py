@@ -10,6 +10,7 @@ The results are cached. The generator clears a cache before any event that could
 
 from __future__ import annotations
 
+from collections.abc import Iterator
 from itertools import accumulate
 from typing import TYPE_CHECKING, NamedTuple
 from urllib.parse import urlsplit
@@ -30,8 +31,8 @@ from kubelab.runtime import resource_usage
 from kubelab.runtime.cri.container import Container
 from kubelab.runtime.cri.runtime_service import Runtime
 from kubelab.runtime.pod_clients import A_AND_AAAA
-from kubelab.runtime.process import Forward, NoAnswer, Refuse
-from kubelab.runtime.work import SAMPLE_AGENT, OutboundCall, RequestWork
+from kubelab.runtime.process import Forward, NoAnswer, Process, Refuse
+from kubelab.runtime.work import SAMPLE_AGENT, Behavior, LiveProgram, OutboundCall, RequestWork
 from kubelab.sim.kernel import SECOND
 from kubelab.sim.tree import EMPTY, Obj
 
@@ -44,6 +45,8 @@ DNS_SECONDS, FAILED_DNS_SECONDS = 10, 2
 DNS_WAIT_SECONDS = 1
 # A lookup whose client has disappeared is given up after this long.
 LOST_DNS_SECONDS = 120
+# The CPU time that CoreDNS needs for a query, and the time that a query spends on the network.
+DNS_QUERY_COST, DNS_ROUND_TRIP_SECONDS = 0.0001, 0.0005
 # How long the paths through the rules are reused if no event changes them.
 PATH_SECONDS = 30
 # How long the response of a program is reused, by whether the program is steady.
@@ -74,6 +77,7 @@ class Destination(NamedTuple):
     """What a client asks for. `key` identifies it, and `request` is None for plain TCP.
 
     If `proxy` is set, it names the ingress controller that has received the request on `port`.
+    `is_from_app` marks the call of a Python app, which a server never drops when it is abandoned.
     """
 
     key: str
@@ -82,6 +86,7 @@ class Destination(NamedTuple):
     port: int
     request: HttpRequest | None
     proxy: str = ""
+    is_from_app: bool = False
 
 
 class RouteTarget(NamedTuple):
@@ -98,6 +103,9 @@ class RouteTarget(NamedTuple):
         status: The HTTP status if all calls succeed.
         calls: The calls to other servers, each with its destination.
         is_proxy: Whether the target is an ingress controller.
+        behavior: How its requests vary. It is None if the target needs nothing from `workers.py`.
+        workers: How many requests it handles at a time, or 0 for any number.
+        app: What the client asks for, if the target is a Python app.
     """
 
     path: NetworkPath
@@ -110,6 +118,9 @@ class RouteTarget(NamedTuple):
     status: int = 200
     calls: tuple[tuple[OutboundCall, Destination], ...] = ()
     is_proxy: bool = False
+    behavior: Behavior | None = None
+    workers: int = 0
+    app: Destination | None = None
 
     @property
     def pod(self) -> str:
@@ -131,6 +142,7 @@ class Route(NamedTuple):
         thresholds: The cumulative probabilities of all targets but the last.
         in_turn: Whether the targets take turns instead of being chosen at random.
         fallbacks: For each target, the ones that a proxy tries next if it does not respond.
+        lookup: The client and its DNS lookup, if the destination is a name.
     """
 
     key: str
@@ -138,6 +150,7 @@ class Route(NamedTuple):
     thresholds: tuple[float, ...]
     in_turn: bool = False
     fallbacks: tuple[tuple[RouteTarget, ...], ...] = ()
+    lookup: tuple[Client, Resolution] | None = None
 
 
 class CachedLookup(NamedTuple):
@@ -151,7 +164,11 @@ class CachedLookup(NamedTuple):
 
 
 def parse_destination(
-    client: Client, url: str, method: str = "GET", headers: tuple[tuple[str, str], ...] = ()
+    client: Client,
+    url: str,
+    method: str = "GET",
+    headers: tuple[tuple[str, str], ...] = (),
+    body: str = "",
 ) -> Destination:
     """Return the destination of an `http`, `https` or `tcp` URL. Raises ValueError."""
     parts = urlsplit(url if "://" in url else f"http://{url}")
@@ -161,9 +178,18 @@ def parse_destination(
         path = (parts.path or "/") + (f"?{parts.query}" if parts.query else "")
         usual = {"Host": parts.netloc.rpartition("@")[2], "User-Agent": SAMPLE_AGENT}
         usual.update((name.title(), value) for name, value in headers)
-        request = HttpRequest(method, host, path, tuple(usual.items()), tls=tls)
-    key = f"{client.node} {client.address} {method} {url} {headers or ''}"
+        request = HttpRequest(method, host, path, tuple(usual.items()), body, tls)
+    key = f"{client.node} {client.address} {method} {url} {headers or ''}{body}"
     return Destination(key, client, host, parts.port or (443 if tls else 80), request)
+
+
+def resolve_call(
+    target: RouteTarget, process: Process, call: OutboundCall
+) -> tuple[OutboundCall, Destination]:
+    """Pair a call that a target makes with its destination. Raises ValueError."""
+    client = Client(target.pod, target.node, process.ip, process.lookup())
+    destination = parse_destination(client, call.url, call.method, call.headers, call.body)
+    return call, destination._replace(is_from_app=True) if target.app else destination
 
 
 class Router:
@@ -172,6 +198,9 @@ class Router:
     def __init__(self, generator: LoadGenerator) -> None:
         self.generator = generator
         self.routes: dict[str, Route] = {}
+        self.dns_servers: dict[str, tuple[RouteTarget, ...]] = {}
+        # Whether any route has led to a Python app.
+        self.has_apps = False
         # By node, source address, destination address, port and protocol.
         self.paths: dict[tuple[str, str, str, int, str], tuple[NetworkPath, ...]] = {}
         self.paths_expire_ns = 0
@@ -186,11 +215,12 @@ class Router:
 
     def forget_routes(self) -> None:
         """Discard the targets, because a program or its settings may be about to change."""
-        self.routes = {}
+        self.routes, self.dns_servers = {}, {}
 
     def forget_paths(self) -> None:
         """Discard the paths too, because rules, addresses or links may be about to change."""
-        self.routes, self.paths = {}, {}
+        self.forget_routes()
+        self.paths = {}
 
     def expire(self) -> None:
         """Discard everything that has been cached for too long."""
@@ -230,7 +260,49 @@ class Router:
             current if current.container == target.container or current.error == "timeout" else None
         )
 
+    def reaches_app(self, route: Route) -> bool:
+        """Check whether a prepared route, or a call behind it, leads to a Python app."""
+        pending, seen = [route] if self.has_apps else [], {route.key: None}
+        while pending:
+            for target in pending.pop().targets:
+                if target.app:
+                    return True
+                for _, callee in target.calls:
+                    if callee.key not in seen and callee.key in self.routes:
+                        seen[callee.key] = None
+                        pending.append(self.routes[callee.key])
+        return False
+
     # DNS.
+
+    def get_dns_servers(self, route: Route) -> tuple[RouteTarget, ...]:
+        """Return the DNS pods that a route's client reaches, with the cost of a whole lookup."""
+        servers = self.dns_servers.get(route.key)
+        if servers is None:
+            servers = tuple(self._iter_dns_servers(*route.lookup)) if route.lookup else ()
+            self.dns_servers[route.key] = servers
+        return servers
+
+    def _iter_dns_servers(self, client: Client, resolution: Resolution) -> Iterator[RouteTarget]:
+        world, queries = self.generator.world, [step for step in resolution.steps if step.origin]
+        try:
+            paths = self._find_paths(client, queries[0].server, 53, "UDP") if queries else ()
+        except NotReady:
+            return
+        # The queries for the A and AAAA records of a name travel together.
+        rounds = len({query.name: None for query in queries})
+        for path in [path for path in paths if not path.error]:
+            listener = self._get_kernel(path.nodes[-1]).find_listener(
+                path.address, "UDP", path.port
+            )
+            server = world.components.get(listener.owner) if listener else None
+            runtime_name, key = getattr(server, "container", ("", ""))
+            runtime = world.components.get(runtime_name)
+            if runtime is not None and (container := runtime.containers.get(key)):
+                cost = resource_usage.request_cost(container, RequestWork(DNS_QUERY_COST))
+                delay = DNS_ROUND_TRIP_SECONDS + round_trip_seconds(world, path.nodes)
+                edge = (client.name, container.pod)
+                yield RouteTarget(path, edge, "", "", key, cost * len(queries), delay * rounds)
 
     def _resolve_host(self, client: Client, host: str) -> Resolution:
         """Return what a name resolves to for a client, and refresh it if necessary."""
@@ -293,21 +365,25 @@ class Router:
         if reason := find_obstacle(self.generator.world, nowhere.nodes):
             return _build_failing_route(destination, nowhere, "timeout", reason)
         addresses: tuple[str, ...] = (host,)
+        lookup = None
         if not is_address(host):
             resolution = self._resolve_host(client, host)
-            kernel = self._get_kernel(client.node)
+            kernel, lookup = self._get_kernel(client.node), (client, resolution)
             addresses = tuple(
                 a for a in resolution.addresses if kernel.select_source(client.address, a)
             )
             if not addresses:
                 reason = f"{client.name} could not resolve {host} ({resolution.reply})"
-                return _build_failing_route(destination, nowhere, "dns", reason)
+                return _build_failing_route(destination, nowhere, "dns", reason)._replace(
+                    lookup=lookup
+                )
             # Clients use the first address, and CoreDNS shuffles those of a headless Service.
             addresses = tuple(sorted(a for a in addresses if (":" in a) == (":" in addresses[0])))
         paths = [path for a in addresses for path in self._find_paths(client, a, destination.port)]
         targets = [self._build_target(path, destination) for path in paths]
         weights = [path.probability for path in paths]
-        return _build_route(destination, targets, weights, all(path.in_turn for path in paths))
+        route = _build_route(destination, targets, weights, all(path.in_turn for path in paths))
+        return route._replace(lookup=lookup)
 
     def _build_backend_route(self, destination: Destination) -> Route:
         """Build the route from an ingress controller to the pods behind it."""
@@ -456,6 +532,18 @@ class Router:
     ) -> RouteTarget:
         process, port, request = container.process, target.path.port, destination.request
         assert process is not None
+        program = resource_usage.own_program(container.program)
+        workers = process.pools[port].size if port in process.pools and request else 0
+        if request is not None and isinstance(program, LiveProgram):
+            if not program.accepts(process, port, destination.client.address):
+                reason = f"{target.pod} listens only on its loopback address"
+                return target._replace(error="refused", reason=reason)
+            if request.tls:
+                return target._replace(error="tls", reason=f"{target.pod} does not speak TLS")
+            self.has_apps, patient = True, Behavior(finishes_abandoned=True)
+            return target._replace(
+                container=container.id, behavior=patient, workers=workers, app=destination
+            )
         work = runtime.declared_work(container, port, request)
         if work is None:
             observed = self._profile_program(runtime, container, port, destination)
@@ -468,12 +556,12 @@ class Router:
                 return target._replace(error=observed, reason=f"{target.pod} {what[observed]}")
             work = observed
         calls = []
-        caller = Client(
-            target.pod, runtime.node, process.ip, process.lookup() if work.calls else EMPTY
-        )
+        behavior = work.behavior or (Behavior() if workers else None)
+        if destination.is_from_app:
+            behavior = (behavior or Behavior())._replace(finishes_abandoned=True)
         for call in work.calls:
             try:
-                calls.append((call, parse_destination(caller, call.url, call.method)))
+                calls.append(resolve_call(target, process, call))
             except ValueError:
                 if call.required:
                     reason = f"{target.pod} calls the invalid URL {call.url}"
@@ -484,6 +572,8 @@ class Router:
             delay=target.delay + work.delay,
             status=work.status,
             calls=tuple(calls),
+            behavior=behavior,
+            workers=workers,
         )
 
     def _profile_program(
@@ -503,7 +593,8 @@ class Router:
             result = "timeout"
         elif isinstance(reply, Forward):
             call = OutboundCall(reply.url, error_status=502, timeout_status=504, relay=True)
-            result = RequestWork(calls=(call._replace(method=reply.method),))
+            call = call._replace(method=reply.method, headers=reply.headers, body=reply.body)
+            result = RequestWork(calls=(call,))
         elif reply is Refuse or not isinstance(reply, HttpResponse):
             result = "reset"
         else:

@@ -6,6 +6,7 @@ import math
 from collections.abc import Callable
 from typing import NamedTuple
 
+from kubelab.load import apps
 from kubelab.load.routing import Client, Destination, RouteTarget
 from kubelab.load.statistics import Recorder, TracedRequest
 
@@ -31,6 +32,8 @@ class LoadSpec(NamedTuple):
         previous
             one has finished, and `rps` does not apply.
         worker_gap: The shortest time between two requests of one worker, in seconds.
+        body: The request body.
+        dns_cache: Whether the client and the servers reuse the results of DNS lookups.
     """
 
     url: str
@@ -45,6 +48,8 @@ class LoadSpec(NamedTuple):
     headers: tuple[tuple[str, str], ...] = ()
     workers: int = 0
     worker_gap: float = 0.0
+    body: str = ""
+    dns_cache: bool = True
 
 
 class Load:
@@ -69,6 +74,10 @@ class Load:
         self.connections: list[RouteTarget | None] = []
         self.recorder = Recorder()
         self.samples: list[TracedRequest] = []
+        # Whether it can reach a Python app, how much of the app's code it may still run, and the
+        # time of its next request while it does so.
+        self.reaches_app, self.budget = False, apps.BUDGET
+        self.next_arrival: float | None = None
         # For hey and ab: the requests left to send (negative for no limit), when to stop sending,
         # when the last request finished, and the runtime and script that wait for the result.
         self.unsent = -1

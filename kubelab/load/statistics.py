@@ -16,11 +16,12 @@ from typing import TYPE_CHECKING, NamedTuple
 
 from kubelab.load.routing import get_hops_to
 from kubelab.network.payloads import Exchange
+from kubelab.runtime.work import describe_sampling
 from kubelab.sim.log import AppendOnlyLog
 from kubelab.sim.tables import Table, Tabular
 
 if TYPE_CHECKING:
-    from kubelab.load.player import RequestResult
+    from kubelab.load.steps import RequestResult
 
 # The ratio between the longest and the shortest latency in one bucket of a histogram.
 BUCKET_RATIO = 1.03
@@ -91,6 +92,7 @@ class SecondStats(NamedTuple):
         failures: The number of failures of each kind, by index in `Recorder.failures`.
         edges: The number of requests and calls from each client to each pod.
         servers: The pods that the load was routed to.
+        sampled: The number of requests that did not run the code of an app that they reached.
     """
 
     time: float
@@ -102,6 +104,7 @@ class SecondStats(NamedTuple):
     failures: tuple[tuple[int, int], ...]
     edges: tuple[tuple[tuple[str, str], int], ...]
     servers: ServerUsage
+    sampled: int = 0
 
     @property
     def errors(self) -> int:
@@ -135,7 +138,7 @@ class Recorder:
         self.latencies: list[float] = []
         self.responses: dict[tuple[str, int], int] = {}
         self.failed: dict[int, int] = {}
-        self.unanswered = 0
+        self.unanswered = self.sampled = 0
         self.edges: dict[tuple[str, str], int] = {}
         # The edges along which a failure traveled back to the client.
         self.failed_edges: dict[tuple[str, str], None] = {}
@@ -176,6 +179,7 @@ class Recorder:
             tuple(self.failed.items()),
             tuple(self.edges.items()),
             servers,
+            self.sampled,
         )
         self.seconds.append(second)
         self._reset()
@@ -209,6 +213,7 @@ def _merge_seconds(seconds: Sequence[SecondStats]) -> SecondStats:
     return seconds[-1]._replace(
         requests=sum(second.requests for second in seconds),
         total_latency=math.fsum(second.total_latency for second in seconds),
+        sampled=sum(second.sampled for second in seconds),
         histogram=histogram.tobytes(),
         failures=tuple(failures.items()),
     )
@@ -277,6 +282,8 @@ class LoadStats(Tabular):
         failures: Each kind of failure with its explanation, the most frequent first.
         problem: Why the load cannot send requests, or an empty string.
         history: The summary of each second, which `to_records` converts to plain data.
+        sampled: The number of requests that reached a Python app, but repeated what a recent
+            request did instead of running its code.
 
     Example:
         >>> c.load.start("http://web/", rps=100)
@@ -299,6 +306,7 @@ class LoadStats(Tabular):
     failures: tuple[FailureKind, ...]
     problem: str
     history: tuple[SecondStats, ...]
+    sampled: int = 0
 
     @property
     def rps(self) -> float:
@@ -321,7 +329,7 @@ class LoadStats(Tabular):
         Returns:
             One dictionary per second, with its `time`, `requests`, `errors`, `p50`, `p95` and
             `p99`, the number of `pods` that the load was routed to, and the `cpu` cores that they
-            used.
+            used. If any request was `sampled`, each row also has that number.
 
         Example:
             >>> c.load.start("http://web/", rps=100)
@@ -329,7 +337,10 @@ class LoadStats(Tabular):
             >>> [row["errors"] for row in c.load.stats().to_records()]
             [0, 0, 0]
         """
-        return [to_record(second) for second in self.history]
+        return [
+            to_record(second) | ({"sampled": second.sampled} if self.sampled else {})
+            for second in self.history
+        ]
 
     def _build_table(self) -> Table:
         heading = f"Load {self.name} on {self.url}, {self.seconds} s"
@@ -341,6 +352,8 @@ class LoadStats(Tabular):
         below = [repr(failure) for failure in self.failures[:MAX_FAILURES_SHOWN]]
         if len(self.failures) > MAX_FAILURES_SHOWN:
             below.append(f"… ({len(self.failures)} kinds of failure in .failures)")
+        if self.sampled:
+            below.append(describe_sampling(self.sampled, self.requests))
         if self.problem:
             below.append(f"The load is not sending: {self.problem}")
         columns = ("requests", "per second", "errors", "mean", "p50", "p95", "p99", "pods")
@@ -359,6 +372,7 @@ def to_record(second: SecondStats) -> dict[str, object]:
         "p99": p99,
         "pods": second.servers.pods,
         "cpu": round(second.servers.cpu, 3),
+        **({"sampled": second.sampled} if second.sampled else {}),
     }
 
 
@@ -391,4 +405,5 @@ def summarize(
         failures=tuple(kinds[index]._replace(requests=n) for index, n in failed.most_common()),
         problem=problem,
         history=tuple(seconds),
+        sampled=sum(second.sampled for second in seconds),
     )

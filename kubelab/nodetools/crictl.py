@@ -12,7 +12,6 @@ from typing import Any
 
 from kubelab.api import yamltext
 from kubelab.api.objects import freeze, labels_of
-from kubelab.api.quantity import to_whole_units
 from kubelab.api.regexp.backtracking import compile_pattern
 from kubelab.kubectl.printers import tabwriter
 from kubelab.kubelet import usage
@@ -194,10 +193,7 @@ def stats(script: Any, line: Options) -> int:
     for container in _list_containers(script):
         if container.running and container.id.startswith(wanted) and container.process is not None:
             cpu = usage.get_cpu_nanocores(EMPTY, container) / 1e7
-            memory = (
-                to_whole_units(resource_usage.get_memory_usage(container.config, container.program))
-                / 1e6
-            )
+            memory = resource_usage.get_memory_bytes(container) / 1e6
             files = container.process.files.own
             size = sum(map(len, files.values())) / 1e3
             rows.append(

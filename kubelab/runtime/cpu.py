@@ -146,9 +146,10 @@ class CpuQueue:
 
 
 def max_cores(container: Container) -> float:
-    """Return the most cores that a container can use, given its limit and its node."""
+    """Return the most cores that a container can use, given its limit, node and program."""
     settings = container.config.cpu
-    return min(settings.limit or settings.node_cores, settings.node_cores)
+    cores = min(settings.limit or settings.node_cores, settings.node_cores)
+    return min(cores, container.process.max_cores or cores) if container.process else cores
 
 
 def _get_cpu_weight(container: Container) -> float:

@@ -68,6 +68,18 @@ class Forward(NamedTuple):
     body: str = ""
 
 
+class WorkerPool:
+    """The deferred requests that a port is handling, and those that wait for a worker."""
+
+    def __init__(self, size: int) -> None:
+        self.size = size
+        self.active: dict[int, None] = {}
+        # The flow, the payload and the client of each waiting request.
+        self.waiting: list[tuple[int, object, tuple[str, int]]] = []
+        # Until when the requests of loads occupy all workers, on the CPU model's clock.
+        self.loaded_until = 0.0
+
+
 def build_image_files(base: images.ImageReference, custom: CustomImage | None) -> dict[str, str]:
     """Return the files with which a container of an image starts."""
     # A build starts from the files of its base image, and may have removed some of them.
@@ -80,6 +92,12 @@ class Process:
 
     # Commands that this machine has in addition to the standard ones.
     commands: Mapping[str, Any] = {}
+    # The memory that the program has acquired since it started.
+    acquired_bytes = 0
+    # The most cores that the program can use, or 0 for any number.
+    max_cores = 0
+    # The workers of each port that handles only some deferred requests at a time.
+    pools: Mapping[int, WorkerPool] = {}
 
     def __init__(
         self,
@@ -246,6 +264,7 @@ class Process:
     def respond(self, flow: int, response: object) -> None:
         """Send the response to a deferred request, or `Refuse` to close its connection."""
         self.runtime.respond(flow, response)
+        self.runtime.release_worker(self, flow)
 
     def close(self, port: int, protocol: str = "TCP") -> None:
         """Stop listening on a port."""

@@ -38,13 +38,24 @@ def get_cpu_usage(config: ContainerConfig) -> str:
 
 
 def get_memory_usage(config: ContainerConfig, program: object = None) -> str:
-    """Return the memory that a container uses, as a quantity."""
+    """Return the memory that a container uses from its start, as a quantity."""
     amount = (
         dict(config.env).get("MEMORY")
         or _stress_option(config, _STRESS_MEMORY)
         or _get_setting(program, "memory")
     )
     return re.sub(r"(?<=\d)([KMG])$", r"\1i", amount) or DEFAULT_MEMORY
+
+
+def get_base_memory(container: Container) -> int:
+    """Return the bytes that a container uses from its start."""
+    return quantity.to_whole_units(get_memory_usage(container.config, container.program))
+
+
+def get_memory_bytes(container: Container) -> int:
+    """Return the bytes that a container uses now."""
+    process = container.process
+    return get_base_memory(container) + (process.acquired_bytes if process else 0)
 
 
 def declared_cpu(container: Container) -> str:

@@ -8,15 +8,23 @@ all requests. A program provides it with an optional method:
 
 The payload is an `HttpRequest`, or None for a plain TCP connection. The method must not have side
 effects. For a program without it, the load calls `request` every few seconds and reuses the
-status of that response.
+status of that response. A `LiveProgram` is the exception: a load runs its code.
 
 Kubernetes has no equivalent.
 """
 
 from __future__ import annotations
 
-from typing import NamedTuple
+from abc import ABC, abstractmethod
+from collections.abc import Callable, Iterator, Sequence
+from math import log
+from typing import TYPE_CHECKING, NamedTuple
 from urllib.parse import urlsplit
+
+if TYPE_CHECKING:
+    from kubelab.network.payloads import HttpRequest
+    from kubelab.runtime.process import Process
+    from kubelab.sim.kernel import World
 
 # The User-Agent of the sample requests that a load traces in full.
 SAMPLE_AGENT = "kubelab-load-sample"
@@ -41,6 +49,10 @@ class OutboundCall(NamedTuple):
             `error_status`.
         relay: Whether the program returns the status of the call as its own, like a proxy.
         method: The HTTP method.
+        retries: How many times the program repeats a call that has failed.
+        backoff: The pause before the first retry, in seconds. It doubles for each further one.
+        headers: Additional request headers.
+        body: The request body.
     """
 
     url: str
@@ -50,6 +62,41 @@ class OutboundCall(NamedTuple):
     timeout_status: int = 0
     relay: bool = False
     method: str = "GET"
+    retries: int = 0
+    backoff: float = 0.0
+    headers: tuple[tuple[str, str], ...] = ()
+    body: str = ""
+
+
+class Behavior(NamedTuple):
+    """How the requests to a route differ from each other, and what they leave behind.
+
+    Attributes:
+        error_rate: The fraction of requests that get `error_status` and make no calls.
+        error_status: The status of those requests.
+        slow_rate: The fraction of requests that wait for another `slow_delay` seconds.
+        slow_delay: That additional time.
+        is_exponential: Whether the CPU time is exponentially distributed around its mean.
+        leak: The bytes that each request adds to the container's memory.
+        finishes_abandoned: Whether the server works on a request whose client has given up.
+    """
+
+    error_rate: float = 0.0
+    error_status: int = 500
+    slow_rate: float = 0.0
+    slow_delay: float = 0.0
+    is_exponential: bool = False
+    leak: int = 0
+    finishes_abandoned: bool = False
+
+    def draw(self, random: Callable[[], float]) -> tuple[float, float, int]:
+        """Return a request's factor for the CPU time, its extra delay, and an error status or 0."""
+        error_rate, error_status, slow_rate, slow_delay, is_exponential, _, _ = self
+        return (
+            -log(1.0 - random()) if is_exponential else 1.0,
+            slow_delay if slow_rate and random() < slow_rate else 0.0,
+            error_status if error_rate and random() < error_rate else 0,
+        )
 
 
 class RequestWork(NamedTuple):
@@ -61,12 +108,78 @@ class RequestWork(NamedTuple):
         delay: Time spent waiting without using the CPU, in seconds.
         calls: The requests to other servers.
         status: The HTTP status if all required calls succeed.
+        behavior: How requests deviate from these steps, if they do.
     """
 
     cpu: float | None = None
     delay: float = 0.0
     calls: tuple[OutboundCall, ...] = ()
     status: int = 200
+    behavior: Behavior | None = None
+
+
+# The host of each call that a request has made, with the first digit of its status or 0 for none.
+CallHistory = tuple[tuple[str, int], ...]
+
+
+def extend_history(history: CallHistory, url: str, status: int) -> CallHistory:
+    return (*history, (url.partition("://")[2].partition("/")[0], status // 100))
+
+
+class FinishedCall(NamedTuple):
+    """A call that a `LiveProgram` made, the pod that responded, and why it failed if it did."""
+
+    url: str
+    pod: str
+    error: str
+
+
+class LiveProgram(ABC):
+    """A program whose code must run to find out what a request does. It charges its own CPU time.
+
+    Attributes:
+        held_bytes: The memory that its variables hold on the host.
+        effort: What its requests have cost the host since a load last paid for them, in requests.
+    """
+
+    held_bytes = 0
+    effort = 0.0
+
+    @abstractmethod
+    def accepts(self, process: Process, port: int, client: str) -> bool:
+        """Check whether the program listens for connections from an IP address."""
+
+    @abstractmethod
+    def get_samples(
+        self, port: int, request: HttpRequest, history: CallHistory
+    ) -> Sequence[RequestWork]:
+        """Return what recent requests did next after these calls. Each has at most one call."""
+
+    @abstractmethod
+    def count_sampled(self, process: Process, port: int, request: HttpRequest, count: int) -> None:
+        """Add the memory that some requests would have leaked if they had run."""
+
+    @abstractmethod
+    def release(self) -> None:
+        """Free the host's memory after the process has exited."""
+
+
+def iter_live_programs(world: World) -> Iterator[tuple[str, LiveProgram]]:
+    """Yield each running `LiveProgram` with its container's ID, for reading only."""
+    for name, runtime in world.components.peek_items():
+        containers = getattr(runtime, "containers", {}) if name.startswith("runtime/") else {}
+        for key, container in containers.items():
+            program = vars(container.program).get("hosted") if container.program else None
+            if container.running and isinstance(program or container.program, LiveProgram):
+                yield key, program or container.program
+
+
+def describe_sampling(sampled: int, requests: int) -> str:
+    """Explain how many requests of a load did not run an app's code."""
+    return (
+        f"{sampled:,} of {requests:,} requests ({sampled / max(1, requests):.1%}) were sampled "
+        "from recent ones. They did not run the app's code, change its data or appear in its log."
+    )
 
 
 class Benchmark(NamedTuple):
@@ -83,6 +196,7 @@ class Benchmark(NamedTuple):
         keepalive: Whether each worker keeps its connection open.
         method: The HTTP method.
         headers: Additional request headers.
+        body: The request body.
     """
 
     tool: str
@@ -95,6 +209,7 @@ class Benchmark(NamedTuple):
     keepalive: bool = False
     method: str = "GET"
     headers: tuple[tuple[str, str], ...] = ()
+    body: str = ""
 
 
 class BenchmarkResult(NamedTuple):
@@ -109,6 +224,8 @@ class BenchmarkResult(NamedTuple):
         statuses: The number of responses with each status.
         errors: The number of requests without a response, by error.
         problem: Why the run could not start, if it could not.
+        sampled: The number of requests that did not run the code of an app that they reached.
+        reaches_app: Whether the requests could reach a Python app.
     """
 
     seconds: float = 0.0
@@ -119,6 +236,8 @@ class BenchmarkResult(NamedTuple):
     statuses: tuple[tuple[int, int], ...] = ()
     errors: tuple[tuple[str, int], ...] = ()
     problem: str = ""
+    sampled: int = 0
+    reaches_app: bool = False
 
     @property
     def requests(self) -> int:

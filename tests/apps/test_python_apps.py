@@ -204,11 +204,11 @@ def test_a_worker_runs_indefinitely_and_handles_sigterm(lab):
         ("while True:\n try:\n  while True: pass\n except: pass", 137, "endless loop"),
         ("import itertools\nsum(itertools.count())", 137, "endless loop"),
         ("while True: print('x' * 1000)", 137, "endless loop"),
-        ("data = list(range(2_000_000))\nimport time\ntime.sleep(1)", 137, "values in memory"),
+        ("data = [[]] * 3_000_000\nimport time\ntime.sleep(1)", 137, "values in memory"),
     ],
 )
 def test_failures_end_only_the_container(lab, monkeypatch, source, code, expected):
-    monkeypatch.setattr("kubelab.runtime.pyapp.tasks.MAX_STEPS", 20_000)
+    monkeypatch.setattr("kubelab.runtime.pyapp.tasks.MAX_STEPS", 30_000)
     lab.run("app", source)
     assert lab.exit_code("app") == code and expected in lab.logs("app")
     lab.c.run(25)

@@ -320,4 +320,5 @@ def _iter_loads(generator: LoadGenerator) -> Iterator[schema.SavedLoad]:
                 spec.connections if spec.keepalive else None,
                 spec.timeout,
                 dict(spec.headers),
+                spec.dns_cache,
             )

@@ -135,6 +135,7 @@ class SavedLoad(NamedTuple):
     connections: int | None
     timeout: float
     headers: dict[str, str]
+    dns_cache: bool = True
 
 
 class SavedWorld(NamedTuple):

@@ -15,7 +15,6 @@ from collections.abc import Callable
 from functools import partial
 from typing import TYPE_CHECKING, Any, cast
 
-from kubelab.api import quantity
 from kubelab.network import hosts, resolvconf
 from kubelab.network.kernel import Kernel
 from kubelab.runtime import pid_namespace, resource_usage
@@ -23,6 +22,7 @@ from kubelab.runtime.cri.api import EXITED, RUNNING, CallResult, ContainerConfig
 from kubelab.runtime.cri.container import Container
 from kubelab.runtime.cri.errors import CannotStart, RuntimeErrors
 from kubelab.runtime.cri.exec_session import ExecSession
+from kubelab.runtime.cri.memory import MemoryMixin
 from kubelab.runtime.cri.ports import PortsMixin
 from kubelab.runtime.custom import selection
 from kubelab.runtime.filesystem import base_images
@@ -42,6 +42,7 @@ from kubelab.runtime.shell.control import WAIT
 from kubelab.runtime.shell.lexer import ShellSyntaxError
 from kubelab.runtime.shell.program import ShellProgram, describe_program
 from kubelab.runtime.shell.shell import Script
+from kubelab.runtime.work import LiveProgram
 from kubelab.sim.extension import is_built_in
 from kubelab.sim.kernel import Component
 from kubelab.sim.mistakes import Mistake
@@ -57,7 +58,7 @@ EXEC_ERROR_PREFIX = (
 )
 
 
-class ExecutionMixin(PortsMixin, RuntimeErrors, Component):
+class ExecutionMixin(PortsMixin, MemoryMixin, RuntimeErrors, Component):
     """The part of `Runtime` that runs programs and their processes."""
 
     node: str
@@ -166,7 +167,7 @@ class ExecutionMixin(PortsMixin, RuntimeErrors, Component):
         self._write_defaults(process)
         pid_namespace.link_filesystems(process)
         self.note(program=describe_program(program))
-        memory = quantity.to_whole_units(resource_usage.get_memory_usage(config, program))
+        memory = resource_usage.get_base_memory(container)
         if config.memory_limit_bytes and memory > config.memory_limit_bytes:
             self.after(OOM_SECONDS, "out_of_memory", container.id)
         self.call_program(container, "start")
@@ -247,6 +248,8 @@ class ExecutionMixin(PortsMixin, RuntimeErrors, Component):
         for protocol, port in process.ports:
             self.kernel.close(process.ip, protocol, port)
         process.ports = []
+        if isinstance(program := resource_usage.own_program(container.program), LiveProgram):
+            program.release()
         if isinstance(container.program, HostedProgram):
             self._end_component(container.program)
 

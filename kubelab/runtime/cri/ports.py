@@ -3,7 +3,8 @@
 A program can respond immediately, not respond at all, or return `Forward` to call another server
 first. In that case the client also waits for the other server's response.
 
-A request first waits in the container's queue (`runtime/cpu.py`).
+A request first waits in the container's queue (`runtime/cpu.py`), and then for a worker if the
+program limits their number. The requests that a load hands to a program have negative flow IDs.
 """
 
 from __future__ import annotations
@@ -14,8 +15,16 @@ from kubelab.network.kernel import ANY_PORT
 from kubelab.network.payloads import HttpRequest
 from kubelab.runtime import cpu, resource_usage
 from kubelab.runtime.cri.container import Container
-from kubelab.runtime.process import PROGRAM_KEY_PREFIX, Deferred, Forward, NoAnswer, Process, Refuse
-from kubelab.runtime.work import SAMPLE_AGENT, RequestWork
+from kubelab.runtime.process import (
+    PROGRAM_KEY_PREFIX,
+    Deferred,
+    Forward,
+    NoAnswer,
+    Process,
+    Refuse,
+    WorkerPool,
+)
+from kubelab.runtime.work import SAMPLE_AGENT, FinishedCall, LiveProgram, RequestWork
 from kubelab.sim.kernel import SECOND, Component
 from kubelab.sim.tree import EMPTY, Obj
 
@@ -29,6 +38,8 @@ MAX_QUEUE_SECONDS = 120.0
 # A single request with the default cost counts as usage, but is answered at once unless the queue
 # is longer than this. Linux likewise lets a container burst within each period of 100 ms.
 BURST_SECONDS = 0.1
+# The most requests that wait for the workers of a port, which is gunicorn's default.
+MAX_BACKLOG = 2048
 
 
 class PortsMixin(Component):
@@ -92,6 +103,9 @@ class PortsMixin(Component):
             token = (token[0], self.kernel.flows[flow_id].packet.destination_port, token[2])
         container = self.containers.get(token[0])
         seconds = self._enqueue_request(container, token[1], payload) if container else 0.0
+        if container and container.process and seconds is not None:
+            if pool := container.process.pools.get(token[1]):
+                seconds = max(seconds, pool.loaded_until - self.seconds)
         if container is None or seconds == 0:
             self._deliver_request(token, flow_id, payload)
             return
@@ -106,6 +120,8 @@ class PortsMixin(Component):
         """Queue a request and return the seconds until its response, or None if it gets none."""
         if not container.running or container.process is None:
             return 0.0
+        if isinstance(resource_usage.own_program(container.program), LiveProgram):
+            return 0.0
         agent = dict(payload.headers).get("User-Agent") if isinstance(payload, HttpRequest) else ""
         now = self.seconds
         if agent and agent.startswith("kube-probe/"):
@@ -117,6 +133,8 @@ class PortsMixin(Component):
             work = work._replace(delay=0.0)
         queue = cpu.get_cpu_queue(container, self.containers.values(), now)
         cost, wait = resource_usage.request_cost(container, work), queue.get_wait_time(now)
+        if work.behavior is not None:
+            cost *= work.behavior.draw(self.chance.random)[0]
         if agent == SAMPLE_AGENT:
             # A load's sample measures the queue without adding to it.
             return wait + queue.get_service_time(cost) + work.delay
@@ -132,20 +150,55 @@ class PortsMixin(Component):
 
     def _deliver_request(self, token: tuple[str, int, str], flow_id: int, payload: Any) -> None:
         packet = self.kernel.flows[flow_id].packet
-        reply = self.serve(token, payload, (packet.source, packet.source_port))
+        peer = (packet.source, packet.source_port)
+        reply = self.serve(token, payload, peer)
         if isinstance(reply, Forward):
             self.note(forwarded=reply.url)
             process = self.containers[token[0]].process
             assert process is not None
             process.ask(f"{FLOW_PREFIX}{flow_id}", "curl", *reply)
         elif reply is Deferred:
-            self.call_program(self.containers[token[0]], "handle", flow_id, token[1], payload)
+            self.assign_worker(token[0], token[1], flow_id, payload, peer)
         else:
             self.respond(flow_id, reply)
 
-    def respond(self, flow_id: int, reply: Any) -> None:
-        """Send a program's response to the client."""
-        if reply is Refuse:
+    def limit_workers(self, process: Process, port: int, count: int) -> None:
+        """Let a port handle at most this many deferred requests at a time."""
+        process.pools = {**process.pools, port: WorkerPool(count)}
+
+    def assign_worker(
+        self, container_id: str, port: int, flow_id: int, payload: object, peer: tuple[str, int]
+    ) -> None:
+        """Pass a deferred request to its program, or queue it until a worker is free."""
+        container = self.containers.get(container_id)
+        if container is None or not container.running or container.process is None:
+            self.respond(flow_id, Refuse)
+            return
+        self.note(pod=container.pod, container=container.config.name, port=port)
+        pool = container.process.pools.get(port)
+        if pool is not None and flow_id not in pool.active:
+            if len(pool.active) >= pool.size:
+                if len(pool.waiting) < MAX_BACKLOG or flow_id < 0:
+                    pool.waiting.append((flow_id, payload, peer))
+                return
+            pool.active[flow_id] = None
+        container.process.peer = peer
+        self.call_program(container, "handle", flow_id, port, payload)
+
+    def release_worker(self, process: Process, flow_id: int) -> None:
+        """Give the worker of a finished request to the next one."""
+        for port, pool in process.pools.items():
+            if pool.active.pop(flow_id, True) is None and pool.waiting:
+                request = pool.waiting.pop(0)
+                pool.active[request[0]] = None
+                self.after(0, "assign_worker", process.container_id, port, *request)
+
+    def respond(self, flow_id: int, reply: Any, calls: tuple[FinishedCall, ...] = ()) -> None:
+        """Send a program's response to the client. A load also learns which calls it took."""
+        if flow_id < 0:
+            args = (-flow_id, getattr(reply, "status", 0), calls)
+            self.world.push(self.now, self.name, "load", "responded", args, None)
+        elif reply is Refuse:
             self.note(refused=True)
             self.kernel.refuse(flow_id)
         elif reply is not NoAnswer:

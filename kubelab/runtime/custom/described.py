@@ -11,7 +11,7 @@ from typing import NamedTuple
 from urllib.parse import urlsplit
 
 from kubelab.network.payloads import Exchange, HttpRequest, HttpResponse
-from kubelab.runtime.custom.description import PLACEHOLDER, ImageDescription, Route
+from kubelab.runtime.custom.description import DEFAULT_ROUTE, PLACEHOLDER, ImageDescription, Route
 from kubelab.runtime.custom.image import Pairs
 from kubelab.runtime.process import Deferred, Process, Server
 from kubelab.runtime.work import OutboundCall, RequestWork
@@ -32,6 +32,7 @@ class PendingRequest(NamedTuple):
     request: HttpRequest
     client: str
     results: Pairs = ()
+    retries: int = 0
 
 
 class DescribedServer(Server):
@@ -40,7 +41,7 @@ class DescribedServer(Server):
     def __init__(self, description: ImageDescription, ports: tuple[int, ...], tag: str) -> None:
         self.description, self.ports, self.tag = description, ports, tag
         self.idle_cpu, self.memory = description.cpu, description.memory
-        self.steady = not any(route.calls for route in description.routes)
+        self.steady = not any(route.calls or route.behavior for route in description.routes)
         self.pending: dict[int, PendingRequest] = {}
 
     def start(self, process: Process) -> None:
@@ -51,6 +52,8 @@ class DescribedServer(Server):
                 return
         for line in self.description.logs:
             process.log(self._render_template(process, line))
+        if self.description.leak_per_second:
+            process.runtime.start_leak(process, self.description.leak_per_second)
         if self.description.startup or not self.ports:
             process.after(self.description.startup, "started")
         else:
@@ -64,12 +67,15 @@ class DescribedServer(Server):
             process.exit(0)
         for port in self.ports:
             process.listen(port)
+            if self.description.workers:
+                process.runtime.limit_workers(process, port, self.description.workers)
+                process.max_cores = self.description.workers * len(self.ports)
             process.log(f"listening on port {port}")
 
     def match_route(self, port: int, request: HttpRequest) -> Route:
         """Return the first route that matches a request."""
         path = request.path.partition("?")[0]
-        for route in self.description.routes or (Route("/*", body="{{ pod.name }}\n"),):
+        for route in self.description.routes or (DEFAULT_ROUTE,):
             is_prefix = route.path.endswith("*") and path.startswith(route.path[:-1])
             if is_prefix or path == route.path:
                 if route.port in (0, port) and route.method in ("", request.method):
@@ -89,23 +95,35 @@ class DescribedServer(Server):
                 call.timeout,
                 call.required,
                 call.error_status,
+                retries=call.retries,
+                backoff=call.backoff,
             )
             for call in route.calls
         )
         return RequestWork(
-            cpu if route.cpu is None else route.cpu, route.delay, calls, route.status
+            cpu if route.cpu is None else route.cpu,
+            route.delay,
+            calls,
+            route.status,
+            route.behavior,
         )
 
     def request(self, process: Process, port: int, protocol: str, payload: object) -> object:
         if not isinstance(payload, HttpRequest):
             return "ok"
         route = self.match_route(port, payload)
-        if route.calls or route.delay:
+        if route.calls or route.delay or route.behavior or self.description.workers:
             return Deferred
         return self._build_response(process, PendingRequest(route, payload, process.peer[0]))
 
     def handle(self, process: Process, flow: int, port: int, payload: HttpRequest) -> None:
         route = self.match_route(port, payload)
+        if route.behavior is not None:
+            process.runtime.add_memory(process, route.behavior.leak)
+            _, delay, status = route.behavior.draw(process.runtime.chance.random)
+            route = route._replace(delay=route.delay + delay)
+            if status:
+                route = Route(route.path, status=status, body="error\n", delay=route.delay)
         self.pending[flow] = PendingRequest(route, payload, process.peer[0])
         if route.delay:
             process.after(route.delay, str(flow))
@@ -121,7 +139,7 @@ class DescribedServer(Server):
             return
         call = calls[len(pending.results)]
         url = self._render_template(process, call.url, pending)
-        budget = _get_call_budget(pending.request) // len(calls) - 1
+        budget = _get_call_budget(pending.request) // sum(1 + each.retries for each in calls) - 1
         if budget < 0:
             self._finish_call(process, flow, "", "kubelab stopped a cycle of calls")
             return
@@ -157,13 +175,18 @@ class DescribedServer(Server):
         call = pending.route.calls[len(pending.results)]
         if error:
             problem = f"{self._render_template(process, call.url, pending)} failed: {error}"
+            if pending.retries < call.retries:
+                process.log(f"warning: {problem}; retrying")
+                self.pending[flow] = pending._replace(retries=pending.retries + 1)
+                process.after(call.backoff * 2**pending.retries, str(flow))
+                return
             process.log(f"{'error' if call.required else 'warning'}: {problem}")
             if call.required:
                 del self.pending[flow]
                 process.respond(flow, HttpResponse(call.error_status, f"{problem}\n"))
                 return
         result = (f"calls.{call.name}", "unavailable" if error else body.rstrip("\n"))
-        self.pending[flow] = pending._replace(results=(*pending.results, result))
+        self.pending[flow] = pending._replace(results=(*pending.results, result), retries=0)
         self._next_call(process, flow)
 
     def _build_response(self, process: Process, pending: PendingRequest) -> HttpResponse:

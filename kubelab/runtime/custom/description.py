@@ -18,8 +18,9 @@ from typing import NamedTuple
 
 import yaml
 
-from kubelab.api import manifests
+from kubelab.api import manifests, quantity
 from kubelab.runtime.custom.image import CustomImage, ImageError, Pairs
+from kubelab.runtime.work import Behavior
 
 MAX_BYTES = 200_000
 MAX_ENTRIES = 100
@@ -27,16 +28,26 @@ MAX_CALLS = 10
 MAX_PLACEHOLDERS = 100
 MAX_DEPTH = 10
 MAX_SECONDS = 3600
+MAX_RETRIES = 10
+MAX_WORKERS = 1000
 
 PLACEHOLDER = re.compile(r"\{\{([^{}]{1,300})\}\}")
 POD_VALUES = ("pod.name", "pod.namespace", "pod.ip", "image.tag")
 REQUEST_VALUES = ("request.method", "request.path", "request.client")
 
-_IMAGE_FIELDS = (
-    "ports env requiredEnv user files logs startup cpuPerRequest cpu memory missingTags routes"
+# These can be set for a route, or for all routes of an image.
+_BEHAVIOR_FIELDS = (
+    "errorRate errorStatus slowRate slowDelay cpuDistribution memoryPerRequest finishAbandoned"
 )
-_ROUTE_FIELDS = "path method port status body headers log delay cpuPerRequest calls"
-_CALL_FIELDS = "name url timeout required errorStatus"
+_IMAGE_FIELDS = (
+    "ports env requiredEnv user files logs startup cpuPerRequest cpu memory missingTags routes "
+    f"workers memoryPerSecond {_BEHAVIOR_FIELDS}"
+)
+_ROUTE_FIELDS = (
+    f"path method port status body headers log delay cpuPerRequest calls {_BEHAVIOR_FIELDS}"
+)
+_CALL_FIELDS = "name url timeout required errorStatus retries backoff"
+_BYTES = r"[0-9]{1,12}([KMG]i|[kMG])?"
 _DURATION = re.compile(r"(\d{1,9}(?:\.\d{1,9})?)(us|ms|s|m|)")
 _UNITS = {"us": 1e-6, "ms": 1e-3, "s": 1.0, "m": 60.0, "": 1.0}
 _NULL = "tag:yaml.org,2002:null"
@@ -50,6 +61,8 @@ class Dependency(NamedTuple):
     timeout: float
     required: bool
     error_status: int
+    retries: int = 0
+    backoff: float = 0.0
 
 
 class Route(NamedTuple):
@@ -65,6 +78,10 @@ class Route(NamedTuple):
     delay: float = 0.0
     cpu: float | None = None
     calls: tuple[Dependency, ...] = ()
+    behavior: Behavior | None = None
+
+
+DEFAULT_ROUTE = Route("/*", body="{{ pod.name }}\n")
 
 
 class ImageDescription(NamedTuple):
@@ -78,6 +95,8 @@ class ImageDescription(NamedTuple):
     cpu: str
     memory: str
     missing_tags: tuple[str, ...]
+    workers: int = 0
+    leak_per_second: int = 0
 
 
 def load(source: str | os.PathLike[str] | Mapping[str, object]) -> CustomImage:
@@ -106,7 +125,10 @@ def parse(text: str, file: str) -> CustomImage:
     """Parse a description. `file` names it in errors. Raises ImageError."""
     fields = _FieldReader(file, _compose_yaml(text, file), _IMAGE_FIELDS, "an image description")
     ports = tuple(fields.parse_integer(node, "a port", 1, 65535) for node in fields.items("ports"))
-    routes = tuple(_parse_route(file, node, ports) for node in fields.items("routes"))
+    behavior = _parse_behavior(fields, None)
+    routes = tuple(_parse_route(file, node, ports, behavior) for node in fields.items("routes"))
+    if behavior and not routes:
+        routes = (DEFAULT_ROUTE._replace(behavior=behavior),)
     files = fields.read_pairs("files", r"/.*[^/]", "an absolute file path")
     uid = fields.read_integer("user", 0, 0, 2**31 - 1)
     description = ImageDescription(
@@ -120,10 +142,10 @@ def parse(text: str, file: str) -> CustomImage:
         cpu=fields.read_matching_text(
             "cpu", r"\d{1,6}(\.\d{1,3}|m)?", "a CPU quantity such as 50m"
         ),
-        memory=fields.read_matching_text(
-            "memory", r"\d{1,12}([KMG]i|[kMG])?", "a quantity such as 64Mi"
-        ),
+        memory=fields.read_matching_text("memory", _BYTES, "a quantity such as 64Mi"),
         missing_tags=tuple(fields.parse_text(n, "a tag") for n in fields.items("missingTags")),
+        workers=fields.read_integer("workers", 0, 1, MAX_WORKERS),
+        leak_per_second=fields.read_bytes("memoryPerSecond", 0),
     )
     return CustomImage(
         base="alpine",
@@ -156,7 +178,30 @@ def _compose_yaml(text: str, file: str) -> yaml.Node | None:
     return node
 
 
-def _parse_route(file: str, node: yaml.Node, ports: tuple[int, ...]) -> Route:
+def _parse_behavior(fields: _FieldReader, inherited: Behavior | None) -> Behavior | None:
+    base, delay = inherited or Behavior(), fields.seconds("slowDelay")
+    shape = fields.read_matching_text(
+        "cpuDistribution", "constant|exponential", "constant or exponential"
+    )
+    finishes = fields.read_matching_text("finishAbandoned", "true|false", "true or false")
+    behavior = Behavior(
+        error_rate=fields.read_fraction("errorRate", base.error_rate),
+        error_status=fields.read_integer("errorStatus", base.error_status, 400, 599),
+        slow_rate=fields.read_fraction("slowRate", base.slow_rate),
+        slow_delay=base.slow_delay if delay is None else delay,
+        is_exponential=shape == "exponential" if shape else base.is_exponential,
+        leak=fields.read_bytes("memoryPerRequest", base.leak),
+        finishes_abandoned=finishes == "true" if finishes else base.finishes_abandoned,
+    )
+    if behavior.slow_rate and not behavior.slow_delay:
+        node = fields.nodes.get("slowRate", fields.node)
+        raise fields.error(node, "`slowRate` needs `slowDelay`: a time such as 1s")
+    return None if behavior == Behavior() else behavior
+
+
+def _parse_route(
+    file: str, node: yaml.Node, ports: tuple[int, ...], behavior: Behavior | None
+) -> Route:
     fields = _FieldReader(file, node, _ROUTE_FIELDS, "a route")
     port = fields.read_integer("port", 0, 1, 65535)
     if not ports or port not in (0, *ports):
@@ -181,6 +226,7 @@ def _parse_route(file: str, node: yaml.Node, ports: tuple[int, ...]) -> Route:
         delay=fields.seconds("delay") or 0.0,
         cpu=fields.seconds("cpuPerRequest"),
         calls=calls,
+        behavior=_parse_behavior(fields, behavior),
     )
 
 
@@ -194,6 +240,8 @@ def _parse_dependency(file: str, node: yaml.Node, values: tuple[str, ...]) -> De
         timeout=fields.seconds("timeout") or 2.0,
         required=fields.read_matching_text("required", "true|false", "true or false") != "false",
         error_status=fields.read_integer("errorStatus", 502, 400, 599),
+        retries=fields.read_integer("retries", 0, 0, MAX_RETRIES),
+        backoff=fields.seconds("backoff") or 0.0,
     )
 
 
@@ -248,6 +296,15 @@ class _FieldReader:
     def read_integer(self, key: str, default: int, least: int, most: int) -> int:
         node = self.nodes.get(key)
         return default if node is None else self.parse_integer(node, f"`{key}`", least, most)
+
+    def read_fraction(self, key: str, default: float) -> float:
+        pattern = r"0|0?\.[0-9]+|1(\.0+)?|[1-9](\.[0-9]+)?e-0?[1-9]|(100|[0-9]{1,2}(\.[0-9]+)?)%"
+        text = self.read_matching_text(key, pattern, "a fraction from 0 to 1, such as 0.2 or 20%")
+        return float(text[:-1]) / 100 if text.endswith("%") else float(text or default)
+
+    def read_bytes(self, key: str, default: int) -> int:
+        text = self.read_matching_text(key, _BYTES, "a quantity such as 100Ki")
+        return quantity.to_whole_units(text) if text else default
 
     def seconds(self, key: str) -> float | None:
         match = _DURATION.fullmatch(

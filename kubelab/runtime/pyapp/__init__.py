@@ -7,7 +7,8 @@ techniques bridge that gap:
   objects, and each one restores its own snapshot before it runs any code.
 - `tasks.py` abandons a function when it has to wait, and later runs it again from the start with
   the recorded results of everything that it has done so far.
-- `compiler.py` adds a step counter to the app's loops and functions, which stops endless loops.
+- `compiler.py` adds hooks that count steps, announce allocations and take checkpoints, and
+  `generators.py` moves the state of generators to where a snapshot can reach it.
 
 The app imports the modules in `library` in place of those that would touch the host. This keeps the
 simulation accurate, but it is not a sandbox.

@@ -7,6 +7,7 @@ has put in the container is never executed, because a manifest could then run co
 from __future__ import annotations
 
 import builtins
+import gc
 import posixpath
 import random
 import sys
@@ -17,12 +18,14 @@ from importlib import import_module
 from types import FrameType, ModuleType
 from typing import Any
 
-from kubelab.runtime.pyapp import compiler, snapshot, tasks
+from kubelab.runtime.pyapp import compiler, hooks, packing, syntax
 from kubelab.runtime.pyapp.library import catalog, files, logs, system
-from kubelab.runtime.pyapp.snapshot import AppModule, Snapshot
+from kubelab.runtime.pyapp.snapshot import AppModule, Heap, Snapshot
 from kubelab.runtime.pyapp.tasks import NotSimulated, get_current_run
 
 MAX_TRACEBACK_FRAMES = 30
+# The snapshots of an app that exits with this many bytes are compressed.
+MIN_PACKED_BYTES = 4 << 20
 
 
 class ModuleNotSimulated(NotSimulated, ModuleNotFoundError):
@@ -49,6 +52,8 @@ class Interpreter:
         self.argv: list[str] = []
         self.path: list[str] = []
         self.random = random.Random(seed)
+        # The operating system's randomness, which `random.seed` does not affect.
+        self.entropy = random.Random(f"{seed}/entropy")
         self.root_logger = logs.create_root()
         self.modules: dict[str, AppModule] = {}
         # The handler of each port and of each signal, the threads, and the working directory.
@@ -56,10 +61,14 @@ class Interpreter:
         self.signals: dict[str, Callable[..., object]] = {}
         self.threads: list[object] = []
         self.settings = {"directory": "/"}
+        # The number of the latest lock or event, and the local variables of each waiting task.
+        self.last_channel = [0]
+        self.held: dict[str, tuple[object, ...]] = {}
         # The snapshot that the objects are known to match.
         self.live: Snapshot | None = None
         # A replay executes a module again in the same object, so that old functions stay valid.
         self._module_objects: dict[str, AppModule] = {}
+        self._heap, self._is_packed = Heap(self._module_objects), False
         self._simulated: dict[str, ModuleType] = {}
         self._builtins = ModuleType("builtins")
         vars(self._builtins).update(
@@ -70,19 +79,44 @@ class Interpreter:
             input=system.input_,
             exit=sys.exit,
             quit=sys.exit,
-            **{
-                compiler.STEP: tasks.count_step,
-                compiler.ENTER_LOOP: tasks.enter_loop,
-                compiler.REPEAT_LOOP: tasks.repeat_loop,
-                compiler.SAVED_LOCALS: tasks.saved_locals,
-            },
+            **{syntax.get_hidden_name(hook.__name__): hook for hook in hooks.HOOKS},
         )
 
-    def capture(self, *more: object) -> Snapshot:
-        """Take a snapshot of the app's memory."""
-        roots = (self.env, self.argv, self.path, self.random, self.root_logger, self.modules)
-        roots_of_process = (self.servers, self.signals, self.threads, self.settings)
-        return snapshot.capture((*roots, *roots_of_process, *more), self.modules)
+    def capture(
+        self,
+        base: Snapshot,
+        own: Sequence[object] = (),
+        is_outline: bool = False,
+        probes_own: bool = False,
+    ) -> Snapshot:
+        """Take a snapshot of the app's memory and of a task's own variables."""
+        roots = (self.modules, self.env, self.argv, self.path, self.random, self.entropy)
+        process = (self.servers, self.signals, self.threads, self.settings, self.last_channel)
+        others = None if is_outline else [self.held]
+        return self._heap.capture(
+            base, (*roots, *process, self.root_logger), own, others, probes_own
+        )
+
+    def switch_to(self, memory: Snapshot) -> None:
+        """Make the objects match a snapshot before any code runs. Raises CannotRestore."""
+        is_restored, self.live = self.live is memory, None
+        if self._is_packed:
+            packing.unpack(self._heap)
+            self._is_packed = False
+        if not is_restored:
+            memory.restore()
+        memory.refill_sets()
+
+    def release(self, size: int) -> None:
+        """Free the memory of an app that has exited. Other forks restore what they need."""
+        self.live = None
+        self.held.clear()
+        for module in self._module_objects.values():
+            vars(module).clear()
+        if size >= MIN_PACKED_BYTES:
+            gc.collect(0)
+            packing.pack(self._heap)
+            self._is_packed = True
 
     def resolve_path(self, path: str) -> str:
         """Resolve a path against the app's working directory."""
@@ -118,18 +152,23 @@ class Interpreter:
             sys.modules.setdefault(name, module)
         try:
             source = "" if path.endswith("/") else self.read_code(path) or ""
+            if "def __del__(" in source:
+                system.OUTPUT.write(f"kubelab: the __del__ methods in {path} are never called\n")
             exec(compiler.compile_source(source, path), vars(module))
         except Exception:
             self.modules.pop(name, None)
             raise
         return module
 
-    @contextmanager
-    def register_modules(self) -> Iterator[None]:
-        """List the app's modules in `sys.modules` while it runs, as `dataclasses` expects."""
+    def list_modules(self) -> None:
         for name, module in self.modules.items():
             if name not in sys.stdlib_module_names:
                 sys.modules.setdefault(name, module)
+
+    @contextmanager
+    def register_modules(self) -> Iterator[None]:
+        """List the app's modules in `sys.modules` while it runs, as `dataclasses` expects."""
+        self.list_modules()
         try:
             yield
         finally:

@@ -18,27 +18,27 @@ from kubelab.runtime.pyapp.tasks import ExitOutcome, NotSimulated, get_current_r
 from kubelab.runtime.shell.options import Options, Syntax
 
 _APP = re.compile(r"([\w./-]+)(?::(\w+)(\(\))?)?")
-# An app runs as one process whose files do not change, so workers and reloading make no difference.
+# An app's files do not change, so reloading makes no difference.
 _OPTIONS = {
     "python": Syntax("m c", harmless="u B O E s S I q b W= X=", stops_after=1),
     "flask": Syntax(
-        "app|A= host|h= port|p= debug",
-        harmless="no-debug reload no-reload debugger no-debugger with-threads without-threads "
+        "app|A= host|h= port|p= debug without-threads",
+        harmless="no-debug reload no-reload debugger no-debugger with-threads "
         "extra-files= exclude-patterns=",
         ignored="env-file|e= cert= key=",
     ),
     "gunicorn": Syntax(
-        "bind|b= config|c= chdir= access-logfile=",
-        harmless="workers|w= threads= worker-class|k= worker-connections= worker-tmp-dir= preload "
+        "bind|b= config|c= chdir= access-logfile= workers|w= threads= worker-class|k=",
+        harmless="worker-connections= worker-tmp-dir= preload "
         "reload capture-output R|enable-stdio-inheritance keep-alive= backlog= name|n= "
-        "max-requests= max-requests-jitter= error-logfile|log-file= forwarded-allow-ips=",
+        "error-logfile|log-file= forwarded-allow-ips=",
         ignored="timeout|t= graceful-timeout= log-level= log-config= logger-class= env|e= user|u= "
         "group|g= pid|p= access-logformat= pythonpath= certfile= keyfile= limit-request-line= "
-        "limit-request-field_size= statsd-host=",
+        "limit-request-field_size= statsd-host= max-requests= max-requests-jitter=",
     ),
     "waitress-serve": Syntax(
-        "host= port= listen= call",
-        harmless="threads= backlog= connection-limit=",
+        "host= port= listen= call threads=",
+        harmless="backlog= connection-limit=",
         ignored="url-scheme= url-prefix= channel-timeout=",
     ),
     "http.server": fileserver.PYTHON,
@@ -162,7 +162,28 @@ def _launch_flask(options: Options) -> None:
     app = _load_app(target, ("app", "application", "create_app", "make_app"))
     host = options.get("host") or env.get("FLASK_RUN_HOST") or "127.0.0.1"
     port = options.get("port") or env.get("FLASK_RUN_PORT") or 5000
-    flask_app.run_development_server(app, host, int(port))
+    flask_app.run_development_server(app, host, int(port), int("without-threads" in options))
+
+
+def _parse_count(name: str, value: object) -> int:
+    if not re.fullmatch(r"[1-9][0-9]{0,3}", str(value)):
+        _exit_with_error(2, f"Error: --{name} must be an integer from 1 to 9999, got {value!r}")
+    return int(str(value))
+
+
+def _configure_workers(options: Options, settings: dict[str, Any]) -> int:
+    """Return how many requests gunicorn handles at a time, or 0 for any number."""
+    run = get_current_run()
+    default = settings.get("workers") or run.interpreter.env.get("WEB_CONCURRENCY") or 1
+    processes = run.process.max_cores = _parse_count("workers", options.get("workers") or default)
+    threads = _parse_count("threads", options.get("threads") or settings.get("threads") or 1)
+    if processes > 1:
+        OUTPUT.write(
+            f"kubelab: the {processes} workers share the app's variables, whereas real workers "
+            "each have their own\n"
+        )
+    kind = options.get("worker-class") or settings.get("worker_class") or "sync"
+    return processes * threads if kind in ("sync", "gthread") else 0
 
 
 def _launch_gunicorn(options: Options) -> None:
@@ -194,14 +215,17 @@ def _launch_gunicorn(options: Options) -> None:
     get_current_run().drains = True
     has_log = options.get("access-logfile", settings.get("accesslog", "")) == "-"
     access_log = (lambda line: OUTPUT.write(f"{line}\n")) if has_log else None
-    servers.serve_wsgi(app, host.strip("[]"), int(port), "", access_log)
+    servers.serve_wsgi(
+        app, host.strip("[]"), int(port), "", access_log, _configure_workers(options, settings)
+    )
 
 
 def _launch_waitress(options: Options) -> None:
     app = _load_app("".join(options.operands[:1]) + ("()" if "call" in options else ""), ("app",))
     default = f"{options.get('host', '0.0.0.0')}:{options.get('port', '8080')}"
     host, _, port = options.get("listen", default).rpartition(":")
-    servers.serve_wsgi(app, host, int(port), "", None)
+    threads = _parse_count("threads", options.get("threads") or servers.WAITRESS_THREADS)
+    servers.serve_wsgi(app, host, int(port), "", None, threads)
 
 
 def _http_server(options: Options) -> None:
@@ -210,7 +234,7 @@ def _http_server(options: Options) -> None:
     directory = options.get("d") or None
     OUTPUT.write(f"Serving HTTP on {host} port {port} (http://{host}:{port}/) ...\n")
     handler = partial(servers.SimpleHTTPRequestHandler, directory=directory)
-    servers.HTTPServer((host, port), handler).serve_forever()
+    servers.ThreadingHTTPServer((host, port), handler).serve_forever()
 
 
 _COMMANDS = {

@@ -1,195 +1,310 @@
 """Snapshots of an app's memory, which are restored in place.
 
 A snapshot holds a shallow copy of every mutable object that is reachable from its roots. Restoring
-it puts those contents back into the same objects, so references between them stay valid. It covers
-containers, closures, and the app's own modules, classes and instances. Other objects, such as
-generators, are left as they are.
+it puts those contents back into the same objects, so references between them stay valid.
+
+A replay creates a task's objects again, while other tasks may still refer to the earlier ones. Each
+object therefore has a label, which its later incarnations inherit. A task restores a snapshot with
+its own incarnation of each label.
 """
 
 from __future__ import annotations
 
-import functools
-import io
-import random
-from collections import OrderedDict, deque
-from collections.abc import Callable, Iterable, Mapping
-from contextlib import suppress
-from dataclasses import dataclass
-from types import BuiltinMethodType, CellType, FunctionType, MethodType, ModuleType
-from typing import Any
+import copy
+import itertools
+from collections.abc import Container, Iterable, Mapping, Sequence
+from operator import is_
+from typing import Any, NamedTuple
+from weakref import WeakSet
 
-from kubelab.sim.fork import get_slot_names
+from kubelab.runtime.pyapp import object_rules
+from kubelab.runtime.pyapp.object_rules import ATOMS, BULK, LIST, SET, Contents, Part, Rule
+from kubelab.runtime.pyapp.object_rules import AppModule as AppModule
 
-MAX_VALUES = 1_000_000
-
-_ATOMS = frozenset((int, float, str, bytes, bool, type(None)))
-_LIBRARY = "kubelab.runtime.pyapp.library."
-# Instances of classes from these modules keep their state in ordinary attributes.
-_TRANSPARENT = ("types", "collections", "logging", "configparser", "argparse", "flask.config")
-
-Contents = tuple[object, ...]
-# Puts recorded contents back into an object.
-Writer = Callable[[Any, Contents], None]
+MAX_VALUES = 2_000_000
+# A list of at least this many atoms is copied as a whole, and its size is estimated from a sample.
+MIN_BULK_LENGTH, SAMPLE_LENGTH = 20_000, 1000
+# Sizes as in 64-bit CPython. `sys.getsizeof` would give each platform different results.
+REFERENCE_BYTES, VALUE_BYTES, TEXT_BYTES, OBJECT_BYTES = 8, 32, 17, 90
+MAX_RULES = 2000
 
 
 class TooLarge(Exception):
     """Raised when an app holds more values than a snapshot can record."""
 
 
-class AppModule(ModuleType):
-    """A module that was loaded from the image's files."""
+class CannotRestore(Exception):
+    """Raised when an app's memory cannot be put back into an earlier state."""
 
 
-@dataclass(frozen=True, eq=False)
-class Snapshot:
-    """The reachable objects in the order of their discovery, and the contents of mutable ones."""
+class Bulk:
+    """A copy of a buffer or a long list. Snapshots share it until the original changes."""
 
-    objects: tuple[object, ...]
-    entries: tuple[tuple[Writer, object, Contents], ...]
-
-    def restore(self, replacements: Mapping[int, object] | None = None) -> None:
-        """Put the recorded contents back, with `replacements` in place of the objects by ID."""
-        for write, target, contents in self.entries:
-            if replacements:
-                contents = tuple(replacements.get(id(item), item) for item in contents)
-                if id(target) in replacements:
-                    write(replacements[id(target)], contents)
-            write(target, contents)
-
-    def map_replayed_objects(self, replayed: Snapshot) -> dict[int, object]:
-        """Map the ID of each object to the one that a replay of the same code created for it."""
-        pairs = list(zip(self.objects, replayed.objects, strict=False))
-        if any(type(old).__name__ != type(new).__name__ for old, new in pairs):
-            return {}
-        return {id(old): new for old, new in pairs if old is not new}
-
-
-def capture(roots: Iterable[object], modules: Mapping[str, AppModule]) -> Snapshot:
-    """Record everything that is reachable from the roots. `modules` are the app's own."""
-    stack, size = list(roots), 0
-    objects: dict[int, object] = {}
-    entries = []
-    while stack:
-        value = stack.pop()
-        if id(value) in objects:
-            continue
-        objects[id(value)] = value
-        for write, contents in _iter_parts(value, modules):
-            if write is not None:
-                entries.append((write, value, contents))
-            size += len(contents)
-            if size > MAX_VALUES:
-                raise TooLarge(f"an app can keep at most {MAX_VALUES:,} values in memory")
-            stack += [item for item in contents if type(item) not in _ATOMS]
-    return Snapshot(tuple(objects.values()), tuple(entries))
-
-
-def _iter_parts(
-    value: Any, modules: Mapping[str, AppModule]
-) -> Iterable[tuple[Writer | None, Contents]]:
-    """Yield the parts of an object. A part without a writer only leads to other objects."""
-    # `isinstance` would ask a proxy such as `flask.request` for the object behind it.
-    kind: type = type(value)
-    if issubclass(kind, dict):
-        items = OrderedDict.items(value) if issubclass(kind, OrderedDict) else dict.items(value)
-        yield _write_dict, _flatten_pairs(items)
-    elif issubclass(kind, (list, deque, set)):
-        yield _write_collection, tuple(_collection_type(value).__iter__(value))
-    elif kind is bytearray:
-        yield _write_collection, tuple(value)
-    elif issubclass(kind, (tuple, frozenset)):
-        yield None, tuple(value)
-    elif kind is FunctionType:
-        if value.__module__ in modules or str(value.__module__).startswith(_LIBRARY):
-            yield None, (*(value.__closure__ or ()), value.__defaults__, vars(value))
+    def __init__(self, value: Any) -> None:
+        self.data = copy.copy(value)
+        if isinstance(value, list):
+            sample = value[:: len(value) // SAMPLE_LENGTH]
+            is_repetitive = 2 * len(dict.fromkeys(map(id, sample))) < len(sample)
+            each = REFERENCE_BYTES if is_repetitive else _measure_values(sample) // len(sample)
+            self.size = each * len(value)
         else:
-            yield None, (getattr(value, "__wrapped__", None),)
-    elif kind is CellType:
-        with suppress(ValueError):
-            yield _write_cell, (value.cell_contents,)
-    elif kind in (MethodType, BuiltinMethodType):
-        yield None, (value.__self__,)
-    elif kind in (staticmethod, classmethod):
-        yield None, (value.__func__,)
-    elif kind is functools.partial:
-        yield None, (value.func, *value.args, *value.keywords.values())
-    elif issubclass(kind, random.Random):
-        yield _write_random, (_Opaque(random.Random.getstate(value)),)
-    elif kind in (io.StringIO, io.BytesIO) and not value.closed:
-        yield _write_buffer, (value.getvalue(), value.tell())
-    elif issubclass(kind, type):
-        if value.__module__ in modules:
-            yield _write_class, _flatten_pairs(_class_attributes(value).items())
-            yield None, value.__bases__
-        return
-    if kind is AppModule:
-        yield None, (vars(value),)
-    elif (name := str(kind.__module__)) in modules or name.startswith((_LIBRARY, *_TRANSPARENT)):
-        yield None, (kind, vars(value) if kind.__dictoffset__ else None)
-        if slots := [slot for slot in get_slot_names(kind) if hasattr(value, slot)]:
-            yield _write_slots, _flatten_pairs((slot, getattr(value, slot)) for slot in slots)
+            self.size = len(value) * getattr(value, "itemsize", 1)
 
 
-@dataclass(frozen=True)
-class _Opaque:
-    """Hides a large immutable value from the search."""
+class Outline(NamedTuple):
+    """The labels and type names of the objects that a task could reach, without the objects."""
 
-    value: Any
-
-
-def _flatten_pairs(pairs: Iterable[tuple[object, object]]) -> Contents:
-    return tuple([item for pair in pairs for item in pair])
+    labels: tuple[int, ...]
+    kinds: tuple[str, ...]
 
 
-def _iter_pairs(contents: Contents) -> Iterable[tuple[Any, Any]]:
-    return zip(contents[::2], contents[1::2], strict=True)
+class Snapshot:
+    """The reachable objects and their contents."""
+
+    def __init__(self) -> None:
+        # The objects that have an identity, in the order of their discovery, and their labels.
+        self.objects: dict[int, object] = {}
+        self.labels: dict[int, int] = {}
+        # How many of them are reachable without the variables of other tasks.
+        self.visible = 0
+        self.has_unordered_objects = False
+        self.entries: list[tuple[Part, Any, Contents]] = []
+        # How many entries are reachable without the variables of any task.
+        self.shared = 0
+        self.bulk: dict[int, Bulk] = {}
+        # The objects that cannot be written back, each with its rule and the result of its probe.
+        self.probes: list[tuple[Rule, object, object]] = []
+        # The number of values, the bytes of memory, and the part of those that tasks share.
+        self.values = self.size = self.shared_size = 0
+
+    def get_outline(self, later: Snapshot | None = None) -> Outline:
+        """Return the outline, preferring the labels that the objects have in a later snapshot."""
+        keys, labels = list(self.objects)[: self.visible], (later or self).labels
+        return Outline(
+            tuple([labels.get(key, self.labels[key]) for key in keys]),
+            tuple([type(self.objects[key]).__name__ for key in keys]),
+        )
+
+    def map_replayed_objects(self, original: Outline) -> dict[int, object]:
+        """Return this replay's object for each label of the original run. Raises CannotRestore."""
+        missing = dict(zip(*original, strict=True))
+        objects, created = {}, []
+        for label, value in zip(self.labels.values(), self.objects.values(), strict=True):
+            if missing.pop(label, None):
+                objects[label] = value
+            else:
+                created.append(value)
+        for kind, value in itertools.zip_longest(missing.values(), created):
+            if kind != type(value).__name__:
+                raise CannotRestore(
+                    f"{self.describe(value)} was different when the code was replayed after a wait"
+                )
+        return objects | dict(zip(missing, created, strict=True))
+
+    def restore(self, own: Mapping[int, object] | None = None) -> Snapshot:
+        """Put the contents back, using a task's own objects by label. Raises CannotRestore.
+
+        Return the snapshot from which the next one inherits its labels.
+        """
+        swaps = self._find_replacements(own) if own else {}
+        for rule, value, state in self.probes:
+            if rule.probe is not None and rule.probe(swaps.get(id(value), value)) != state:
+                raise self._refuse(value)
+        is_unaffected = swaps.keys().isdisjoint
+        # Members come before their containers, because their hashes can depend on their contents.
+        for (read, write), target, contents in reversed(self.entries):
+            if write is None:
+                continue
+            if swaps:
+                target = swaps.get(id(target), target)
+                if contents and not is_unaffected(map(id, contents)):
+                    contents = tuple(map(swaps.get, map(id, contents), contents))
+            current = read(target)
+            if len(current) != len(contents) or (current and not all(map(is_, current, contents))):
+                write(target, contents)
+        for key, bulk in self.bulk.items():
+            target = swaps.get(key, self.objects[key])
+            if target != bulk.data:
+                target[:] = bulk.data
+        if not swaps:
+            return self
+        base = Snapshot()
+        objects = list(map(swaps.get, self.objects, self.objects.values()))
+        base.objects = dict(zip(map(id, objects), objects, strict=True))
+        base.labels = dict(zip(map(id, objects), self.labels.values(), strict=True))
+        base.bulk = {id(swaps[key]) if key in swaps else key: b for key, b in self.bulk.items()}
+        return base
+
+    def refill_sets(self) -> None:
+        """Give each set a reproducible order, which otherwise depends on its past members."""
+        for part, target, contents in self.entries:
+            if part is SET and part.write is not None:
+                part.write(target, contents)
+
+    def _find_replacements(self, own: Mapping[int, object]) -> dict[int, Any]:
+        """Return the objects to replace by ID, including immutable ones that refer to others."""
+        swaps = {
+            key: own[label]
+            for key, label in self.labels.items()
+            if label in own and id(own[label]) != key
+        }
+        is_changing = bool(swaps)
+        rebuilt: dict[int, list[int]] = {}
+        while is_changing:
+            is_changing = False
+            for index, (part, holder, contents) in enumerate(self.entries):
+                if part.write or swaps.keys().isdisjoint(map(id, contents)):
+                    continue
+                key, contents = id(holder), tuple(map(swaps.get, map(id, contents), contents))
+                members = list(map(id, contents))
+                if self.labels.get(key) in own or rebuilt.get(key) == members:
+                    continue
+                if (twin := object_rules.rebuild(holder, contents)) is not None:
+                    swaps[key], rebuilt[key], is_changing = twin, members, True
+                elif index < self.shared:
+                    raise self._refuse(holder)
+        return swaps
+
+    def _refuse(self, value: object) -> CannotRestore:
+        kind = getattr(value, "type_name", type(value).__name__)
+        return CannotRestore(
+            f"{self.describe(value)} holds an object of type {kind}, whose state cannot be "
+            "restored after a wait, a fork or a rewind; keep that state in numbers, lists or dicts"
+        )
+
+    def describe(self, value: object) -> str:
+        """Name the variable through which an object was reached."""
+        parents: dict[int, tuple[object, str]] = {}
+        for part, parent, contents in self.entries:
+            has_names = part.write and (part is object_rules.ATTRIBUTES or type(parent) is type)
+            if has_names or part is object_rules.DICT:
+                for name, child in object_rules.to_pairs(contents):
+                    step = f".{name}" if has_names else f"[{name!r}]" if type(name) in ATOMS else ""
+                    parents.setdefault(id(child), (parent, step))
+            for child in contents:
+                parents.setdefault(id(child), (parent, ""))
+        path = ""
+        while id(value) in parents and type(value) not in (AppModule, type(None)):
+            value, step = parents.pop(id(value))
+            path = step + path
+        if path.startswith("['"):
+            path = path[2:].replace("']", "", 1)
+        return f"the variable `{path.lstrip('.')[:200]}`" if path else "a local variable"
 
 
-def _collection_type(value: object) -> Any:
-    return next(kind for kind in (list, deque, set, bytearray) if issubclass(type(value), kind))
+class Heap:
+    """Takes the snapshots of one interpreter. `modules` are the names of the app's own modules."""
+
+    def __init__(self, modules: Container[str]) -> None:
+        self.modules = modules
+        self.rules: dict[type, Rule] = {}
+        self.new_labels = itertools.count()
+        self.snapshots: WeakSet[Snapshot] = WeakSet()
+
+    def capture(
+        self,
+        base: Snapshot,
+        shared: Sequence[object],
+        own: Sequence[object],
+        others: Iterable[object] | None,
+        probes_own: bool = False,
+    ) -> Snapshot:
+        """Record everything that is reachable from three groups of roots. Raises TooLarge.
+
+        Args:
+            base: The snapshot whose labels and copies are reused.
+            shared: The roots that all tasks can reach.
+            own: The variables of the running task.
+            others: The variables of waiting tasks, or None if only an outline is needed.
+            probes_own: Whether the task's variables will be restored rather than created again.
+        """
+        if len(self.rules) > MAX_RULES:
+            self.rules.clear()
+        result = Snapshot()
+        seen: dict[int, object] = {}
+        values = self._walk(result, base, seen, shared, True)
+        result.shared, shared_values = len(result.entries), len(values)
+        if others is not None:
+            result.size = result.shared_size = _measure_snapshot(result, values)
+        values += self._walk(result, base, seen, own, probes_own)
+        result.visible = len(result.objects)
+        if own and result.has_unordered_objects:
+            # A member of a shared set may also be in a variable, which gives it a reliable place.
+            ordered = Snapshot()
+            self._walk(ordered, result, {}, [*shared, *own], False)
+            result.objects = ordered.objects
+        if others is not None:
+            values += self._walk(result, base, seen, others, False)
+            if len(values) > shared_values:
+                result.size = _measure_snapshot(result, values)
+            self.snapshots.add(result)
+        labels = map(base.labels.get, result.objects, self.new_labels)
+        result.labels = dict(zip(result.objects, labels, strict=True))
+        return result
+
+    def _walk(
+        self,
+        result: Snapshot,
+        base: Snapshot,
+        seen: dict[int, object],
+        roots: Iterable[object],
+        has_probes: bool,
+    ) -> list[object]:
+        """Add objects to a snapshot, breadth first, and return all values inside them."""
+        rules, objects, add_entry = self.rules, result.objects, result.entries.append
+        values: list[object] = []
+        # The members of sets come last, because their order differs in a replay.
+        members: list[object] = []
+        level: list[Any] = list(roots)
+        while level:
+            children: list[object] = []
+            for value in [value for value in level if type(value) not in ATOMS]:
+                key = id(value)
+                if key in seen:
+                    continue
+                seen[key], kind = value, type(value)
+                rule = rules.get(kind)
+                if rule is None:
+                    rule = rules[kind] = object_rules.build_rule(kind, self.modules)
+                parts, probe, has_identity = rule
+                if has_identity:
+                    objects[key] = value
+                if probe and has_probes:
+                    result.probes.append((rule, value, probe(value)))
+                for part in parts:
+                    if part is BULK or (part is LIST and list.__len__(value) >= MIN_BULK_LENGTH):
+                        if bulk := _copy_bulk(value, base.bulk.get(key)):
+                            result.bulk[key] = bulk
+                            continue
+                    contents = part[0](value)
+                    add_entry((part, value, contents))
+                    if part is SET:
+                        members += contents
+                        result.has_unordered_objects |= not ATOMS.issuperset(map(type, contents))
+                    else:
+                        children += contents
+            level, members = (children, members) if children else (members, [])
+            values += level
+            result.values += len(level)
+            if result.values > MAX_VALUES:
+                raise TooLarge(f"an app can keep at most {MAX_VALUES:,} values in memory")
+        return values
 
 
-def _class_attributes(cls: type) -> dict[str, object]:
-    return {name: value for name, value in vars(cls).items() if not name.startswith("__")}
+def _copy_bulk(value: Any, earlier: Bulk | None) -> Bulk | None:
+    if earlier is not None and earlier.data == value:
+        return earlier
+    is_flat = not isinstance(value, list) or ATOMS.issuperset(map(type, value))
+    return Bulk(value) if is_flat else None
 
 
-def _write_dict(target: Any, contents: Contents) -> None:
-    base: Any = OrderedDict if issubclass(type(target), OrderedDict) else dict
-    base.clear(target)
-    for key, value in _iter_pairs(contents):
-        base.__setitem__(target, key, value)
+def _measure_values(values: Sequence[Any]) -> int:
+    distinct = dict(zip(map(id, values), values, strict=True)).values()
+    texts = [value for value in distinct if type(value) is str or type(value) is bytes]
+    overhead = REFERENCE_BYTES * len(values) + VALUE_BYTES * len(distinct)
+    return overhead + TEXT_BYTES * len(texts) + sum(map(len, texts))
 
 
-def _write_collection(target: Any, contents: Contents) -> None:
-    base = _collection_type(target)
-    base.clear(target)
-    (set.update if base is set else base.extend)(target, contents)
-
-
-def _write_cell(target: CellType, contents: Contents) -> None:
-    target.cell_contents = contents[0]
-
-
-def _write_random(target: random.Random, contents: Any) -> None:
-    random.Random.setstate(target, contents[0].value)
-
-
-def _write_buffer(target: Any, contents: Contents) -> None:
-    if not target.closed:
-        type(target).__init__(target, contents[0])
-        target.seek(contents[1])
-
-
-def _write_slots(target: object, contents: Contents) -> None:
-    for name, value in _iter_pairs(contents):
-        object.__setattr__(target, name, value)
-
-
-def _write_class(target: type, contents: Contents) -> None:
-    saved, current = dict(_iter_pairs(contents)), _class_attributes(target)
-    for name in current:
-        if name not in saved:
-            type.__delattr__(target, name)
-    for name, value in saved.items():
-        if name not in current or current[name] is not value:
-            type.__setattr__(target, name, value)
+def _measure_snapshot(snapshot: Snapshot, values: Sequence[object]) -> int:
+    buffers = sum([bulk.size for bulk in snapshot.bulk.values()])
+    return _measure_values(values) + OBJECT_BYTES * len(snapshot.objects) + buffers

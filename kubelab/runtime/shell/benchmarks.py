@@ -16,6 +16,7 @@ from typing import TYPE_CHECKING
 from urllib.parse import urlsplit
 
 from kubelab.api import durations
+from kubelab.runtime.filesystem.disk import normalize_path
 from kubelab.runtime.shell.control import WAIT
 from kubelab.runtime.shell.options import NotSimulated, Syntax
 from kubelab.runtime.work import (
@@ -25,6 +26,7 @@ from kubelab.runtime.work import (
     Benchmark,
     BenchmarkResult,
     check_url,
+    describe_sampling,
 )
 from kubelab.sim.kernel import SECOND
 
@@ -34,12 +36,12 @@ if TYPE_CHECKING:
 MAX_REQUESTS = 10_000_000
 MAX_SECONDS = 86_400
 HEY = Syntax(
-    "n= c= q= z= t= m= H= host= disable-keepalive",
+    "n= c= q= z= t= m= H= d= D= T= A= host= disable-keepalive",
     harmless="cpus= disable-compression disable-redirects",
-    ignored="d= D= T= A= a= h2",
+    ignored="a= h2",
     style="go",
 )
-AB = Syntax("n= c= t= s= m= H= p= k i", harmless="r q l d S", ignored="T= A= C=")
+AB = Syntax("n= c= t= s= m= H= p= T= C= k i", harmless="r q l d S", ignored="A=")
 HEY_USAGE = (
     "Usage: hey [-n requests] [-c workers] [-q rate] [-z duration] [-t timeout] [-m method] "
     "[-H header] [-host host] [-disable-keepalive] <url>"
@@ -73,6 +75,16 @@ class BenchmarkOptions:
         syntax.report_ignored(options, tool, script.error)
         self.values, urls = {name: options.get(name) for name in options.values}, options.operands
         lines = options.get_all("H") + [f"Host:{host}" for host in options.get_all("host")]
+        names = {"T": "Content-Type", **({"A": "Accept"} if tool == "hey" else {"C": "Cookie"})}
+        lines += [
+            f"{names[key]}:{'; '.join(options.get_all(key))}" for key in names if key in options
+        ]
+        self.body = options.get("d") if tool == "hey" else ""
+        if path := options.get("D") or options.get("p"):
+            text = script.files.text(normalize_path(path, script.directory))
+            if text is None:
+                raise ValueError(f"could not open the data file {path}: No such file or directory")
+            self.body = text
         pairs = (line.partition(":") for line in lines)
         self.headers = [(name.strip(), text.strip()) for name, _, text in pairs]
         if len(urls) != 1:
@@ -119,6 +131,7 @@ def hey(script: Script, args: list[str]) -> int | type[WAIT]:
             timeout=options.get_number("t", 20, 0, MAX_TIMEOUT_SECONDS) or MAX_TIMEOUT_SECONDS,
             keepalive="disable-keepalive" not in options.values,
             method=options.values.get("m", "GET").upper(),
+            body=options.body,
             headers=tuple(options.headers),
         )
     except NotSimulated:
@@ -150,6 +163,7 @@ def ab(script: Script, args: list[str]) -> int | type[WAIT]:
             timeout=options.get_number("s", 30, 1, MAX_TIMEOUT_SECONDS),
             keepalive="k" in values,
             method=values.get("m", "POST" if "p" in values else "HEAD" if "i" in values else "GET"),
+            body=options.body,
             headers=tuple(options.headers),
         )
     except NotSimulated:
@@ -169,7 +183,9 @@ def print_report(script: Script, result: BenchmarkResult, tool: str, url: str, w
     if result.problem:
         script.error(f"{tool}: {result.problem}")
         return 1
-    if result.statuses:
+    if result.sampled:
+        script.write(f"kubelab: {describe_sampling(result.sampled, result.requests)}\n")
+    elif result.statuses and not result.reaches_app:
         script.error(
             "kubelab: the pods log only a few sample requests, so their logs do not show how this "
             "load was balanced"

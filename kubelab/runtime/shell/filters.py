@@ -11,7 +11,7 @@ from itertools import cycle, groupby, zip_longest
 from typing import TYPE_CHECKING, Any
 
 from kubelab.runtime.filesystem.modes import READ, get_padding
-from kubelab.runtime.shell import control
+from kubelab.runtime.shell import control, stress
 from kubelab.runtime.shell.inputs import (
     STDIN_NAMES,
     is_waiting,
@@ -146,6 +146,8 @@ def tail(script: Script, args: list[str]) -> Any:
     words = options.operands
     if is_waiting(script, words):
         return control.READ
+    if "/dev/zero" in words:
+        return stress.keep_busy(script) if "c" in options else stress.fill_memory(script)
     status = _print_parts(script, "tail", options)
     if (
         not words

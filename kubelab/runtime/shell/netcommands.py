@@ -154,7 +154,7 @@ def curl(script: Script, args: list[str]) -> Any:
         credentials = options.get("u").encode("utf-8", "surrogateescape")
         headers["Authorization"] = f"Basic {base64.b64encode(credentials).decode()}"
     headers |= {name: options.get(key) for key, name in CURL_HEADERS.items() if key in options}
-    headers |= _parse_headers(options.get_all("H"))
+    given = _parse_headers(options.get_all("H"))
     method = options.get("X") or ("HEAD" if "I" in letters else "POST" if body else "GET")
     try:
         seconds = min(float(options.get("m") or 1e9), float(options.get("connect-timeout") or 1e9))
@@ -166,7 +166,7 @@ def curl(script: Script, args: list[str]) -> Any:
     output = urlsplit(url).path.rpartition("/")[2] if "O" in letters else options.get("o")
     more = (
         method,
-        tuple(headers.items()),
+        (*(pair for pair in headers.items() if pair[0] not in dict(given)), *given),
         body,
         limit,
         trusts,

@@ -18,6 +18,7 @@ if TYPE_CHECKING:
     from kubelab.runtime.shell.shell import Script
 
 MAX_WORKERS = 4096
+FILL_BYTES_PER_SECOND = 512 << 20
 UNIT_SECONDS = {"": 1, "s": 1, "m": 60, "h": 3600, "d": 86400, "y": 365 * 86400}
 # The memory that `--vm-bytes` asks for is derived from the container's command line.
 STRESS = Syntax(
@@ -34,6 +35,12 @@ def keep_busy(
     control.suspend_script(script, seconds)
     script.process.busy[script.key] = threads
     return control.WAIT
+
+
+def fill_memory(script: Script) -> type[control.WAIT]:
+    """Buffer an endless line, as `tail /dev/zero` does, until the script is killed."""
+    script.process.runtime.start_leak(script.process, FILL_BYTES_PER_SECOND, script.key)
+    return keep_busy(script)
 
 
 def stress(script: Script, args: list[str]) -> int | type[control.WAIT]:

@@ -102,10 +102,10 @@ def draw(data: Frame, width: float) -> Picture:
             note = draw_label(
                 0,
                 8,
-                "answered requests only, not timeouts",
+                describe_sampling(data) + "answered requests only, not timeouts",
                 width - left - 4,
                 size=11,
-                fill="muted",
+                fill="ink" if "sampled" in data else "muted",
             )
             picture.add("note/latency", left + 4, y, note)
             chart = chart._replace(y=y + NOTE_HEIGHT, h=height - NOTE_HEIGHT)
@@ -118,6 +118,11 @@ def draw(data: Frame, width: float) -> Picture:
     _draw_time_axis(picture, charts["pods"])
     _draw_failures(picture, y + 14, data, rows=4 if is_narrow else 2)
     return picture
+
+
+def describe_sampling(data: Frame, ending: str = "; ") -> str:
+    share = data.get("sampled")
+    return f"{share:.1%} of requests were sampled, not run by the app{ending}" if share else ""
 
 
 def _draw_hint(picture: Picture, data: Frame) -> None:

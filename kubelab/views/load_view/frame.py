@@ -65,6 +65,7 @@ def build_frame(cluster: ClusterLike, cursor: Cursor, options: dict[str, Any]) -
     for second in seconds:
         groups.setdefault(int((second.time - start - 0.5) // step), []).append(second)
     tick = cluster.trace[seconds[-1].event - 1]
+    sampled = sum(second.sampled for second in seconds)
     return data | {
         "start": start,
         "span": span,
@@ -72,6 +73,7 @@ def build_frame(cluster: ClusterLike, cursor: Cursor, options: dict[str, Any]) -
         "latest": {field: cite(tick, field) for field in LATEST},
         "markers": _list_markers(cluster, index, cursor, start),
         "focus": cursor.focus,
+        **({"sampled": sampled / sum(second.requests for second in seconds)} if sampled else {}),
         **_list_failures(cluster, index, cursor.event, load, seconds),
     }
 

@@ -16,7 +16,13 @@ from kubelab.views.core.cursor import Cursor
 from kubelab.views.core.view import Kind, View
 from kubelab.views.core.words import Table, Words, plural
 from kubelab.views.load_view import markers
-from kubelab.views.load_view.drawing import draw, format_elapsed_time, format_latency, round_up
+from kubelab.views.load_view.drawing import (
+    describe_sampling,
+    draw,
+    format_elapsed_time,
+    format_latency,
+    round_up,
+)
 from kubelab.views.load_view.frame import Frame, build_frame
 
 MAX_SECONDS = 86_400
@@ -191,7 +197,7 @@ def describe_frame(data: Frame) -> Words:
         return Words(alt=alt, sentence="" if data["name"] else alt)
     latest = {field: fact["value"] for field, fact in data["latest"].items()}
     alt = (
-        f"Charts of the load on {data['url']}. In the last second, "
+        f"Charts of the load on {data['url']}. {describe_sampling(data, '. ')}In the last second, "
         f"{plural(latest['requests'], 'request')} finished with {plural(latest['errors'], 'error')}"
         f". The median latency of the responses was {format_latency(latest['p50'])}. "
         f"{plural(latest['pods'], 'replica')} "

@@ -8,7 +8,17 @@ from importlib.util import find_spec
 from itertools import accumulate
 from typing import TYPE_CHECKING
 
-from kubelab.runtime.pyapp.library import clients, files, logs, redis, servers, system, threads
+from kubelab.runtime.pyapp.library import (
+    clients,
+    files,
+    hashes,
+    iterators,
+    logs,
+    redis,
+    servers,
+    system,
+    threads,
+)
 from kubelab.runtime.pyapp.tasks import NotSimulated
 
 if TYPE_CHECKING:
@@ -17,7 +27,7 @@ if TYPE_CHECKING:
 _REAL = """
     __future__ _strptime abc array ast base64 binascii bisect calendar cmath codecs collections
     colorsys contextlib copy copyreg csv dataclasses decimal difflib email encodings enum errno
-    fnmatch fractions hashlib heapq hmac html http.cookies ipaddress json keyword math mimetypes
+    fnmatch fractions heapq hmac html http.cookies ipaddress json keyword math mimetypes
     numbers operator pickle re shlex statistics string struct textwrap types typing unicodedata
     urllib.error urllib.parse warnings xml zlib zoneinfo
     flask flask_cors itsdangerous jinja2 markupsafe werkzeug yaml
@@ -42,10 +52,11 @@ SIMULATED: dict[str, Callable[[Interpreter], dict[str, object]]] = {
     "dotenv": files.build_dotenv_module,
     "flask": _create_flask,
     "functools": system.build_functools_module,
+    "hashlib": hashes.build_hashlib_module,
     "http": servers.build_http_module,
     "http.server": servers.build_http_server_module,
     "io": files.build_io_module,
-    "itertools": system.build_itertools_module,
+    "itertools": iterators.build_itertools_module,
     "logging": logs.build_logging_module,
     "os": system.build_os_module,
     "os.path": files.build_os_path_module,

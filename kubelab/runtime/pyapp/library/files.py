@@ -78,25 +78,41 @@ class File:
     def __init__(self, path: PathLike, mode: str, encoding: str, newline: str | None) -> None:
         self.name, self.mode, self.encoding = os.fspath(path), mode, encoding
         self.path = get_current_run().interpreter.resolve_path(self.name)
-        self.closed, self.position = False, 0
+        self.closed, self.newline = False, newline
         if "x" in mode and exists(path):
             raise FileExistsError(*_ERRORS[FileExistsError], self.name)
         if "r" not in mode:
             _write(path, "", append="a" in mode)
-        data = read_bytes(path) if "r" in mode or "+" in mode else b""
-        if "b" not in mode and newline is None:
-            data = data.replace(b"\r\n", b"\n")
-        self.contents: Any = data if "b" in mode else data.decode(encoding)
+        self.contents: Any = self._decode(read_bytes(path) if "r" in mode or "+" in mode else b"")
+        self.position = len(self.contents) if "a" in mode else 0
+
+    def _decode(self, data: bytes) -> str | bytes:
+        if "b" in self.mode:
+            return data
+        return (data.replace(b"\r\n", b"\n") if self.newline is None else data).decode(
+            self.encoding
+        )
+
+    def _refresh(self) -> None:
+        """Pick up what has been written through other file objects."""
+        if ("r" in self.mode or "+" in self.mode) and is_file(self.path):
+            self.contents = self._decode(read_bytes(self.path))
 
     def read(self, size: int | None = -1) -> Any:
+        if self.closed:
+            raise ValueError("I/O operation on closed file.")
         if "r" not in self.mode and "+" not in self.mode:
             raise io.UnsupportedOperation("not readable")
+        if size is None or size < 0 or self.position >= len(self.contents):
+            self._refresh()
         end = len(self.contents) if size is None or size < 0 else self.position + size
         data = self.contents[self.position : end]
         self.position += len(data)
         return data
 
     def readline(self) -> Any:
+        if self.position >= len(self.contents):
+            self._refresh()
         end = self.contents.find(b"\n" if "b" in self.mode else "\n", self.position)
         return self.read(-1 if end < 0 else end + 1 - self.position)
 
@@ -143,6 +159,7 @@ class File:
         _write(self.path, self._to_text(self.contents), append=False)
 
     def seek(self, offset: int, whence: int = 0) -> int:
+        self._refresh()
         self.position = offset + (0, self.position, len(self.contents))[whence]
         return self.position
 

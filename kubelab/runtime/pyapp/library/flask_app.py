@@ -16,6 +16,7 @@ from contextlib import suppress
 from typing import TYPE_CHECKING, Any, NoReturn
 
 import flask
+import flask.ctx
 import flask.sessions
 import itsdangerous
 import jinja2
@@ -157,6 +158,12 @@ class _Signer(itsdangerous.TimestampSigner):
 
 
 class _SessionInterface(flask.sessions.SecureCookieSessionInterface):
+    def open_session(self, app: flask.Flask, request: flask.Request) -> Any:
+        session = super().open_session(app, request)
+        if session is not None:
+            get_current_run().scopes.append(session)
+        return session
+
     def get_signing_serializer(self, app: flask.Flask) -> Any:
         serializer = super().get_signing_serializer(app)
         if serializer is not None:
@@ -206,6 +213,16 @@ class Flask(_ResourcesMixin, flask.Flask):
         # Forks share the template cache, so each use must check the container's own file.
         self.config["TEMPLATES_AUTO_RELOAD"] = True
 
+    def app_context(self) -> flask.ctx.AppContext:
+        context = super().app_context()
+        get_current_run().scopes.append(vars(context.g))
+        return context
+
+    def do_teardown_appcontext(self, *args: Any, **options: Any) -> None:
+        super().do_teardown_appcontext(*args, **options)
+        run = get_current_run()
+        run.scopes[:] = [scope for scope in run.scopes if scope is not flask.g.__dict__]
+
     def auto_find_instance_path(self) -> str:
         return str(self._instance_path)
 
@@ -246,16 +263,17 @@ class Flask(_ResourcesMixin, flask.Flask):
             raise NotSimulated("serving TLS from an app is not simulated")
         if debug is not None:
             self.debug = bool(debug)
-        run_development_server(self, host or "127.0.0.1", int(port or 5000))
+        workers = 0 if options.get("threaded", True) else max(1, options.get("processes", 1))
+        run_development_server(self, host or "127.0.0.1", int(port or 5000), workers)
 
 
-def run_development_server(app: flask.Flask, host: str, port: int) -> NoReturn:
+def run_development_server(app: flask.Flask, host: str, port: int, workers: int) -> NoReturn:
     address = get_current_run().process.ip if host in ("0.0.0.0", "::") else host
     banner = (
         f" * Serving Flask app {app.name!r}\n * Debug mode: {'on' if app.debug else 'off'}\n"
         f" * Running on http://{address}:{port}\n"
     )
-    servers.serve_wsgi(app, host, port, banner, _log_request)
+    servers.serve_wsgi(app, host, port, banner, _log_request, workers)
 
 
 def _log_request(line: str) -> None:

@@ -1,7 +1,7 @@
 """HTTP servers for an app: `http.server`, `socketserver`, and a server for WSGI applications.
 
 A server registers a handler for its port and then stops its task. Each request runs that handler as
-a new task, so every server handles requests concurrently.
+a new task, up to the server's number of workers at a time.
 """
 
 from __future__ import annotations
@@ -13,7 +13,7 @@ import io
 import mimetypes
 import posixpath
 import time
-from collections.abc import Callable
+from collections.abc import Callable, Iterable
 from email.utils import formatdate
 from functools import partial
 from typing import TYPE_CHECKING, Any, NoReturn
@@ -22,14 +22,21 @@ from urllib.parse import unquote, unquote_to_bytes
 from kubelab.network.payloads import HttpRequest, HttpResponse
 from kubelab.runtime.pyapp.library import files, logs
 from kubelab.runtime.pyapp.library.attributes import pick_attributes
-from kubelab.runtime.pyapp.library.system import OUTPUT, get_current_time
-from kubelab.runtime.pyapp.tasks import ServeOutcome, get_current_run
+from kubelab.runtime.pyapp.library.system import OUTPUT, StreamCutOff, get_current_time
+from kubelab.runtime.pyapp.tasks import NotSimulated, ServeOutcome, get_current_run
 
 if TYPE_CHECKING:
     from kubelab.runtime.pyapp.interpreter import Interpreter
 
 Peer = tuple[str, int]
 Handler = Callable[[HttpRequest, Peer], HttpResponse | None]
+
+MAX_RESPONSE_LENGTH = 20_000_000
+# The simulated network delivers a response as a whole, so an endless stream ends at these limits.
+ENDLESS_STREAM_SECONDS, ENDLESS_STREAM_CHUNKS = 2, 100
+# Any other stream counts as endless after this many waits.
+MAX_STREAM_WAITS = 900
+WAITRESS_THREADS = 4
 
 _TYPES = mimetypes.MimeTypes()
 
@@ -39,8 +46,8 @@ def content_type(path: str) -> str:
     return _TYPES.guess_type(path)[0] or "application/octet-stream"
 
 
-def serve(host: str, port: int, handler: Handler, banner: str = "") -> NoReturn:
-    """Listen on a port, and stop the calling task."""
+def serve(host: str, port: int, handler: Handler, banner: str = "", workers: int = 0) -> NoReturn:
+    """Listen on a port, and stop the calling task. Zero workers means a thread for each request."""
     run = get_current_run()
     if not 0 < port < 65536:
         raise OverflowError("bind(): port must be 1-65535.")
@@ -49,6 +56,8 @@ def serve(host: str, port: int, handler: Handler, banner: str = "") -> NoReturn:
         if ("TCP", port) in run.process.ports:
             raise OSError
         run.process.listen(port)
+        if workers:
+            run.process.runtime.limit_workers(run.process, port, workers)
         run.listening.append((port, host))
 
     try:
@@ -69,9 +78,14 @@ def log_time() -> str:
 
 
 def serve_wsgi(
-    app: Any, host: str, port: int, banner: str, access_log: Callable[[str], object] | None
+    app: Any,
+    host: str,
+    port: int,
+    banner: str,
+    access_log: Callable[[str], object] | None,
+    workers: int = 0,
 ) -> NoReturn:
-    serve(host, port, partial(_call_wsgi, app, port, access_log), banner)
+    serve(host, port, partial(_call_wsgi, app, port, access_log), banner, workers)
 
 
 def _call_wsgi(
@@ -82,9 +96,10 @@ def _call_wsgi(
     peer: Peer,
 ) -> HttpResponse:
     path, _, query = request.path.partition("?")
-    environ: dict[str, object] = {
-        f"HTTP_{name.upper().replace('-', '_')}": value for name, value in request.headers
-    }
+    environ: dict[str, object] = {}
+    for name, value in request.headers:
+        key = f"HTTP_{name.upper().replace('-', '_')}"
+        environ[key] = f"{environ[key]},{value}" if key in environ else value
     environ |= {
         "REQUEST_METHOD": request.method,
         "SCRIPT_NAME": "",
@@ -105,17 +120,27 @@ def _call_wsgi(
         "wsgi.run_once": False,
     }
     heads: list[HttpResponse] = []
+    body = io.BytesIO()
 
-    def start_response(status: str, headers: list[tuple[str, str]], info: object = None) -> None:
+    def start_response(
+        status: str, headers: list[tuple[str, str]], exc_info: object = None
+    ) -> Callable[[bytes], object]:
         pairs = tuple((str(name), str(value)) for name, value in headers)
         heads.append(HttpResponse(int(status[:3]), "", pairs))
+        return body.write
 
     try:
         chunks = app(environ, start_response)
-        body = b"".join(chunks)
-        if hasattr(chunks, "close"):
-            chunks.close()
-        response = heads[-1]._replace(body=body.decode("utf-8", "surrogateescape"))
+        try:
+            _read_chunks(chunks, body)
+        except StreamCutOff:
+            notice = "this stream does not end, so only its beginning was sent"
+            OUTPUT.write(f"kubelab: {request.path}: {notice}\n")
+            heads.append(heads[-1]._replace(headers=(*heads[-1].headers, ("Kubelab-Note", notice))))
+        finally:
+            if hasattr(chunks, "close"):
+                chunks.close()
+        response = heads[-1]._replace(body=body.getvalue().decode("utf-8", "surrogateescape"))
     except Exception:
         OUTPUT.write(logs.format_exc())
         response = HttpResponse(500, "Internal Server Error\n")
@@ -125,13 +150,34 @@ def _call_wsgi(
     return response
 
 
+def _read_chunks(chunks: Iterable[bytes], body: io.BytesIO) -> None:
+    """Collect a response's body. Raises StreamCutOff."""
+    run = get_current_run()
+    run.is_endless, ends_ns = False, run.meter.base_ns + ENDLESS_STREAM_SECONDS * 10**9
+    for count, chunk in enumerate(chunks, 1):
+        body.write(chunk)
+        if run.is_endless:
+            run.stream_ends_ns = ends_ns
+            if count >= ENDLESS_STREAM_CHUNKS or run.meter.base_ns > ends_ns:
+                raise StreamCutOff
+        if run.waits > MAX_STREAM_WAITS:
+            raise StreamCutOff
+        if body.tell() > MAX_RESPONSE_LENGTH:
+            raise NotSimulated(f"a response is limited to {MAX_RESPONSE_LENGTH:,} characters")
+
+
 def _waitress_serve(
-    app: Any, host: str = "0.0.0.0", port: int = 8080, listen: str = "", **options: object
+    app: Any,
+    host: str = "0.0.0.0",
+    port: int = 8080,
+    listen: str = "",
+    threads: int = WAITRESS_THREADS,
+    **options: object,
 ) -> NoReturn:
     if listen:
         host, _, number = listen.split()[0].rpartition(":")
         port = int(number)
-    serve_wsgi(app, host, int(port), "", None)
+    serve_wsgi(app, host, int(port), "", None, max(1, int(threads)))
 
 
 def build_waitress_module(interpreter: Interpreter) -> dict[str, object]:
@@ -197,12 +243,19 @@ class HTTPServer:
         self.server_name, self.server_port = server_address[:2]
 
     def serve_forever(self, poll_interval: float = 0.5) -> NoReturn:
-        serve(self.server_name, self.server_port, self._handle)
+        serve(
+            self.server_name,
+            self.server_port,
+            self._handle,
+            workers=0 if isinstance(self, ThreadingMixIn) else 1,
+        )
 
     def _handle(self, request: HttpRequest, peer: Peer) -> HttpResponse | None:
         body = _encode_body(request)
-        headers = {"Content-Length": str(len(body)), **dict(request.headers)}
-        lines = [f"{request.method} {request.path} HTTP/1.1", *map(": ".join, headers.items())]
+        headers = request.headers
+        if "Content-Length" not in dict(headers):
+            headers = (("Content-Length", str(len(body))), *headers)
+        lines = [f"{request.method} {request.path} HTTP/1.1", *map(": ".join, headers)]
         head = "\r\n".join((*lines, "", "")).encode("utf-8", "surrogateescape")
         output = io.BytesIO()
         self.RequestHandlerClass((io.BytesIO(head + body), output), peer, self)
@@ -227,7 +280,11 @@ class HTTPServer:
 
 
 class ThreadingMixIn:
-    """Has no effect, because every server handles requests concurrently."""
+    """Makes a server handle its requests concurrently."""
+
+
+class ThreadingHTTPServer(ThreadingMixIn, HTTPServer):
+    pass
 
 
 def build_http_module(interpreter: Interpreter) -> dict[str, object]:
@@ -237,12 +294,12 @@ def build_http_module(interpreter: Interpreter) -> dict[str, object]:
 def build_http_server_module(interpreter: Interpreter) -> dict[str, object]:
     return {
         "HTTPServer": HTTPServer,
-        "ThreadingHTTPServer": HTTPServer,
+        "ThreadingHTTPServer": ThreadingHTTPServer,
         "BaseHTTPRequestHandler": BaseHTTPRequestHandler,
         "SimpleHTTPRequestHandler": SimpleHTTPRequestHandler,
     }
 
 
 def build_socketserver_module(interpreter: Interpreter) -> dict[str, object]:
-    servers = {"TCPServer": HTTPServer, "ThreadingTCPServer": HTTPServer}
+    servers = {"TCPServer": HTTPServer, "ThreadingTCPServer": ThreadingHTTPServer}
     return {**servers, "ThreadingMixIn": ThreadingMixIn}

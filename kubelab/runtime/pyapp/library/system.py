@@ -11,13 +11,12 @@ import calendar
 import datetime
 import functools
 import hmac
-import itertools
 import os
 import random
 import sys
 import time
 import uuid
-from collections.abc import Callable, Iterable
+from collections.abc import Callable
 from typing import TYPE_CHECKING, Any, NamedTuple, NoReturn
 
 from kubelab.runtime.pyapp.library import files
@@ -26,7 +25,7 @@ from kubelab.runtime.pyapp.library.attributes import (
     make_constant_function,
     pick_attributes,
 )
-from kubelab.runtime.pyapp.tasks import ExitOutcome, SleepRequest, count_step, get_current_run
+from kubelab.runtime.pyapp.tasks import ExitOutcome, SleepRequest, get_current_run
 
 if TYPE_CHECKING:
     from kubelab.runtime.pyapp.interpreter import Interpreter
@@ -86,11 +85,18 @@ def get_current_time() -> float:
     return get_current_run().now_ns() / 1e9
 
 
+class StreamCutOff(BaseException):
+    """Ends a streamed response that would never end by itself."""
+
+
 def sleep(seconds: float) -> None:
     if not 0 <= seconds <= MAX_SLEEP_SECONDS:
         raise ValueError("sleep length must be non-negative and finite")
+    run = get_current_run()
+    if run.stream_ends_ns and run.now_ns() + seconds * 1e9 > run.stream_ends_ns:
+        raise StreamCutOff
     # Every sleep takes some time, so that a loop of them cannot stop the simulation's clock.
-    get_current_run().wait(SleepRequest(max(float(seconds), 0.001)))
+    run.wait(SleepRequest(max(float(seconds), 0.001)))
 
 
 def build_sys_module(interpreter: Interpreter) -> dict[str, object]:
@@ -125,7 +131,7 @@ def build_os_module(interpreter: Interpreter) -> dict[str, object]:
         "getgid": make_constant_function(gid),
         "cpu_count": make_constant_function(1),
         "uname": lambda: _Uname("Linux", get_hostname(), "6.1.0", "#1 SMP", "x86_64"),
-        "urandom": interpreter.random.randbytes,
+        "urandom": interpreter.entropy.randbytes,
         "_exit": lambda code: get_current_run().stop(ExitOutcome(int(code) & 255)),
     }
 
@@ -223,7 +229,7 @@ def build_random_module(interpreter: Interpreter) -> dict[str, object]:
     generator = interpreter.random
 
     def new(seed: int | str | None = None) -> random.Random:
-        return random.Random(generator.getrandbits(64) if seed is None else seed)
+        return random.Random(interpreter.entropy.getrandbits(64) if seed is None else seed)
 
     return {
         **pick_attributes(generator, " ".join(random.__all__)),
@@ -234,7 +240,7 @@ def build_random_module(interpreter: Interpreter) -> dict[str, object]:
 
 
 def build_secrets_module(interpreter: Interpreter) -> dict[str, object]:
-    generator = interpreter.random
+    generator = interpreter.entropy
     return {
         "choice": generator.choice,
         "randbelow": generator.randrange,
@@ -249,7 +255,7 @@ def build_secrets_module(interpreter: Interpreter) -> dict[str, object]:
 
 def build_uuid_module(interpreter: Interpreter) -> dict[str, object]:
     def uuid4() -> uuid.UUID:
-        return uuid.UUID(int=interpreter.random.getrandbits(128), version=4)
+        return uuid.UUID(int=interpreter.entropy.getrandbits(128), version=4)
 
     names = "UUID uuid3 uuid5 NAMESPACE_DNS NAMESPACE_URL"
     return {**pick_attributes(uuid, names), "uuid4": uuid4}
@@ -276,54 +282,49 @@ def build_argparse_module(interpreter: Interpreter) -> dict[str, object]:
     return {**pick_attributes(argparse, names), "ArgumentParser": _ArgumentParser}
 
 
-# The real versions of the following keep their state in C, where a snapshot cannot reach it.
-
-
-class _Count:
-    def __init__(self, start: float = 0, step: float = 1) -> None:
-        self.value, self.increment = start, step
-
-    def __iter__(self) -> _Count:
-        return self
-
-    def __next__(self) -> Any:
-        count_step()
-        value, self.value = self.value, self.value + self.increment
-        return value
-
-
-class _Cycle(_Count):
-    def __init__(self, iterable: Iterable[object]) -> None:
-        super().__init__()
-        self.items = list(iterable)
-
-    def __next__(self) -> Any:
-        if not self.items:
-            raise StopIteration
-        return self.items[super().__next__() % len(self.items)]
-
-
-def build_itertools_module(interpreter: Interpreter) -> dict[str, object]:
-    return {**get_public_attributes(itertools), "count": _Count, "cycle": _Cycle}
+class CacheInfo(NamedTuple):
+    hits: int
+    misses: int
+    maxsize: int | None
+    currsize: int
 
 
 def _lru_cache(maxsize: Any = 128, typed: bool = False) -> Any:
+    """Cache a function's results. The real version keeps them where a snapshot cannot reach."""
     if callable(maxsize):
         return _lru_cache()(maxsize)
 
     def decorate(function: Callable[..., object]) -> Callable[..., object]:
         results: dict[object, object] = {}
+        hits = misses = 0
 
         def cached(*args: object, **options: object) -> object:
-            key = (args, *options.items())
-            result = results.pop(key) if key in results else function(*args, **options)
-            results[key] = result
+            nonlocal hits, misses
+            kinds = tuple(map(type, (*args, *options.values()))) if typed else ()
+            is_simple = not options and len(args) == 1 and type(args[0]) in (int, str)
+            key = args[0] if is_simple else (args, kinds, *options.items())
+            if key in results:
+                hits += 1
+                result = results.pop(key)
+            else:
+                misses += 1
+                result = function(*args, **options)
+            results.setdefault(key, result)
             if maxsize is not None and len(results) > maxsize:
                 del results[next(iter(results))]
             return result
 
-        vars(cached)["cache_clear"] = results.clear
-        return functools.update_wrapper(cached, function)
+        def clear() -> None:
+            nonlocal hits, misses
+            hits = misses = 0
+            results.clear()
+
+        vars(functools.update_wrapper(cached, function)).update(
+            cache_clear=clear,
+            cache_info=lambda: CacheInfo(hits, misses, maxsize, len(results)),
+            cache_parameters=lambda: {"maxsize": maxsize, "typed": typed},
+        )
+        return cached
 
     return decorate
 

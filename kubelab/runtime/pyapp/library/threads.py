@@ -1,7 +1,7 @@
 """`threading` and `signal` for an app. Each thread or signal handler runs as a task.
 
 Tasks switch only when one of them waits. A task that waits for a lock, an event or another thread
-checks it at increasing intervals.
+sleeps until that object notifies it.
 """
 
 from __future__ import annotations
@@ -12,35 +12,55 @@ from collections.abc import Callable, Iterable, Mapping
 from functools import partial
 from typing import TYPE_CHECKING, Any
 
-from kubelab.runtime.pyapp.library import system
-from kubelab.runtime.pyapp.tasks import ServeOutcome, get_current_run
+from kubelab.runtime.pyapp.tasks import ServeOutcome, SleepRequest, get_current_run
 
 if TYPE_CHECKING:
     from kubelab.runtime.pyapp.interpreter import Interpreter
 
-FIRST_POLL_SECONDS, MAX_POLL_SECONDS = 0.005, 1.0
 
+class _Channel:
+    """Wakes the tasks that wait for an object to change."""
 
-def _wait_until(condition: Callable[[], bool], timeout: float | None) -> bool:
-    left, interval = math.inf if timeout is None or timeout < 0 else timeout, FIRST_POLL_SECONDS
-    while not condition() and left > 0:
-        system.sleep(min(interval, left))
-        left, interval = left - interval, min(2 * interval, MAX_POLL_SECONDS)
-    return condition()
+    def __init__(self) -> None:
+        self.number = self.waiters = 0
+
+    def wait_until(self, condition: Callable[[], bool], timeout: float | None) -> bool:
+        run = get_current_run()
+        left = math.inf if timeout is None or timeout < 0 else timeout
+        while not condition() and left > 0:
+            if not self.number:
+                run.interpreter.last_channel[0] += 1
+                self.number = run.interpreter.last_channel[0]
+            self.waiters, start_ns = self.waiters + 1, run.meter.base_ns + run.meter.busy_ns
+            # The object may be in none of the app's variables.
+            run.scopes.append({"condition": condition})
+            run.wait(SleepRequest(max(left, 0.001), self.number))
+            run.scopes.pop()
+            self.waiters -= 1
+            left -= (run.meter.base_ns - start_ns) / 1e9 + 0.0005
+        return condition()
+
+    def notify(self, wakes_all: bool) -> None:
+        if self.waiters:
+            run = get_current_run()
+            run.perform_once(lambda: run.notified.append((self.number, wakes_all)))
 
 
 class Lock:
     def __init__(self) -> None:
-        self.is_locked = False
+        self.is_locked, self._channel = False, _Channel()
 
     def acquire(self, blocking: bool = True, timeout: float = -1) -> bool:
-        if not _wait_until(lambda: not self.is_locked, timeout if blocking else 0):
+        if not self._channel.wait_until(lambda: not self.is_locked, timeout if blocking else 0):
             return False
         self.is_locked = True
         return True
 
     def release(self) -> None:
+        if not self.is_locked:
+            raise RuntimeError("release unlocked lock")
         self.is_locked = False
+        self._channel.notify(wakes_all=False)
 
     def locked(self) -> bool:
         return self.is_locked
@@ -54,19 +74,21 @@ class Lock:
 
 class Event:
     def __init__(self) -> None:
-        self.flag = False
+        self.flag, self._channel, self._times_set = False, _Channel(), 0
 
     def is_set(self) -> bool:
         return self.flag
 
     def set(self) -> None:
-        self.flag = True
+        self.flag, self._times_set = True, self._times_set + 1
+        self._channel.notify(wakes_all=True)
 
     def clear(self) -> None:
         self.flag = False
 
     def wait(self, timeout: float | None = None) -> bool:
-        return _wait_until(self.is_set, timeout)
+        before = self._times_set
+        return self._channel.wait_until(lambda: self.flag or self._times_set > before, timeout)
 
 
 class Thread:
@@ -81,6 +103,7 @@ class Thread:
     ) -> None:
         self._target, self._args, self._kwargs = target, tuple(args), dict(kwargs or {})
         self.name, self.daemon, self._is_alive = name, bool(daemon), False
+        self._channel = _Channel()
 
     def start(self) -> None:
         run = get_current_run()
@@ -98,7 +121,7 @@ class Thread:
         return self._is_alive
 
     def join(self, timeout: float | None = None) -> None:
-        _wait_until(lambda: not self._is_alive, timeout)
+        self._channel.wait_until(lambda: not self._is_alive, timeout)
 
 
 def _run_thread(index: int) -> None:
@@ -107,6 +130,7 @@ def _run_thread(index: int) -> None:
         threads[index].run()
     finally:
         threads[index]._is_alive = False
+        threads[index]._channel.notify(wakes_all=True)
         threads[index] = None
 
 
@@ -119,14 +143,14 @@ class Timer(Thread):
         kwargs: Mapping[str, object] | None = None,
     ) -> None:
         super().__init__(target=function, args=args or (), kwargs=kwargs)
-        self.interval = interval
+        self.interval, self.finished = interval, Event()
 
     def run(self) -> None:
-        system.sleep(self.interval)
-        super().run()
+        if not self.finished.wait(self.interval):
+            super().run()
 
     def cancel(self) -> None:
-        self._target = None
+        self.finished.set()
 
 
 def build_threading_module(interpreter: Interpreter) -> dict[str, object]:

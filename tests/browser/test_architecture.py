@@ -57,7 +57,7 @@ def test_the_layout_check_finds_problems(stage, cluster):
           root.querySelector('[data-key=scheduler] text').textContent = 'W'.repeat(26);
           root.querySelector('[data-key=you] text').setAttribute('font-size', 9);
           root.querySelector('[data-key=plane] text').setAttribute('y', -20);
-          root.style.paddingBottom = '40px';
+          root.style.paddingBottom = '140px';
         }"""
     )
     problems = " ".join(stage.layout_problems())

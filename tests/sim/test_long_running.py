@@ -16,7 +16,7 @@ from kubelab.sim import memory
 from kubelab.sim.cache import clear_memos
 from kubelab.sim.history import History
 from kubelab.sim.kernel import Component, World
-from kubelab.views.cluster_view.frame import list_stopped_components
+from kubelab.views.outages import list_stopped_components
 
 KEEP = 1000
 NIGHT = 16 * 3600

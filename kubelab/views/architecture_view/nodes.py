@@ -148,9 +148,11 @@ def _draw_node(picture: Picture, layout: Layout, data: Frame, node: Frame) -> No
         add_component(
             picture, data, layout.boxes[f"{role}/{name}"], title, get_actor(role), size=11
         )
-    for pod in node["pods"]:
-        if (box := layout.boxes[f"pod/{pod['name']}"]).node:
-            _draw_pod(picture, data, box, pod)
+    boxes = [layout.boxes[f"pod/{pod['name']}"] for pod in node["pods"]]
+    unnamed = {(round(box.right, 3), box.y) for box in boxes if box.w <= box.h}
+    for pod, box in zip(node["pods"], boxes, strict=True):
+        if box.node:
+            _draw_pod(picture, data, box, pod, is_shared=(round(box.x, 3), box.y) in unnamed)
 
 
 def draw_badges(picture: Picture, layout: Layout, data: Frame) -> None:
@@ -237,7 +239,7 @@ def _shorten_workload(workload: str, room: float) -> str:
 
 def _draw_pod_name(pod: Frame, x: float, w: float, h: float) -> str:
     """Draw the name of a pod's workload and, as far as they fit, its status and its suffix."""
-    room, is_tall = w - x - 2, h >= TALL_POD
+    room, is_tall = w - x, h >= TALL_POD
     title, y = _shorten_workload(pod["workload"], room), 13.5 if is_tall else h / 2 + 4
     bold = is_tall and measure_text(title, 11, True) <= room
     body = draw_label(x, y, title, room, size=11, bold=bold)
@@ -255,7 +257,10 @@ def _draw_pod_name(pod: Frame, x: float, w: float, h: float) -> str:
     return body
 
 
-def _draw_pod(picture: Picture, data: Frame, box: Box, pod: Frame) -> None:
+def _draw_pod(
+    picture: Picture, data: Frame, box: Box, pod: Frame, *, is_shared: bool = False
+) -> None:
+    """Draw a pod. If its line `is_shared`, its label also stands for the replicas before it."""
     tone, style = get_pod_style(pod)
     # The background makes the whole line clickable.
     body = draw_rect(0, 1, box.w, box.h - 2, fill="paper") if box.w > 50 else ""
@@ -271,7 +276,10 @@ def _draw_pod(picture: Picture, data: Frame, box: Box, pod: Frame) -> None:
     if pod["state"] == "failed":
         body += draw_cross(side / 2 + 0.5, box.h / 2, side * 0.16)
         picture.shapes["pod-failed"] = None
-    if box.w > 50:
+    if box.w > 50 and is_shared:
+        title = _shorten_workload(re.sub(r"-\d+$", "-…", pod["workload"]), box.w - side - 4)
+        body += draw_label(side + 3, box.h / 2 + 4, title, box.w, size=11)
+    elif box.w > 50:
         body += _draw_pod_name(pod, side + 3, box.w, box.h)
     add_box(
         picture,

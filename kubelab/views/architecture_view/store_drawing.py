@@ -2,6 +2,10 @@
 
 from __future__ import annotations
 
+from functools import lru_cache
+from operator import itemgetter
+from typing import NamedTuple
+
 from kubelab.views.architecture_view import nodes
 from kubelab.views.architecture_view.frame import Frame
 from kubelab.views.architecture_view.layout import Layout
@@ -13,6 +17,23 @@ from kubelab.views.core.picture import GROUND, Picture, draw_path, draw_rect, fo
 from kubelab.views.core.scrolling import FOOTER_HEIGHT, add_scrolling_list
 
 ROW_HEIGHT, LID_HEIGHT = 16, 20
+
+
+class RowLook(NamedTuple):
+    """The fields of a row that affect its drawing, as a cache key."""
+
+    kind: str
+    title: str
+    status: str
+    tone: str
+    depth: int
+    highlighted: bool
+    deleted: bool
+    ready: bool
+    folded: bool
+
+
+_get_look = itemgetter(*RowLook._fields)
 
 
 def draw_store(picture: Picture, layout: Layout, data: Frame) -> None:
@@ -30,7 +51,7 @@ def draw_store(picture: Picture, layout: Layout, data: Frame) -> None:
             y,
             w,
             ROW_HEIGHT,
-            _draw_row(row, w),
+            _draw_row(RowLook(*_get_look(row)), w),
             "object",
             kind=row["kind"] or "key",
             name=row["name"],
@@ -107,26 +128,27 @@ def _draw_drum(picture: Picture, layout: Layout, data: Frame) -> None:
     )
 
 
-def _draw_row(row: Row, w: float) -> str:
-    lit, x, status = row["highlighted"], 6, row["status"]
+@lru_cache(maxsize=1024)
+def _draw_row(row: RowLook, w: float) -> str:
+    lit, x, status = row.highlighted, 6, row.status
     # The background makes the whole row clickable.
     fill, edge = ("paper", "deep-etcd") if lit else ("tint-etcd", "")
     body = draw_rect(0, 0.5, w, ROW_HEIGHT - 1, fill=fill, stroke=edge)
-    if row["folded"]:
+    if row.folded:
         body += draw_path("M2 4.5l4 3.5l-4 3.5z", fill="muted")
-    if row["kind"]:
-        style = "dashed" if row["deleted"] else "solid" if row["ready"] else "outline"
-        body += draw_heptagon(14, 8.2, r=6, tone=row["tone"], style=style)
-        body += draw_label(23, 12, abbreviate_kind(row["kind"]), 28, size=11, fill="muted")
+    if row.kind:
+        style = "dashed" if row.deleted else "solid" if row.ready else "outline"
+        body += draw_heptagon(14, 8.2, r=6, tone=row.tone, style=style)
+        body += draw_label(23, 12, abbreviate_kind(row.kind), 28, size=11, fill="muted")
         x = 49
-    if measure_text(row["title"], 11, True) + measure_text(status, 11) > w - x - 10:
+    if measure_text(row.title, 11, True) + measure_text(status, 11) > w - x - 10:
         status = status.removesuffix(" ready") if " of " in status else status
     status_width = min(measure_text(status, 11), (w - x) * 0.58)
     room = w - x - status_width - 9
-    title = nodes.format_pod_title(row["title"], room) if row["kind"] == "Pod" else row["title"]
-    bold = row["kind"] != "Service" and (lit or not row["depth"])
+    title = nodes.format_pod_title(row.title, room) if row.kind == "Pod" else row.title
+    bold = row.kind != "Service" and (lit or not row.depth)
     body += draw_label(
-        x, 12, title, room, size=11, bold=bold, fill="muted" if row["deleted"] else "ink"
+        x, 12, title, room, size=11, bold=bold, fill="muted" if row.deleted else "ink"
     )
-    ink = "ink" if lit else "muted" if row["ready"] else "deep-alarm"
+    ink = "ink" if lit else "muted" if row.ready else "deep-alarm"
     return body + draw_label(w - 4, 12, status, status_width, size=11, fill=ink, anchor="end")

@@ -202,9 +202,9 @@ def _draw_api_server(picture: Picture, form: Layout, data: dict[str, Any]) -> No
         layer=GROUND,
         kind="component",
         name="apiserver-1",
-        state="stopped" if is_stopped else "ready",
+        state=_get_group_state(servers),
         actor="api",
-        label="API server",
+        label=_format_server_title("API server", servers),
         ring=data["acts"].startswith("apiserver-"),
         stands_for=API_SERVERS,
         facts=_count_running(servers),
@@ -244,11 +244,16 @@ def _draw_etcd(
         ring=data["acts"].startswith("etcd-"),
         kind="component",
         name="etcd-1",
-        state="stopped" if lost == len(members) else "ready",
+        state=_get_group_state(members),
         actor="etcd",
-        label="etcd",
+        label=_format_server_title("etcd", members),
         facts=(data["revision_fact"], *_count_running(members)),
     )
+
+
+def _get_group_state(parts: list[dict[str, Any]]) -> str:
+    stopped = [part["stopped"] for part in parts]
+    return "ready" if not any(stopped) else "stopped" if all(stopped) else "degraded"
 
 
 def _count_running(parts: list[Any]) -> tuple[Fact, ...]:

@@ -284,7 +284,11 @@ def get_port(piece: Piece, side: str, along: float = 0.5) -> Point:
 
 def build_route_path(points: Sequence[Point], radius: float = 6) -> str:
     """Return path data for a line through the points, with rounded corners."""
+    return _build_route_path(tuple(points), radius)
 
+
+@lru_cache(maxsize=1024)
+def _build_route_path(points: Sequence[Point], radius: float) -> str:
     def move_toward(origin: Point, target: Point) -> str:
         length = hypot(target[0] - origin[0], target[1] - origin[1])
         share = min(radius / length, 0.5)

@@ -12,7 +12,6 @@ from typing import Any
 
 from kubelab.api import kinds
 from kubelab.sim.kernel import Event
-from kubelab.views.cluster_view.frame import list_stopped_components
 from kubelab.views.controllers_view.view import KIND as CONTROLLERS
 from kubelab.views.core.cursor import Cursor
 from kubelab.views.core.desk import get_desk, index_of
@@ -23,6 +22,7 @@ from kubelab.views.dashboard_view.reasons import KIND as REASONS
 from kubelab.views.etcd_view.view import KIND as ETCD
 from kubelab.views.kubelet_view.view import KIND as KUBELET
 from kubelab.views.kubelet_view.view import get_pod
+from kubelab.views.outages import list_stopped_components
 from kubelab.views.owners_view.view import KIND as OWNERS
 from kubelab.views.owners_view.view import OWNER_KINDS
 from kubelab.views.raft_view.view import KIND as RAFT

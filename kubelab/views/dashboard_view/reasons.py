@@ -13,7 +13,7 @@ from typing import Any
 
 from kubelab.api.clusterlike import ClusterLike
 from kubelab.sim.kernel import Event
-from kubelab.views.cluster_view.frame import is_stop, list_faults_until
+from kubelab.views.cluster_view.frame import is_stop
 from kubelab.views.core.causes import format_elapsed
 from kubelab.views.core.cursor import Cursor
 from kubelab.views.core.fonts import wrap_text
@@ -22,6 +22,7 @@ from kubelab.views.core.picture import Picture, draw_text
 from kubelab.views.core.shapes import draw_disc
 from kubelab.views.core.view import Kind
 from kubelab.views.core.words import Table, Words
+from kubelab.views.outages import list_faults_until
 
 MAX_EVENTS, NARROW = 5, 700
 

@@ -13,20 +13,20 @@ from typing import Any
 from kubelab.api import yamltext
 from kubelab.api.objects import freeze, labels_of
 from kubelab.api.regexp.backtracking import compile_pattern
-from kubelab.kubectl.printers import tabwriter
-from kubelab.kubelet import usage
+from kubelab.kubectl.errors import CommandError
+from kubelab.kubectl.printers import go_template, tabwriter
+from kubelab.kubelet import cgroups, usage
 from kubelab.nodetools import crictl_inspect
 from kubelab.nodetools.requests import ProgramRun, run_program
 from kubelab.runtime import images as registry
-from kubelab.runtime import resource_usage
 from kubelab.runtime.cri.api import RUNNING, Sandbox
 from kubelab.runtime.cri.container import Container
 from kubelab.runtime.custom import store
 from kubelab.runtime.host_shell import HOST
 from kubelab.runtime.shell.options import NotSimulated, Options, Syntax
-from kubelab.sim.tree import EMPTY
 
 RPC = "rpc error: code = "
+UNTIL_COLLECTED = "until the kubelet removes it, because restarts are counted from these records"
 CRICTL = Syntax(
     "v|version",
     harmless="r|runtime-endpoint= i|image-endpoint= c|config= t|timeout=",
@@ -44,8 +44,14 @@ def _print_table(script: Any, rows: list[list[str]]) -> int:
 
 
 def _print_structured(script: Any, data: Any, line: Options) -> int:
-    """Print a value as JSON or YAML."""
-    if line.get("output") == "yaml":
+    """Print a value as JSON or YAML, or through a Go template."""
+    if line.get("output") == "go-template":
+        try:
+            script.write(f"{go_template.render(line.get('template'), freeze(data))}\n")
+        except CommandError as error:
+            script.error(f"FATA[0000] {error.text}")
+            return 1
+    elif line.get("output") == "yaml":
         script.write(yamltext.to_yaml(freeze(data)))
     else:
         script.write(f"{json.dumps(data, indent=2, sort_keys=True)}\n")
@@ -192,8 +198,10 @@ def stats(script: Any, line: Options) -> int:
     wanted = (line.operands or [""])[0]
     for container in _list_containers(script):
         if container.running and container.id.startswith(wanted) and container.process is not None:
-            cpu = usage.get_cpu_nanocores(EMPTY, container) / 1e7
-            memory = resource_usage.get_memory_bytes(container) / 1e6
+            runtime = script.process.runtime
+            pod = cgroups.find_pod(runtime.world.components[f"kubelet/{runtime.node}"], container)
+            cpu = usage.get_cpu_nanocores(pod, container) / 1e7
+            memory = usage.get_memory_bytes(pod, container) / 1e6
             files = container.process.files.own
             size = sum(map(len, files.values())) / 1e3
             rows.append(
@@ -234,6 +242,24 @@ def stop(script: Any, line: Options) -> int:
             return 1
         script.process.runtime.signal(container.id, "SIGKILL")
         script.write(f"{container.id}\n")
+    return 0
+
+
+def remove(script: Any, line: Options) -> int:
+    """Run `crictl rm [-f] CONTAINER…`."""
+    runtime = script.process.runtime
+    for word in line.operands:
+        container = _find_container(script, line, word)
+        if container is None:
+            return 1
+        if container.running and "force" not in line:
+            script.error(f'ERRO[0000] container "{word}" is running, please stop it first')
+            script.error("FATA[0000] unable to remove container(s)")
+            return 1
+        if container.running:
+            runtime.signal(container.id, "SIGKILL")
+        script.write(f"{word}\n")
+    script.error(f"kubelab: `crictl ps -a` lists a container {UNTIL_COLLECTED}")
     return 0
 
 
@@ -411,7 +437,7 @@ def _find_sandbox(script: Any, line: Options) -> Sandbox | None:
 
 VERBS: dict[str, Callable[[Any, Options], Any]] = {
     "ps": ps, "pods": pods, "images": images, "image": images, "img": images, "logs": logs,
-    "stop": stop, "rm": stop, "exec": execute, "inspect": inspect, "inspectp": inspect_pod,
+    "stop": stop, "rm": remove, "exec": execute, "inspect": inspect, "inspectp": inspect_pod,
     "inspecti": inspect_image, "stats": stats, "rmi": remove_images, "pull": pull,
     "stopp": stop_pod, "rmp": stop_pod, "version": version, "info": info,
 }  # fmt: skip
@@ -421,10 +447,11 @@ OPTIONS: dict[object, Syntax] = {
     images: Syntax("quiet|q"),
     logs: Syntax("tail= timestamps|t follow|f", max_operands=1),
     stop: Syntax(harmless="f|force", ignored="timeout|t="),
+    remove: Syntax("force|f"),
     stop_pod: Syntax(harmless="f|force"),
     execute: Syntax(harmless="i|interactive t|tty s|sync", stops_after=1),
     remove_images: Syntax("prune|q all|a"),
-    **dict.fromkeys((inspect, inspect_pod, inspect_image, info), Syntax("output|o=")),
+    **dict.fromkeys((inspect, inspect_pod, inspect_image, info), Syntax("output|o= template=")),
 }
 
 
@@ -437,7 +464,7 @@ def crictl(script: Any, args: list[str]) -> Any:
     verb = VERBS[name]
     syntax = replace(OPTIONS.get(verb, Syntax(max_operands=1)), style="pflag")
     line = syntax.parse(rest)
-    line.get_choice("output", ("json", "yaml", *["table"] * (verb in (ps, pods))))
+    line.get_choice("output", ("json", "yaml", "table" if verb in (ps, pods) else "go-template"))
     syntax.report_ignored(line, "crictl", script.error)
     if runtime.stopped:
         why = "dial unix /run/containerd/containerd.sock: connect: connection refused"
@@ -450,4 +477,6 @@ def crictl(script: Any, args: list[str]) -> Any:
     for word in line.operands or [""]:
         line.operands = [word]
         status |= verb(script, line)
+    if name == "rmp" and not status:
+        script.error(f"kubelab: `crictl pods` lists a sandbox {UNTIL_COLLECTED}")
     return status

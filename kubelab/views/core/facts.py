@@ -166,10 +166,12 @@ def _list_changes(cluster: ClusterLike, focus: int, last: int) -> list[list[str]
         return []
     rows = diff_fields(read_key_at(cluster, revision - 1, key), read_key_at(cluster, revision, key))
     rows = [row for row in rows if not row.path.endswith(BOOKKEEPING)] or rows
-    return [
+    shown = [
         [row.path, _truncate_value(row.old), _truncate_value(row.new)]
         for row in rows[:MAX_CHANGES_SHOWN]
     ]
+    rest = len(rows) - len(shown)
+    return [*shown, [f"and {rest} more", "…", "…"]] if rest else shown
 
 
 def _truncate_value(value: str) -> str:

@@ -133,8 +133,12 @@ class Cluster(InspectionMixin):
         "new_token",
         "operator",
         "private_registry",
+        "recipe",
+        "restore",
         "whereabouts",
     )
+    # The call that creates the same cluster, if its arguments are simple enough to write down.
+    recipe = ""
     _report: ImportReport | None = None
     _terminal: TerminalSession | None = None
 
@@ -155,6 +159,7 @@ class Cluster(InspectionMixin):
         ip_families: Sequence[str] = ("IPv4",),
         control_plane: str | None = None,
     ) -> None:
+        self.recipe = _format_recipe(locals())
         options = ClusterOptions(
             etcd,
             apiservers,
@@ -1200,6 +1205,8 @@ class Cluster(InspectionMixin):
         arguments.check_integer(port, "port", 0, 65535)
 
         server = serve(self, port, **options)
+        self.history.is_served = True
+        server.cleanups.callback(setattr, self.history, "is_served", False)
         server.services[SERVICE_PATH] = ServiceEndpoint(server)
         return server
 
@@ -1252,11 +1259,12 @@ class Cluster(InspectionMixin):
             )
         return what_if(self, change, arguments.validate_number(seconds, "seconds"))
 
-    def show(self, *, by: str = "decision", play: bool = False, projector: bool = False) -> View:
-        """Display the dashboard, which combines all views of the cluster.
+    def show(self, *, by: str | None = None, play: bool = False, projector: bool = False) -> View:
+        """Open the workbench, in which you change the cluster, watch what follows, and undo it.
 
         Args:
-            by: The size of a step: `message`, `decision` or `outcome`.
+            by: The size of a step: `message`, `decision`, `chapter` or `outcome`. By default, the
+                buttons step by chapter and the `step` method by decision.
             play: Whether to ask you to predict each step before showing it.
             projector: Whether to use larger text for presenting.
 
@@ -1446,6 +1454,12 @@ class Cluster(InspectionMixin):
         with self.lock:
             self.history.rewind(event)
 
+    def restore(self, twin: Cluster) -> None:
+        """Take over the state of an earlier fork, which must not be used afterward."""
+        with self.lock:
+            self.history.restore(twin.history)
+            self._tokens, self.kubeconfig = twin._tokens, twin.kubeconfig
+
     def fork(self, event: int | Event | None = None) -> Cluster:
         """Create an independent copy of the cluster.
 
@@ -1476,7 +1490,7 @@ class Cluster(InspectionMixin):
             twin = type(self).__new__(type(self))
             twin._adopt(self.history.fork())
             twin._tokens = self._tokens
-            twin._report = self._report
+            twin._report, twin.recipe = self._report, self.recipe
             twin.kubeconfig = self.kubeconfig
             if self._terminal is not None:
                 twin._terminal = self._terminal.copy_for(self, twin)
@@ -1512,6 +1526,15 @@ class Cluster(InspectionMixin):
             f"<kubelab cluster: {len(self.world.trace)} events, t+{seconds:.3f} s, "
             f"revision {self.moment().revision}>"
         )
+
+
+def _format_recipe(given: Mapping[str, object]) -> str:
+    """Write the arguments of `Cluster` as a call, or return "" if one is not a plain value."""
+    defaults = {"nodes": None, **(Cluster.__init__.__kwdefaults__ or {})}
+    chosen = {name: given[name] for name, value in defaults.items() if given[name] != value}
+    if not all(isinstance(value, (int, str)) for value in chosen.values()):
+        return ""
+    return f"Cluster({', '.join(f'{name}={value!r}' for name, value in chosen.items())})"
 
 
 def _parse_image_reference(name: str, argument: str) -> images.ImageReference:

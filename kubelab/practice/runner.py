@@ -12,6 +12,7 @@ from collections.abc import Callable
 from functools import partial
 from typing import TYPE_CHECKING, NamedTuple
 
+from kubelab.client.verbs import run_verb
 from kubelab.kubectl import commands, filesystem
 from kubelab.network import podclient
 from kubelab.practice import helm, scripts
@@ -138,26 +139,8 @@ class Runner:
         return done.status, done.out, done.err or done.out
 
     def _run_builtin(self, step: ScriptCommand) -> None:
-        cluster, words = self.cluster, step.rest.split()
-        if step.word == "skip":
-            # Skip over idle periods without simulating heartbeats.
-            cluster.run(scripts.parse_duration(step.rest), quick=True)
-        elif step.word == "settle":
-            cluster.settle()
-        elif step.word in ("answer", "cause"):
+        if step.word in ("answer", "cause"):
             setattr(self, step.word, step.rest.strip("'\""))
-        elif step.word == "write_file":
-            node, path = words
-            cluster.write_file(node, path, step.stdin)
-        elif step.word == "add_machine":
-            cluster.add_machine(*words)
-        elif step.word == "private_registry":
-            cluster.add_private_registry(*words)
-        elif step.word == "partition":
-            # `partition A from B` separates two groups, and `partition A` isolates one.
-            groups = " ".join(words).split(" from ")
-            cluster.faults.partition(*(group.split() for group in groups))
-        elif step.word == "set_latency":
-            cluster.faults.set_latency(words[0], words[1], scripts.parse_duration(words[2]))
         else:
-            getattr(cluster.faults, step.word)(*words)
+            words = [] if step.word == "settle" else step.rest.split()
+            run_verb(self.cluster, step.word, words, step.stdin)

@@ -13,40 +13,20 @@ import difflib
 import re
 from collections.abc import Iterator
 
+from kubelab.client.verbs import VERBS as VERBS
+from kubelab.client.verbs import parse_duration as parse_duration
 from kubelab.practice.items import Script, ScriptCommand
 from kubelab.practice.source import PackError, Scalar
 
-# Faults and other script-only commands, with their minimum and maximum argument counts.
-VERBS: dict[str, tuple[int, int]] = {
-    "stop": (1, 1),
-    "start": (1, 1),
-    "stop_node": (1, 1),
-    "start_node": (1, 1),
-    "shutdown_node": (1, 1),
-    "partition": (1, 50),
-    "heal": (0, 0),
-    "fill_disk": (1, 1),
-    "free_disk": (1, 1),
-    "take_pids": (1, 1),
-    "free_pids": (1, 1),
-    "kill_container": (2, 2),
-    "set_latency": (3, 3),
-    "write_file": (2, 2),
-    "private_registry": (3, 3),
-    "add_machine": (1, 1),
-    "expire": (1, 1),
-}
 # The commands that repair faults, which learners can also use.
 REPAIR_VERBS = ("start", "start_node", "heal", "free_disk", "free_pids")
 WORDS = ("kubectl", "skip", "settle", "answer", "cause", "ssh", "helm")
-UNITS = {"": 1, "s": 1, "m": 60, "h": 3600, "d": 86400}
 MAX_COMMANDS = 500
 # The size of one command, not counting its here-document.
 MAX_COMMAND_LINES = 200
 MAX_COMMAND_LENGTH = 20_000
 MAX_SUBSTITUTIONS = 50
 _BALANCED = re.compile(r"""(?:[^'"\\]|\\.|'[^']*'|"(?:[^"\\]|\\.)*")*""", re.S)
-_TIME = re.compile(r"(\d{1,9})\s*([smhd]?)")
 _HEREDOC = re.compile(r"<<-?\s*(['\"]?)(\w+)\1")
 _SHELL = {
     "|": "pipes are not supported",
@@ -58,14 +38,6 @@ _SHELL = {
     ")": "put it in quotes",
     "`": "use `$(kubectl …)` instead",
 }
-
-
-def parse_duration(text: str) -> int:
-    """Parse a duration such as `90`, `5m` or `1h`. Raises ValueError if it is invalid."""
-    match = _TIME.fullmatch(text.strip())
-    if match is None:
-        raise ValueError(f"`{text}` is not a duration; use a value such as `30s`, `5m` or `1h`")
-    return int(match[1]) * UNITS[match[2]]
 
 
 def parse(text: str, file: str = "script") -> Script:

@@ -8,6 +8,8 @@ from collections.abc import Callable, Iterator, Mapping
 from functools import partial
 from typing import Any
 
+from kubelab.api.errors import ApiError
+from kubelab.client import verbs
 from kubelab.nodetools import commands as node_commands
 from kubelab.runtime.shell import builtins, commands, control, jobs, nodecommands, processes
 from kubelab.runtime.shell.options import Syntax
@@ -28,6 +30,8 @@ This is a simulated bash. Its files exist only in this session, and it has no in
   vi, vim, nano                 edit a file
   grep, sed, awk, jq, watch     and the other usual text tools
   sleep SECONDS                 wait in simulated time
+  stop, stop_node, partition    cause faults, which start, start_node and heal repair
+  add_node, load URL RPS        add a node, and send traffic until stop_load
 
 Tab completes, the arrow keys recall commands, Ctrl-C interrupts, and & runs in the background.
 """
@@ -79,6 +83,20 @@ def run_extra_command(name: str, script: Script, args: list[str]) -> Any:
     output, status = get_computer(script).extra_commands[name](args, stdin)
     script.write(output if not output or output.endswith("\n") else f"{output}\n")
     return status
+
+
+def run_verb(name: str, script: Script, args: list[str]) -> Any:
+    """Run a verb such as `stop_node`, which acts on the simulation and not through its API."""
+    args = Syntax().parse(args).operands if args[:1] and args[0].startswith("--") else args
+    stdin = script.take_all() if name == "write_file" else ""
+    if stdin is None:
+        return control.READ
+    try:
+        verbs.run_verb(get_computer(script).cluster, name, args, stdin)
+    except (ValueError, LookupError, TimeoutError, ApiError) as error:
+        script.error(f"{name}: {error}")
+        return 1
+    return 0
 
 
 def show_help(script: Script, args: list[str]) -> int:
@@ -184,6 +202,7 @@ def kustomize(script: Script, args: list[str]) -> int:
 COMMANDS: dict[str, Command] = {
     **{name: partial(report_unavailable, name) for name in ADVICE},
     **{name: partial(run_stand_in, name) for name in STAND_INS},
+    **{name: partial(run_verb, name) for name in (*verbs.USAGE, *verbs.TIME_USAGE)},
     **dict.fromkeys(editor.NAMES, editor.edit),
     **dict.fromkeys(("open", "xdg-open", "firefox", "chrome"), open_url),
     **{name: node_commands.COMMANDS[name] for name in ("less", "more", "openssl", "etcdutl")},

@@ -7,6 +7,7 @@ from typing import Any
 
 import pytest
 
+from tests.browser.bench import Bench
 from tests.browser.lab import FLAGS, Lab
 from tests.browser.notebook import Notebook
 from tests.browser.stage import Stage
@@ -57,3 +58,14 @@ def notebook(open_notebook: Notebook) -> Iterator[Notebook]:
     wrong = open_notebook.failures()
     open_notebook.clear()
     assert wrong == []
+
+
+@pytest.fixture
+def open_bench(notebook: Notebook) -> Iterator[Any]:
+    """A function that runs a cell in a laptop's window, and returns a driver for its view."""
+    page, size = notebook.page, notebook.page.viewport_size
+    page.set_viewport_size({"width": 1280, "height": 720})
+    page.emulate_media(reduced_motion="reduce")
+    yield lambda source, **options: Bench(notebook.play(source), notebook=notebook, **options)
+    page.emulate_media(reduced_motion="no-preference")
+    page.set_viewport_size(size)

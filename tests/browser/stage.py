@@ -24,22 +24,16 @@ from tests.browser.lab import FLAGS
 
 # The width and height of the window. A view on a phone may be taller than the screen.
 SCREENS = {"cell": (830, 520), "phone": (360, 740), "projector": (1280, 720), "wide": (1240, 720)}
+# All of the notebook that JupyterLab shows in a window of 1280 by 720.
+SCREENS["bench"] = (830, 590)
 BROWSERS = ("chromium-headless-shell", "chromium", "chromium-browser", "google-chrome")
 
 HOST = """
 const listeners = {};
-const manager = {
-  get_model: id => connect(id),
-  create_view: async model => {
-    const el = document.createElement("div");
-    render({model, el, signal: new AbortController().signal});
-    return {el};
-  },
-};
 let queue = Promise.resolve();
 async function connect(id) {
   const whole = JSON.parse(await kernel(id, null));
-  return {widget_manager: manager, get: () => whole, off() { delete listeners[id]; },
+  return {get: () => whole, off() { delete listeners[id]; },
     on(_, listener) { listeners[id] = listener; },
     send(message) {
       queue = queue.then(async () => {

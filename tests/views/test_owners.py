@@ -115,7 +115,7 @@ def test_a_deletion_is_previewed_by_its_policy() -> None:
     said = {}
     for policy in ("background", "foreground", "orphan"):
         view.use("policy", policy)
-        said[policy] = [view.frame["preview"], view.picture().svg().count("would be deleted")]
+        said[policy] = [view.frame["deletion"], view.picture().svg().count("would be deleted")]
     assert said["background"][0].startswith(
         "Background: web is deleted immediately, followed by 1 ReplicaSet"
     )

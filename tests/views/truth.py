@@ -228,7 +228,7 @@ class Audit:
             picture = state["picture"]
             original = view.options.get("original")
             problems = list(find_problems(cluster, picture, cursor.event, original=original))
-            rows = bool(state["head"]["inputs"]) + bool(state["head"]["tabs"])
+            rows = bool(state["head"]["inputs"])
             limit = HEIGHT - rows * ROW_HEIGHT
             if self.fit and view.width >= STACK_BELOW and picture.height > limit:
                 problems.append(f"the picture is {picture.height} px high, but {limit} px fit")

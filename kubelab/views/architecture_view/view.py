@@ -5,11 +5,13 @@ from __future__ import annotations
 from collections.abc import Callable
 
 from kubelab.api.clusterlike import ClusterLike
+from kubelab.views.architecture_view import controls
 from kubelab.views.architecture_view.drawing import draw
 from kubelab.views.architecture_view.frame import Frame, build_frame, get_in_transit_frame
 from kubelab.views.architecture_view.layout import Layout
 from kubelab.views.architecture_view.nodes import place_tiles
 from kubelab.views.architecture_view.steps import build_step_filter, get_role
+from kubelab.views.core.kind import Side
 from kubelab.views.core.picture import Picture
 from kubelab.views.core.view import Kind, View
 from kubelab.views.core.words import Table, Words, join_names, plural
@@ -20,7 +22,7 @@ def architecture(
 ) -> View:
     """Show every component of the cluster on one map, with the messages between them.
 
-    Click a component to read what it does, to stop or start it, or to open its own view.
+    Click an object, a node or a component to get the controls that change it.
 
     Args:
         cluster: The cluster.
@@ -111,6 +113,16 @@ def find_node_at(data: Frame, picture: Picture, key: str, x: float, y: float) ->
     return "", ""
 
 
+def split_by_line(data: Frame, picture: Picture, side: Side) -> tuple[list[str], list[str]]:
+    """Split the nodes and the control plane by the side of a line that they are on."""
+    names = {node["name"] for node in data["nodes"]}
+    names |= {one["name"] for group in data["components"].values() for one in group} - {"kubeadm"}
+    groups: tuple[list[str], list[str]] = ([], [])
+    for name, piece in {one.name: one for one in picture.pieces if one.name in names}.items():
+        groups[side(piece.x + piece.w / 2, piece.y + piece.h / 2)].append(name)
+    return groups
+
+
 def get_related_view(view: View, kind: str, name: str) -> tuple[str, Callable[[], View]] | None:
     """Return the name of the view that shows the inside of a component, and how to open it."""
     # Imported here, because the package imports this module.
@@ -148,6 +160,9 @@ KIND = Kind(
     describe_frame,
     build_step_filter,
     before=get_in_transit_frame,
+    controls=controls.list_controls,
+    selection_controls=controls.describe_selection,
+    cut=split_by_line,
     at=find_node_at,
     related=get_related_view,
     summarizes=True,

@@ -1,7 +1,7 @@
-"""The actions that a view offers: stopping, starting, partitioning, deleting and applying.
+"""Replay the actions that playground links of earlier releases recorded.
 
-At the present, an action changes the cluster just as the same call in a cell would. In the past,
-the view is forked first and the action runs in the fork, so that no history is lost.
+These calls bypass the terminal, because a link only replays exactly if they take no extra time.
+Views no longer offer them. See `controls/` instead.
 """
 
 from __future__ import annotations

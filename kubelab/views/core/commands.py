@@ -1,7 +1,7 @@
 """Handle the commands that the page sends when a button or key is pressed.
 
 Simple moves call the view's method of the same name, and every other command has a function here.
-Each command must result in a message to the page, because the page waits for one.
+The page then receives one reply, with the new picture and whatever was put into `live.reply`.
 """
 
 from __future__ import annotations
@@ -11,6 +11,9 @@ from typing import TYPE_CHECKING, Any
 
 from kubelab.views.core import actions, by_chapter, images
 from kubelab.views.core.arguments import Misuse
+from kubelab.views.core.chapters.chapter import ENDING
+from kubelab.views.core.controls import messages
+from kubelab.views.core.controls.control import Control, join_command
 from kubelab.views.core.cursor import STATE
 from kubelab.views.core.kind import BY_CHAPTER
 
@@ -20,6 +23,7 @@ if TYPE_CHECKING:
 Content = dict[str, Any]
 
 MAX_TICK_SECONDS = 10
+MAX_SKIPPED_CHAPTERS = 40
 MOVES = ("step", "replay", "first", "mine", "now", "settle", "act", "pin", "rewind")
 
 
@@ -88,7 +92,7 @@ def _on_scrub(live: LiveView, content: Content) -> None:
 
 
 def _on_fork(live: LiveView, content: Content) -> None:
-    live.show_beside(live.view.fork())
+    live.show_result(live.view.fork())
 
 
 def _on_open(live: LiveView, content: Content) -> None:
@@ -114,8 +118,11 @@ def _on_select(live: LiveView, content: Content) -> None:
     kind, name = str(content.get("kind", "")), str(content.get("name", ""))
     if kind == "outcome":
         live.show_result(live.view.descend(name))
+    elif kind == "tab" and live.root.describe_tabs():
+        live.root.select(kind, name)
     else:
         live.view.select(kind, name)
+        live.view.owner.desk.selection = live.view.desk.selection
 
 
 def _on_point(live: LiveView, content: Content) -> None:
@@ -127,33 +134,28 @@ def _on_point(live: LiveView, content: Content) -> None:
 
 
 def _on_action(live: LiveView, content: Content) -> None:
-    """Perform an action. The first action in the past needs confirmation, because it creates a
-    fork.
-    """
+    """Replay an action from an old playground link."""
+    words = {key: str(content.get(key, "")) for key in ("what", "kind", "name", "text")}
+    if words["what"] != "open":
+        live.show_result(actions.perform_action(live.view, **words))
+
+
+def _on_leave(live: LiveView, content: Content) -> None:
+    """Close the what-if or the preview that is displayed."""
+    if live.view is not live.root and live.view.outer is not None:
+        live.view.outer.show_inside(None)
+
+
+def _on_finish(live: LiveView, content: Content) -> None:
+    """Step toward the end of the story. While a search is under way, the page asks again."""
     view = live.view
-    if content.get("what") == "open":
-        _open_related(live, str(content.get("kind")), str(content.get("name")))
-        return
-    if view.is_past and not view.desk.warned:
-        view.desk.warned = True
-        view.alert = actions.ASK
-        live.refresh()
-        return
-    words = {key: str(content.get(key, "")) for key in ("kind", "name", "text")}
-    live.show_result(actions.perform_action(view, str(content.get("what", "")), **words))
-
-
-def _open_related(live: LiveView, kind: str, name: str) -> None:
-    """Show the view that belongs to the selected item, next to this one."""
-    related = live.view.kind.related and live.view.kind.related(live.view, kind, name)
-    if not related:
-        raise Misuse(
-            f"there is no separate view for {name}; select a component such as the scheduler or "
-            "etcd"
-        )
-    opened = related[1]()
-    live.view.select("", "")
-    live.show_beside(opened)
+    for _ in range(MAX_SKIPPED_CHAPTERS):
+        view.step()
+        chapters, index = by_chapter.locate(view)
+        if view.searched or view.alert or ENDING in [one.kind for one in chapters[index:][:1]]:
+            break
+    view.alert = "" if view.alert == by_chapter.THE_END else view.alert
+    live.reply["resume"] = "finish"
 
 
 def _on_stroke(live: LiveView, content: Content) -> None:
@@ -165,12 +167,13 @@ def _on_stroke(live: LiveView, content: Content) -> None:
     if span is not None:
         live.view.between(*span(live.view, line[0], line[2]))
     else:
-        text = " ".join(str(number) for number in line)
-        _on_action(live, {"what": "cut", "text": text})
+        one, other = actions.split_by_line(live.view, line)
+        command = join_command("partition", *one, "from", *other)
+        messages.run_control(live, Control("cut", "", run=command), content)
 
 
 def _on_dock(live: LiveView, content: Content) -> None:
-    live.view.dock()
+    live.root.dock()
     live.refresh()
 
 
@@ -180,7 +183,7 @@ def _on_save(live: LiveView, content: Content) -> None:
     theme = "dark" if content.get("dark") else "light"
     draw = images.render_animation_svg if form == "animation" else images.render_frame_svg
     name = f"{view.kind.name}-{'story' if form == 'animation' else view.cursor.event}"
-    live.widget.send({"download": {"name": name, "format": form, "svg": draw(view, theme=theme)}})
+    live.reply["download"] = {"name": name, "format": form, "svg": draw(view, theme=theme)}
 
 
 def _on_side_by_side(live: LiveView, content: Content) -> None:
@@ -192,14 +195,21 @@ def _on_side_by_side(live: LiveView, content: Content) -> None:
         raise Misuse(
             "this view does not show a fork; choose 'What if: fork from here' in its menu first"
         )
-    live.show_beside(side_by_side(live.view.origin.cluster, live.view.cluster))
+    live.show_result(side_by_side(live.view.origin.cluster, live.view.cluster))
 
 
 def _on_story(live: LiveView, content: Content) -> None:
-    live.widget.send({"story": actions.get_story(live.view)})
+    live.reply["story"] = live.view.story()
 
 
 COMMANDS: dict[str, Callable[[LiveView, Content], None]] = {
+    "control": messages.on_control,
+    "type": messages.on_type,
+    "complete": messages.on_complete,
+    "undo": messages.on_undo,
+    "copy": messages.on_copy,
+    "leave": _on_leave,
+    "finish": _on_finish,
     "back": _on_back,
     "tick": _on_tick,
     "chapter": _on_chapter,

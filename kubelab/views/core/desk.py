@@ -35,8 +35,6 @@ class Desk:
         self.selection: tuple[str, str] | None = None
         # The event that all views use as the baseline for a comparison.
         self.since: int | None = None
-        # Whether the user has been warned that actions in the past run in a fork.
-        self.warned = False
         # Event indexes by name. Each is built by the first view that needs it.
         self.indexes: dict[str, Index] = {}
         # The stories that were shown most recently, by their first event.
@@ -72,6 +70,14 @@ class Desk:
                 if view.game is not None:
                     view.game.begin(view)
         self.refresh()
+
+    def forget_trace(self) -> None:
+        """Drop what was derived from the trace, after the cluster has gone back."""
+        self.event, self.since, self.frontier = None, None, (-1, (0, 0, 0))
+        self.indexes.clear()
+        self.stories.clear()
+        for view in self.iter_views():
+            view.forget_trace()
 
     def undock(self) -> None:
         """Close the panels next to the notebook."""

@@ -39,9 +39,7 @@ HIDDEN_BUTTONS = (
     "Fork: what if",
     "Rewind here",
     "Story",
-    "Apply",
-    "Run a request",
-    "Break",
+    "Skip to the end of the story",
     "Compare from here",
     "Run until the condition is true",
     "Pin this view where it is",
@@ -154,8 +152,8 @@ def record_states(states: list[dict[str, Any]], by: str) -> list[list[Any]]:
             "rungs": [by],
             "between": 0,
             "pinned": False,
-            "attention": None,
-            "tabs": None,
+            "controls": {},
+            "console": None,
             "searching": False,
             "hint": "",
             "summary": False,
@@ -221,7 +219,7 @@ def _require_view(given: Any) -> View:
     """Return the argument if it is a view, or raise `Misuse`."""
     if not isinstance(given, View):
         raise Misuse("expected a view, as in views.export(views.cluster(c), 'page.html')")
-    return given
+    return given.get_content()
 
 
 def _write_if_requested(text: str, path: str | Path | None) -> str:

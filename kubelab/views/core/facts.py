@@ -16,12 +16,13 @@ from kubelab.api.objects import Obj, get
 from kubelab.views import entries
 from kubelab.views.capacity import format_amount, measure_cpu
 from kubelab.views.core.changes import BOOKKEEPING, diff_fields, read_key_at
+from kubelab.views.core.controls.control import Control
 from kubelab.views.core.descriptions import describe_component
 from kubelab.views.core.palette import get_label
 from kubelab.views.etcd_view.authors import list_authors
 
 MAX_CHANGES_SHOWN, MAX_VALUE_LENGTH = 8, 120
-HEAL = ["Heal all links", "heal"]
+HEAL = Control("heal", "Heal all links", run="heal")
 
 # The cluster-scoped kinds that views can show.
 CLUSTER_SCOPED_KINDS = ("Node", "Namespace", "PersistentVolume")
@@ -65,10 +66,8 @@ def _describe_event(cluster: ClusterLike, number: int) -> dict[str, Any]:
 
 
 def _describe_link(cluster: ClusterLike, name: str) -> dict[str, Any]:
-    """Describe the link that a message traveled on, and the faults that can be injected into it."""
+    """Describe the link that a message traveled on."""
     start, _, end = name.partition(">")
-    members = start.startswith("etcd-") and end.startswith("etcd-")
-    actions = [["Drop messages on this link", "drop"], ["Delay messages by 1 s", "delay"]]
     return {
         "kind": "message",
         "name": name,
@@ -76,7 +75,6 @@ def _describe_link(cluster: ClusterLike, name: str) -> dict[str, Any]:
         "kubectl": "",
         "event": 0,
         "rows": [["from", get_label(start)], ["to", get_label(end)]],
-        "actions": [*actions, HEAL] if members else [HEAL],
     }
 
 
@@ -127,7 +125,6 @@ def describe_selection(
         "kubectl": f"kubectl describe {kind.lower()} {short}{scope}",
         "event": 0,
         "rows": [],
-        "actions": [],
     }
     if obj is None:
         out["rows"] = [["exists", "not at this point in time"]]
@@ -137,8 +134,7 @@ def describe_selection(
     if kind == "Node" and event >= len(cluster.trace):
         used = measure_cpu(cluster.world, name)
         out["rows"][:0] = [] if used is None else [["cpu used", format_amount("cpu", used)]]
-    out["yaml"] = _format_yaml(obj)
-    out["actions"] = _list_actions(cluster, kind, name)
+    out["yaml"] = format_yaml(obj)
     out["event"], key = _find_last_change(cluster, event, kind, name)
     out["changes"] = _list_changes(cluster, focus, out["event"])
     if key and get(obj, "spec", "template"):
@@ -181,42 +177,11 @@ def _truncate_value(value: str) -> str:
     return value if len(value) <= MAX_VALUE_LENGTH else f"{value[:MAX_VALUE_LENGTH]}…"
 
 
-def _format_yaml(obj: Obj) -> str:
+def format_yaml(obj: Obj) -> str:
     """Format an object as `kubectl get -o yaml` does, without `managedFields`."""
     plain = json.loads(json.dumps(obj))
     plain.get("metadata", {}).pop("managedFields", None)
     return str(yaml.safe_dump(plain, sort_keys=False))
-
-
-def _list_actions(cluster: ClusterLike, kind: str, name: str) -> list[list[str]]:
-    """Return the label and command of each button in an item's panel."""
-    if kind == "Node":
-        part = cluster.world.components.get(f"kubelet/{name}")
-        if getattr(part, "stopped", False):
-            return [["Switch on", "start_node"]]
-        return [["Cut its power", "stop_node"], ["Disconnect it from the network", "cutoff"], HEAL]
-    if kind == "component":
-        part = cluster.world.components.get(name)
-        if name in ("you", "kubeadm", "faults") or part is None:
-            return []
-        if getattr(part, "stopped", False):
-            return [["Start", "start"]]
-        return [
-            ["Stop", "stop"],
-            *(_list_etcd_member_actions(cluster) if name.startswith("etcd-") else []),
-        ]
-    return [["Delete", "delete"]] if kind != "Namespace" else []
-
-
-def _list_etcd_member_actions(cluster: ClusterLike) -> list[list[str]]:
-    """Return the actions that apply only to a member of a multi-member etcd cluster."""
-    if "etcd-2" not in cluster.world.components:
-        return []
-    return [
-        ["Trigger its election timeout", "time_out"],
-        ["Isolate it from the other members", "cutoff"],
-        HEAL,
-    ]
 
 
 def _build_rows(kind: str, obj: Obj) -> list[tuple[str, str]]:
@@ -243,7 +208,7 @@ def _build_rows(kind: str, obj: Obj) -> list[tuple[str, str]]:
             ("cpu", str(get(obj, "status", "allocatable", "cpu", default=""))),
             ("memory", str(get(obj, "status", "allocatable", "memory", default=""))),
             ("pod CIDR", get(obj, "spec", "podCIDR", default="")),
-            ("taints", ", ".join(_format_taint(t) for t in get(obj, "spec", "taints") or ())),
+            ("taints", ", ".join(format_taint(t) for t in get(obj, "spec", "taints") or ())),
         ]
         rows += _describe_conditions(obj)
     elif kind == "Service":
@@ -291,7 +256,7 @@ def get_replica_failure(obj: Obj) -> str:
     return ""
 
 
-def _format_taint(taint: Any) -> str:
+def format_taint(taint: Any) -> str:
     """Format a taint as kubectl does."""
     value = f"={taint['value']}" if taint.get("value") else ""
     return f"{taint.get('key', '')}{value}:{taint.get('effect', '')}"
@@ -323,7 +288,6 @@ def _describe_component(cluster: ClusterLike, event: int, name: str) -> dict[str
         "name": name,
         "title": get_label(name),
         "description": describe_component(name),
-        "actions": _list_actions(cluster, "component", name),
         "rows": rows,
         "kubectl": "etcdctl endpoint status" if name.startswith("etcd") else "",
         "event": last.id if last is not None else 0,

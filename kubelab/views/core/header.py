@@ -46,9 +46,8 @@ def build_header(view: View, frame: dict[str, Any], words: Words) -> dict[str, A
         "by": view.by,
         "rungs": list(get_detail_levels(kind)),
         "between": max(between, 0),
-        # The dashboard's explanation of a selected item takes precedence over the summary.
         "sentence": describe_step(view, words)
-        if cursor.shows == STEP or frame.get("explains")
+        if cursor.shows == STEP or frame.get("explains") or frame.get("preview")
         else headline.describe_moment(view),
         "alt": words.alt,
         "crumbs": causes.build_breadcrumbs(cluster, cursor.focus),
@@ -58,12 +57,9 @@ def build_header(view: View, frame: dict[str, Any], words: Words) -> dict[str, A
         "searching": bool(view.searched),
         "tables": [table.to_json() for table in words.tables],
         "action": kind.action[0] if kind.action else "",
-        "attention": frame.get("attention"),
-        "tabs": frame.get("tabs"),
-        "faults": frame.get("faults") or [],
         "selected": _build_side_panel(view, frame),
-        "inputs": kind.inputs(frame, view.options) if kind.inputs and not swept else [],
         "strokes": (kind.cut or kind.span) is not None and not swept,
+        "is_map": kind.related is not None,
         "desk": view.desk.number,
         "pinned": view.pinned,
         "projector": view.projector,
@@ -75,8 +71,8 @@ def build_header(view: View, frame: dict[str, Any], words: Words) -> dict[str, A
         narration = {"actor": "you", "who": "", "text": sentence, **causes.split_sentence(sentence)}
         out |= {"sentence": narration, "parts": 1}
         out |= {"part": 1, "between": 0}
-    if swept and kind.sweep is not None and kind.sweep.inputs is not None:
-        out["inputs"] = kind.sweep.inputs(frame, view.options)
+    elif kind.explain and not view.walked and (text := kind.explain(cluster, cursor, view.options)):
+        out["sentence"] = {"actor": "", "who": "", "text": text, **causes.split_sentence(text)}
     game = view.game.to_json() if view.game is not None else {}
     return {**out, "question": None, "verdict": None, "score": "", **game}
 
@@ -110,9 +106,6 @@ def _build_side_panel(view: View, frame: dict[str, Any]) -> dict[str, Any] | Non
     if view.by == SWEEP:
         return None
     panel = describe_selection(view.cluster, cursor.event, selection, cursor.focus)
-    related = view.kind.related(view, *selection) if view.kind.related and selection else None
-    if panel is not None and related is not None:
-        panel["actions"] = [*panel.get("actions", ()), [f"Open the {related[0]} view", "open"]]
     if panel is None or selection is None or panel["rows"]:
         return panel
     details = view.kind.details

@@ -21,6 +21,7 @@ from kubelab.views.core.words import Words
 
 if TYPE_CHECKING:
     from kubelab.views.core.chapters.stages import Stages
+    from kubelab.views.core.controls.control import Control
     from kubelab.views.core.quiz import Quiz
     from kubelab.views.core.sweep import Sweep
     from kubelab.views.core.view import View
@@ -47,8 +48,10 @@ class Kind:
     parts: Callable[[Any, Event, dict[str, Any]], int] | None = None
     # A button specific to this view: its label, and the function that it runs on the cluster.
     action: tuple[str, Callable[[Any, dict[str, Any]], None]] | None = None
-    # `inputs` lists a frame's controls, such as sliders. `use` applies one and returns the view to
-    # show.
+    # `controls` lists a frame's controls. `use` applies one that runs no command, and returns the
+    # view to show. `selection_controls` adapts the standard controls of a selected kind and name.
+    controls: Callable[[View, dict[str, Any]], list[Control]] | None = None
+    selection_controls: Callable[[View, str, str, list[Control]], list[Control]] | None = None
     inputs: Callable[[dict[str, Any], dict[str, Any]], list[dict[str, Any]]] | None = None
     use: Callable[[View, str, str], View] | None = None
     # Handles a click on an item, in addition to selecting it. Returns True if it moved the view.
@@ -75,6 +78,8 @@ class Kind:
     related: Callable[[View, str, str], tuple[str, Callable[[], View]] | None] | None = None
     # Returns the event to describe when Step finds no further stop, or 0 to keep the last stop.
     conclusion: Callable[[Any, Cursor], int] | None = None
+    # Returns a headline that replaces the usual one until the user moves the view.
+    explain: Callable[[Any, Cursor, dict[str, Any]], str] | None = None
     # Whether the view always opens on a summary of the present, for which `frame` gets no focus.
     summarizes: bool = False
     # A picture with its own time axis has a slider instead of the chapter strip.

@@ -44,4 +44,5 @@ export default addStill(shared.default);
 @lru_cache(maxsize=1)
 def load_stylesheet() -> str:
     """Return the style sheet for all views, starting with the colors of both themes."""
-    return build_theme_css() + (HERE / "view.css").read_text("utf-8")
+    sheets = ("view.css", "../terminal_view/line_editor.css", "controls.css")
+    return build_theme_css() + "".join((HERE / name).read_text("utf-8") for name in sheets)

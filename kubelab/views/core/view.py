@@ -7,6 +7,7 @@ text around it, widget.py displays it in a notebook, and still.py renders it wit
 from __future__ import annotations
 
 import os
+from collections.abc import Sequence
 from typing import Any
 
 from kubelab.api.clusterlike import ClusterLike
@@ -14,6 +15,9 @@ from kubelab.sim.public import PublicApi
 from kubelab.views.core import by_chapter, causes, header, headline, playback, still
 from kubelab.views.core.arguments import Misuse, require_cluster, require_integer
 from kubelab.views.core.chapters.chapter import Chapters
+from kubelab.views.core.controls import dispatch
+from kubelab.views.core.controls.control import Control, Refused, Value
+from kubelab.views.core.controls.journal import get_journal, run_command
 from kubelab.views.core.cursor import CHAPTER, STATE, STEP, Cursor, get_time_ns
 from kubelab.views.core.desk import get_desk, lock_of
 from kubelab.views.core.kind import (
@@ -25,6 +29,7 @@ from kubelab.views.core.kind import (
     get_detail_levels,
 )
 from kubelab.views.core.navigation import Navigation
+from kubelab.views.core.nesting import Nesting
 from kubelab.views.core.picture import WIDTH, Picture, find_changed_keys, find_removed_labels
 from kubelab.views.core.quiz import NEXT_ACTOR_QUIZ, QuizSession
 from kubelab.views.core.shapes import build_legend
@@ -33,7 +38,7 @@ from kubelab.views.core.words import Words, join_names, mark_changed_cells, plur
 __all__ = ["DETAIL_LEVELS", "Kind", "View"]
 
 
-class View(Navigation, PublicApi):
+class View(Navigation, Nesting, PublicApi):
     """An interactive view of a cluster. Each button has a corresponding method.
 
     Most methods return the view, so that you can chain calls and display the result.
@@ -42,7 +47,7 @@ class View(Navigation, PublicApi):
         >>> view = views.cluster(c).first().step(2)
     """
 
-    _internal = (
+    _internal: tuple[str, ...] = (
         "act",
         "ahead",
         "alert",
@@ -53,17 +58,21 @@ class View(Navigation, PublicApi):
         "by",
         "climb",
         "continue_search",
+        "copy_for",
         "cursor",
         "descend",
         "desk",
+        "drawn_controls",
         "find_last_shown",
         "follow",
+        "forget_trace",
         "fresh",
         "game",
         "get_cursor_at",
         "get_cursor_at_stop",
         "go_to_chapter",
         "guess",
+        "has_acted",
         "is_between_steps",
         "is_past",
         "is_present",
@@ -72,6 +81,7 @@ class View(Navigation, PublicApi):
         "live",
         "look_ahead",
         "moment",
+        "open_twin",
         "options",
         "origin",
         "parts",
@@ -79,6 +89,7 @@ class View(Navigation, PublicApi):
         "picture",
         "pinned",
         "place",
+        "preview",
         "projector",
         "refresh",
         "scrub",
@@ -113,7 +124,9 @@ class View(Navigation, PublicApi):
         self.options = options
         self.by = by
         self.alert = ""
-        self.live: Any = None
+        self.drawn_controls: dict[str, Control] = {}
+        # Once a control has run a command, the command line stays, and with it Undo.
+        self.has_acted = False
         self.projector = projector
         self.pinned = False
         # The width of the page. Pictures are drawn to fit it.
@@ -130,6 +143,7 @@ class View(Navigation, PublicApi):
         self.cursor = Cursor(0, 0)
         with lock_of(cluster):
             self.desk.join(self)
+            get_journal(cluster).mark_start()
             moved = self.desk.event is not None and len(cluster.trace) != self.desk.size
             if moved:
                 # A cell has advanced the cluster since the user moved into the past, so show the
@@ -151,12 +165,44 @@ class View(Navigation, PublicApi):
             >>> result = views.cluster(c).fork()
         """
         with lock_of(self.cluster):
-            cluster = self.cluster
-            copy = cluster.fork(self.cursor.event) if self.is_past else cluster.fork()
-            by = DETAIL_LEVELS[0] if self.by == SWEEP else self.by
-            self.twin = View(copy, self.kind, dict(self.options), by=by)
-            self.twin.origin = self
-            return self.twin
+            return self.open_twin(self._fork_cluster())
+
+    def _fork_cluster(self) -> Any:
+        return self.cluster.fork(self.cursor.event) if self.is_past else self.cluster.fork()
+
+    def copy_for(self, cluster: ClusterLike) -> View:
+        """Create the same kind of view for a cluster."""
+        by = DETAIL_LEVELS[0] if self.by == SWEEP else self.by
+        return View(cluster, self.kind, dict(self.options), by=by)
+
+    def open_twin(self, fork: ClusterLike) -> View:
+        """Open this view, with its selection, on a fork of its cluster."""
+        self.twin = self.copy_for(fork)
+        self.twin.origin, self.twin.desk.selection = self, self.desk.selection
+        get_journal(fork).downloads = get_journal(self.cluster).downloads
+        return self.twin
+
+    def preview(self, commands: Sequence[str] = (), seconds: float = 0, **options: Any) -> View:
+        """Run commands on a fork, and display the result in place of this view."""
+        fork = self._fork_cluster()
+        commands = [commands] if isinstance(commands, str) else commands
+        for command in commands:
+            output, status = run_command(fork, getattr(fork, "terminal_session", None), command)
+            if status:
+                raise Refused(output.strip())
+        if seconds:
+            fork.run(seconds)
+        get_desk(fork).selection = self.desk.selection
+        twin = View(fork, self.kind, {**self.options, **options}, by=self.by)
+        twin.is_preview, twin.previewed_commands = True, "\n".join(commands)
+        self.show_inside(twin)
+        return twin
+
+    def forget_trace(self) -> None:
+        """Show the present of a cluster that has gone back."""
+        self._stops, self._swept, self._since = {}, None, None
+        self.ahead, self.search, self.searched, self.alert = (0, 0), None, 0, ""
+        self.follow(None)
 
     def rewind(self) -> View:
         """Rewind the cluster to the moment shown, and discard everything that happened later.
@@ -271,15 +317,14 @@ class View(Navigation, PublicApi):
         self.refresh()
         return self
 
-    def use(self, name: str, value: str = "") -> View:
-        """Apply a value to one of the view's inputs, and return the view in which it took
-        effect.
-        """
-        if self.kind.use is None:
-            raise Misuse(f"the {self.kind.name} view has no inputs")
+    def use(self, name: str, value: Value = "") -> View:
+        """Use a control, and return the view in which it took effect: in the past, a fork."""
         with lock_of(self.cluster):
-            self.alert = ""
-            where = self.kind.use(self, name, value)
+            control = dispatch.find_control(self, name) or Control(name, "")
+            if control.run is None:
+                where = dispatch.apply_setting(self, control, value)
+            else:
+                where, _ = dispatch.run_control(self, control, value, dispatch.COPY)
             where.refresh()
         return where
 
@@ -417,6 +462,7 @@ class View(Navigation, PublicApi):
             picture, words = self._render(frame)
             picture.alt = words.alt
             top = header.build_header(self, frame, words) | {"legend": build_legend(picture.shapes)}
+            top |= dispatch.describe_controls(self, frame, picture)
             if self.origin is not None:
                 top |= {
                     "mode": "fork",
@@ -490,10 +536,23 @@ class View(Navigation, PublicApi):
             cursor = cursor._replace(event=cursor.focus or cursor.event, ns=0)
         return f"{causes.format_clock(self.cluster, cursor)}  {sentence}"
 
-    def refresh(self) -> None:
-        """Redraw the view if it is displayed."""
-        if self.live is not None:
-            self.live.refresh()
+    @property
+    def widget(self) -> Any:
+        """The view as an ipywidget, for use in containers such as `HBox` and `Tab`.
+
+        You can observe and set its traits `selection`, which is a kind and a name or None, and
+        `step`, which is the ID of the last event that the picture includes.
+
+        Raises:
+            RuntimeError: anywidget is not installed.
+
+        Example:
+            >>> views.architecture(c).select("Node", "node-1").widget.selection  # doctest: +SKIP
+            ('Node', 'node-1')
+        """
+        from kubelab.views.core import widget as live
+
+        return live.embed(self)
 
     def dock(self) -> View:
         """Move the view to a JupyterLab side panel, where it stays visible while you scroll.
@@ -511,13 +570,14 @@ class View(Navigation, PublicApi):
 
     def _repr_mimebundle_(self, **kwargs: Any) -> dict[str, str]:
         if os.environ.get("KUBELAB_STILL"):
-            return still.render_bundle(self.state())
+            self.prepare_display()
+            return still.render_bundle(self.innermost.state())
         from kubelab.views.core import widget as live
 
         return live.show(self)
 
     def __repr__(self) -> str:
-        return still.render_text(self.state())
+        return still.render_text(self.get_content().state())
 
 
 def check_detail_level(kind: Kind, by: str) -> None:

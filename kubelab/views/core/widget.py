@@ -15,6 +15,8 @@ from typing import TYPE_CHECKING, Any
 
 from kubelab.sim.gc_pause import pause_gc
 from kubelab.views.core import causes, commands, page, still
+from kubelab.views.core.controls.control import Refused
+from kubelab.views.core.controls.journal import get_journal
 from kubelab.views.core.desk import list_desks, lock_of
 from kubelab.views.core.navigation import MAX_EVENTS_PER_UPDATE, MAX_STEP_EVENTS
 from kubelab.views.core.picture import Picture, diff_order, diff_pieces
@@ -25,6 +27,8 @@ if TYPE_CHECKING:
 
 # The maximum number of displayed views to keep if the front end does not send cell IDs.
 MAX_OPEN_VIEWS = 20
+MAX_ERROR_LENGTH = 2000
+REDRAWING_COMMANDS = ("here", "fit", "whole")
 
 # The views that each cell has displayed, so that running a cell again closes its earlier views.
 _VIEWS_BY_CELL: dict[str, list[LiveView]] = {}
@@ -34,32 +38,60 @@ _HOOKED: list[bool] = []
 @lru_cache(maxsize=1)
 def get_widget_class() -> Any:
     """Return the widget class, or None if anywidget is not installed."""
-    return define_widget(page.load_module(), page.load_stylesheet())
+    base = define_widget(page.load_module(), page.load_stylesheet())
+    if base is None:
+        return None
+    import traitlets
+
+    text = traitlets.Unicode
+    selection = traitlets.Tuple(text(), text(), default_value=None, allow_none=True)
+    return type(base.__name__, (base,), {"selection": selection, "step": traitlets.Int()})
 
 
 def show(view: View) -> dict[str, str]:
     """Return the display data for a view's widget, or for its static form without anywidget."""
-    widget_type = get_widget_class()
-    if widget_type is None:
-        return still.render_bundle(view.state())
-    if view.live is None:
-        view.desk.join(view)
-        view.live = LiveView(view, widget_type())
-    _track_view(view.live)
-    _install_cell_hook()
-    live: LiveView = view.live
+    if get_widget_class() is None:
+        view.prepare_display()
+        return still.render_bundle(view.innermost.state())
+    live = _connect(view)
+    _track_view(live)
     if live.still is None:
         live.still = Still(live.widget, lambda: still.render_bundle(live.state))
     else:
-        live.state = view.state()
+        live.state = live.view.state()
     return live.still.show()
+
+
+def embed(view: View) -> Any:
+    """Return a view's widget for a container. Raises RuntimeError without anywidget."""
+    if get_widget_class() is None:
+        raise RuntimeError("view.widget requires the anywidget package: pip install kubelab[lab]")
+    return _connect(view).widget
+
+
+def _connect(view: View) -> LiveView:
+    if view.live is None:
+        for each in (view, view.innermost):
+            each.desk.join(each)
+        view.live = LiveView(view, get_widget_class()())
+        view.live.link_traits()
+    _install_cell_hook()
+    live: LiveView = view.live
+    return live
 
 
 class LiveView:
     """The kernel side of a view's widget. It tracks what was sent, and handles commands."""
 
     def __init__(self, view: View, widget: Any) -> None:
-        self.view = view
+        view.prepare_display()
+        self.root = view
+        # What the answer to the current command holds besides the picture.
+        self.reply: dict[str, Any] = {}
+        self._is_answering = self._is_outdated = False
+        self._screen = ""
+        # The values that the widget's traits last had, or None if they are not linked.
+        self._traits: dict[str, object] | None = None
         self.widget = widget
         self.number = 0
         self.sent: dict[str, Any] = {}
@@ -70,13 +102,41 @@ class LiveView:
         # The sections that are open. `tables` and `passed` can be long, so they are only sent if
         # open.
         self.opened: dict[str, bool] = {}
-        self.fork: LiveView | None = None
         self.panel: Any = None
         # The output that the notebook saves, and the state that was last drawn, which it shows.
         self.still: Still | None = None
         self.state: dict[str, Any] = {}
         widget.on_msg(self.received)
         widget.whole = self.build_full_update()
+
+    @property
+    def view(self) -> View:
+        """The view that is displayed, which can be a tab, a what-if or a preview."""
+        return self.root.innermost
+
+    def link_traits(self) -> None:
+        """Keep the widget's `selection` and `step` in agreement with the view."""
+        self._traits = {}
+        self._update_traits()
+        self.widget.observe(self._on_trait_changed, ["selection", "step"])
+
+    def _update_traits(self) -> None:
+        for name in () if self._traits is None else ("selection", "step"):
+            # An observer of the first trait may have moved the view.
+            view = self.view.owner
+            self._traits = {"selection": view.desk.selection, "step": view.cursor.event}
+            setattr(self.widget, name, self._traits[name])
+
+    def _on_trait_changed(self, change: dict[str, Any]) -> None:
+        if self._traits is None or change["new"] == self._traits[change["name"]]:
+            return
+        try:
+            if change["name"] == "step":
+                self.view.owner.jump(change["new"])
+            else:
+                self.view.owner.select(*(change["new"] or ("", "")))
+        finally:
+            self._update_traits()
 
     def build_full_update(self) -> dict[str, Any]:
         """Build a numbered update that contains the complete picture."""
@@ -118,7 +178,10 @@ class LiveView:
     def build_header(self, state: dict[str, Any]) -> dict[str, Any]:
         """Return the header, including the contents of the sections that are open."""
         tables = self.view.tables(state["words"]) if self.opened.get("tables") else []
-        head = {**state["head"], "tables": tables}
+        head = {**state["head"], "tables": tables, **self.root.describe_tabs()}
+        head["can_leave"] = self.view is not self.root and not (
+            self.view.is_tab and self.view.origin is None
+        )
         if self.opened.get("passed") and head["between"]:
             before = head["focus"] - head["between"] - 1
             head["passed"] = causes.describe_skipped_events(
@@ -128,8 +191,17 @@ class LiveView:
 
     def refresh(self) -> None:
         """Send an update, unless no page displays the view anymore."""
+        if self._is_answering:
+            self._is_outdated = True
+            return
         if not self.left:
-            self.widget.send(self.build_update())
+            self.widget.send({**self.build_update(), **self._take_screen(), "pushed": True})
+        self._update_traits()
+
+    def _take_screen(self) -> dict[str, str]:
+        """Return the text of the command line's screen, if it has changed."""
+        previous, self._screen = self._screen, get_journal(self.view.owner.cluster).screen
+        return {} if previous == self._screen else {"screen": self._screen}
 
     def update_page_count(self, more: int) -> None:
         """Record that a page started or stopped displaying the view, as when its output is
@@ -139,50 +211,61 @@ class LiveView:
         self.left = more < 0 and self.pages <= 0
 
     def received(self, widget: Any, content: dict[str, Any], buffers: Any) -> None:
-        """Handle a command from the page."""
-        with lock_of(self.view.cluster), pause_gc():
-            # The page continues a long search by itself, whereas a cell waits for the result.
-            self.view.patience = MAX_EVENTS_PER_UPDATE
+        """Handle a command from the page, and answer it with exactly one message."""
+        command = content.get("command")
+        if command in ("here", "away"):
+            self.update_page_count(1 if command == "here" else -1)
+        if command == "away":
+            return
+        with lock_of(self.root.cluster), pause_gc():
+            self.reply = {"done": content.get("id", True)}
+            self._handle(content)
             try:
-                command = content.get("command")
-                if command in ("here", "away"):
-                    self.update_page_count(1 if command == "here" else -1)
-                if command in ("here", "fit"):
-                    self.view.width = float(content.get("width") or 0) or self.view.width
-                if command in ("here", "fit", "whole"):
-                    widget.send({"update": self.build_full_update()})
-                elif command == "away":
-                    return
-                else:
-                    commands.handle_command(self, content)
+                if command in REDRAWING_COMMANDS:
+                    self.reply["update"], self._screen = self.build_full_update(), ""
+                elif self._is_outdated:
+                    self.reply |= self.build_update()
             except Exception as error:
+                self.reply["alert"] = f"This view cannot be drawn: {error}"
+            widget.send(self.reply | self._take_screen())
+            self._update_traits()
+
+    def _handle(self, content: dict[str, Any]) -> None:
+        view, command = self.view, content.get("command")
+        # The page continues a long search by itself, whereas a cell waits for the result.
+        view.patience = MAX_STEP_EVENTS if command == "control" else MAX_EVENTS_PER_UPDATE
+        self._is_answering, self._is_outdated = True, False
+        try:
+            if command in REDRAWING_COMMANDS:
+                self.root.resize(float(content.get("width") or 0) or view.width)
+            else:
+                commands.handle_command(self, content)
+        except Exception as error:
+            self._is_outdated = True
+            if command in ("control", "type", "undo") or isinstance(error, Refused):
+                self.report_refusal(error, content)
+            else:
                 self.view.alert = f"Error: {error}"
-                try:
-                    self.refresh()
-                except Exception as worse:
-                    widget.send({"alert": f"This view cannot be drawn: {worse}"})
-            finally:
-                self.view.patience = MAX_STEP_EVENTS
+        finally:
+            view.patience, self._is_answering = MAX_STEP_EVENTS, False
+
+    def report_refusal(self, error: Exception | str, request: dict[str, Any]) -> None:
+        """Show an error next to the control that sent a request."""
+        text, offers = str(error)[-MAX_ERROR_LENGTH:], getattr(error, "offers", ())
+        self.reply["refusal"] = {"text": text, "offers": offers, "request": request}
 
     def show_result(self, where: View) -> None:
-        """Refresh after an action, and display the fork if the action ran in a new one."""
-        if where is not self.view and where.live is None:
-            self.show_beside(where)
-            self.refresh()
-
-    def show_beside(self, view: View) -> None:
-        """Show a fork next to this view, and close the previous one."""
-        if self.fork is not None:
-            self.fork.close()
-        self.fork = view.live = LiveView(view, type(self.widget)())
-        self.widget.send({"fork": self.fork.widget.model_id})
+        """Redraw after an action. If it has produced another view, display that one in place."""
+        is_closed_tab = where.is_tab and where.origin is None
+        if where.outermost is not self.root.outermost and not is_closed_tab:
+            self.view.owner.show_inside(where)
+        self.refresh()
 
     def close(self) -> None:
         """Close the widget, which clears its output and frees its memory."""
-        if self.fork is not None:
-            self.fork.close()
-        self.view.live = None
-        self.view.desk.leave(self.view)
+        self.root.live = None
+        for view in (self.root, self.view):
+            view.desk.leave(view)
         # The page keeps the state of closed widgets, so make that state as small as possible.
         self.widget.whole = {}
         for widget in (self.panel, self.widget):
@@ -205,7 +288,7 @@ def dock(view: View) -> None:
         raise RuntimeError(
             "docking a view requires the anywidget package: pip install kubelab[lab]"
         )
-    copy = type(view)(view.cluster, view.kind, dict(view.options), by=view.by)
+    copy = view.copy_for(view.cluster)
     copy.live = LiveView(copy, widget_type())
     panel = Sidecar(title=view.kind.name, anchor="split-right")
     panel.append_display_data(copy.live.widget)
@@ -257,5 +340,5 @@ def refresh_stale_views(*_: Any) -> None:
     """Redraw every displayed view whose cluster has advanced since it was last drawn."""
     for desk in list_desks():
         for view in desk.iter_views():
-            if view.live is not None and view.is_stale:
-                view.refresh()
+            if view.live is not None and view.live.view.is_stale:
+                view.live.refresh()

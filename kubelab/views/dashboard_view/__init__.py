@@ -1,5 +1,5 @@
-"""The dashboard, which combines several views under one cursor and lists current problems.
+"""The workbench, which `c.show()` opens: the map, with the other views as tabs.
 
-`view.py` collects and draws the data, `attention.py` finds the problems, and `answers.py` chooses
-the view that explains the selection. `reasons.py` shows the history of a node or component.
+`view.py` switches between the views that `tabs.py` opens. For the Why tab, `answers.py` chooses the
+view that explains the selection, and `reasons.py` shows the history of a node or component.
 """

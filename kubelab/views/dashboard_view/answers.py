@@ -51,6 +51,12 @@ def build_panel(shown: Any, kind: Kind, options: dict[str, Any], cursor: Cursor)
     return panel
 
 
+def explain_selection(cluster: Any, cursor: Cursor, options: dict[str, Any]) -> str:
+    """Return the headline of the Why tab for a pod, or an empty string for anything else."""
+    is_about_pod = get_desk(cluster).selection == ("Pod", options.get("pod"))
+    return _explain_pod(cluster, options["pod"], cursor.event) if is_about_pod else ""
+
+
 def choose_tab_view(shown: Any, tab: str, cursor: Cursor) -> tuple[Kind, dict[str, Any]] | None:
     """Return the view and options for a tab, narrowed to the selection where that applies."""
     kind, name = get_desk(shown).selection or ("", "")

@@ -1,48 +1,45 @@
-"""Collect and draw the dashboard.
+"""The workbench: the map and the other views in one widget, with Add, Undo and Save.
 
-The dashboard lists current problems and has tabs for the cluster, a request, a scheduling decision
-and etcd. The selection determines what each tab shows. On the cluster tab, an explanation of the
-selected item appears below the picture.
+Each tab is an ordinary view of the same cluster, so the tabs share its selection and its moment.
+The workbench itself is a view of the map, whose methods move all of them.
 """
 
 from __future__ import annotations
 
-from collections.abc import Callable
+from dataclasses import replace
 from typing import Any
 
 from kubelab.api.clusterlike import ClusterLike
-from kubelab.sim.kernel import Event
-from kubelab.views.cluster_view import search
-from kubelab.views.cluster_view.view import KIND as CLUSTER
+from kubelab.views.architecture_view.drawing import draw
+from kubelab.views.architecture_view.view import KIND as ARCHITECTURE
+from kubelab.views.cluster_view import frame as board
+from kubelab.views.cluster_view.shown import LANDS_NS
+from kubelab.views.core.arguments import require_one_of
+from kubelab.views.core.controls import additions, workloads
+from kubelab.views.core.controls.control import Control, Value
 from kubelab.views.core.cursor import Cursor
-from kubelab.views.core.desk import get_desk
-from kubelab.views.core.fonts import clip_text, wrap_text
+from kubelab.views.core.desk import lock_of
 from kubelab.views.core.idle import is_settled
-from kubelab.views.core.kind import Side, draw_frame
-from kubelab.views.core.picture import STACK_BELOW, Picture, draw_text
-from kubelab.views.core.view import Kind, View
-from kubelab.views.core.words import Words
+from kubelab.views.core.landing import are_alike
+from kubelab.views.core.picture import Picture
+from kubelab.views.core.view import View
 from kubelab.views.dashboard_view import attention
-from kubelab.views.dashboard_view.answers import (
-    KINDS,
-    build_panel,
-    choose_explanation,
-    choose_tab_view,
-)
+from kubelab.views.dashboard_view.saving import build_save_form
+from kubelab.views.dashboard_view.tabs import MAIN_TABS, MAP, OTHER_TABS, TABS, open_tab
 
-TABS = {"cluster": "Cluster", "request": "Request", "scheduler": "Scheduler", "etcd": "etcd"}
-# The maximum number of nodes in the menu of faults.
-MAX_MENU_NODES = 12
+EXPLAINED_KINDS = ("Pod", "Service", "Node", "component", *workloads.KINDS)
+MAX_PROBLEMS = 12
 
 
 def dashboard(
-    cluster: ClusterLike, *, by: str = "decision", play: bool = False, projector: bool = False
+    cluster: ClusterLike, *, by: str | None = None, play: bool = False, projector: bool = False
 ) -> View:
-    """Show an overview of the whole cluster that steps through its history.
+    """Open the workbench, in which you change the cluster, watch what follows, and undo it.
 
     Args:
         cluster: The cluster.
-        by: The size of a step: `message`, `decision`, `chapter` or `outcome`.
+        by: The size of a step: `message`, `decision`, `chapter` or `outcome`. By default, the
+            buttons step by chapter and the `step` method by decision.
         play: Whether to ask you to predict each step before showing it.
         projector: Whether to use larger text for presenting.
 
@@ -55,181 +52,150 @@ def dashboard(
     Example:
         >>> view = views.dashboard(c).back()
     """
-    return View(cluster, KIND, {}, by=by, play=play, projector=projector)
+    size = "decision" if by is None else by
+    bench = Workbench(cluster, KIND, {}, by=size, play=play, projector=projector)
+    bench.steps_by_chapter = by is None and not play
+    return bench.select("tab", MAP)
 
 
-def make_stop_filter(shown: Any, by: str, options: dict[str, Any]) -> Callable[[Event], bool]:
-    """Return the cluster view's predicate for stops."""
-    return CLUSTER.matters(shown, by, options)
+class Workbench(View):
+    """A view of the map that displays one of its tabs."""
+
+    _internal = ("steps_by_chapter", "tab")
+
+    tab = MAP
+    steps_by_chapter = False
+    # The view of each tab that has been open, and the selection for which it was opened.
+    _views: dict[str, tuple[View, object]] | None = None
+
+    def select(self, kind: str, name: str) -> View:
+        if kind != "tab":
+            return super().select(kind, name)
+        with lock_of(self.cluster):
+            self._switch_to(require_one_of(MAP if name == "cluster" else name, list(TABS), "a tab"))
+        return self
+
+    def _switch_to(self, tab: str) -> None:
+        previous = self.inner if self.inner is not None and self.inner.is_tab else self
+        shown = self.innermost.owner
+        view = self._get_view(tab, previous.cursor)
+        if view is not previous:
+            if previous is not self:
+                self.desk.leave(previous)
+            self.desk.join(view)
+            if view.cursor.event != previous.cursor.event or not view.is_tab:
+                view.beside(previous)
+        self.tab, view.is_tab, view.alert = tab, True, ""
+        if view.inner is not None and not view.inner.is_preview:
+            view.show_inside(None)
+        self.show_inside(None if view is self else view)
+        if shown.cluster is not self.cluster and hasattr(shown.cluster, "kubectl"):
+            # A what-if stays open in the other tabs.
+            twin = open_tab(shown.cluster, tab, shown.cursor)
+            twin.origin = view
+            view.show_inside(twin)
+
+    def _get_view(self, tab: str, cursor: Cursor) -> View:
+        if tab == MAP and not self.steps_by_chapter:
+            return self
+        self._views = self._views or {}
+        follows_selection = tab in ("scheduler", "etcd", "request", "kubelet")
+        subject = self.desk.selection if follows_selection else None
+        if tab == "why" or tab not in self._views or self._views[tab][1] != subject:
+            # A new view would otherwise bring a running cluster's views back from the past.
+            self.desk.size = len(self.cluster.trace)
+            self._views[tab] = open_tab(self.cluster, tab, cursor), subject
+            self._views[tab][0].has_acted = True
+        return self._views[tab][0]
+
+    def get_content(self) -> View:
+        return self.inner if self.tab != MAP and self.inner is not None else self
+
+    def picture(self) -> Picture:
+        return View.picture(self.get_content())
+
+    def use(self, name: str, value: Value = "") -> View:
+        content = self.get_content()
+        result = View.use(content, name, value)
+        return self if result is content else result
+
+    def copy_for(self, cluster: ClusterLike) -> View:
+        return dashboard(cluster, by=None if self.steps_by_chapter else self.by)
+
+    def forget_trace(self) -> None:
+        super().forget_trace()
+        for view, _ in (self._views or {}).values():
+            view.forget_trace()
+
+    def prepare_display(self) -> None:
+        """Boot a new cluster, which has no nodes to experiment on until then."""
+        if self.steps_by_chapter and not len(self.cluster.trace):
+            self.settle()
+
+    def describe_tabs(self) -> dict[str, object]:
+        tabs = [list(MAIN_TABS.items()), list(OTHER_TABS.items())]
+        return {"kind": KIND.name, "tab": self.tab, "tabs": tabs}
+
+    def list_shared_controls(self, shown: View) -> list[Control]:
+        if not hasattr(shown.cluster, "kubectl"):
+            return []
+        header = additions.build_add_menu(shown), build_save_form(shown)
+        controls = [replace(one, place="header") for one in header]
+        if self.tab != MAP:
+            return controls
+        if selection := shown.desk.selection:
+            why = self._build_explanation("why", "Why?", *selection)
+            return [*controls, why] if selection[0] in EXPLAINED_KINDS else controls
+        problems = [
+            self._build_explanation(f"problem-{index}", one["text"], one["kind"], one["name"])
+            for index, one in enumerate(list_problems(shown.cluster, shown.cursor))
+        ]
+        label, entries = f"Needs attention: {len(problems)}", problems[:MAX_PROBLEMS]
+        menu = Control("problems", label, "menu", fields=entries, style="danger", place="selection")
+        return [*controls, menu] if problems else controls
+
+    def _build_explanation(self, name: str, label: str, kind: str, item: str) -> Control:
+        def explain(view: View, _: str) -> None:
+            view.desk.selection = kind, item
+            self.select("tab", "why")
+
+        return Control(name, label, apply=explain, place="selection")
 
 
-def build_frame(shown: Any, cursor: Cursor, options: dict[str, Any]) -> dict[str, Any]:
-    """Return the cluster's frame, the list of problems, and the panel for the current tab."""
-    whole = CLUSTER.frame(shown, cursor, options)
-    tab = options.get("tab") or "cluster"
-    chosen = (
-        choose_explanation(shown, cursor)
-        if tab == "cluster"
-        else choose_tab_view(shown, tab, cursor)
-    )
-    now = shown.trace[cursor.event - 1].ns if cursor.event else 0
-    settled = cursor.event >= len(shown.trace) and is_settled(shown)
-    selected = list(get_desk(shown).selection or ())
-    problems = attention.list_problems(shown.at(event=cursor.event), whole, now, settled)
-    tabs, explains = dict(TABS), False
-    if tab == "cluster" and chosen is not None:
-        tabs["why"], explains = "Why", bool(options.get("why"))
+def list_problems(cluster: ClusterLike, cursor: Cursor) -> list[dict[str, str]]:
+    """Return the text of each problem, and the kind and name of the item that it concerns."""
+    event = cursor.event
+    whole = board.build_frame(cluster, Cursor(event, 0, since=event), {})
+    now_ns = cluster.trace[event - 1].ns if event else 0
+    has_settled = event >= len(cluster.trace) and is_settled(cluster)
+    return attention.list_problems(cluster.at(event=event), whole, now_ns, has_settled)
+
+
+def build_frame(cluster: ClusterLike, cursor: Cursor, options: dict[str, Any]) -> dict[str, Any]:
+    """Return the map's frame, with the problems and the explanation of the selection."""
+    # Imported here, so that the map opens without loading every other view.
+    from kubelab.views.dashboard_view import answers
+
+    chosen = answers.choose_explanation(cluster, cursor)
     return {
-        "revision": whole["revision"],
-        "cluster": whole,
-        "tab": tab,
-        "tabs": [
-            [name, label, name == ("why" if explains else tab)] for name, label in tabs.items()
-        ],
-        "explains": explains,
-        "panel": build_panel(shown, *chosen, cursor) if chosen is not None else None,
-        "selected": selected,
-        "attention": problems,
-        "faults": list_fault_actions(whole),
+        **ARCHITECTURE.frame(cluster, cursor, options),
+        "attention": list_problems(cluster, cursor),
+        "panel": chosen and answers.build_panel(cluster, *chosen, cursor),
     }
 
 
-def list_fault_actions(whole: dict[str, Any]) -> list[list[str]]:
-    """Return the label, action, kind and name of each entry in the menu of faults."""
-    out = [
-        [
-            f"{'Start' if part['stopped'] else 'Stop'} {part['label']}",
-            "start" if part["stopped"] else "stop",
-            "component",
-            part["name"],
-        ]
-        for part in whole["components"]
-        if part["name"] != "you"
-    ]
-    for node in whole["nodes"][:MAX_MENU_NODES]:
-        off = all(part["stopped"] for part in node["parts"])
-        words = f"Power on {node['name']}" if off else f"Power off {node['name']}"
-        out.append([words, "start_node" if off else "stop_node", "Node", node["name"]])
-    return out
-
-
-def build_frame_before_step(data: dict[str, Any]) -> dict[str, Any] | None:
-    """Return the frame before the step. Only the cluster tab is animated."""
-    if data["tab"] != "cluster" or CLUSTER.before is None:
-        return None
-    return {**data, "cluster": CLUSTER.before(data["cluster"])}
-
-
-def draw(data: dict[str, Any], width: float) -> Picture:
-    picture = Picture(height=0, width=width)
-    top = 0.0
-    # A cell has room for either the cluster or the explanation. On a phone, they are stacked.
-    is_stacked = width < STACK_BELOW
-    if data["tab"] == "cluster" and (is_stacked or not data["explains"]):
-        # Leave room for a row of inputs, or for a list of problems that wraps below the tabs.
-        board = {**data["cluster"], "compact": True}
-        top = picture.include(CLUSTER.draw(board, width), "", top)
-    panel = data["panel"]
-    if panel is not None and (is_stacked or data["explains"] or data["tab"] != "cluster"):
-        kind = KINDS[panel["kind"]]
-        if data["tab"] == "cluster" and is_stacked:
-            top = _draw_panel_heading(picture, panel, top + 12)
-        top = picture.include(draw_frame(kind, panel["frame"], width), "why/", top)
-    elif data["tab"] != "cluster":
-        selected, name = data["selected"] or ("", "")
-        caption = "No requests have been sent yet."
-        if selected == "Pod":
-            caption = f"The selected pod, {name}, has not sent a request yet."
-        caption += " Send one from the menu or with c.curl()."
-        for line in wrap_text(caption, width, 15):
-            picture.put(f"hint/{top}", 0, top, width, 22, draw_text(0, 18, line, size=15))
-            top += 22
-    picture.height = max(top, picture.height)
-    return picture
-
-
-def _draw_panel_heading(picture: Picture, panel: dict[str, Any], top: float) -> float:
-    """Draw the heading and summary of the explanation panel, and return their bottom edge."""
-    width = picture.width
-    head = clip_text(f"Why: {KINDS[panel['kind']].title(panel['frame'])}", width, 14, True)
-    picture.put("why", 0, top, width, 24, draw_text(0, 17, head, size=14, bold=True))
-    top += 28
-    for at, line in enumerate(wrap_text(panel["verdict"], width, 13)[:3]):
-        picture.put(f"verdict/{at}", 0, top, width, 20, draw_text(0, 14, line, size=13))
-        top += 20
-    return top + 6
-
-
-def describe_frame(data: dict[str, Any]) -> Words:
-    """Return the combined alt text and tables of the cluster and the panel."""
-    whole = CLUSTER.words(data["cluster"])
-    alt = whole.alt
-    caption = [row["text"] for row in data["attention"]]
-    if caption:
-        alt += f" Needs attention: {'; '.join(caption)}."
-    tables = list(whole.tables)
-    if data["panel"] is not None:
-        more = KINDS[data["panel"]["kind"]].words(data["panel"]["frame"])
-        alt += f" {more.alt}"
-        tables += more.tables
-        if data["explains"]:
-            sentence = data["panel"]["verdict"] or more.sentence or more.alt
-            return Words(alt=alt, sentence=sentence, tables=tuple(tables))
-    return Words(alt=alt, why=whole.why, tables=tuple(tables))
-
-
 def format_title(data: dict[str, Any]) -> str:
-    return CLUSTER.title(data["cluster"]).replace("cluster", "dashboard", 1)
+    return ARCHITECTURE.title(data).replace("architecture", "dashboard", 1)
 
 
-def list_inputs(data: dict[str, Any], options: dict[str, Any]) -> list[dict[str, Any]]:
-    """Return the cluster view's inputs while the cluster tab is open."""
-    is_open = data["tab"] == "cluster" and not data["explains"]
-    return search.list_inputs(data["cluster"], options) if is_open else []
-
-
-def on_click(view: View, kind: str, name: str) -> bool:
-    """Switch to a clicked tab, keeping the selection."""
-    if kind != "tab":
-        # A problem opens its explanation at once. For anything else, the user presses the tab.
-        problems = [(row["kind"], row["name"]) for row in view.frame["attention"]]
-        view.options = {**view.options, "why": (kind, name) in problems}
-        return False
-    if name not in (*TABS, "why"):
-        return False
-    view.change(tab="cluster" if name == "why" else name, why=name == "why")
-    view.desk.refresh()
-    return True
-
-
-def find_clicked_node(
-    data: dict[str, Any], picture: Picture, key: str, x: float, y: float
-) -> tuple[str, str]:
-    """Return the kind and name of the node at a position in the mosaic."""
-    return CLUSTER.at(data["cluster"], picture, key, x, y) if CLUSTER.at else ("", "")
-
-
-def split_by_line(
-    data: dict[str, Any], picture: Picture, side: Side
-) -> tuple[list[str], list[str]]:
-    """Split the nodes and components by the side of a line that they are on."""
-    return CLUSTER.cut(data["cluster"], picture, side) if CLUSTER.cut else ([], [])
-
-
-KIND = Kind(
-    "dashboard",
-    format_title,
-    build_frame,
-    draw,
-    describe_frame,
-    make_stop_filter,
-    inputs=list_inputs,
-    use=search.handle_input,
-    pick=on_click,
-    before=build_frame_before_step,
-    lands_ns=CLUSTER.lands_ns,
-    alike=CLUSTER.alike,
-    at=find_clicked_node,
-    cut=split_by_line,
-    summarizes=True,
+# `step()` stops where the cluster view does, which is less often than the map.
+KIND = replace(
+    ARCHITECTURE,
+    name="dashboard",
+    title=format_title,
+    frame=build_frame,
+    draw=draw,
+    matters=board.make_stop_filter,
+    lands_ns=LANDS_NS,
+    alike=are_alike,
 )

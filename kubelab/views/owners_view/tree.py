@@ -128,8 +128,8 @@ def draw(data: dict[str, Any], width: float) -> Picture:
 def _draw_trees(picture: Picture, data: dict[str, Any], plan: TreeLayout) -> float:
     """Draw the trees below a row for the writer, and return the top edge of the Services."""
     width, top = plan.width, 34.0
-    doomed = _count_doomed(data["trees"]) if data["preview"] else ()
-    for at, words in enumerate(wrap_text(data["preview"], width, 12, True)):
+    doomed = _count_doomed(data["trees"]) if data["deletion"] else ()
+    for at, words in enumerate(wrap_text(data["deletion"], width, 12, True)):
         picture.put(
             f"preview/{at}",
             0,

@@ -309,7 +309,7 @@ def _read_objects(
     return {
         "hits": hits,
         "many": sum(len(group) for group in objects.values()) > SEARCH_THRESHOLD,
-        "preview": trial.preview_deletion(trees, selected, str(options.get("policy") or "")),
+        "deletion": trial.preview_deletion(trees, selected, str(options.get("policy") or "")),
         "trees": trees,
         "services": services,
     }
@@ -557,7 +557,7 @@ def describe_frame(data: dict[str, Any]) -> Words:
     )
     alt = f"{plural(len(rows), 'object')} in {plural(len(data['trees']), 'ownership tree')}, "
     alt += f"{plural(len(services), 'Service')}."
-    alt += f" {data['preview']}" if data["preview"] else ""
+    alt += f" {data['deletion']}" if data["deletion"] else ""
     for svc in data["services"]:
         if not svc["fits"]:
             alt += f" Service {svc['name']} selects no pods."

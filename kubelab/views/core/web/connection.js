@@ -6,8 +6,14 @@ const KERNEL_TIMEOUT_MS = 15000;
 const GONE = ["restarting", "autorestarting", "terminating", "dead"];
 
 export function openConnection(model, { onMessage, onBusy, onLost }) {
-  let timeout = null;
+  // Several pages can show one view, so each numbers its requests in its own way.
+  const page = Math.random().toString(36).slice(2);
+  let timeout = null,
+    count = 0,
+    awaited = null,
+    latest = null;
   const stopWaiting = () => {
+    awaited = null;
     clearTimeout(timeout);
     onBusy(false);
   };
@@ -22,18 +28,30 @@ export function openConnection(model, { onMessage, onBusy, onLost }) {
       onLost("The kernel has stopped or restarted, so run the cell again.");
   };
   const receive = (message) => {
-    stopWaiting();
-    onMessage(message);
+    const { pushed, done = !pushed } = message;
+    if (done === true || done === awaited) stopWaiting();
+    if (latest && !awaited) sendLatest(latest);
+    onMessage(message, done === true || String(done).startsWith(page));
   };
   kernel?.statusChanged?.connect(onStatus);
   model.on("msg:custom", receive);
+  // While a slider moves, one request is in flight, and only the newest value waits behind it.
+  function sendLatest(message) {
+    if (latest && latest.name !== message.name) send(latest);
+    latest = awaited ? message : null;
+    if (!awaited) send(message);
+  }
   function send(message) {
+    const waiting = latest;
+    latest = null;
+    if (waiting && waiting.name !== message.name) send(waiting);
+    awaited = `${page}-${++count}`;
     clearTimeout(timeout);
     timeout = setTimeout(onSilence, KERNEL_TIMEOUT_MS);
     onBusy(true);
     // Sending throws an exception if the kernel is gone.
     try {
-      model.send(message);
+      model.send({ ...message, id: awaited });
     } catch {
       onSilence();
     }
@@ -49,5 +67,5 @@ export function openConnection(model, { onMessage, onBusy, onLost }) {
     }
     kernel?.statusChanged?.disconnect(onStatus);
   }
-  return { send, close };
+  return { send, sendLatest, close, isBusy: () => awaited !== null };
 }

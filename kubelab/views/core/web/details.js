@@ -24,7 +24,7 @@ function authors(send, fields) {
   );
 }
 
-export function facts(send, selected) {
+export function facts(send, selected, close) {
   const side = make("aside", { class: "kl-side", "aria-label": "Selected item" });
   side.append(make("h4", { text: selected.title }));
   if (selected.description)
@@ -60,11 +60,6 @@ export function facts(send, selected) {
     );
   }
   const row = make("div", { class: "kl-row-of" });
-  for (const [text, what] of selected.actions ?? []) {
-    row.append(
-      button(text, () => send({ command: "do", what, kind: selected.kind, name: selected.name })),
-    );
-  }
   if (selected.event) {
     row.append(
       button("Last change", () => send({ command: "jump", event: selected.event }), {
@@ -72,7 +67,7 @@ export function facts(send, selected) {
       }),
     );
   }
-  row.append(button("Close", () => send({ command: "select", kind: "" })));
+  row.append(button("Close", close));
   side.append(row);
   return side;
 }

@@ -21,6 +21,8 @@ const HELP = [
   ["c", "Step by chapter, or open one into its steps"],
   ["Tab, then ↑ ↓", "Move between items in the picture"],
   ["Enter", "Select an item"],
+  ["e", "Skip to the end of the story"],
+  ["u", "Undo"],
   ["w", "Why?"],
   ["t", "Table"],
   ["f", "Fork"],

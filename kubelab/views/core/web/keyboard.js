@@ -23,7 +23,13 @@ export function watchKeys({ root, parts, open, send, toggle }, signal) {
     r: () => toggle("revealed"),
     f: () => send({ command: "fork" }),
     c: () => send({ command: "zoom" }),
+    u: () => send({ command: "undo" }),
+    e: () => parts.tools.finish.hidden || send({ command: "finish" }),
     Escape: () => {
+      if (!parts.controls.refusal.box.hidden) {
+        parts.controls.refusal.hide();
+        return;
+      }
       if (parts.tools.more.open) {
         parts.tools.more.open = false;
         return;

@@ -1,41 +1,36 @@
 // Lay out everything around the picture, and fill it in from the header of an update.
 
 import { chain, effects, passed, reasons } from "./causes.js";
-import { attention, orders, tabs } from "./dashboard.js";
 import { facts, placePanel, revealPanel } from "./details.js";
 import { button, make, put, table } from "./dom.js";
 import { help, legend } from "./help.js";
 import { showSentence } from "./sentence.js";
+import { createTabs } from "./tabs.js";
 
 export function buildSections({ root, parts, send }) {
   parts.holder = make("div", { class: "kl-drawing", tabindex: "-1" }, parts.stage.svg);
-  parts.tabs = make("div", { class: "kl-tabs", role: "group", "aria-label": "Parts of this view" });
-  parts.attention = make("div", {
-    class: "kl-attention",
-    role: "group",
-    "aria-label": "What needs attention",
-    hidden: "",
-  });
-  parts.above = make("div", { class: "kl-above", hidden: "" }, parts.tabs, parts.attention);
+  parts.tabs = createTabs(send);
+  const { rows, below, undoHolder, refusal } = parts.controls;
+  parts.header = make("div", { class: "kl-header", hidden: "" }, parts.tabs.box, rows.header, undoHolder);
   parts.since = make("div", { class: "kl-since", role: "status", hidden: "" });
   parts.playback.speed.after(parts.quiz.note, parts.since);
   parts.sentence = make("div", { class: "kl-sentence", "aria-live": "polite", role: "status" });
   parts.alert = make("div", { class: "kl-alert", role: "alert" });
   for (const name of ["help", "facts", "why", "passed"])
     parts[name] = make("div", { class: `kl-${name}-box` });
-  parts.orders = orders(send);
   parts.story = make("pre", { class: "kl-story", tabindex: "0", hidden: "" });
   parts.tables = make("div", { class: "kl-tables" });
   root.append(
+    parts.header,
     parts.tools.bar,
-    parts.orders.box,
     parts.quiz.box,
     parts.sentence,
     parts.alert,
-    parts.above,
+    rows.top,
     parts.holder,
     parts.help,
-    parts.inputs.row,
+    below,
+    refusal.box,
     parts.facts,
     parts.why,
     parts.passed,
@@ -46,20 +41,14 @@ export function buildSections({ root, parts, send }) {
 
 // `asked` is true if the user has just clicked an item in this view.
 export function showSections({ root, parts, open, send, toggle, sizing }, head, asked) {
-  const { large, room, scale } = sizing;
-  // Keep the focus on the button that expands or collapses the list of problems.
-  const all = () => {
-    toggle("attention");
-    parts.attention.lastElementChild.focus();
-  };
+  const { large, scale } = sizing;
   scale();
-  parts.inputs.show(head.inputs);
+  parts.controls.show(head);
   parts.quiz.show({ ...head, projector: large() }, open.revealed);
-  parts.attention.hidden = !head.attention;
-  parts.attention.dataset.many = String(head.attention?.length > 2);
-  put(parts.tabs, ...tabs(send, head.tabs));
-  put(parts.attention, ...attention(send, head.attention, room(), all, open.attention));
-  parts.above.hidden = !head.attention && !head.tabs;
+  parts.tabs.show(head);
+  parts.header.hidden = !head.tabs;
+  if (head.tabs && parts.tools.place.parentNode !== parts.header)
+    parts.tabs.box.after(parts.tools.place);
   parts.since.hidden = !head.since;
   put(
     parts.since,
@@ -83,10 +72,10 @@ export function showSections({ root, parts, open, send, toggle, sizing }, head, 
       : []),
   );
   put(parts.passed, ...(open.why ? passed(send, head, () => toggle("passed"), open.passed) : []));
-  // If a click has opened the tab that explains the item, the details would cover it.
-  if (asked) open.details = !head.tabs?.some(([name, , isOpen]) => name === "why" && isOpen);
+  // Where a click brings up controls, the details would cover the experiment, so they wait.
+  const hasBar = Boolean(head.controls?.selection);
+  if (asked) open.details ||= !(hasBar && (head.is_map || head.tabs));
   open.details &&= Boolean(head.selected);
-  parts.orders.show(head.faults ?? [], open);
   put(
     parts.tables,
     ...(open.table
@@ -94,7 +83,7 @@ export function showSections({ root, parts, open, send, toggle, sizing }, head, 
       : []),
   );
   for (const [name, tool] of [
-    ...parts.tools.acts,
+    ["details", parts.controls.title],
     ["why", parts.tools.why],
     ["table", parts.tools.words],
     ["help", parts.tools.help],
@@ -103,10 +92,12 @@ export function showSections({ root, parts, open, send, toggle, sizing }, head, 
     tool.setAttribute("aria-expanded", String(open[name]));
   }
   parts.tools.projector.setAttribute("aria-pressed", String(large()));
-  put(parts.facts, ...(head.selected ? [facts(send, head.selected)] : []));
+  const close = () => (hasBar ? toggle("details") : send({ command: "select", kind: "" }));
+  put(parts.facts, ...(head.selected ? [facts(send, head.selected, close)] : []));
   parts.facts.hidden = !open.details;
+  sizing.limitHeight();
   placePanel(root, parts);
-  if (asked && head.selected) revealPanel(parts.facts, parts.holder);
+  if (asked && open.details) revealPanel(parts.facts, parts.holder);
   Object.assign(root.dataset, {
     view: head.kind,
     event: head.event,

@@ -3,6 +3,7 @@
 // Widths are rounded down to a multiple of STEP_PX. Projector mode enlarges a narrower picture.
 const STEP_PX = 10,
   NARROWEST = 340,
+  SHORTEST = 520,
   LARGER = 1.5,
   SMALL_PROJECTOR_PX = 1000,
   UNSTACKED_PX = 720;
@@ -36,6 +37,17 @@ export function createSizing({ root, parts, send }, large) {
     const pane = document.fullscreenElement ? null : root.closest(".jp-WindowedPanel-outer");
     root.style.setProperty("--screen", pane ? `${pane.clientHeight - 16}px` : "100vh");
   };
+  // Measure the rows around the picture. A form and the output only make the view longer.
+  const limitHeight = () => {
+    const { below } = parts.controls;
+    if (below.querySelector("[data-form], .kl-console > [aria-expanded=true]")) return;
+    const around = parts.holder.offsetTop + below.offsetHeight + 13;
+    root.style.setProperty("--around", `${around}px`);
+    const screen = parseFloat(root.style.getPropertyValue("--screen").replace("100vh", innerHeight));
+    const height = around - 2 + parts.stage.svg.clientHeight;
+    const hasConsole = below.querySelector(".kl-console:not([hidden])") !== null;
+    root.toggleAttribute("data-short", hasConsole && height > Math.max(screen, SHORTEST));
+  };
   const fit = () => {
     scale();
     const width = room();
@@ -54,5 +66,5 @@ export function createSizing({ root, parts, send }, large) {
     send({ command: "here", width: measured });
     sizes.observe(parts.holder);
   };
-  return { large, screen, room, scale, fit, start, stop: () => sizes.disconnect() };
+  return { large, screen, room, scale, limitHeight, fit, start, stop: () => sizes.disconnect() };
 }

@@ -20,7 +20,8 @@ export function strokes(svg, send, allowed, place) {
   };
   svg.addEventListener("pointerdown", (event) => {
     drawn = false;
-    if (allowed() && !event.button) start = at(event);
+    const isInList = event.target.closest("[data-scroll], [data-key^='object/']");
+    if (allowed() && !event.button && !isInList) start = at(event);
   });
   svg.addEventListener("pointermove", (event) => {
     if (!start) return;

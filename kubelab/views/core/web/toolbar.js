@@ -9,7 +9,8 @@ function where(head) {
   const badge = (text) => make("span", { class: "kl-badge", text });
   const parts = [];
   if (head.mode === "past") parts.push(badge("past"));
-  if (head.mode === "fork") parts.push(badge("what if"));
+  if (head.mode === "fork" && !head.can_leave) parts.push(badge("what if"));
+  if (head.preview && !head.can_leave) parts.push(badge("preview"));
   if (head.pinned) parts.push(badge("pinned"));
   parts.push(make("span", { class: "kl-time", text: head.clock, title: head.title }));
   if (head.projector) parts.push(make("span", { class: "kl-seed", text: `seed ${head.seed}` }));
@@ -21,6 +22,8 @@ export function controls(send, toggle, playback) {
     button(text, act, { "aria-label": label, title: label, ...extra });
   const back = tool("Back", "Back", () => send({ command: "back" }));
   const step = tool("Step", "Step", () => send({ command: "step" }), { class: "kl-main" });
+  const finish = tool("End", "Skip to the end of the story", () => send({ command: "finish" }));
+  const leave = button("", () => send({ command: "leave" }), { class: "kl-badge", hidden: "" });
   const strip = createStrip(send);
   const zoom = button("", () => send({ command: "zoom" }), { class: "kl-zoom" });
   const replay = button(
@@ -64,14 +67,6 @@ export function controls(send, toggle, playback) {
   const projector = tool("Projector mode", "Projector", () => toggle("projector"), {
     "aria-pressed": "false",
   });
-  const acts = [
-    ["apply", "Apply a manifest…", "Apply"],
-    ["request", "Send a request…", "Run a request"],
-    ["break", "Break or repair…", "Break"],
-  ].map(([name, text, label]) => [
-    name,
-    tool(text, label, () => toggle(name), { "aria-expanded": "false" }),
-  ]);
   const save = (text, format) =>
     tool(
       text,
@@ -95,7 +90,6 @@ export function controls(send, toggle, playback) {
     { class: "kl-menu", role: "group", "aria-label": "More tools" },
     why,
     words,
-    ...acts.map(([, button]) => button),
     make("hr"),
     line(make("span", { text: "Step by" }), by),
     line(
@@ -149,11 +143,13 @@ export function controls(send, toggle, playback) {
     { class: "kl-bar", role: "toolbar", "aria-label": "Stepping" },
     back,
     step,
+    finish,
     playback.control,
     playback.speed,
     strip.box,
     zoom,
     walk.box,
+    leave,
     place,
     now,
     replay,
@@ -175,7 +171,11 @@ export function controls(send, toggle, playback) {
     zoom.title = head.by === "chapter" ? "Open this chapter into its steps" : "Step by chapter";
     replay.hidden = !hasStory || !head.summary || head.mode === "past" || head.between_steps;
     place.replaceChildren(...where(head));
-    details.hidden = !head.selected;
+    finish.hidden = head.by !== "chapter" || !head.is_map || !head.console;
+    leave.hidden = !head.can_leave;
+    leave.textContent = `${head.mode === "fork" ? "what if" : head.preview ? "preview" : "close"} ×`;
+    leave.title = "Return to the view of your own cluster";
+    details.hidden = !head.selected || Boolean(head.controls?.selection);
     details.title = head.selected?.title ?? "";
     act.hidden = !head.action;
     act.textContent = head.action;
@@ -187,10 +187,9 @@ export function controls(send, toggle, playback) {
       rewind.dataset.sure = "";
       rewind.textContent = "Rewind the cluster to here";
     }
-    for (const [, button] of acts) button.hidden = head.kind !== "dashboard";
     pin.setAttribute("aria-pressed", String(Boolean(head.pinned)));
     pin.textContent = head.pinned ? "Unpin this view" : "Pin this view";
     strip.show(head);
   }
-  return { bar, show, acts, why, words, more, help, projector, details, fullScreen };
+  return { bar, show, place, finish, why, words, more, help, projector, details, fullScreen };
 }

@@ -2,10 +2,10 @@
 // commands back. It knows nothing about Kubernetes.
 
 import { openConnection } from "./connection.js";
+import { createControls } from "./controls.js";
 import { make, removeListeners } from "./dom.js";
 import { download } from "./download.js";
 import { drawing } from "./drawing.js";
-import { inputs } from "./inputs.js";
 import { watchKeys } from "./keyboard.js";
 import { createPlayback } from "./playback.js";
 import { quiz } from "./quiz.js";
@@ -28,7 +28,7 @@ export function render({ model, el, signal }) {
   let shown = null,
     asked = false;
   const connection = openConnection(model, {
-    onMessage: (message) => heard(message),
+    onMessage: (message, isMine) => heard(message, isMine),
     onBusy: (isBusy) =>
       isBusy ? root.setAttribute("aria-busy", "true") : root.removeAttribute("aria-busy"),
     onLost: (text) => {
@@ -41,21 +41,18 @@ export function render({ model, el, signal }) {
       playback.setPlaying(false);
       return;
     }
-    if (["back", "chapter"].includes(message.command)) playback.setPlaying(false);
+    if (["back", "chapter", "undo", "finish"].includes(message.command)) playback.setPlaying(false);
     // All views of a cluster share the selection, but only the clicked one opens its details.
     asked = ["select", "point"].includes(message.command) && !["", "tab"].includes(message.kind);
     if (asked) document.dispatchEvent(new CustomEvent("kl-select", { detail: root }));
+    if (!["tick", "fit", "whole"].includes(message.command)) parts.controls.refusal.hide();
     connection.send(message);
   };
   const open = {
     why: false,
     table: false,
-    apply: false,
-    request: false,
-    break: false,
     help: false,
     passed: false,
-    attention: false,
     details: false,
     projector: null,
     revealed: false,
@@ -79,12 +76,12 @@ export function render({ model, el, signal }) {
     playback,
     tools: controls(send, toggle, playback),
     stage: drawing(send),
-    inputs: inputs(send),
     quiz: quiz(send, () => words(shown.head)),
   };
   const sizing = createSizing({ root, parts, send }, large);
   const { screen, fit } = sizing;
   const view = { root, parts, open, send, toggle, sizing };
+  parts.controls = createControls(view, parts.stage.svg, connection);
   buildSections(view);
   function words(head) {
     showSections(view, head, asked);
@@ -92,7 +89,7 @@ export function render({ model, el, signal }) {
   }
   // A new step arrives as two pictures: the state before it, with the actor highlighted, and the
   // state after its messages have arrived.
-  function take(update, start) {
+  function take(update, start, resume = "step") {
     parts.stage.rest();
     const before = start ? applied(shown, start) : shown;
     const next = before || !start ? applied(before, update) : null;
@@ -115,37 +112,24 @@ export function render({ model, el, signal }) {
     words(next.head);
     // Step has not found the next stop yet. Continue the search while the page shows time passing.
     if (next.head.searching) {
-      send({ command: "step" });
+      if (!connection.isBusy()) send({ command: resume });
       return;
     }
     playback.onPicture(next.head);
   }
-  const heard = (message) => {
-    if (message.update) take(message.update, message.start);
+  const heard = (message, isMine) => {
+    if (message.update) take(message.update, message.start, message.resume);
+    parts.controls.receive(message, isMine);
     if (message.story) {
       parts.story.hidden = false;
       parts.story.textContent = message.story;
     }
-    if (message.download)
+    if (message.download && isMine)
       download(message.download).catch((error) => {
-        parts.alert.textContent = `The image could not be saved: ${error.message}`;
+        parts.alert.textContent = `The file could not be saved: ${error.message}`;
       });
-    if (message.fork) beside(message.fork);
     if (message.alert) parts.alert.textContent = message.alert;
   };
-  // A fork is a separate widget, shown next to the view that it was forked from.
-  async function beside(id) {
-    const child = await model.widget_manager.get_model(id);
-    const view = await model.widget_manager.create_view(child);
-    parts.fork?.remove();
-    parts.fork = make("div", { class: "kl-beside" });
-    parts.fork.append(view.el);
-    el.append(parts.fork);
-    // The new view has no height until it has been drawn.
-    requestAnimationFrame(() =>
-      requestAnimationFrame(() => parts.fork?.scrollIntoView({ block: "nearest" })),
-    );
-  }
   document.addEventListener("kl-hover", (event) => parts.stage?.hover(event.detail), { signal });
   document.addEventListener(
     "kl-select",
@@ -157,7 +141,8 @@ export function render({ model, el, signal }) {
   document.addEventListener(
     "pointerdown",
     (event) => {
-      if (parts.tools && !parts.tools.more.contains(event.target)) parts.tools.more.open = false;
+      for (const menu of root.querySelectorAll(":is(.kl-more, .kl-dropdown)[open]"))
+        if (!event.composedPath().includes(menu)) menu.open = false;
     },
     { signal },
   );
@@ -185,6 +170,7 @@ export function render({ model, el, signal }) {
     sizing.stop();
     parts.stage.rest();
     connection.close();
+    parts.controls.close();
     // The page never releases a widget, so drop everything that this one refers to.
     removeListeners(root);
     root.replaceChildren();

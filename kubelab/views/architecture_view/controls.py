@@ -1,0 +1,70 @@
+"""The map's own controls: power switches, and a bar for when nothing is selected."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from dataclasses import replace
+
+from kubelab.views.architecture_view.frame import Frame
+from kubelab.views.architecture_view.layout import MAX_DETAILED_NODES
+from kubelab.views.core.controls import additions, objects
+from kubelab.views.core.controls.control import Control, make_menu
+from kubelab.views.core.controls.traffic import list_running_loads
+from kubelab.views.core.descriptions import describe_component
+from kubelab.views.core.view import View
+
+PAUSES = {"10s": "10 seconds", "1m": "1 minute", "6m": "6 minutes", "30m": "30 minutes"}
+WAIT = make_menu(
+    "wait",
+    "Let time pass",
+    *(Control(f"skip-{time}", label, run=f"skip {time}") for time, label in PAUSES.items()),
+)
+
+
+def list_controls(view: View, data: Frame) -> list[Control]:
+    """Fill the bar under the map, unless the selection has controls of its own."""
+    selection = view.desk.selection
+    if selection and (selection[0] == "component" or objects.find_target(view, *selection)):
+        return []
+    return [replace(one, place="selection") for one in _iter_general_controls(view, data)]
+
+
+def _iter_general_controls(view: View, data: Frame) -> Iterator[Control]:
+    cluster, snapshot = view.cluster, objects.get_snapshot(view)
+    if not any(snapshot.list(kind, "default") for kind in ("Deployment", "CronJob")) and all(
+        pod["metadata"].get("namespace") == "kube-system" for pod in snapshot.list("Pod")
+    ):
+        form = additions.build_app_form(view)
+        yield replace(form, name="first-app", label="Add an app…", style="main")
+        yield Control("invitation", "or start from", "note")
+        yield from additions.list_scenes()
+    else:
+        text = "Click an app, a pod, a node or a component to change it."
+        yield Control("invitation", text, "note", style="fill")
+        yield WAIT
+    if len(data["nodes"]) > MAX_DETAILED_NODES:
+        yield Control("find", "Find a node or pod", "text", width=100, apply=_find)
+    yield from objects.list_repairs(cluster)
+    if list_running_loads(cluster):
+        yield Control("stop-traffic", "Stop traffic", run="stop_load")
+    if not view.outermost.describe_tabs():
+        yield additions.build_add_menu(view)
+
+
+def _find(view: View, text: str) -> None:
+    """Select the node or pod with the shortest name that contains a text."""
+    nodes = view.frame["nodes"]
+    items = [("Node", node["name"]) for node in nodes]
+    items += [("Pod", pod["name"]) for node in nodes for pod in node["pods"]]
+    if matches := [item for item in items if text.strip().lower() in item[1]]:
+        view.select(*min(matches, key=lambda item: len(item[1])))
+    else:
+        view.alert = f"No node or pod has {text!r} in its name."
+
+
+def describe_selection(view: View, kind: str, name: str, standard: list[Control]) -> list[Control]:
+    """Put a component's description next to its few controls."""
+    if kind != "component":
+        return standard
+    text = describe_component(name)
+    return [*standard, Control("description", text, "note", title=text, style="fill")]

@@ -1,0 +1,213 @@
+"""The Add menu, and the scenes that an empty cluster offers."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from functools import cache, partial
+from itertools import count
+from typing import TYPE_CHECKING
+
+from kubelab.api.objects import name_of, namespace_of
+from kubelab.views.core.controls.control import (
+    Commands,
+    Control,
+    apply_manifest,
+    join_command,
+    make_choice,
+    make_field,
+    make_form,
+    make_menu,
+    parse_count,
+    parse_word,
+)
+from kubelab.views.core.controls.dispatch import show_action
+from kubelab.views.core.controls.objects import get_snapshot
+
+if TYPE_CHECKING:
+    from kubelab.views.core.view import View
+
+IMAGE = "nginx:1.27"
+ADD_NODE = Control("add-node", "Node", run="add_node")
+
+
+def _create(what: str, name: str, *flags: str) -> str:
+    return join_command("kubectl", "create", *what.split(), parse_word(name, "the name"), *flags)
+
+
+def _build_workload(kind: str, name: str, image: str, replicas: str = "", cpu: str = "") -> str:
+    name = name.strip()
+    if kind == "Deployment" and not cpu.strip():
+        flags = f"--image={image.strip()}", f"--replicas={parse_count(replicas, 'replicas')}"
+        return _create("deployment", name, *flags)
+    container: dict[str, object] = {"name": name, "image": image.strip()}
+    if cpu.strip():
+        container["resources"] = {"requests": {"cpu": cpu.strip()}}
+    spec: dict[str, object] = {
+        "selector": {"matchLabels": {"app": name}},
+        "template": {"metadata": {"labels": {"app": name}}, "spec": {"containers": [container]}},
+    }
+    if kind != "DaemonSet":
+        spec["replicas"] = parse_count(replicas, "replicas")
+    if kind == "StatefulSet":
+        claim = {"accessModes": ["ReadWriteOnce"], "resources": {"requests": {"storage": "1Gi"}}}
+        spec["serviceName"] = name
+        spec["volumeClaimTemplates"] = [{"metadata": {"name": "data"}, "spec": claim}]
+        container["volumeMounts"] = [{"name": "data", "mountPath": "/data"}]
+    manifest = {"apiVersion": "apps/v1", "kind": kind, "metadata": {"name": name}, "spec": spec}
+    return apply_manifest(manifest, "create")
+
+
+def _build_job(name: str, completions: str, seconds: str, result: str) -> str:
+    script = f"sleep {parse_count(seconds, 'the time')}; exit {int(result == 'fails')}"
+    container = {"name": "main", "image": "busybox", "command": ["sh", "-c", script]}
+    spec = {
+        "completions": parse_count(completions, "completions"),
+        "backoffLimit": 2,
+        "template": {"spec": {"restartPolicy": "Never", "containers": [container]}},
+    }
+    header = {"apiVersion": "batch/v1", "kind": "Job", "metadata": {"name": name.strip()}}
+    return apply_manifest({**header, "spec": spec}, "create")
+
+
+def _select_newest(kind: str, view: View, start: int) -> None:
+    before = {one["metadata"]["uid"] for one in view.cluster.at(event=start).list(kind)}
+    for obj in view.cluster.moment().list(kind):
+        if obj["metadata"]["uid"] not in before and namespace_of(obj) != "kube-system":
+            view.desk.selection = kind, f"{namespace_of(obj)}/{name_of(obj)}"
+    show_action(view, start)
+
+
+def _build_form(
+    view: View, kind: str, label: str, stem: str, run: Callable[..., Commands], *fields: Control
+) -> Control:
+    """Build a form that suggests an unused name, and selects the object that it has created."""
+
+    def list_fields() -> list[Control]:
+        taken = set(map(name_of, get_snapshot(view).list(kind, "default")))
+        names = (f"{stem}{number if number > 1 else ''}" for number in count(1))
+        name = next(name for name in names if name not in taken)
+        return [make_field("name", "Name", name, 76), *fields]
+
+    then = partial(_select_newest, kind)
+    name = f"add-{kind.lower()}"
+    return Control(name, label, "form", text="Create", fields=list_fields, run=run, then=then)
+
+
+def build_app_form(view: View) -> Control:
+    return _build_form(
+        view,
+        "Deployment",
+        "App (Deployment)…",
+        "web",
+        partial(_build_workload, "Deployment"),
+        make_field("image", "Image", IMAGE, 100),
+        make_field("replicas", "Replicas", 3, 40),
+        make_field("cpu", "CPU", "", 54),
+    )
+
+
+def build_add_menu(view: View) -> Control:
+    """Return the menu of everything that can be added to a cluster."""
+    form, image = partial(_build_form, view), make_field("image", "Image", IMAGE, 140)
+    return make_menu(
+        "add",
+        "+ Add",
+        build_app_form(view),
+        form(
+            "Pod",
+            "Single pod…",
+            "solo",
+            lambda name, image: join_command(
+                "kubectl", "run", parse_word(name, "the name"), f"--image={image.strip()}"
+            ),
+            image,
+        ),
+        form(
+            "StatefulSet",
+            "StatefulSet with volumes…",
+            "db",
+            partial(_build_workload, "StatefulSet"),
+            make_field("image", "Image", "redis:7"),
+            make_field("replicas", "Replicas", 3, 40),
+        ),
+        form("DaemonSet", "DaemonSet…", "agent", partial(_build_workload, "DaemonSet"), image),
+        form(
+            "Job",
+            "Job…",
+            "batch",
+            _build_job,
+            make_field("completions", "Completions", 1, 40),
+            make_field("seconds", "Runs for (s)", 10, 44),
+            make_choice("result", "and", "succeeds", "fails"),
+        ),
+        form(
+            "CronJob",
+            "CronJob…",
+            "report",
+            lambda name, schedule, seconds: _create(
+                "cronjob", name, "--image=busybox", f"--schedule={schedule}", "--", "sleep", seconds
+            ),
+            make_field("schedule", "Schedule", "* * * * *"),
+            make_field("seconds", "Runs for (s)", 10, 44),
+        ),
+        form(
+            "ConfigMap",
+            "ConfigMap…",
+            "settings",
+            lambda name, data: _create("configmap", name, f"--from-literal={data}"),
+            make_field("data", "key=value", "COLOR=blue", 200),
+        ),
+        form(
+            "ResourceQuota",
+            "Quota…",
+            "quota",
+            lambda name, hard: _create("quota", name, f"--hard={hard}"),
+            make_field("hard", "Limits", "pods=4", 200),
+        ),
+        ADD_NODE,
+        make_form(
+            "add-node-group",
+            "Autoscaled node group…",
+            lambda name, most: join_command("add_node_group", name, 0, most),
+            make_field("name", "Name", "pool"),
+            make_field("most", "Max nodes", 3, 44),
+        ),
+        make_form(
+            "add-manifest",
+            "Anything, as YAML…",
+            lambda text: apply_manifest(text),
+            Control("text", "Manifest", "area"),
+        ),
+    )
+
+
+@cache
+def list_scenes() -> list[Control]:
+    """Return a button for each prepared scene."""
+
+    def serve(name: str, replicas: int, cpu: str = "100m", image: str = IMAGE) -> list[str]:
+        create = _build_workload("Deployment", name, image, str(replicas), cpu)
+        return [create, f"kubectl expose deployment {name} --port=80"]
+
+    database = _build_workload("StatefulSet", "db", "redis:7", "1", "500m")
+    autoscale = "kubectl autoscale deployment web --min=1 --max=8 --cpu=50%"
+    scenes = {
+        ("web", "A web app"): [*serve("web", 3), "settle"],
+        ("shop", "A shop under traffic"): [
+            *serve("checkout", 3, "500m"),
+            *serve("catalog", 2, "250m"),
+            database,
+            "settle",
+            "load http://checkout/ 20 checkout",
+            "skip 5s",
+        ],
+        ("autoscaled", "An autoscaled app"): [
+            *serve("web", 1, "500m", "registry.k8s.io/hpa-example"),
+            autoscale,
+            "settle",
+        ],
+    }
+    return [
+        Control(f"scene-{name}", label, run=["settle", *commands], then=lambda view, _: view)
+        for (name, label), commands in scenes.items()
+    ]

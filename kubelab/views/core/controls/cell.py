@@ -1,0 +1,59 @@
+"""Write the actions of a session as a notebook cell that reproduces it."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+
+from kubelab.sim import time_skip
+from kubelab.sim.kernel import SECOND
+from kubelab.views.core.controls.journal import Entry, Journal
+
+PREPARED = "# Run this on the cluster `c` as it was when you opened the view."
+INCOMPLETE = "# Here, a cell or another client changed the cluster. Add those changes yourself."
+
+
+def format_cell(journal: Journal) -> str:
+    """Return Python code that repeats every command at its original simulated time."""
+    journal.forget_rewound()
+    cluster = journal.cluster
+    (ns, position), lines = journal.start, [PREPARED]
+    recipe = getattr(cluster, "recipe", "")
+    if recipe and not cluster.trace.begins and not journal.has_changes(0, position):
+        ns, position = cluster.world.epoch, 0
+        lines = ["from kubelab import Cluster", "", f"c = {recipe}"]
+    for entry in journal.entries:
+        lines += _iter_pause(journal, entry.ns - ns, position, entry.inputs[0])
+        lines.append(_format_entry(entry))
+        ns, position = entry.end_ns, entry.inputs[1]
+    lines += _iter_pause(journal, cluster.world.now - ns, position, None)
+    return "\n".join([*lines, "c.show()"])
+
+
+def _iter_pause(journal: Journal, ns: int, first: int, end: int | None) -> Iterator[str]:
+    if journal.has_changes(first, end):
+        yield INCOMPLETE
+    if ns > 0:
+        cluster = journal.cluster
+        skips = any(one.target == time_skip.NAME for one in cluster.history.inputs[first:end])
+        is_default = skips == time_skip.skips_by_default(cluster.world, ns / SECOND)
+        seconds = f"{ns // SECOND}.{ns % SECOND:09}".rstrip("0").rstrip(".")
+        yield f"c.run({seconds})" if is_default else f"c.run({seconds}, quick={skips})"
+
+
+def _format_entry(entry: Entry) -> str:
+    text = _quote(entry.text)
+    if entry.is_whole:
+        return f"c.terminal({text}, pause=0)"
+    if entry.kind == "feed":
+        return f"c.terminal_session.type_and_wait({text})"
+    call = f"{entry.kind}({text if entry.kind == 'close_editor' else ''})"
+    return f"c.terminal_session.{call}\nc.terminal_session.wait_for_input()"
+
+
+def _quote(text: str | None) -> str:
+    """Return a Python literal, which keeps the lines of a manifest if that is safe."""
+    if not text or "\\" in text or not text.replace("\n", "").isprintable():
+        return repr(text)
+    if '"' not in text and "\n" not in text:
+        return f'"{text}"'
+    return repr(text) if '"""' in text or text.endswith('"') else f'"""{text}"""'

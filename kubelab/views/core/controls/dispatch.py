@@ -1,0 +1,170 @@
+"""Collect the controls of a view, and carry out the one that the user has chosen."""
+
+from __future__ import annotations
+
+import json
+from collections.abc import Callable
+from dataclasses import replace
+from typing import TYPE_CHECKING, Any
+
+from kubelab.views.core import by_chapter
+from kubelab.views.core.arguments import Misuse
+from kubelab.views.core.chapters.chapter import ACTION
+from kubelab.views.core.controls.control import (
+    Control,
+    Refused,
+    Value,
+    format_value,
+    iter_controls,
+)
+from kubelab.views.core.controls.journal import get_journal
+from kubelab.views.core.controls.objects import list_selection_controls
+from kubelab.views.core.kind import BY_CHAPTER, SWEEP
+from kubelab.views.core.picture import Picture
+
+if TYPE_CHECKING:
+    from kubelab.views.core.view import View
+
+# Where an action runs if the view shows the past or a real cluster. By default, the user is asked.
+COPY, NOW = "copy", "now"
+FOLLOWED = "This view follows a real cluster, which kubelab never changes."
+
+
+def list_controls(view: View, frame: dict[str, Any] | None = None) -> list[Control]:
+    """Return the view's own controls, followed by those of the selection and the workbench."""
+    kind = view.kind
+    frame = frame or (view.inner if view.inner and view.inner.is_preview else view).frame
+    if view.by == SWEEP:
+        inputs = kind.sweep.inputs(frame, view.options) if kind.sweep and kind.sweep.inputs else []
+        return [one if isinstance(one, Control) else Control(**one) for one in inputs]
+    controls = kind.controls(view, frame) if kind.controls else []
+    if kind.inputs:
+        controls = [Control(**one) for one in kind.inputs(frame, view.options)]
+    selected: list[Control] = []
+    if selection := view.desk.selection:
+        selected = list_selection_controls(view, *selection)
+        if kind.selection_controls:
+            selected = kind.selection_controls(view, *selection, selected)
+        if kind.related and not view.outermost.describe_tabs():
+            selected = [*selected, *_offer_related_view(kind.related(view, *selection))]
+    selected = [replace(one, place="selection") for one in selected]
+    return [*controls, *selected, *view.outermost.list_shared_controls(view)]
+
+
+def _offer_related_view(related: tuple[str, Callable[[], View]] | None) -> list[Control]:
+    if related is None:
+        return []
+    label = f"Open the {related[0]} view"
+    return [Control("related", label, apply=lambda view, _: view.show_inside(related[1]()))]
+
+
+def describe_controls(view: View, frame: dict[str, Any], picture: Picture) -> dict[str, object]:
+    """Return the part of the header that describes the controls and the command line."""
+    owner, preview = view.owner, frame.get("preview") or view.is_preview
+    controls, journal = list_controls(owner, frame), get_journal(owner.cluster)
+    owner.drawn_controls = {one.name: one for one in iter_controls(controls)}
+    rows: dict[str, list[dict[str, object]]] = {}
+    for control in controls:
+        if control.at is None:
+            rows.setdefault(control.place, []).append(control.to_json())
+        elif piece := picture.piece(control.at[0]):
+            _, dx, dy = control.at
+            at = [round(piece.x + dx + (piece.w if dx < 0 else 0)), round(piece.y + dy), dx < 0]
+            rows.setdefault("picture", []).append(control.to_json() | {"at": at})
+    has_commands = any(one.run is not None or one.hint for one in owner.drawn_controls.values())
+    journal.forget_rewound()
+    console = {
+        "command": journal.last_command,
+        "output": journal.last_output.strip().rpartition("\n")[2][:200],
+        "preview": preview if isinstance(preview, str) else view.previewed_commands,
+        "prompt": journal.prompt,
+        "editor": journal.editor,
+        "undo": journal.checkpoints[-1].label if journal.checkpoints else journal.undo_refusal,
+        "accepts_typing": journal.has_command_line,
+        "copies": hasattr(owner.cluster, "terminal"),
+    }
+    return {
+        "inputs": rows.pop("bar", []),
+        "controls": rows,
+        "console": console if has_commands or owner.has_acted else None,
+        "preview": bool(preview),
+    }
+
+
+def find_control(view: View, name: str) -> Control | None:
+    return next((one for one in iter_controls(list_controls(view)) if one.name == name), None)
+
+
+def apply_setting(view: View, control: Control, value: Value) -> View:
+    """Use a control that runs no command, and return the view that shows the result."""
+    view.alert = ""
+    if control.apply is not None:
+        control.call(control.apply, value, view)
+        return view
+    if view.kind.use is None:
+        raise Misuse(f"the {view.kind.name} view has no control named {control.name!r} right now")
+    text = json.dumps(control.fill_form(value)) if control.type == "form" else format_value(value)
+    return view.kind.use(view, control.name, text)
+
+
+def choose_target(view: View, where: str) -> View:
+    """Return the view whose cluster an action may change, or ask the user by raising Refused."""
+    if getattr(view.cluster, "followed", False):
+        if where != COPY:
+            raise Refused(FOLLOWED, ("Try it on a copy", COPY))
+    elif not view.is_past or where == NOW:
+        return view
+    elif where != COPY:
+        offers = ("Do it in the present", NOW), ("Try it in a fork from here", COPY)
+        raise Refused("You are looking at the past, which cannot be changed.", *offers)
+    return view.fork()
+
+
+def run_control(view: View, control: Control, value: Value, where: str) -> tuple[View, str]:
+    """Run a control's commands. Return the view that they ran in, and any error that was kept."""
+    commands = control.build_commands(value)
+    view.end_preview()
+    view = choose_target(view, where)
+    if not commands:
+        return view, ""
+    start, view.has_acted = len(view.cluster.trace), True
+    error = get_journal(view.cluster).run(
+        commands, keeps_failure=control.keeps_failure, restore_view=_remember_place(view)
+    )
+    if control.seconds:
+        view.cluster.run(control.seconds)
+    if control.then is None:
+        show_action(view, start)
+    else:
+        control.then(view.now(), start)
+    return view, error
+
+
+def show_action(view: View, start: int) -> None:
+    """Show the beginning of the story that an action has started after the event `start`."""
+    view.now()
+    if view.by != BY_CHAPTER or view.kind.stages or view.cluster.history.is_served:
+        return
+    chapters, index = by_chapter.list_chapters(view), 0
+    while [one.kind for one in chapters[index : index + 2]] == [ACTION, ACTION]:
+        index += 1
+    if chapters and chapters[0].start > start:
+        by_chapter.reveal(view, by_chapter.get_cursor(view, chapters[index]), has_advanced=True)
+        view.fresh = True
+        view.desk.on_view_moved(view)
+
+
+def _remember_place(view: View) -> Callable[[], None]:
+    """Return a function that puts a view back where it is now, once its cluster is restored."""
+    desk = view.desk
+    own = dict(view.options), view.cursor, view.ahead
+    shared = desk.selection, desk.frontier, desk.event, desk.size
+
+    def restore() -> None:
+        view.options = own[0]
+        view.forget_trace()
+        view.cursor, view.ahead = own[1:]
+        desk.selection, desk.frontier, desk.event, desk.size = shared
+        desk.on_view_moved(view)
+
+    return restore

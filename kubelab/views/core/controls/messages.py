@@ -1,0 +1,84 @@
+"""Handle the page's messages about controls, the command line and Undo."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING, Any
+
+from kubelab.views.core.arguments import Misuse
+from kubelab.views.core.controls import dispatch
+from kubelab.views.core.controls.cell import format_cell
+from kubelab.views.core.controls.control import Control, Value
+from kubelab.views.core.controls.journal import get_journal
+
+if TYPE_CHECKING:
+    from kubelab.views.core.widget import LiveView
+
+Content = dict[str, Any]
+
+
+def on_control(live: LiveView, content: Content) -> None:
+    """Use a control. In the phases `open`, `hint` and `drag`, the cluster does not change."""
+    view, name, phase = live.view.owner, str(content.get("name")), content.get("phase")
+    value: Value = content.get("value", "")
+    # During a drag, the control that was just drawn saves computing the frame a second time.
+    control = view.drawn_controls.get(name) if phase else None
+    control = control or dispatch.find_control(view, name)
+    if control is None:
+        raise Misuse("That control no longer applies, because the cluster has changed.")
+    if phase in ("open", "hint"):
+        live.reply["hint"] = control.describe(value)
+        if phase == "open":
+            fields = [field.to_json() for field in control.list_fields()]
+            live.reply["form"] = control.to_json() | {"fields": fields}
+        return
+    if control.run is None:
+        live.show_result(dispatch.apply_setting(view, control, value))
+    elif phase == "drag":
+        view.preview(control.build_commands(value), control.seconds)
+    else:
+        run_control(live, control, content)
+    live.reply["used"] = name
+
+
+def run_control(live: LiveView, control: Control, content: Content) -> None:
+    value, where = content.get("value", ""), str(content.get("where", ""))
+    view, error = dispatch.run_control(live.view.owner, control, value, where)
+    live.show_result(view)
+    live.reply["shows_output"] = control.shows_output
+    if error:
+        live.report_refusal(error, content)
+
+
+def on_type(live: LiveView, content: Content) -> None:
+    """Pass a line or a key to the terminal, which always works in the present."""
+    view, text = live.view.owner, content.get("text")
+    view.end_preview()
+    view = dispatch.choose_target(view, str(content.get("where", dispatch.NOW)))
+    start, view.has_acted = len(view.cluster.trace), True
+    get_journal(view.cluster).type(str(content.get("kind")), None if text is None else str(text))
+    dispatch.show_action(view, start)
+    live.show_result(view)
+    live.reply["shows_output"] = True
+
+
+def on_complete(live: LiveView, content: Content) -> None:
+    cluster = live.view.owner.cluster
+    live.reply["completion"] = {}
+    if get_journal(cluster).has_command_line and not cluster.followed:
+        completion = get_journal(cluster).get_session().complete(str(content.get("text", "")))
+        live.reply["completion"] = completion._asdict()
+
+
+def on_undo(live: LiveView, content: Content) -> None:
+    view, where = live.view.owner, content.get("where")
+    journal = get_journal(view.cluster)
+    view.end_preview()
+    if where == dispatch.COPY and journal.checkpoints:
+        live.show_result(view.open_twin(journal.checkpoints[-1].cluster.fork()))
+    else:
+        journal.undo(force=where == dispatch.NOW)
+        view.desk.refresh()
+
+
+def on_copy(live: LiveView, content: Content) -> None:
+    live.reply["cell"] = format_cell(get_journal(live.view.owner.cluster))

@@ -1,0 +1,239 @@
+"""The controls of whatever is selected: an API object, a component or a link."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from dataclasses import replace
+from typing import TYPE_CHECKING
+
+from kubelab.api.clusterlike import ClusterLike, SnapshotLike
+from kubelab.api.objects import get, thaw
+from kubelab.views.core.chapters.milestones import get_workload, is_well_formed
+from kubelab.views.core.controls import workloads
+from kubelab.views.core.controls.control import (
+    Control,
+    apply_manifest,
+    format_labels,
+    join_command,
+    make_choice,
+    make_field,
+    make_form,
+    make_menu,
+    parse_labels,
+    parse_word,
+)
+from kubelab.views.core.controls.target import Target
+from kubelab.views.core.controls.traffic import list_traffic_controls
+from kubelab.views.core.facts import HEAL, find_object, format_taint, format_yaml
+
+if TYPE_CHECKING:
+    from kubelab.views.core.view import View
+
+EFFECTS = ("NoSchedule", "NoExecute", "PreferNoSchedule")
+DRAIN_FLAGS = ("--ignore-daemonsets", "--delete-emptydir-data", "--force", "--timeout=60s")
+
+
+def list_selection_controls(view: View, kind: str, name: str) -> list[Control]:
+    """Return the standard controls of an item. Their names begin with `selected-`."""
+    cluster = view.cluster
+    if kind == "component":
+        controls = list(_iter_component_controls(cluster, name))
+    elif kind == "message":
+        controls = list(_iter_link_controls(cluster, *name.partition(">")[::2]))
+    elif target := find_target(view, kind, name):
+        controls = _list_object_controls(cluster, get_snapshot(view), target)
+    else:
+        return []
+    return [_add_prefix(control) for control in controls]
+
+
+def get_snapshot(view: View) -> SnapshotLike:
+    """Return the objects that an action would meet, which can be ahead of the picture."""
+    cluster: ClusterLike = view.cluster
+    return cluster.at(event=view.cursor.event if view.is_past else len(cluster.trace))
+
+
+def find_target(view: View, kind: str, name: str) -> Target | None:
+    obj = find_object(get_snapshot(view), kind, name) if kind[:1].isupper() else None
+    if obj is None or not is_well_formed(obj):
+        return None
+    contexts = (getattr(view.cluster, "kubeconfig", None) or {}).get("contexts") or ()
+    return Target(kind, obj, any(get(one, "context", "namespace") for one in contexts))
+
+
+def _add_prefix(control: Control) -> Control:
+    if control.type == "menu":
+        control = replace(control, fields=[_add_prefix(one) for one in control.list_fields()])
+    return replace(control, name=f"selected-{control.name}")
+
+
+def is_stopped(cluster: ClusterLike, component: str) -> bool:
+    return getattr(cluster.world.components.get(component), "stopped", False)
+
+
+def list_repairs(cluster: ClusterLike) -> list[Control]:
+    """Return the button that heals the network, if it is partitioned."""
+    return [HEAL] if getattr(getattr(cluster.world, "links", None), "groups", None) else []
+
+
+def _iter_component_controls(cluster: ClusterLike, name: str) -> Iterator[Control]:
+    is_hollow = name.partition("/")[2] in getattr(cluster, "machines", ())
+    if name in ("you", "kubeadm", "faults") or not (name in cluster.world.components or is_hollow):
+        return
+    if is_stopped(cluster, name):
+        yield Control("start", "Start", run=join_command("start", name))
+        return
+    yield Control("stop", "Stop", run=join_command("stop", name))
+    peers = [one for one in cluster.world.components if one.startswith("etcd-") and one != name]
+    if name.startswith("etcd-") and peers:
+        yield Control("time-out", "Trigger its election timeout", run=f"time_out {name}")
+        command = join_command("partition", name, "from", *peers)
+        yield Control("isolate", "Isolate it from the other members", run=command)
+    elif "apiserver-1" in cluster.world.components and "/" not in name:
+        yield Control("isolate", "Disconnect", run=join_command("partition", name))
+    yield from list_repairs(cluster)
+
+
+def _iter_link_controls(cluster: ClusterLike, start: str, end: str) -> Iterator[Control]:
+    if start.startswith("etcd-") and end.startswith("etcd-"):
+        yield Control("drop", "Drop messages on this link", run=join_command("drop", start, end))
+        yield Control("delay", "Delay messages by 1 s", run=join_command("delay", start, end, "1s"))
+        yield HEAL
+    else:
+        yield from list_repairs(cluster)
+
+
+def _list_object_controls(
+    cluster: ClusterLike, snapshot: SnapshotLike, target: Target
+) -> list[Control]:
+    more = [
+        Control(
+            "yaml",
+            "Edit YAML…",
+            "form",
+            fields=lambda: [Control("text", "YAML", "area", _format_editable(target))],
+            run=lambda text: apply_manifest(text, "replace"),
+        ),
+        Control("describe", "Describe", run=target.kubectl("describe"), shows_output=True),
+    ]
+    delete = _build_delete(target, "delete", "Delete")
+    if target.kind == "Node":
+        return [*_iter_node_controls(cluster, target), make_menu("more", "More", *more, delete)]
+    if target.kind == "Pod":
+        main = list(_iter_pod_controls(snapshot, target))
+        logs = join_command("kubectl", "logs", target.name, *target.scope, "--tail=50")
+        more.append(Control("logs", "Logs", run=logs, shows_output=True))
+        more.append(_build_delete(target, "force", "Force delete", "--force", "--grace-period=0"))
+    elif target.kind == "Service":
+        main = list(_iter_service_controls(cluster, target))
+    elif target.kind in workloads.KINDS:
+        main = list(workloads.iter_controls(cluster, snapshot, target))
+        more.append(
+            _build_delete(target, "orphan", "Delete, but keep its pods", "--cascade=orphan")
+        )
+    else:
+        return [_build_label_form(target), *more, delete]
+    return [*main, make_menu("more", "More", *more), delete]
+
+
+def _build_delete(target: Target, name: str, label: str, *flags: str) -> Control:
+    command = target.kubectl("delete", *flags, "--wait=false")
+    return Control(name, label, run=command, style="danger")
+
+
+def _format_editable(target: Target) -> str:
+    obj = thaw(target.obj)
+    obj.pop("status", None)
+    for field in ("resourceVersion", "generation", "creationTimestamp", "uid"):
+        obj["metadata"].pop(field, None)
+    return format_yaml(obj)
+
+
+def _build_label_form(target: Target) -> Control:
+    shown = {
+        key: value
+        for key, value in (get(target.obj, "metadata", "labels") or {}).items()
+        if not key.startswith(("kubernetes.io/", "beta.kubernetes.io/"))
+    }
+    return make_form(
+        "labels",
+        "Labels…",
+        lambda labels: target.set_labels(parse_labels(labels), shown),
+        make_field("labels", "key=value", format_labels(shown), 400),
+    )
+
+
+def _iter_pod_controls(snapshot: SnapshotLike, pod: Target) -> Iterator[Control]:
+    workload = get_workload(pod.obj)
+    owner = f"{pod.namespace}/{workload}"
+    kinds = (kind for kind in workloads.KINDS if workload and find_object(snapshot, kind, owner))
+    if kind := next(kinds, ""):
+        yield Control("owner", f"Select its {kind}", apply=lambda view, _: view.select(kind, owner))
+    yield _build_label_form(pod)
+    for container in (get(pod.obj, "spec", "containers") or ())[:1]:
+        command = join_command("kill_container", f"{pod.namespace}/{pod.name}", container["name"])
+        yield Control("kill", "Kill its container", run=command)
+
+
+def _iter_service_controls(cluster: ClusterLike, service: Target) -> Iterator[Control]:
+    spec = service.obj.get("spec") or {}
+    yield from list_traffic_controls(cluster, service)
+    yield make_form(
+        "selector",
+        "Selector…",
+        lambda labels: service.set_selector(parse_labels(labels)),
+        make_field("labels", "key=value", format_labels(spec.get("selector")), 300),
+    )
+    for port in (spec.get("ports") or ())[:1]:
+        yield make_form(
+            "port",
+            "Port…",
+            lambda port, number=port["port"]: service.patch(
+                {"ports": [{"port": number, "targetPort": workloads.parse_int_or_string(port)}]}
+            ),
+            make_field("port", "Target port", port.get("targetPort")),
+        )
+    yield make_form(
+        "type",
+        "Type…",
+        lambda type: service.patch({"type": type}),
+        make_choice("type", "Change to", "NodePort", "LoadBalancer", "ClusterIP"),
+    )
+
+
+def _iter_node_controls(cluster: ClusterLike, node: Target) -> Iterator[Control]:
+    def build_verb(verb: str, label: str) -> Control:
+        return Control(verb, label, run=join_command(verb, node.name))
+
+    if is_stopped(cluster, f"kernel/{node.name}"):
+        yield build_verb("start_node", "Switch on")
+    else:
+        yield build_verb("stop_node", "Cut its power")
+    verb = "uncordon" if get(node.obj, "spec", "unschedulable") else "cordon"
+    yield Control(verb, verb.capitalize(), run=join_command("kubectl", verb, node.name))
+    drain = join_command("kubectl", "drain", node.name, *DRAIN_FLAGS)
+    yield Control("drain", "Drain", run=drain, keeps_failure=True)
+    add_taint = make_form(
+        "taint",
+        "Taint…",
+        lambda taint, effect: node.kubectl("taint", f"{parse_word(taint, 'the taint')}:{effect}"),
+        make_field("taint", "key=value", "dedicated=gpu", 160),
+        make_choice("effect", "Effect", *EFFECTS),
+    )
+    removals = [
+        Control(f"untaint-{taint}", f"Remove {taint}", run=node.kubectl("taint", f"{taint}-"))
+        for taint in map(format_taint, get(node.obj, "spec", "taints") or ())
+    ]
+    yield make_menu("taints", "Taints", add_taint, *removals) if removals else add_taint
+    yield _build_label_form(node)
+    yield make_menu(
+        "faults",
+        "Faults",
+        build_verb("partition", "Disconnect it from the network"),
+        *list_repairs(cluster),
+        build_verb("shutdown_node", "Shut it down gracefully"),
+        build_verb("fill_disk", "Fill its disk"),
+        build_verb("free_disk", "Free its disk"),
+        build_verb("take_pids", "Use up its process IDs"),
+        build_verb("free_pids", "Free its process IDs"),
+    )

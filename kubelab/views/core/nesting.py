@@ -1,0 +1,96 @@
+"""Show one view in the place of another: a tab, a what-if or a preview."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING, Any, cast
+
+if TYPE_CHECKING:
+    from kubelab.views.core.controls.control import Control
+    from kubelab.views.core.view import View
+
+
+class Nesting:
+    """The part of `View` that links views into a chain. A widget displays the innermost one."""
+
+    _internal: tuple[str, ...] = (
+        "describe_tabs",
+        "end_preview",
+        "get_content",
+        "inner",
+        "innermost",
+        "is_preview",
+        "is_tab",
+        "list_shared_controls",
+        "outer",
+        "outermost",
+        "owner",
+        "prepare_display",
+        "previewed_commands",
+        "resize",
+        "show_inside",
+    )
+
+    live: Any = None
+    inner: View | None = None
+    outer: View | None = None
+    is_tab = False
+    is_preview = False
+    previewed_commands = ""
+
+    @property
+    def innermost(self) -> View:
+        return self.inner.innermost if self.inner else cast("View", self)
+
+    @property
+    def outermost(self) -> View:
+        return self.outer.outermost if self.outer else cast("View", self)
+
+    @property
+    def owner(self) -> View:
+        """The view that the controls act on. A preview has no controls of its own."""
+        return self.outer if self.is_preview and self.outer else cast("View", self)
+
+    def show_inside(self, view: View | None) -> None:
+        """Display another view instead of this one, or this one again."""
+        this = cast("View", self)
+        if self.inner is not None:
+            self.inner.outer = None
+        self.inner = view
+        if view is not None:
+            view.outer, view.projector = this, this.projector
+            view.resize(this.width)
+        self.innermost.refresh()
+
+    def resize(self, width: float) -> None:
+        self.width = width
+        if self.inner is not None:
+            self.inner.resize(width)
+
+    def end_preview(self) -> None:
+        if self.inner is not None and self.inner.is_preview:
+            self.show_inside(None)
+
+    def refresh(self) -> None:
+        """Redraw the view if it is displayed."""
+        view: Nesting | None = self if self.inner is None or self.inner.is_preview else None
+        while view is not None:
+            if view.live is not None:
+                view.live.refresh()
+            view = view.outer
+
+    # The workbench overrides these methods.
+
+    def get_content(self) -> View:
+        """Return the view to export or print in place of this one."""
+        return cast("View", self)
+
+    def prepare_display(self) -> None:
+        """Get ready to be displayed."""
+
+    def list_shared_controls(self, shown: View) -> list[Control]:
+        """Return the controls that this view adds to any view inside it."""
+        return []
+
+    def describe_tabs(self) -> dict[str, object]:
+        """Return what this view adds to the header of any view inside it."""
+        return {}

@@ -1,0 +1,80 @@
+// The command line. It shows what a control will run and what has run, and accepts typed commands.
+
+import { LineEditor } from "../../terminal_view/line_editor.js";
+import { button, listen, make } from "./dom.js";
+
+export function createConsole(send) {
+  const screen = make("div");
+  let onCompleted = null,
+    state = null,
+    hint = "";
+  const editor = new LineEditor(screen, {
+    send: (kind, text) => send({ command: "type", kind, text }),
+    complete: (text) =>
+      new Promise((resolve) => {
+        onCompleted = resolve;
+        send({ command: "complete", text });
+      }),
+  });
+  const line = make("span", { class: "kl-command" });
+  const note = make("span", { class: "kl-command-note", role: "status" });
+  const overlay = make("div", { class: "kl-command-row" }, line, note);
+  editor.input.after(overlay);
+  editor.input.placeholder = " ";
+  const expander = button("Output", () => expand(expander.ariaExpanded !== "true"), {
+    "aria-expanded": "false",
+  });
+  const copy = button("Copy as cell", () => send({ command: "copy" }), {
+    title: "Copy this session as a notebook cell that reproduces it",
+  });
+  const box = make("div", { class: "kl-console", hidden: "" }, screen, expander, copy);
+  listen(screen, "keydown", (event) => {
+    if (event.key === "Escape") expand(false);
+    else event.stopPropagation();
+  });
+  function expand(isOpen) {
+    expander.ariaExpanded = String(isOpen);
+    editor.scrollToEnd();
+    if (isOpen) box.scrollIntoView({ block: "nearest" });
+  }
+  function paint() {
+    if (!state) return;
+    const [text, remark] = hint
+      ? [hint, "will run"]
+      : state.preview
+        ? [state.preview, "nothing has changed yet"]
+        : [state.command, state.output];
+    const invitation = state.accepts_typing ? "Use a control, or type a command" : "";
+    line.textContent = text.replace(/\s*\n\s*/g, " ↵ ") || invitation;
+    screen.title = text;
+    if (note.textContent !== remark) note.textContent = remark;
+    overlay.dataset.shows = hint ? "hint" : text ? "command" : "invitation";
+  }
+  function show(head) {
+    state = head.console;
+    box.hidden = !state;
+    if (!state) return;
+    editor.show({ prompt: state.prompt });
+    editor.input.disabled = !state.accepts_typing;
+    copy.hidden = !state.copies || !state.undo;
+    paint();
+  }
+  function setHint(text) {
+    hint = text ?? "";
+    paint();
+  }
+  function receive(message) {
+    if (message.screen !== undefined) {
+      editor.clear();
+      editor.print(message.screen);
+      if (state?.command) editor.remember(state.command);
+    }
+    if (message.shows_output) expand(true);
+    if (message.completion) onCompleted?.(message.completion);
+  }
+  // The editor's own handlers would keep a closed view alive.
+  function close() {
+    screen.onclick = editor.input.oninput = editor.input.onpaste = editor.input.onkeydown = null;
+  }
+  return { box, show, setHint, receive, close };
+}

@@ -1,0 +1,224 @@
+// Build the element for each type of control. `update` changes it without interrupting the user.
+
+import { button, entered, listen, make } from "./dom.js";
+
+// `host` has `use(spec, value)`, `change(spec, value)` for an unfinished value, `hint(text)`,
+// `open(spec)` for a form, and `isBusy()`.
+export function buildControl(first, host) {
+  let spec = first;
+  const built = (BUILDERS[spec.type] ?? buildText)(() => spec, host);
+  const { node, field = node } = built;
+  field.dataset.input = spec.name;
+  field.dataset.type = spec.type;
+  if (spec.width) field.style.width = `${spec.width / 13}em`;
+  if (!["menu", "stepper"].includes(spec.type)) offerHint(field, host, () => spec.hint);
+  function update(next) {
+    spec = next;
+    if (spec.title) node.title = spec.title;
+    if (spec.style) node.dataset.style = spec.style;
+    else delete node.dataset.style;
+    if (field !== node) field.setAttribute("aria-label", spec.label || spec.title || spec.name);
+    const caption = node.querySelector(":scope > .kl-caption");
+    if (caption) caption.textContent = spec.label;
+    built.update(spec);
+  }
+  update(spec);
+  return { node, update, read: built.read ?? (() => field.value) };
+}
+
+// Keep one element for each control, so that an update takes away neither the focus nor a click.
+export function syncControls(box, host, build = buildControl) {
+  let held = new Map();
+  return (specs = []) => {
+    const hadFocus = box.contains(document.activeElement);
+    const next = new Map();
+    for (const spec of specs) {
+      const key = `${spec.type}/${spec.name}`;
+      held.get(key)?.update(spec);
+      next.set(key, held.get(key) ?? build(spec, host));
+    }
+    for (const [key, { node }] of held) if (!next.has(key)) node.remove();
+    [...next.values()].forEach(({ node }, index) => {
+      if (box.children[index] !== node) box.insertBefore(node, box.children[index] ?? null);
+    });
+    held = next;
+    if (hadFocus && !box.contains(document.activeElement))
+      box.closest(".kl")?.focus({ preventScroll: true });
+  };
+}
+
+function offerHint(node, host, getHint) {
+  for (const type of ["pointermove", "focus"]) listen(node, type, () => host.hint(getHint()));
+  for (const type of ["pointerleave", "blur"]) listen(node, type, () => host.hint(""));
+}
+
+const captioned = (...parts) => make("label", {}, make("span", { class: "kl-caption" }), ...parts);
+
+function setOptions(list, options = []) {
+  if (JSON.stringify([...list.options].map((one) => one.value)) !== JSON.stringify(options))
+    list.replaceChildren(...options.map((text) => make("option", { value: text, text })));
+}
+
+function buildButton(get, host) {
+  const node = button("", () => (get().type === "form" ? host.open(get()) : host.use(get(), "")));
+  function update({ label, title }) {
+    if (node.textContent !== label) node.textContent = label;
+    if (label.length < 2 && title) node.setAttribute("aria-label", title);
+  }
+  return { node, update };
+}
+
+function buildNote() {
+  const node = make("span", { class: "kl-note" });
+  return { node, update: ({ label, text }) => node.replaceChildren(label || text || "") };
+}
+
+function buildText(get, host) {
+  const isArea = get().type === "area";
+  const field = isArea ? make("textarea", { rows: 9, wrap: "off" }) : make("input", { type: "text" });
+  Object.assign(field, { spellcheck: false, autocapitalize: "off" });
+  const list = make("datalist", { id: `kl-${Math.random().toString(36).slice(2)}` });
+  let isEdited = false;
+  const commit = () => {
+    isEdited = false;
+    host.use(get(), field.value);
+  };
+  listen(field, "input", () => {
+    isEdited = true;
+    if (get().runs || host.submit) host.change(get(), field.value);
+  });
+  // Leaving a field applies a setting, but only Enter runs a command.
+  listen(field, "change", () => isEdited && (isArea || !get().runs) && commit());
+  if (!isArea) entered(field, host.submit ?? commit);
+  function update({ value, options }) {
+    if (!isEdited || document.activeElement !== field) field.value = value ?? "";
+    if (options) field.setAttribute("list", list.id);
+    setOptions(list, options);
+  }
+  return { node: captioned(field, list), field, update };
+}
+
+function buildChoice(get, host) {
+  const field = make("select", { onchange: () => host.use(get(), field.value) });
+  function update({ value, options }) {
+    const isAhead = host.isBusy() && document.activeElement === field;
+    setOptions(field, options);
+    if (!isAhead) field.value = value;
+  }
+  return { node: captioned(field), field, update };
+}
+
+function buildToggle(get, host) {
+  const read = () => (field.checked ? "true" : "");
+  const onchange = () => host.use(get(), read());
+  const field = make("input", { type: "checkbox", role: "switch", onchange });
+  const update = ({ value }) => Object.assign(field, { checked: Boolean(value) });
+  return { node: captioned(field), field, read, update };
+}
+
+function buildRange(get, host) {
+  const field = make("input", { type: "range" });
+  const readout = make("output");
+  let isDragging = false;
+  listen(field, "input", () => {
+    isDragging = true;
+    if (!get().text || host.submit || (get().runs && !get().previews))
+      readout.textContent = field.value;
+    host.change(get(), field.value);
+  });
+  const release = () => {
+    if (isDragging && get().runs) host.use(get(), field.value);
+    isDragging = false;
+  };
+  // A drag that ends where it began has no change event.
+  for (const type of ["change", "pointerup", "pointercancel"]) listen(field, type, release);
+  function update({ min, max, step, value, text }) {
+    if (!isDragging && !(host.isBusy() && field.isConnected))
+      Object.assign(field, { min, max, step, value });
+    readout.textContent = text ?? field.value;
+    field.setAttribute("aria-valuetext", readout.textContent);
+  }
+  return { node: captioned(field, readout), field, update };
+}
+
+function buildStepper(get, host) {
+  const field = make("input", { type: "text", inputmode: "numeric" });
+  let isEdited = false;
+  const commit = () => {
+    isEdited = false;
+    host.use(get(), field.value);
+  };
+  const buttons = [-1, 1].map((sign, index) => {
+    const node = button(index ? "+" : "−", () => {
+      const value = Number(field.value) + sign * get().step;
+      if (!(value >= get().min && value <= get().max)) return;
+      field.value = value;
+      commit();
+    });
+    node.setAttribute("aria-label", `${index ? "Increase" : "Decrease"} ${get().label}`);
+    offerHint(node, host, () => get().hints[index]);
+    return node;
+  });
+  listen(field, "input", () => {
+    isEdited = true;
+    if (get().runs || host.submit) host.change(get(), field.value);
+  });
+  entered(field, host.submit ?? commit);
+  function update({ value }) {
+    const isAhead = host.isBusy() || (isEdited && document.activeElement === field);
+    if (!isAhead || !field.isConnected) field.value = value;
+  }
+  const caption = make("span", { class: "kl-caption" });
+  const node = make("span", { class: "kl-stepper" }, caption, buttons[0], field, buttons[1]);
+  return { node, field, update };
+}
+
+function buildMenu(_, host) {
+  const summary = make("summary");
+  const list = make("div", { class: "kl-entries" });
+  const node = make("details", { class: "kl-dropdown" }, summary, list);
+  const sync = syncControls(list, host);
+  const close = () => {
+    node.open = false;
+    summary.focus({ preventScroll: true });
+  };
+  listen(list, "click", (event) => event.target.closest("button") && close());
+  listen(node, "focusout", ({ relatedTarget }) => {
+    if (relatedTarget && !node.contains(relatedTarget)) node.open = false;
+  });
+  // Open toward the middle of the view, because a notebook clips whatever leaves it.
+  listen(summary, "click", () => {
+    const [at, frame] = [node, node.closest(".kl")].map((one) => one.getBoundingClientRect());
+    const [above, below] = [at.top - frame.top, frame.bottom - at.bottom];
+    node.dataset.side = above > below ? "above" : "below";
+    list.style.maxHeight = `${Math.max(above, below) - 8}px`;
+    list.style.maxWidth = `${frame.width - 16}px`;
+    list.style.setProperty("--room", `${frame.right - at.left - 8}px`);
+  });
+  listen(node, "keydown", (event) => {
+    const move = { ArrowDown: 1, ArrowUp: -1 }[event.key];
+    if (!node.open || !(move || event.key === "Escape")) return;
+    event.preventDefault();
+    event.stopPropagation();
+    const entries = [...list.querySelectorAll("button")];
+    const index = Math.max(entries.indexOf(event.target) + move, -1) % entries.length;
+    if (move) entries.at(index)?.focus();
+    else close();
+  });
+  function update({ label, fields }) {
+    if (summary.textContent !== label) summary.textContent = label;
+    sync(fields);
+  }
+  return { node, update };
+}
+
+const BUILDERS = {
+  button: buildButton,
+  form: buildButton,
+  note: buildNote,
+  choice: buildChoice,
+  toggle: buildToggle,
+  range: buildRange,
+  stepper: buildStepper,
+  menu: buildMenu,
+};

@@ -1,0 +1,59 @@
+"""The tabs of the workbench, and the view that each one opens for the current selection."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from dataclasses import replace
+from functools import partial
+
+from kubelab import views
+from kubelab.api.clusterlike import ClusterLike
+from kubelab.views.core.cursor import Cursor
+from kubelab.views.core.desk import get_desk
+from kubelab.views.core.kind import BY_CHAPTER
+from kubelab.views.core.view import View
+
+MAP = "map"
+MAIN_TABS = {
+    MAP: "Map",
+    "scheduler": "Scheduler",
+    "etcd": "etcd",
+    "dns": "DNS",
+    "traffic": "Traffic",
+}
+OTHER_TABS = {
+    "request": "Request",
+    "owners": "Owners",
+    "controllers": "Controllers",
+    "kubelet": "Kubelet",
+    "raft": "Raft",
+    "timeline": "Timeline",
+    "why": "Why",
+}
+TABS = MAIN_TABS | OTHER_TABS
+
+
+def open_tab(cluster: ClusterLike, tab: str, cursor: Cursor) -> View:
+    """Create a tab's view, narrowed to the selection where that applies."""
+    if tab == MAP:
+        return views.architecture(cluster, by=BY_CHAPTER)
+    # Imported here, so that the map opens without loading every other view.
+    from kubelab.views.dashboard_view import answers
+
+    kind, name = get_desk(cluster).selection or ("", "")
+    if tab == "why":
+        chosen = answers.choose_explanation(cluster, cursor)
+        if chosen is None:
+            return views.timeline(cluster)
+        explaining = replace(chosen[0], explain=answers.explain_selection)
+        return View(cluster, explaining, chosen[1], by="decision")
+    openers: dict[str, Callable[[ClusterLike], View]] = {
+        "scheduler": partial(views.scheduler, by=BY_CHAPTER),
+        "dns": partial(views.dns, by=BY_CHAPTER),
+        "traffic": views.load,
+        "request": views.traffic,
+        "kubelet": partial(views.kubelet, pod=name if kind == "Pod" else None),
+    }
+    view = (openers.get(tab) or getattr(views, tab))(cluster)
+    narrowed = answers.choose_tab_view(cluster, tab, cursor)
+    return view.change(**narrowed[1]) if narrowed else view

@@ -8,11 +8,13 @@ from dataclasses import replace
 from kubelab.views.architecture_view.frame import Frame
 from kubelab.views.architecture_view.layout import MAX_DETAILED_NODES
 from kubelab.views.core.controls import additions, objects
-from kubelab.views.core.controls.control import Control, make_menu
+from kubelab.views.core.controls.control import Control, join_command, make_menu
 from kubelab.views.core.controls.traffic import list_running_loads
 from kubelab.views.core.descriptions import describe_component
 from kubelab.views.core.view import View
 
+# With more nodes than this, their headers have no room for a switch.
+MAX_SWITCHES = 3
 PAUSES = {"10s": "10 seconds", "1m": "1 minute", "6m": "6 minutes", "30m": "30 minutes"}
 WAIT = make_menu(
     "wait",
@@ -22,11 +24,29 @@ WAIT = make_menu(
 
 
 def list_controls(view: View, data: Frame) -> list[Control]:
-    """Fill the bar under the map, unless the selection has controls of its own."""
+    """Return the power switches, and fill the bar unless the selection has controls of its own."""
+    names = [node["name"] for node in data["nodes"]] if len(data["nodes"]) <= MAX_SWITCHES else []
+    switches = [
+        _build_switch(name, is_on=f"kernel/{name}" not in data["stopped"]) for name in names
+    ]
     selection = view.desk.selection
     if selection and (selection[0] == "component" or objects.find_target(view, *selection)):
-        return []
-    return [replace(one, place="selection") for one in _iter_general_controls(view, data)]
+        return switches
+    return switches + [
+        replace(one, place="selection") for one in _iter_general_controls(view, data)
+    ]
+
+
+def _build_switch(node: str, *, is_on: bool) -> Control:
+    return Control(
+        f"power-{node}",
+        "",
+        "toggle",
+        is_on,
+        title=f"Power of {node}",
+        run=lambda on: join_command("start_node" if on else "stop_node", node),
+        at=(f"node/{node}", -1, 1),
+    )
 
 
 def _iter_general_controls(view: View, data: Frame) -> Iterator[Control]:

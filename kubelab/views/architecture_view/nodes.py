@@ -171,18 +171,20 @@ def _draw_node_status(node: Frame, w: float, h: float) -> str:
     """Draw a node's name, status, taints and requested resources."""
     is_tall, has_failed = h > 120, node["failed"]
     y = 16 if is_tall else 13
-    title = shorten_host_name(node["name"], w - 76, 12, True)
+    # A wide node has its power switch at the end of the header.
+    end = w - 32 if is_tall and w > 200 else w
+    title = shorten_host_name(node["name"], end - 76, 12, True)
     x = 15 + measure_text(title, 12, True)
     body = draw_label(8, y, title, w, bold=True)
     statuses = [node["status"], *node["short_statuses"]] if has_failed else ["Ready"]
-    status = _choose_wording(statuses, w - x - 6)
+    status = _choose_wording(statuses, end - x - 6)
     body += draw_label(x, y, status, w, size=11, fill="deep-alarm" if has_failed else "muted")
-    room = w - x - measure_text(status, 11) - 10
+    room = end - x - measure_text(status, 11) - 10
     if node["restrictions"]:
         # The status of a failed node fills its header, so its taints replace its resources.
         if is_tall and has_failed:
             return body + _draw_restriction(node, w, h - 13, w - 12)
-        body += _draw_restriction(node, w, y, room)
+        body += _draw_restriction(node, end, y, room)
     if is_tall:
         cores = f"{node['requested']['value'] / 1000:g} of {node['allocatable']['value'] / 1000:g}"
         for resource, label, base in (("cpu", f"CPU {cores}", h - 20), ("memory", "Memory", h - 6)):

@@ -6,7 +6,9 @@ from typing import TYPE_CHECKING, Any
 
 from kubelab.api.clusterlike import ClusterLike
 from kubelab.views.core.arguments import Misuse
+from kubelab.views.core.controls.control import Control
 from kubelab.views.core.desk import get_desk
+from kubelab.views.core.facts import HEAL
 
 if TYPE_CHECKING:
     from kubelab.views.core.view import View
@@ -50,35 +52,17 @@ def get_selected_node(cluster: ClusterLike, rows: list[dict[str, Any]]) -> dict[
     return None
 
 
-def list_inputs(data: dict[str, Any], options: dict[str, Any]) -> list[dict[str, Any]]:
+def list_inputs(view: View, data: dict[str, Any]) -> list[Control]:
     """Return a search field for a large cluster, and a heal button during a partition."""
-    out: list[dict[str, Any]] = []
-    if len(data["nodes"]) > SEARCH_THRESHOLD:
-        count = len(data["found"])
-        out.append(
-            {
-                "type": "text",
-                "name": "find",
-                "label": "Find a node or pod",
-                "value": options.get("find") or "",
-                "text": str(count),
-            }
-        )
-    if data["apart"]:
-        out.append({"type": "button", "name": "heal", "label": "Heal all links"})
-    return out
+    search = Control("find", "Find a node or pod", "text", view.options.get("find"))
+    controls = [search] if len(data["nodes"]) > SEARCH_THRESHOLD else []
+    return [*controls, HEAL] if data["apart"] else controls
 
 
 def handle_input(view: View, name: str, value: str) -> View:
-    """Handle the search field or the heal button."""
-    if name == "find":
-        view.change(find=value)
-        # The dashboard nests the cluster's frame inside its own.
-        data = view.frame
-        if value and not data.get("cluster", data)["found"]:
-            view.alert = f"No node or pod has {value!r} in its name."
-        return view
-    if name != "heal":
+    """Handle the search field."""
+    if name != "find":
         raise Misuse(f"the cluster view has no input {name!r}")
-    view.cluster.faults.heal()
-    return view.now()
+    if not view.change(find=value).frame["found"] and value:
+        view.alert = f"No node or pod has {value!r} in its name."
+    return view

@@ -130,7 +130,7 @@ KIND = Kind(
     board.draw,
     describe_frame,
     make_stop_filter,
-    inputs=search.list_inputs,
+    controls=search.list_inputs,
     use=search.handle_input,
     cut=split_by_line,
     before=board.build_frame_before_step,

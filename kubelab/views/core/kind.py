@@ -52,7 +52,6 @@ class Kind:
     # view to show. `selection_controls` adapts the standard controls of a selected kind and name.
     controls: Callable[[View, dict[str, Any]], list[Control]] | None = None
     selection_controls: Callable[[View, str, str, list[Control]], list[Control]] | None = None
-    inputs: Callable[[dict[str, Any], dict[str, Any]], list[dict[str, Any]]] | None = None
     use: Callable[[View, str, str], View] | None = None
     # Handles a click on an item, in addition to selecting it. Returns True if it moved the view.
     pick: Callable[[View, str, str], bool] | None = None

@@ -14,6 +14,7 @@ from kubelab.api.clusterlike import ClusterLike
 from kubelab.runtime.cri.runtimes import RUNTIME_CLASSES
 from kubelab.views.core.arguments import Misuse
 from kubelab.views.core.causes import format_elapsed
+from kubelab.views.core.controls.control import Control, make_choice
 from kubelab.views.core.cursor import Cursor
 from kubelab.views.kubelet_view.strip import is_restored
 from kubelab.views.sweeps import make_what_if_view
@@ -92,23 +93,15 @@ def _describe_probe(cluster: ClusterLike, tick: dict[str, Any]) -> str:
     return f"{target}{caption}"
 
 
-def list_inputs(data: dict[str, Any], options: dict[str, Any]) -> list[dict[str, Any]]:
+def list_inputs(view: View, data: dict[str, Any]) -> list[Control]:
     """Return the "All pods" button and the choice of runtime."""
-    if not options.get("pod"):
+    if not view.options.get("pod"):
         return []
-    out: list[dict[str, Any]] = [{"type": "button", "name": "all", "label": "All pods"}]
+    controls = [Control("all", "All pods")]
     if data["node"] and data["flavour"] and not is_restored(data):
-        names = list(dict.fromkeys([data["flavour"], *RUNTIMES]))
-        out.append(
-            {
-                "type": "choice",
-                "name": "runtime",
-                "label": "Replay with runtime",
-                "value": data["flavour"],
-                "options": names,
-            }
-        )
-    return out
+        names = dict.fromkeys([data["flavour"], *RUNTIMES])
+        controls.append(make_choice("runtime", "Replay with runtime", *names))
+    return controls
 
 
 def handle_input(view: View, name: str, value: str) -> View:

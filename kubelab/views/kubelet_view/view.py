@@ -444,7 +444,7 @@ KIND = Kind(
     describe_frame,
     make_stop_filter,
     routine=stops_at_probes,
-    inputs=station.list_inputs,
+    controls=station.list_inputs,
     use=station.handle_input,
     pick=on_click,
     details=station.describe_selection,

@@ -6,12 +6,12 @@ from collections.abc import Callable
 from typing import Any
 
 from kubelab.api.clusterlike import ClusterLike
-from kubelab.load.client import LoadClient, get_loads
+from kubelab.load.client import get_loads
 from kubelab.runtime.work import MAX_RPS
 from kubelab.sim import arguments
 from kubelab.sim.kernel import Event
-from kubelab.views.core.actions import PAST
 from kubelab.views.core.arguments import Misuse, require_cluster, require_one_of
+from kubelab.views.core.controls.control import Control, join_command
 from kubelab.views.core.cursor import Cursor
 from kubelab.views.core.view import Kind, View
 from kubelab.views.core.words import Table, Words, plural
@@ -97,68 +97,44 @@ def build_step_filter(
     return is_stop
 
 
-def build_inputs(data: Frame, options: dict[str, Any]) -> list[dict[str, Any]]:
-    """Return the rate slider, or the inputs that start a first load."""
+def build_inputs(view: View, data: Frame) -> list[Control]:
+    """Return the rate slider, or the controls that start a first load."""
     if not data["name"]:
-        url = options["url"] or next(iter(data["urls"]), "")
+        url = view.options["url"] or next(iter(data["urls"]), "")
+        command = join_command("load", url, FIRST_RPS)
         return [
-            {"type": "text", "name": "url", "label": "URL", "value": url},
-            {"type": "button", "name": "start", "label": "Start"},
+            Control("url", "URL", "text", url, options=data["urls"]),
+            Control("start", "Start", run=command, seconds=PREVIEW_SECONDS),
         ]
-    row: list[dict[str, Any]] = []
+    row = []
     if len(data["names"]) > 1:
-        choice = {"options": data["names"], "value": data["name"]}
-        row.append({"type": "choice", "name": "name", "label": "Load", **choice})
+        row.append(Control("name", "Load", "choice", data["name"], options=data["names"]))
     if data["is_adjustable"]:
         peak = max([data["rps"], *(column["requests"] / 1.5 for column in data["columns"])])
         most = round(min(MAX_RPS, round_up(max(100, 3 * peak))))
         text = f"{data['rps']:.4g}" if data["rps"] < 1000 else f"{data['rps']:.0f}"
         row.append(
-            {
-                "type": "range",
-                "name": "rps",
-                "label": "Rate",
-                "min": 0,
-                "max": most,
-                "step": most // 100,
-                "value": data["rps"],
-                "text": f"{text} requests per second{', varying' if data['varies'] else ''}",
-            }
+            Control(
+                "rps",
+                "Rate",
+                "range",
+                data["rps"],
+                f"{text} requests per second{', varying' if data['varies'] else ''}",
+                max=most,
+                step=most // 100,
+                run=lambda rps: join_command("set_rate", rps, data["name"]),
+                seconds=PREVIEW_SECONDS,
+                previews=True,
+            )
         )
-    return [*row, {"type": "button", "name": "minute", "label": "Run 1 minute"}]
+    return [*row, Control("minute", "Run 1 minute", run="sleep 60")]
 
 
 def apply_input(view: View, name: str, value: str) -> View:
-    """Handle an input. In the past, a change of the load happens in a what-if."""
-    require_one_of(name, ("rps", "minute", "name", "url", "start"), "the input")
-    if name == "url":
+    """Choose the load to show, or the URL of the first one."""
+    if require_one_of(name, ("name", "url"), "the input") == "url":
         return view.change(url=value.strip())
-    if name == "name":
-        return view.change(
-            name=require_one_of(value, list(get_loads(view.cluster.world)), "the load")
-        )
-    if name == "minute":
-        return view.run(60)
-    data = view.frame
-    if view.is_past:
-        view.alert = PAST
-        view = view.fork()
-    client = LoadClient(view.cluster)
-    try:
-        if name == "start":
-            client.start(view.options["url"] or next(iter(data.get("urls", ())), ""), FIRST_RPS)
-        else:
-            client.set_rate(_parse_number(value), data["name"] or None)
-    except ValueError as error:
-        raise Misuse(str(error)) from None
-    return view.now().run(PREVIEW_SECONDS)
-
-
-def _parse_number(text: str) -> float:
-    try:
-        return float(text)
-    except ValueError:
-        raise ValueError(f"rps must be a number from 0 to {MAX_RPS}, got {text!r}") from None
+    return view.change(name=require_one_of(value, list(get_loads(view.cluster.world)), "the load"))
 
 
 def build_details(
@@ -235,7 +211,7 @@ KIND = Kind(
     draw,
     describe_frame,
     build_step_filter,
-    inputs=build_inputs,
+    controls=build_inputs,
     use=apply_input,
     details=build_details,
     routine=lambda cluster, by, options: bool(cluster.world.continuous),

@@ -13,10 +13,11 @@ from __future__ import annotations
 from typing import TYPE_CHECKING, Any
 
 from kubelab.api.clusterlike import ClusterLike
-from kubelab.api.kinds import Kind as Row
 from kubelab.api.objects import get
-from kubelab.api.rest import build_url, resolve_kind
 from kubelab.views.core.arguments import Misuse
+from kubelab.views.core.controls.control import Control, parse_labels
+from kubelab.views.core.controls.journal import get_journal
+from kubelab.views.core.controls.objects import find_target
 from kubelab.views.core.desk import get_desk
 from kubelab.views.core.facts import find_object, split_name
 from kubelab.views.core.words import join_names, plural
@@ -43,103 +44,46 @@ def get_selected_object(
     return {"kind": kind, "name": name, "short": split_name(name)[1], "labels": text}
 
 
-def list_inputs(data: dict[str, Any], options: dict[str, Any]) -> list[dict[str, Any]]:
+def list_inputs(view: View, data: dict[str, Any]) -> list[Control]:
     """Return the search field, and the label editor and deletion preview for the selection."""
-    selected = data["chosen"]
-    search_inputs: list[dict[str, Any]] = []
-    if data["many"]:
-        search_inputs.append(
-            {
-                "type": "text",
-                "name": "find",
-                "label": "Find",
-                "value": options.get("find") or "",
-                "text": str(data["hits"]),
-            }
-        )
+    selected, policy = data["chosen"], view.options.get("policy") or NONE
+    controls = [Control("find", "Find", "text", view.options.get("find"))] if data["many"] else []
     if selected is None:
-        return search_inputs
-    what = "Selector" if selected["kind"] == "Service" else "Labels"
-    policy = options.get("policy") or NONE
-    out = [
-        *search_inputs,
-        {
-            "type": "text",
-            "name": "labels",
-            "label": f"Try {what.lower()}",
-            "value": selected["labels"],
-        },
-        {
-            "type": "choice",
-            "name": "policy",
-            "label": "Preview deletion",
-            "value": policy,
-            "options": [NONE, *POLICIES],
-        },
-    ]
-    if policy != NONE:
-        out.append({"type": "button", "name": "delete", "label": "Delete"})
-    return out
+        return controls
+    label = "Try selector" if selected["kind"] == "Service" else "Try labels"
+    controls.append(Control("labels", label, "text", selected["labels"]))
+    controls.append(
+        Control("policy", "Preview deletion", "choice", policy, options=[NONE, *POLICIES])
+    )
+    if policy != NONE and (target := find_target(view, selected["kind"], selected["name"])):
+        command = target.kubectl("delete", f"--cascade={policy}", "--wait=false")
+        controls.append(Control("delete", "Delete", run=command, then=_show_deletion))
+    return controls
+
+
+def _show_deletion(view: View, start: int) -> None:
+    view.desk.selection = None
+    view.change(policy=NONE).settle()
 
 
 def handle_input(view: View, name: str, value: str) -> View:
-    """Search, edit labels in a fork, preview a deletion, or delete the selected object."""
+    """Search, edit labels in a fork, or preview a deletion."""
     if name in ("policy", "find"):
         view.change(**{name: value.strip()})
         if name == "find" and value.strip() and not view.frame["hits"]:
             view.alert = f"No object has {value.strip()!r} in its name."
         return view
-    selected = view.frame["chosen"]
-    if selected is None:
-        raise Misuse("no object is selected; click one in the picture, or call select(kind, name)")
-    row = resolve_kind(selected["kind"])
-    if name == "labels":
-        where = view
-        if view.origin is None:
-            where = (
-                view.twin if view.twin is not None and view.twin.live is not None else view.fork()
-            )
-        before = find_object(
-            where.cluster.at(event=len(where.cluster.trace)), selected["kind"], selected["name"]
-        )
-        _send_request(
-            where.cluster,
-            "PATCH",
-            row,
-            selected["name"],
-            _build_label_patch(selected["kind"], before, value),
-        )
-        where.desk.selection = (selected["kind"], selected["name"])
-        return where.settle()
-    if name != "delete":
+    if name != "labels":
         raise Misuse(f"the owners view has no input {name!r}")
-    where = view.fork() if view.is_past else view
-    policy = str(view.options.get("policy") or POLICIES[0]).capitalize()
-    _send_request(where.cluster, "DELETE", row, selected["name"], {"propagationPolicy": policy})
-    where.desk.selection = None
-    return where.change(policy=NONE).settle()
-
-
-def _build_label_patch(kind: str, obj: Any, text: str) -> dict[str, Any]:
-    """Build the merge patch that sets an object's labels, or a Service's selector, to `text`."""
-    wanted: dict[str, str | None] = {}
-    for word in text.replace(",", " ").split():
-        key, sign, value = word.partition("=")
-        if not sign or not key:
-            raise Misuse(f"{word!r} is not a valid label; use the form app=web, tier=front")
-        wanted[key] = value
-    where = ("spec", "selector") if kind == "Service" else ("metadata", "labels")
-    gone = [key for key in get(obj or {}, *where) or {} if key not in wanted]
-    return {where[0]: {where[1]: {**wanted, **dict.fromkeys(gone)}}}
-
-
-def _send_request(cluster: ClusterLike, method: str, row: Row, name: str, body: Any) -> None:
-    """Send a request for an object. If it fails, raise ValueError with the server's message."""
-    namespace, short = split_name(name)
-    kind = {"Content-Type": "application/merge-patch+json"} if method == "PATCH" else None
-    response = cluster.request(method, build_url(row, namespace, short), body, kind)
-    if not response.ok:
-        raise Misuse(str(get(response.body, "message", default=response.status)))
+    labels, where = parse_labels(value), view if view.origin else view.fork()
+    target = find_target(where.now(), *(view.desk.selection or ("", "")))
+    if target is None:
+        raise Misuse("no object is selected; click one in the picture, or call select(kind, name)")
+    commands = target.set_labels(labels, get(target.obj, "metadata", "labels") or {})
+    get_journal(where.cluster).run(
+        [target.set_selector(labels)] if target.kind == "Service" else commands
+    )
+    return where.settle()
 
 
 def preview_deletion(trees: list[dict[str, Any]], thing: dict[str, Any] | None, policy: str) -> str:

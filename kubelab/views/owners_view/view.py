@@ -592,7 +592,7 @@ KIND = Kind(
     tree.draw,
     describe_frame,
     make_stop_filter,
-    inputs=trial.list_inputs,
+    controls=trial.list_inputs,
     use=trial.handle_input,
     before=build_frame_before_step,
     summarizes=True,

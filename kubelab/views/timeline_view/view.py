@@ -19,6 +19,7 @@ from kubelab.views import sweeps
 from kubelab.views.cluster_view.frame import is_stop as cluster_stop
 from kubelab.views.core.arguments import Misuse, require_cluster, require_string
 from kubelab.views.core.causes import EFFECT_SEARCH_WINDOW, format_elapsed, summarize_event
+from kubelab.views.core.controls.control import Control
 from kubelab.views.core.cursor import Cursor
 from kubelab.views.core.desk import get_desk, index_of
 from kubelab.views.core.evidence import cite, cite_fields
@@ -285,18 +286,13 @@ def format_title(data: dict[str, Any]) -> str:
     return f"timeline · {data['about'] or 'all decisions'}"
 
 
-def list_inputs(data: dict[str, Any], options: dict[str, Any]) -> list[dict[str, Any]]:
+def list_inputs(view: View, data: dict[str, Any]) -> list[Control]:
     """Return the filters for object, actor and verb."""
+    options = view.options
     return [
-        {"type": "text", "name": "about", "label": "Object", "value": options["about"] or ""},
-        {
-            "type": "choice",
-            "name": "actor",
-            "label": "Actor",
-            "value": options["actor"] or "all",
-            "options": ["all", *ACTORS],
-        },
-        {"type": "text", "name": "verb", "label": "Verb", "value": options["verb"] or ""},
+        Control("about", "Object", "text", options["about"]),
+        Control("actor", "Actor", "choice", options["actor"] or "all", options=["all", *ACTORS]),
+        Control("verb", "Verb", "text", options["verb"]),
     ]
 
 
@@ -326,7 +322,7 @@ KIND = Kind(
     score.draw,
     describe_frame,
     make_stop_filter,
-    inputs=list_inputs,
+    controls=list_inputs,
     use=handle_input,
     sweep=sweeps.DELAY,
     span=get_events_between,

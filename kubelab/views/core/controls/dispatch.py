@@ -38,8 +38,6 @@ def list_controls(view: View, frame: dict[str, Any] | None = None) -> list[Contr
         inputs = kind.sweep.inputs(frame, view.options) if kind.sweep and kind.sweep.inputs else []
         return [one if isinstance(one, Control) else Control(**one) for one in inputs]
     controls = kind.controls(view, frame) if kind.controls else []
-    if kind.inputs:
-        controls = [Control(**one) for one in kind.inputs(frame, view.options)]
     selected: list[Control] = []
     if selection := view.desk.selection:
         selected = list_selection_controls(view, *selection)

@@ -41,7 +41,7 @@ plugins:
             show_source: false
 nav:
   - index.md
-  - Getting started: [installation.md, quickstart.md, concepts.md, views.md, course.md]
+  - Getting started: [installation.md, quickstart.md, concepts.md, workbench.md, views.md, course.md]
   - How-to guides:
       - faults.md
       - experiments.md

@@ -56,6 +56,8 @@ def test_a_quiz_fits_before_and_after_the_answer(stage, busy_cluster, name):
 def test_details_the_legend_and_a_comparison_stay_inside_the_cell(stage, busy_cluster, name):
     view = OPENERS[name](busy_cluster.fork()).compare(100)
     stage.show(view).click("node-1")
+    if name == "dashboard":
+        stage.press("Node node-1")
     stage.press("Keys")
     assert stage.layout_problems() == []
     for panel in (".kl-side", ".kl-help-box"):

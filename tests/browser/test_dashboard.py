@@ -6,6 +6,7 @@ from typing import Any
 
 import pytest
 
+from tests.browser.bench import Bench
 from tests.browser.lab import Lab
 from tests.browser.notebook import Notebook
 
@@ -30,8 +31,7 @@ def page(notebook: Notebook) -> Any:
 def test_attention_leads_to_the_reasons_by_one_click(lab: Lab, page: Any) -> None:
     """One click on a pending pod shows what each node lacks."""
     view = page.locator(".kl[data-view=dashboard]")
-    view.locator(".kl-attention button").first.click()
-    lab.idle(page)
+    Bench(view).press("1 pod is waiting for a node")
     said = drawn(view)
     assert "No node fits" in " ".join(said)
     lacks = [words for words in said if words.startswith("needs ")]
@@ -45,29 +45,26 @@ def drawn(view: Any) -> list[str]:
 
 def test_a_tab_shows_its_part_of_what_is_selected(lab: Lab, page: Any) -> None:
     view = page.locator(".kl[data-view=dashboard]")
-    tabs = view.locator(".kl-tabs button")
-    assert tabs.all_text_contents() == ["Cluster", "Request", "Scheduler", "etcd"]
-    view.locator(".kl-attention button").first.click()
-    lab.idle(page)
+    tabs = view.locator(".kl-tabs > button")
+    assert tabs.all_text_contents() == ["Map", "Scheduler", "etcd", "DNS", "Traffic"]
+    Bench(view).press("1 pod is waiting for a node")
     shown = {
         "scheduler": "No node fits",
         "etcd": "created at",
-        "request": "default/big, has not sent a request yet.",
-        "cluster": "API",
+        "map": "kube-apiserver",
         "why": "No node fits",
     }
     for name, words in shown.items():
-        view.locator(f".kl-tabs button[data-tab={name}]").click()
-        lab.idle(page)
+        Bench(view).use(f"tab-{name}")
         assert words in " ".join(drawn(view))
-        assert (name == "cluster") == bool(view.locator("g[data-key='no/node-1']").count())
+        assert (name == "map") == bool(view.locator("g[data-key='kube-proxy/node-1']").count())
         assert "Pod big" in view.locator(".kl-side h4").first.inner_text()
 
 
-def test_a_what_if_stands_beside_and_marks_what_differs(lab: Lab, page: Any) -> None:
+def test_a_what_if_appears_in_place_and_marks_what_differs(lab: Lab, page: Any) -> None:
     """Stopping a node in a fork marks that node as different and leaves the original unchanged."""
     view = page.locator(".kl[data-view=dashboard]").first
-    lab.press(page, view, "Back", 3)
+    lab.press(page, view, "Back", 2)
     before = view.get_attribute("data-event")
     stops = view.get_attribute("data-stops")
     lab.press(page, view, "Fork: what if")
@@ -79,8 +76,9 @@ def test_a_what_if_stands_beside_and_marks_what_differs(lab: Lab, page: Any) -> 
     lab.idle(page)
     for _ in range(6):
         lab.press(page, other, "Run 10 s")
-    differing = other.locator("g[data-differs=true][data-key^='no/']")
+    differing = other.locator("g[data-differs=true][data-key^='node/']")
     assert differing.evaluate_all("all => all.map(g => g.dataset.name)") == ["node-1"]
+    lab.press(page, view, "what if ×")
     assert view.get_attribute("data-mode") == "past"
     assert view.get_attribute("data-event") == before
     assert view.get_attribute("data-stops") == stops

@@ -178,7 +178,7 @@ def test_every_component_explains_itself_and_opens_its_view():
             selected = view.select("component", piece.name).state()["head"]["selected"]
             assert selected["description"].count(". ") == 1
             if piece.name not in ("you", "metrics-server"):
-                assert [action for _, action in selected["actions"]] == ["stop", "open"]
+                assert {"selected-stop", "related"} <= view.drawn_controls.keys()
                 assert view.kind.related(view, "component", piece.name)[1]().picture().pieces
 
 

@@ -118,7 +118,7 @@ def test_what_is_on_its_way_needs_no_attention() -> None:
     cluster.apply(deployment("web"))
     view = views.dashboard(cluster)
     for _ in range(12):
-        tray = view.frame["cluster"]["tray"]
+        tray = view.frame["unscheduled"]["value"]
         assert len(view.frame["attention"]) == bool(tray)
         view.step()
     cluster.settle()

@@ -28,7 +28,7 @@ def test_a_pending_pod_is_one_click_from_its_reasons() -> None:
     view.select(row["kind"], row["name"])
     panel = view.frame["panel"]
     assert panel["kind"] == "scheduler"
-    svg = view.picture().svg()
+    svg = view.select("tab", "why").picture().svg()
     for number in (1, 2, 3):
         assert f"node-{number}" in svg
     # The scheduler decided before it had placed the small pod.
@@ -41,21 +41,21 @@ def test_a_tab_keeps_what_is_selected() -> None:
     cluster.settle()
     view = views.dashboard(cluster).select("Pod", "default/big")
     for tab, key in (
-        ("etcd", "why/title"),
-        ("scheduler", "why/message"),
-        ("cluster", "api"),
-        ("why", "why/message"),
+        ("etcd", "title"),
+        ("scheduler", "message"),
+        ("cluster", "apiserver-1"),
+        ("why", "message"),
     ):
         view.select("tab", tab)
         assert view.desk.selection == ("Pod", "default/big")
         assert view.picture().piece(key) is not None
     view.select("tab", "etcd")
-    stored = view.picture().piece("why/link")
+    stored = view.picture().piece("link")
     assert stored is not None
     assert stored.name == "/registry/pods/default/big"
     # The pod has no node, so no kubelet watches it.
-    assert view.picture().piece("why/watcher/scheduler") is not None
-    assert view.picture().piece("why/watcher/kubelet/node-1") is None
+    assert view.picture().piece("watcher/scheduler") is not None
+    assert view.picture().piece("watcher/kubelet/node-1") is None
 
 
 def test_a_running_pod_shows_its_life() -> None:
@@ -78,12 +78,11 @@ def test_stopped_parts_and_empty_services_need_attention() -> None:
 
 
 def test_a_node_that_is_off_is_explained_and_can_be_mended() -> None:
-    """The panel starts with the user's action, and the fault list offers to power the node on."""
+    """The panel starts with the user's action, and the bar offers to power the node on."""
     cluster = Cluster(nodes=2, dns=False)
     cluster.settle()
     view = views.dashboard(cluster)
-    assert ["Power off node-2", "stop_node", "Node", "node-2"] in view.frame["faults"]
-    cluster.faults.stop_node("node-2")
+    view.use("power-node-2", "")
     cluster.run(60)
     (row,) = view.now().frame["attention"]
     assert row["text"] == "node-2 is switched off"
@@ -92,7 +91,7 @@ def test_a_node_that_is_off_is_explained_and_can_be_mended() -> None:
     said = [line["text"] for line in panel["frame"]["rows"]]
     assert said[0] == "You power off node-2."
     assert "The node controller" in said[-1] and "node-2" in said[-1]
-    assert ["Power on node-2", "start_node", "Node", "node-2"] in view.frame["faults"]
+    assert view.use("selected-start_node").run(20).frame["attention"] == []
 
 
 def test_a_service_shows_the_last_request_to_it() -> None:
@@ -123,7 +122,7 @@ def test_every_selection_can_be_drawn() -> None:
 
 def test_an_empty_cluster_says_what_to_do() -> None:
     view = views.dashboard(Cluster(nodes=1, dns=False))
-    assert "Press Step" in view.picture().svg()
+    assert view.state()["head"]["controls"]["selection"][0]["label"] == "Add an app…"
     view.step(5)
     assert view.cursor.event > 0
 
@@ -133,10 +132,10 @@ def test_a_node_is_found_among_many_and_cuts_are_healed() -> None:
     cluster = Cluster(nodes=14, dns=False)
     cluster.settle()
     view = views.dashboard(cluster).use("find", "node-13")
-    assert view.frame["cluster"]["found"] == ["node-13"]
-    assert "No node or pod" in view.use("find", "nope").alert
+    assert view.desk.selection == ("Node", "node-13")
+    assert "No node or pod" in view.select("", "").use("find", "nope").alert
     cluster.faults.partition(["node-1"], ["apiserver-1"])
-    assert [row["name"] for row in view.now().state()["head"]["inputs"]] == ["find", "heal"]
+    assert view.now().frame["attention"]
     assert view.use("heal").frame["attention"] == []
 
 

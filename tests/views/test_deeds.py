@@ -24,13 +24,13 @@ def test_a_fork_leaves_the_cluster_alone_and_marks_what_differs() -> None:
 
 
 def test_in_the_present_a_deed_is_done_to_the_cluster() -> None:
-    """The side panel offers Stop for a running component and Start for a stopped one."""
+    """The bar offers Stop for a running component and Start for a stopped one."""
     cluster = made()
     view = views.cluster(cluster).select("component", "scheduler")
-    assert view.state()["head"]["selected"]["actions"] == [["Stop", "stop"]]
-    assert actions.perform_action(view, "stop", "component", "scheduler") is view
+    assert view.state()["head"]["controls"]["selection"][0]["hint"] == "stop scheduler"
+    assert view.use("selected-stop") is view
     assert cluster.world.components["scheduler"].stopped
-    assert view.state()["head"]["selected"]["actions"] == [["Start", "start"]]
+    assert view.state()["head"]["controls"]["selection"][0]["hint"] == "start scheduler"
 
 
 def test_deletion_and_application() -> None:

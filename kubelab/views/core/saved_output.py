@@ -86,7 +86,7 @@ class Still:
         from IPython.display import display
 
         bundle = self.widget._repr_mimebundle_()
-        data = (bundle[0] if isinstance(bundle, tuple) else bundle) or {}
+        data, metadata = bundle if isinstance(bundle, tuple) else (bundle or {}, {})
         live = {WIDGET_MIME_TYPE: data[WIDGET_MIME_TYPE]} if WIDGET_MIME_TYPE in data else {}
         if not live or getattr(get_ipython(), "kernel", None) is None:
             return {**self.render(), **live}
@@ -98,6 +98,10 @@ class Still:
             self._published = {}
         self._display_ids.append(uuid.uuid4().hex)
         display(still, raw=True, display_id=self._display_ids[-1])  # type: ignore[no-untyped-call]
+        if metadata:
+            # Colab finds its manager for third-party widgets in the metadata of their output.
+            display(live, raw=True, metadata=metadata)  # type: ignore[no-untyped-call]
+            live = {}
         # A front end that skips the widget must not repeat what the still shows.
         return {"text/plain": "", "text/html": "<span></span>", **live}
 

@@ -1,0 +1,304 @@
+"""Controls run commands, Undo reverses them exactly, and the copied cell repeats them."""
+
+from __future__ import annotations
+
+import json
+import random
+from base64 import b64decode
+
+import pytest
+
+from kubelab import Cluster, views
+from kubelab.views.core.controls import dispatch
+from kubelab.views.core.controls.control import iter_controls
+from kubelab.views.core.controls.journal import get_journal
+from kubelab.views.core.widget import LiveView
+from tests.views.worlds import seeds
+
+WEB, NODE = ("Deployment", "default/web"), ("Node", "node-2")
+
+
+class Page:
+    """Sends what a browser would send to a view."""
+
+    def __init__(self, view):
+        self.live = view.live = LiveView(view, self)
+        self.head = self.whole["head"]
+
+    def on_msg(self, callback):
+        pass
+
+    def send(self, message):
+        self.reply = json.loads(json.dumps(message))
+        assert "alert" not in message, message
+        self.head = self.reply.get("update", {}).get("head", self.head)
+        assert not self.head["alert"].startswith("Error"), self.head["alert"]
+
+    def ask(self, command, **content):
+        self.live.received(self, {"command": command, **content}, [])
+        return self.reply
+
+    def select(self, kind, name):
+        self.ask("select", kind=kind, name=name)
+
+    def use(self, name, value="", **content):
+        """Use a control, and return its error, if any."""
+        reply = self.ask("control", name=name, value=value, **content)
+        return reply.get("refusal", {}).get("text", "")
+
+    def list_commands(self):
+        controls = iter_controls(dispatch.list_controls(self.live.view.owner))
+        return [control for control in controls if control.run is not None]
+
+
+def read_state(c):
+    moment = c.moment()
+    kinds = ("Pod", "Node", "Deployment", "Service", "Lease", "Event", "Job", "StatefulSet")
+    events = [(one.ns, one.target, one.verb) for one in c.trace]
+    return c.world.now, moment.revision, [moment.list(kind) for kind in kinds], events
+
+
+@pytest.fixture(scope="module")
+def scene():
+    c = Cluster()
+    c.show().use("scene-web")
+    return c
+
+
+@pytest.fixture
+def c(scene):
+    return scene.fork()
+
+
+@pytest.fixture
+def page(c):
+    return Page(c.show())
+
+
+def test_a_new_app_is_selected_and_its_story_is_not_given_away():
+    page = Page(Cluster().show())
+    assert page.use("first-app") == ""
+    assert page.head["selected"]["title"] == "Deployment web"
+    assert (page.head["mode"], len(page.head["chapters"]["items"])) == ("now", 1)
+    assert page.head["console"]["output"] == "deployment.apps/web created"
+
+
+@pytest.mark.parametrize("kind", ["", "Deployment", "Pod", "Service", "Node", "component"])
+def test_every_control_works_with_its_defaults(c, kind):
+    c.kubectl("rollout restart deployment web")
+    c.settle()
+    pod = c.moment().list("Pod", "default")[0]["metadata"]["name"]
+    names = {"Pod": f"default/{pod}", "Node": "node-2", "component": "scheduler"}
+    view = (views.architecture(c)).select(kind, names.get(kind, "default/web"))
+    controls = [one for one in Page(view).list_commands() if one.name != "add-manifest"]
+    view.live = None
+    assert len(controls) >= 2
+    for control in controls:
+        _, error = dispatch.run_control(view.fork(), control, str(control.value), "")
+        assert error == "", control.name
+
+
+@pytest.mark.parametrize(
+    ("control", "value", "outcome"),
+    [
+        ("crash", "", "exited with"),
+        ("unready", "", "not Ready"),
+        ("leak", "", "OOMKilled"),
+        ("needs-config", "", '"settings" not found'),
+        ("node-selector", "", "Pending"),
+        ("resources", {"cpu_requests": "9"}, "Insufficient cpu"),
+    ],
+)
+def test_a_bad_version_has_the_effect_that_its_label_promises(page, control, value, outcome):
+    page.select(*WEB)
+    assert page.use(f"selected-{control}", value) == ""
+    while page.ask("finish")["update"]["head"]["searching"]:
+        pass
+    assert outcome in page.head["sentence"]["text"]
+
+
+def act_at_random(page, chance):
+    """Select something in some tab, and use one of the controls that this brings up."""
+    page.select("tab", chance.choice(["map"] * 5 + ["scheduler", "etcd", "dns", "traffic"]))
+    page.ask("now")
+    moment, kind = page.live.root.cluster.moment(), chance.choice(["Pod", "Node", "Deployment"])
+    for metadata in [one["metadata"] for one in moment.list(kind)][chance.randrange(3) :][:1]:
+        page.select(kind, f"{metadata.get('namespace', '')}/{metadata['name']}".lstrip("/"))
+    control = chance.choice([one for one in page.list_commands() if "skip" not in one.name])
+    values = {"stepper": range(5), "toggle": ["", "true"], "choice": control.options}
+    page.use(control.name, str(chance.choice(values.get(control.type) or [control.value])))
+
+
+@pytest.mark.parametrize("seed", seeds(3))
+def test_undo_and_the_copied_cell_are_exact(seed):
+    chance, c = random.Random(seed), Cluster(seed=seed)
+    page, journal, before = Page(c.show()), get_journal(c), []
+    page.use("scene-web")
+    for _ in range(8):
+        twin, count = c.fork(), len(journal.checkpoints)
+        act_at_random(page, chance)
+        if len(journal.checkpoints) == count:
+            assert read_state(c) == read_state(twin)
+        elif chance.random() < 0.25:
+            page.ask("undo")
+            assert read_state(c) == read_state(twin)
+        else:
+            before.append(twin)
+            page.select("tab", "map")
+            page.ask("step")
+    page.ask("run", seconds=1)
+    namespace = {}
+    exec(page.ask("copy")["cell"], namespace)
+    assert read_state(namespace["c"]) == read_state(c)
+    assert before
+    for twin in reversed(before):
+        page.ask("undo")
+        assert read_state(c) == read_state(twin)
+    # Timers, random numbers and the terminal are restored too, so the two share their future.
+    script = "kubectl create deployment next --image=nginx; sleep 12; history"
+    assert c.terminal(script) == twin.terminal(script)
+    assert read_state(c) == read_state(twin)
+
+
+def test_a_refused_action_changes_nothing(c, page):
+    before = read_state(c)
+    manifest = "\n---\n".join(
+        f"{{apiVersion: v1, kind: ConfigMap, metadata: {{name: {name}}}}}" for name in ("ok", "NO")
+    )
+    assert 'The ConfigMap "NO" is invalid' in page.use("add-manifest", {"text": manifest})
+    assert "is invalid" in page.use("add-deployment", {"name": "a'; stop scheduler; echo '"})
+    assert "whole number" in page.use("add-deployment", {"replicas": "9" * 5000})
+    assert read_state(c) == before and not page.head["console"]["undo"]
+
+
+def test_text_stays_text_in_commands_and_in_the_cell(c):
+    twin, page = c.fork(), Page(c.show())
+    text = "$(stop scheduler) `x` '\"\"\" \\n é"
+    assert page.use("add-configmap", {"data": f"a={text}"}) == ""
+    exec(page.ask("copy")["cell"], {"c": twin})
+    assert twin.get("configmap/settings")["data"] == {"a": text}
+
+
+def test_typed_commands_and_the_editor_can_be_undone_and_copied(c):
+    twin, page, before = c.fork(), Page(c.show()), read_state(c)
+    page.ask("type", kind="feed", text="kubectl edit deployment web")
+    text = page.head["console"]["editor"][1].replace("replicas: 3", "replicas: 1", 1)
+    page.ask("type", kind="close_editor", text=text)
+    assert "/1" in page.ask("type", kind="feed", text="kubectl get deploy")["screen"]
+    exec(page.ask("copy")["cell"], {"c": twin})
+    assert read_state(twin) == read_state(c)
+    page.ask("undo")
+    assert read_state(c) == before
+
+
+def test_undo_asks_before_it_discards_the_work_of_a_cell(c, page):
+    page.use("add-node")
+    c.kubectl("create configmap mine")
+    assert "A cell" in page.ask("undo")["refusal"]["text"]
+    assert "Add those changes" in page.ask("copy")["cell"]
+    page.ask("undo", where="now")
+    assert len(c.machines) == 3
+
+
+def test_a_rewind_removes_later_actions(c, page):
+    mark = len(c.trace)
+    page.use("add-node")
+    c.rewind(mark)
+    assert page.ask("undo")["refusal"]["text"] == "There is nothing to undo."
+
+
+def test_the_past_is_changed_only_in_a_fork_which_all_tabs_show(c, page):
+    page.select(*NODE)
+    page.ask("back")
+    page.ask("back")
+    before = read_state(c)
+    assert "the past" in page.use("selected-stop_node")
+    assert page.use("selected-stop_node", where="copy") == ""
+    for tab in ("etcd", "map"):
+        page.select("tab", tab)
+        assert page.head["mode"] == "fork"
+        assert page.live.view.cluster.world.components["kubelet/node-2"].stopped
+    page.ask("leave")
+    assert page.head["mode"] == "past" and read_state(c) == before
+
+
+@pytest.mark.native
+def test_a_served_cluster_goes_back_only_in_a_fork_and_its_follower_changes_a_copy(c, tmp_path):
+    config = str(tmp_path / "config")
+    with c.serve(kubeconfig=config) as server:
+        page = Page(c.show())
+        page.use("add-node")
+        assert "Real clients" in page.ask("undo")["refusal"]["text"]
+        page.ask("undo", where="copy")
+        assert (len(c.machines), len(page.live.view.cluster.machines)) == (4, 3)
+        follower = Cluster.follow(server.context, config)
+        try:
+            page = Page(follower.show())
+            page.select(*WEB)
+            assert "real cluster" in page.use("selected-replicas", "1")
+            assert "refusal" in page.ask("type", kind="feed", text="kubectl delete deploy web")
+            assert page.use("selected-replicas", "1", where="copy") == ""
+        finally:
+            follower.unfollow()
+    clusters = (c, page.live.view.cluster)
+    assert [one.get("deployment/web")["spec"]["replicas"] for one in clusters] == [3, 1]
+
+
+def test_the_tabs_share_the_selection_and_the_moment(c, page):
+    page.select("Pod", f"default/{c.moment().list('Pod', 'default')[0]['metadata']['name']}")
+    page.ask("back")
+    first = page.head
+    for tab, _ in reversed([*first["tabs"][0], *first["tabs"][1]]):
+        page.select("tab", tab)
+        assert (page.head["tab"], page.head["event"]) == (tab, first["event"])
+        assert page.head["selected"]["name"] == first["selected"]["name"]
+    assert page.head["sentence"] == first["sentence"]
+
+
+def test_step_in_python_keeps_its_size(c):
+    c.kubectl("scale deployment web --replicas=5")
+    board, bench = views.cluster(c.fork()), c.show()
+    page = Page(bench)
+    for _ in range(5):
+        assert bench.step().cursor.event == board.step().cursor.event == page.head["event"]
+    assert page.head["by"] == "chapter"
+
+
+def test_save_keeps_other_files_and_can_download(c, page, tmp_path):
+    path = tmp_path / "mine.kubelab"
+    path.write_text("earlier work")
+    assert "already exists" in page.use("save", {"file": str(path)})
+    assert page.use("save", {"file": str(path), "replaces": "true"}) == ""
+    assert Cluster.open(path).get("deployment/web")
+    get_journal(c).downloads = True
+    page.use("save", {"file": "other"})
+    path.write_bytes(b64decode(page.reply["download"]["data"]))
+    assert Cluster.open(path).get("deployment/web")
+
+
+@pytest.mark.native
+def test_the_widget_has_observable_traits(c):
+    view, seen = c.show(), []
+    view.widget.observe(lambda change: seen.append(change.new), ["selection", "step"])
+    view.select(*NODE).back()
+    assert seen == [NODE, view.cursor.event]
+    view.widget.selection, view.widget.step = WEB, 900
+    assert (view.desk.selection, view.cursor.event) == (WEB, 900)
+    with pytest.raises(ValueError, match="there is no event"):
+        view.widget.step = 10**9
+    assert view.widget.step == 900
+
+
+@pytest.mark.parametrize(
+    ("line", "error"),
+    [
+        ("stop", "usage: stop COMPONENT"),
+        ("stop_node nope", "there is no node 'nope'"),
+        ("load http://web/ fast", "rps must be"),
+        ("add_node nope", "not found"),
+        ("skip soon", "is not a duration"),
+    ],
+)
+def test_a_verb_explains_a_bad_argument(c, line, error):
+    output = c.terminal(line)
+    assert output.status == 1 and error in output

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Iterable, Mapping
+from copy import deepcopy
 from pathlib import Path
 from typing import TYPE_CHECKING
 
@@ -40,7 +41,7 @@ class SchedulerClient(PublicApi):
         'node-...'
     """
 
-    _internal = ("component", "refusals")
+    _internal = ("component", "refusals", "set_scoring")
 
     def __init__(self, cluster: Cluster, name: str = "scheduler") -> None:
         self._cluster = cluster
@@ -146,6 +147,27 @@ class SchedulerClient(PublicApi):
             if placed:
                 assumed[key] = placed[-1]
         return find_all_rejections(profile, moment, pod, names, assumed)
+
+    def set_scoring(self, words: Iterable[str]) -> None:
+        """Apply settings such as `MostAllocated` and `NodeAffinity=5` to every replica."""
+        strategy, weights = "", {}
+        for word in words:
+            name, sign, weight = word.partition("=")
+            if not sign:
+                strategy = name
+            elif weight.isdecimal() and len(weight) < 10:
+                weights[name] = int(weight)
+            else:
+                raise ValueError(
+                    f"the weight of {name} must be a non-negative integer, got {weight!r}"
+                )
+        deepcopy(self.component().settings).set_scoring(strategy, weights)
+        components = self._cluster.world.components
+        replicas = [name for name in components if get_role(name) == self._name]
+        if stopped := [name for name in replicas if components[name].stopped]:
+            raise ValueError(f"{stopped[0]} is stopped; start it before you change its scoring")
+        for name in replicas:
+            self._cluster.act(name, "set_scoring", strategy, Obj(weights))
 
     def add_plugin(self, plugin: type, weight: int = 1) -> None:
         """Add your own plugin to the scheduler.

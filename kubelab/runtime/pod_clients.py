@@ -187,6 +187,7 @@ class PodClients(Component):
         resolv_conf: Obj = EMPTY,
         name: str = "",
         type_: str = "A",
+        ndots: str = "",
     ) -> None:
         """Look up a name, and send `finished(token, Resolution)` to `reply_to`."""
         self.note(program="resolve", pod=pod, name=name, type=type_)
@@ -194,6 +195,9 @@ class PodClients(Component):
         if not source:
             self.send(reply_to, "finished", token, Resolution(name, type_, "TIMEOUT"))
             return
+        if ndots:
+            others = [one for one in conf.get("options", ()) if not one.startswith("ndots:")]
+            conf = Obj({**conf, "options": (f"ndots:{ndots}", *others)})
         number = self._register(
             ClientRequest("resolve", reply_to, token, pod, source, name, 0, "UDP", None)
         )

@@ -156,6 +156,7 @@ SCHEDULER: Table = {
         "": "{who} checks for pods that have been unschedulable for five minutes and finds none.",
     },
     "add_plugin": {"": "{who} enables the {plugin} plugin that you added."},
+    "set_scoring": {"": "{who} loads your new scoring configuration."},
     "add_scheduler": {"": "You start an additional scheduler named {scheduler}."},
     "permit_overdue": {"": "{who} times out waiting for a Permit plugin to approve a pod."},
     "volumes_overdue": {"": "{who} times out waiting for a volume to be bound."},

@@ -165,6 +165,13 @@ class Scheduler(Candidate):
         self.profiles = self.queue.profiles = self.settings.build_profiles(self)
         self.note(plugin=kind.name, weight=weight)
 
+    def set_scoring(self, strategy: str, weights: Obj) -> None:
+        """Change the scoring of every profile, starting with the next cycle."""
+        self.settings.set_scoring(strategy, weights)
+        self.configuration = self.settings.export_scoring(self.configuration or EMPTY)
+        self.profiles = self.queue.profiles = self.settings.build_profiles(self)
+        self.handle.memo.columns.clear()
+
     def add_scheduler(self, name: str, configuration: Obj | None) -> None:
         """Start an additional scheduler process."""
         self.world.add(Scheduler(name, self.servers, configuration))

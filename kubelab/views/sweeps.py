@@ -63,8 +63,7 @@ def _sweep_weights(view: View) -> dict[str, Any]:
     if not data.get("scale"):
         return out
     plugins = [row["plugin"] for row in data["scale"]]
-    plugin = view.options.get("plugin")
-    plugin = plugin if plugin in plugins else max(data["scale"], key=_score_range)["plugin"]
+    plugin = choose_plugin(data, view.options)["plugin"]
     now = next(row["weight"] for row in data["scale"] if row["plugin"] == plugin)
     for weight in sorted({*WEIGHTS, now}):
         weights = {**(view.options.get("weights") or {}), plugin: weight}
@@ -123,35 +122,10 @@ def get_plugin_choice(data: dict[str, Any], options: dict[str, Any]) -> list[dic
     ]
 
 
-def build_sliders(data: dict[str, Any], options: dict[str, Any]) -> list[dict[str, Any]]:
-    """Return the controls for a plugin and its weight. Changing the weight creates a what-if
-    view.
-    """
-    if not data.get("done") or not data["scale"]:
-        return []
-    names = [row["plugin"] for row in data["scale"]]
-    chosen = options.get("plugin")
-    chosen = chosen if chosen in names else max(data["scale"], key=_score_range)["plugin"]
-    weight = next(row["weight"] for row in data["scale"] if row["plugin"] == chosen)
-    return [
-        {
-            "type": "choice",
-            "name": "plugin",
-            "label": "Weight of",
-            "value": chosen,
-            "options": names,
-            "width": 150,
-        },
-        {
-            "type": "range",
-            "name": "weight",
-            "label": "Weight",
-            "min": 0,
-            "max": 100,
-            "value": weight,
-            "text": f"×{weight}",
-        },
-    ]
+def choose_plugin(data: dict[str, Any], options: dict[str, Any]) -> dict[str, Any]:
+    """Return the scores of the plugin whose weight is varied."""
+    rows: list[dict[str, Any]] = data["scale"]
+    return max(rows, key=lambda row: (row["plugin"] == options.get("plugin"), _score_range(row)))
 
 
 WEIGHT = Sweep(_sweep_weights, _with_weight, get_plugin_choice)

@@ -6,6 +6,7 @@ from typing import Any
 
 import pytest
 
+from tests.browser.bench import Bench
 from tests.browser.notebook import Notebook
 
 pytestmark = [pytest.mark.browser, pytest.mark.slow]
@@ -66,7 +67,7 @@ c.apply(pod("pick", "1", affinity={
 
 
 def test_a_weight_moved_on_a_fork_moves_the_winner(notebook: Notebook) -> None:
-    """Changing a weight creates a fork with a different winner and keeps the original decision.
+    """Changing a weight previews a different winner in place, and keeps the original decision.
 
     The scores in the drawing match the scheduler's totals.
     """
@@ -74,24 +75,20 @@ def test_a_weight_moved_on_a_fork_moves_the_winner(notebook: Notebook) -> None:
     before = notebook.thing(view, kind="Node", state="ready").get_attribute("data-name")
     assert before != "node-3"
     notebook.choose(view, "Weight of", "NodeAffinity")
-    slider = view.locator("input[data-input=weight]")
-    slider.fill("20")
-    slider.dispatch_event("change")
-    notebook.page.wait_for_selector(".kl[data-mode=fork]")
-    notebook.lab.idle(notebook.page)
-    other = notebook.page.locator(".kl[data-mode=fork]")
-    winner = notebook.thing(other, kind="Node", state="ready")
+    Bench(view).drag("weight", 20)
+    winner = notebook.thing(view, kind="Node", state="ready")
     assert winner.get_attribute("data-name") == "node-3"
-    assert notebook.thing(view, kind="Node", state="ready").get_attribute("data-name") == before
     assert notebook.python('c.scheduler.explain("pick").node') == before
     totals = notebook.python(
         'c.scheduler.what_if("pick", weights={"NodeAffinity": 20}).after.to_dict()["totals"]'
     )
-    drawn = notebook.thing(other, kind="score").evaluate_all(
+    drawn = notebook.thing(view, kind="score").evaluate_all(
         "all => all.map(g => [...g.querySelectorAll('text')].at(-1).textContent)"
     )
     assert all(f": {number}" in totals for number in drawn)
     assert len(drawn) == 3
+    Bench(view).use("reset")
+    assert winner.get_attribute("data-name") == before
 
 
 @pytest.mark.parametrize("seed", [0, 3])

@@ -272,10 +272,10 @@ def test_a_smaller_request_is_tried_on_a_fork(crowded):
     view = views.scheduler(crowded.fork(), "urgent", by="decision").first()
     events = len(view.cluster.trace)
     what_if = view.use("cpu", "1000")
-    assert what_if is not view and len(what_if.frame["victims"]) == 1
+    assert what_if is view and len(what_if.frame["victims"]) == 1
     assert "would preempt" in what_if.told
     assert what_if.use("cpu", "0").frame["winner"]
-    assert len(view.frame["victims"]) == 2 and len(view.cluster.trace) == events
+    assert len(view.use("reset").frame["victims"]) == 2 and len(view.cluster.trace) == events
     with pytest.raises(ValueError, match="non-negative integer"):
         view.use("cpu", "lots")
 
@@ -286,11 +286,12 @@ def test_a_what_if_that_changes_nothing_repeats_the_decision():
     cluster.apply(cast.deployment("web", 5))
     cluster.settle()
     view = views.scheduler(cluster, by="decision").first()
+    before = view.frame
     what_if = view.use("plugin", "NodeResourcesFit").use("weight", "1")
     assert what_if.frame["what_if"]
     assert (what_if.frame["winner"], what_if.frame["totals"]) == (
-        view.frame["winner"],
-        view.frame["totals"],
+        before["winner"],
+        before["totals"],
     )
     assert {"plugin": "NodeResourcesFit", "weight": 0, "cells": {}} in what_if.use(
         "weight", "0"

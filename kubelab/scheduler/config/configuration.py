@@ -16,6 +16,7 @@ from typing import Any
 
 from kubelab.api import manifests
 from kubelab.api.objects import EMPTY, Obj, freeze
+from kubelab.api.patch import merge_patch
 from kubelab.scheduler.config import plugin_args
 from kubelab.scheduler.framework.interface import POINTS, Plugin
 from kubelab.scheduler.framework.profile import DEFAULT_NAME, DEFAULT_PLUGINS, REGISTRY, Profile
@@ -37,6 +38,8 @@ FIELDS = (
     "enableProfiling",
     "enableContentionProfiling",
 )
+
+SCORING_STRATEGIES = ("LeastAllocated", "MostAllocated")
 
 Entries = list[tuple[str, int]]
 
@@ -130,6 +133,37 @@ class SchedulerSettings:
                 (name, weights.get(name, old)) for name, old in resolved_profile.points["score"]
             ]
             resolved_profile.points["score"] = [entry for entry in entries if entry[1]]
+
+    def set_scoring(self, strategy: str, weights: Mapping[str, int]) -> None:
+        """Change NodeResourcesFit's strategy, if given, and enable, disable or weight plugins."""
+        if strategy:
+            _require_known(strategy, SCORING_STRATEGIES, "", "scoring strategy")
+        known = [name for name, kind in self.registry.items() if hasattr(kind, "score")]
+        for name in weights:
+            _require_known(name, known, "", "score plugin")
+        for profile in self.resolved:
+            entries = {**dict(profile.points["score"]), **weights}
+            profile.points["score"] = [entry for entry in entries.items() if entry[1]]
+            if strategy:
+                scoring = {"type": strategy, "requestedToCapacityRatio": None}
+                patch = freeze({"NodeResourcesFit": {"scoringStrategy": scoring}})
+                profile.args = merge_patch(profile.args, patch)
+
+    def export_scoring(self, configuration: Obj) -> Obj:
+        """Return a configuration with the current arguments and weights of the built-in plugins."""
+        profiles = []
+        for given, profile in zip(
+            configuration.get("profiles") or [EMPTY], self.resolved, strict=False
+        ):
+            enabled = [
+                {"name": n, "weight": w} for n, w in profile.points["score"] if n in REGISTRY
+            ]
+            patch = {
+                "plugins": {"score": {"disabled": [{"name": "*"}], "enabled": enabled}},
+                "pluginConfig": [{"name": n, "args": args} for n, args in profile.args.items()],
+            }
+            profiles.append(merge_patch(given or EMPTY, freeze(patch)))
+        return Obj({**configuration, "profiles": freeze(profiles)})
 
     def build_profiles(self, scheduler: Component | None = None) -> dict[str, Profile]:
         """Build the profiles with new plugin instances. Users' plugins need a scheduler's clock."""

@@ -240,22 +240,26 @@ class InterPodAffinity(Plugin):
             anti_affinity = add_counts(anti_affinity, get_topology_pairs(node, terms), sign)
         return PreFilterState(affinity, anti_affinity, existing)
 
+    def get_score_inputs(self, cycle: CycleState) -> ScoreInputs:
+        pod, handle = cycle.pod, cycle.handle
+        affinity = resolve_namespaces(handle, pod.preferred_affinity)
+        anti_affinity = resolve_namespaces(handle, pod.preferred_anti_affinity)
+        labels = handle.namespace_labels(pod.namespace)
+        return ScoreInputs(pod, affinity, anti_affinity, labels, self.hard_weight)
+
     def pre_score(self, cycle: CycleState, nodes: Sequence[NodeInfo]) -> Status | None:
         pod, handle = cycle.pod, cycle.handle
         has_preferences = bool(pod.preferred_affinity or pod.preferred_anti_affinity)
         names = handle.cache.with_affinity
         if not has_preferences and (self.ignore_existing or not names):
             return SKIP
-        affinity = resolve_namespaces(handle, pod.preferred_affinity)
-        anti_affinity = resolve_namespaces(handle, pod.preferred_anti_affinity)
-        labels = handle.namespace_labels(pod.namespace)
-        rule = ScoreInputs(pod, affinity, anti_affinity, labels, self.hard_weight)
+        rule = self.get_score_inputs(cycle)
         key = (
-            affinity,
-            anti_affinity,
+            rule.affinity,
+            rule.anti_affinity,
             pod.namespace,
             tuple(pod.labels.items()),
-            tuple(labels.items()),
+            tuple(rule.namespace_labels.items()),
             self.hard_weight,
         )
         scores = self._sum_over_nodes(cycle, key, _score_contributions, rule)
@@ -378,26 +382,33 @@ def _count_existing_anti_affinity(
     return [(DOMAINS, domain, 1) for domain in get_topology_pairs(node, terms)] if terms else []
 
 
-def _score_contributions(node: NodeInfo, rule: ScoreInputs) -> list[tuple[str, str, int]]:
-    """Return what the node's pods add to each domain's score, as (key, value, weight)."""
-    if not (rule.affinity or rule.anti_affinity or node.with_affinity):
-        return []
+def list_matching_terms(node: NodeInfo, rule: ScoreInputs) -> list[tuple[AffinityTerm, int, int]]:
+    """Return the terms that link the pod to a node's pods, as (term, pod count, signed weight)."""
     pod, labels = rule.pod, rule.namespace_labels
-    contributions: list[tuple[AffinityTerm, int]] = []
+    contributions: list[tuple[AffinityTerm, int, int]] = []
     for terms, sign in ((rule.affinity, 1), (rule.anti_affinity, -1)):
         for term in terms:
             count = count_matching_pods(term, node.pods)
             if count:
-                contributions.append((term, sign * count * term.weight))
+                contributions.append((term, count, sign * term.weight))
     for other in node.with_affinity:
         weighted = [(term, term.weight) for term in other.preferred_affinity]
         weighted += [(term, -term.weight) for term in other.preferred_anti_affinity]
         if rule.hard_weight > 0:
             weighted += [(term, rule.hard_weight) for term in other.affinity]
-        contributions += [row for row in weighted if term_selects_pod(row[0], pod, labels)]
+        contributions += [
+            (term, 1, n) for term, n in weighted if term_selects_pod(term, pod, labels)
+        ]
+    return contributions
+
+
+def _score_contributions(node: NodeInfo, rule: ScoreInputs) -> list[tuple[str, str, int]]:
+    """Return what the node's pods add to each domain's score, as (key, value, weight)."""
+    if not (rule.affinity or rule.anti_affinity or node.with_affinity):
+        return []
     total: dict[str, int] = {}
-    for term, weight in contributions:
+    for term, count, weight in list_matching_terms(node, rule):
         key = term.topology_key
         if key in node.labels:
-            total[key] = total.get(key, 0) + weight
+            total[key] = total.get(key, 0) + count * weight
     return [(key, node.labels[key], weight) for key, weight in total.items()]

@@ -18,11 +18,13 @@ from kubelab.scheduler.config import configuration as config
 from kubelab.scheduler.decision import Decision
 from kubelab.scheduler.framework.interface import CycleState
 from kubelab.scheduler.framework.plugin_errors import PluginError
+from kubelab.scheduler.framework.pod_info import PodInfo
 from kubelab.scheduler.framework.profile import REGISTRY
 from kubelab.scheduler.preemption.post_filter import run_post_filter_plugins
 from kubelab.scheduler.schedule_one import NO_NODES, build_decision, schedule_pod, select_host
 from kubelab.scheduler.scheduler import Scheduler
 from kubelab.sim import tables
+from kubelab.sim.rng import Rng
 
 MAX_TABLE_NODES = 10
 
@@ -127,12 +129,22 @@ def preview_decision(scheduler: Scheduler, key: str, percentage: int | None = No
     pod = queued.pod if queued is not None else scheduler.cache.remove_pod(key)
     if pod is None:
         raise LookupError(f"the scheduler has not seen pod {key}")
-    pod = pod._replace(node="")
+    nominated = scheduler.nominator.node_of.get(key, "")
+    return preview_pod(scheduler, pod._replace(node=""), scheduler.chance, nominated, percentage)
+
+
+def preview_pod(
+    scheduler: Scheduler,
+    pod: PodInfo,
+    chance: Rng,
+    nominated: str = "",
+    percentage: int | None = None,
+) -> Decision:
+    """Return the decision for a pod that is not in the scheduler's cache."""
     profile = scheduler.profiles[pod.scheduler_name]
-    cycle = CycleState(pod, profile, scheduler.handle, scheduler.now, scheduler.chance.randbelow)
+    cycle = CycleState(pod, profile, scheduler.handle, scheduler.now, chance.randbelow)
     if not cycle.nodes:
         return build_decision(pod, scheduler.now, message=NO_NODES)
-    nominated = scheduler.nominator.node_of.get(key, "")
     share = (
         scheduler.settings.percentage_of_nodes_to_score(profile)
         if percentage is None
@@ -154,5 +166,5 @@ def preview_decision(scheduler: Scheduler, key: str, percentage: int | None = No
             )
     except PluginError as error:
         return build_decision(pod, scheduler.now, message=str(error), total=len(cycle.nodes))
-    chosen = outcome.feasible[select_host(outcome, scheduler.chance.choice)]
+    chosen = outcome.feasible[select_host(outcome, chance.choice)]
     return build_decision(pod, scheduler.now, outcome, cycle, node=chosen.name)

@@ -52,20 +52,10 @@ class _SnapshotLister:
         return self.moment.list(kind.rpartition("/")[2], namespace or None)
 
 
-def find_all_rejections(
-    profile: Profile, moment: Snapshot, pod: Obj, names: Iterable[str], assumed: dict[str, str]
-) -> dict[str, list[Status]]:
-    """Return all the filter rejections for each named node, with an empty list if it passes.
-
-    `assumed` maps the pods whose bindings have not been stored yet to their nodes. A user's plugin
-    is never called again, because it may have side effects, so the result is empty if the profile
-    has one among its filters.
-    """
-    plugins = [
-        plugin for point in ("preFilter", "filter") for plugin, _ in profile.get_plugins(point)
-    ]
-    if not all(map(is_built_in, plugins)):
-        return {}
+def build_snapshot_cycle(
+    profile: Profile, moment: Snapshot, pod: Obj, assumed: dict[str, str]
+) -> CycleState:
+    """Prepare a scheduling cycle for a pod, with a cache that is rebuilt from stored objects."""
     cache = Cache()
     for node in moment.list("Node"):
         cache.set_node(node)
@@ -81,13 +71,30 @@ def find_all_rejections(
     handle = Handle(lister, cache, Nominator(), Memo(enabled=False))
     if pod_info.obj["spec"].get("resourceClaims"):
         handle.devices.load(lister.list(SLICE), lister.list(CLAIM))
-    cycle = CycleState(pod_info, profile, handle)
+    return CycleState(pod_info, profile, handle)
+
+
+def find_all_rejections(
+    profile: Profile, moment: Snapshot, pod: Obj, names: Iterable[str], assumed: dict[str, str]
+) -> dict[str, list[Status]]:
+    """Return all the filter rejections for each named node, with an empty list if it passes.
+
+    `assumed` maps the pods whose bindings have not been stored yet to their nodes. A user's plugin
+    is never called again, because it may have side effects, so the result is empty if the profile
+    has one among its filters.
+    """
+    plugins = [
+        plugin for point in ("preFilter", "filter") for plugin, _ in profile.get_plugins(point)
+    ]
+    if not all(map(is_built_in, plugins)):
+        return {}
+    cycle = build_snapshot_cycle(profile, moment, pod, assumed)
     allowed_nodes, rejection, _ = run_pre_filter(cycle)
     if rejection is not None:
         return {}
     out: dict[str, list[Status]] = {}
     for name in names:
-        info = cache.get(name)
+        info = cycle.handle.cache.get(name)
         if info is None or (allowed_nodes is not None and name not in allowed_nodes):
             continue
         out[name] = [

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-from textwrap import wrap
 from typing import Any, TypedDict
 
 from kubelab.views.core.diagram import (
@@ -17,17 +16,18 @@ from kubelab.views.core.diagram import (
 )
 from kubelab.views.core.evidence import Fact, compute, constant
 from kubelab.views.core.fonts import measure_text, shorten_name
-from kubelab.views.core.picture import GROUND, Picture, draw_line, draw_rect
+from kubelab.views.core.picture import GROUND, Picture, draw_line, draw_rect, translate_markup
+from kubelab.views.core.scrolling import add_scrolling_list
 from kubelab.views.core.words import plural
 from kubelab.views.request_view.hops import get_packet_patterns
 from kubelab.views.request_view.lookups import EarlierLookup
 from kubelab.views.request_view.query_path import QueryPath
-from kubelab.views.request_view.shapes import Box, describe_drop, draw_card
+from kubelab.views.request_view.shapes import Box, describe_drop, draw_card, wrap_name
 
 ROW = 16
 # The endpoints and the records share this many rows.
-MAX_ROWS = 9
-MAX_EARLIER_ROWS = 5
+MAX_ROWS = 8
+MAX_SERVERS = 4
 # The fields that CoreDNS recorded, without their sources.
 Recorded = dict[str, Any]
 
@@ -48,6 +48,7 @@ def add_coredns(
     servers: list[CoreDnsPod],
     history: list[EarlierLookup],
     box: Box,
+    tones: dict[str, str],
 ) -> None:
     """Add the CoreDNS panel for a query. `history` is shown if no query has been sent."""
     recorded = {field: fact["value"] for field, fact in path["recorded"].items()}
@@ -61,7 +62,7 @@ def add_coredns(
             _add_waiting(picture, path, servers, area)
         return
     facts = tuple(path["recorded"].values())
-    body, height = _draw_source(recorded, area.w)
+    body, height = _draw_source(recorded, area.w, tones)
     service = (recorded.get("source") or {}).get("service", "")
     picture.put(
         "source",
@@ -134,6 +135,8 @@ def _describe_plugins(recorded: Recorded) -> tuple[dict[str, str], str]:
             states["kubernetes"] = "passes it on"
         states |= dict.fromkeys(recorded.get("unused_plugins", ()), "not enabled")
         return states, "forward"
+    if seconds := recorded.get("cached_seconds"):
+        states["cache"] = f"stores for {seconds} s"
     return states, plugin or ""
 
 
@@ -187,7 +190,8 @@ def _add_waiting(picture: Picture, path: QueryPath, servers: list[CoreDnsPod], b
     else:
         words = "CoreDNS is waiting for a query." if servers else "There are no CoreDNS pods."
     body = draw_card(box.w, box.h, dashed=True)
-    for index, row in enumerate(servers[:4]):
+    shown = servers if len(servers) <= MAX_SERVERS else servers[: MAX_SERVERS - 1]
+    for index, row in enumerate(shown):
         y, state = 22 + 20 * index, "ready" if row["ready"] else "not ready"
         body += draw_heptagon(
             16, y - 4, r=7, tone="dns", style="solid" if row["ready"] else "outline"
@@ -197,20 +201,29 @@ def _add_waiting(picture: Picture, path: QueryPath, servers: list[CoreDnsPod], b
         body += draw_label(box.w - 154, y, row["address"], 88, size=11, fill="muted")
         body += draw_label(box.w - 8, y, state, 56, size=11, fill="muted", anchor="end")
     ink = get_deep_shade("alarm") if blocked or failure else "muted"
-    top = 30 + 20 * len(servers[:4])
+    top, facts = 30 + 20 * len(servers[:MAX_SERVERS]), [failure] if failure else []
+    if omitted := servers[len(shown) :]:
+        facts.append(compute("count", *(row["fact"] for row in omitted)))
+        body += draw_label(30, top - 28, f"and {len(omitted)} more", 120, size=11, fill="muted")
     body += draw_paragraph(10, top, words, box.w - 20, max_lines=6, fill=ink)[0]
-    picture.put("waiting", *box, body, facts=(failure,) if failure else ())
+    picture.put("waiting", *box, body, facts=tuple(facts))
 
 
 def _add_history(picture: Picture, history: list[EarlierLookup], box: Box) -> None:
     picture.add("history", box.x, box.y, draw_heading(2, 12, "Earlier lookups", box.w))
-    for index, row in enumerate(history[:MAX_EARLIER_ROWS]):
+    names = [wrap_name(row["name"], box.w - 16) for row in history]
+    height = 22 + 14 * max(map(len, names))
+
+    def add_row(index: int, y: float) -> None:
+        row = history[index]
         is_found = row["result"] == "NOERROR"
         result = {"TIMEOUT": "timed out", "REFUSED": "refused"}.get(row["result"], row["result"])
-        body = draw_card(box.w, 36) + draw_label(8, 15, row["name"], box.w - 16, size=11, mono=True)
+        body = draw_card(box.w, height)
+        for at, line in enumerate(names[index]):
+            body += draw_label(8, 15 + 14 * at, line, box.w - 16, size=11, mono=True)
         body += draw_label(
             8,
-            29,
+            height - 7,
             result,
             100,
             size=11,
@@ -218,14 +231,14 @@ def _add_history(picture: Picture, history: list[EarlierLookup], box: Box) -> No
             fill="ink" if is_found else get_deep_shade("alarm"),
         )
         body += draw_label(
-            box.w - 8, 29, row["text"], box.w - 120, size=11, fill="muted", anchor="end"
+            box.w - 8, height - 7, row["text"], box.w - 120, size=11, fill="muted", anchor="end"
         )
         picture.put(
             f"earlier/{row['event']}",
             box.x,
-            box.y + 20 + 40 * index,
+            y,
             box.w,
-            36,
+            height,
             body,
             kind="lookup",
             name=str(row["event"]),
@@ -234,6 +247,11 @@ def _add_history(picture: Picture, history: list[EarlierLookup], box: Box) -> No
             label=f"{row['name']}: {result}",
             facts=tuple(row["facts"]),
         )
+
+    area = Box(box.x, box.y + 20, box.w + 6, box.h - 20)
+    add_scrolling_list(
+        picture, "lookups", area, count=len(history), row_height=height + 4, add_row=add_row
+    )
 
 
 def _explain_source(recorded: Recorded) -> str:
@@ -251,6 +269,8 @@ def _explain_source(recorded: Recorded) -> str:
         return f"CoreDNS cannot answer: {recorded['problem']}."
     if "cached" in recorded:
         kind = "response" if recorded.get("records") else "negative response"
+        if recorded.get("origin") != "upstream":
+            return f"This pod has cached its earlier {kind}, which may be out of date."
         return f"This pod has cached the upstream server's {kind}, so it does not ask again."
     if "forwarded" in recorded:
         return "CoreDNS has no record of this name itself, so it asks the upstream server."
@@ -262,7 +282,7 @@ def _explain_source(recorded: Recorded) -> str:
     return f"The {plugin} plugin answers." if plugin else "No plugin can answer this query."
 
 
-def _draw_source(recorded: Recorded, w: float) -> tuple[str, float]:
+def _draw_source(recorded: Recorded, w: float, tones: dict[str, str]) -> tuple[str, float]:
     """Draw the Service as CoreDNS saw it. Return the markup and its height."""
     source = recorded.get("source") or {}
     if "service" not in source:
@@ -274,13 +294,17 @@ def _draw_source(recorded: Recorded, w: float) -> tuple[str, float]:
         kind = "headless" if source["cluster_ip"] == "None" else ""
         spec = f"clusterIP: {source['cluster_ip']}"
     body = draw_heptagon(21, 20, "Service") + draw_label(
-        41, 17, source["service"], w - 136, bold=True
+        41, 17, source["service"], w - 54 - measure_text(kind, 11), bold=True
     )
     body += draw_label(w - 8, 17, kind, 86, size=11, fill="muted", anchor="end")
-    body += draw_label(41, 32, spec, w - 49, size=11, mono=True, fill="muted")
+    y = 22
+    for line in wrap_name(spec, w - 49):
+        y += 14
+        body += draw_label(41, y - 4, line, w - 49, size=11, mono=True, fill="muted")
     endpoints = source.get("endpoints") or []
     lines = [f"ports: {', '.join(source['ports']) or 'none'}"] if "ports" in source else []
-    used = len(lines) + min(max(recorded.get("records", 0), 3), MAX_ROWS - 1)
+    needed = recorded.get("records", 0) * (2 if recorded.get("type") == "SRV" else 1)
+    used = len(lines) + min(max(needed, 3), MAX_ROWS - 1)
     if "hostname" in source and recorded.get("rcode") == "NXDOMAIN":
         lines.append(f"No ready endpoint is named {source['hostname']}.")
         used += 1
@@ -289,11 +313,12 @@ def _draw_source(recorded: Recorded, w: float) -> tuple[str, float]:
         summary = f"{source['ready']} of {plural(source['total'], 'endpoint')} ready"
         lines = [" · ".join([summary, *lines])]
     answers = " ".join([*recorded.get("answers", ()), *recorded.get("additional", {}).values()])
-    y = 36
     for name, address, is_ready in endpoints:
         y += ROW
         is_used = address in answers.split()
-        body += draw_heptagon(21, y - 4, r=6, style="solid" if is_ready else "outline")
+        body += draw_heptagon(
+            21, y - 4, r=6, tone=tones[name], style="solid" if is_ready else "outline"
+        )
         room = w - 190
         body += draw_label(
             33, y, shorten_name(name, room, 11, is_used), room, size=11, bold=is_used
@@ -320,19 +345,37 @@ def _add_response(picture: Picture, path: QueryPath, recorded: Recorded, box: Bo
     title = f"Response (type {recorded['type']})" if "type" in recorded else "Response"
     body = draw_heading(10, 16, title, box.w - 100)
     body += draw_label(box.w - 8, 16, rcode, 80, size=11, bold=True, fill=ink, anchor="end")
-    capacity = int(box.h - 22) // ROW
-    total = recorded.get("records", 0)
-    shown = answers[: capacity if total <= min(capacity, len(answers)) else capacity - 1]
-    y = 33.0
-    if max(total, 1) < capacity and "name" in recorded:
-        body += draw_label(10, y, recorded["name"], box.w - 18, size=11, mono=True, bold=True)
+    capacity, total = int(box.h - 22) // ROW, recorded.get("records", 0)
+    records = [
+        _draw_record(recorded, record, ttl, box.w)
+        for record, ttl in zip(answers, recorded.get("ttls", ()), strict=False)
+    ]
+    needed, y = sum(lines for _, lines in records) + (len(records) < total), 33.0
+    owner = wrap_name(recorded["name"], box.w - 18) if "name" in recorded else []
+    for line in owner if max(needed, 1) + len(owner) <= capacity else ():
+        body += draw_label(10, y, line, box.w - 18, size=11, mono=True, bold=True)
         y += ROW
-    spare = capacity - len(shown) - (len(shown) < total) - (y > 33)
-    for record, ttl in zip(shown, recorded.get("ttls", ()), strict=False):
-        markup, lines = _draw_record(recorded, record, ttl, y, box.w, 1 + spare // len(shown))
-        body, y = body + markup, y + lines * ROW
-    if len(shown) < total:
-        facts.append(compute("difference", path["recorded"]["records"], constant(len(shown))))
+    if needed > capacity and len(records) == total:
+        body = draw_card(box.w, box.h, get_deep_shade("dns")) + body
+        picture.put("response", *box, body, state=rcode)
+        add_scrolling_list(
+            picture,
+            "records",
+            (box.x, box.y + 21, box.w, box.h - 22),
+            count=total,
+            row_height=ROW * max(lines for _, lines in records),
+            add_row=lambda index, top: picture.add(
+                f"record/{index}", box.x, top + 12, records[index][0], facts=tuple(facts)
+            ),
+        )
+        return
+    # The trace lists only the first records of a long response.
+    while records and needed > capacity:
+        needed -= records.pop()[1]
+    for markup, lines in records:
+        body, y = body + translate_markup(0, y, markup), y + lines * ROW
+    if len(records) < total:
+        facts.append(compute("difference", path["recorded"]["records"], constant(len(records))))
         body += draw_label(
             10, y, f"and {facts[-1]['value']} more", box.w - 20, size=11, fill="muted"
         )
@@ -347,9 +390,7 @@ def _add_response(picture: Picture, path: QueryPath, recorded: Recorded, box: Bo
     picture.put("response", *box, body, state=rcode, facts=tuple(facts))
 
 
-def _draw_record(
-    recorded: Recorded, record: str, ttl: int, y: float, w: float, max_lines: int
-) -> tuple[str, int]:
+def _draw_record(recorded: Recorded, record: str, ttl: int, w: float) -> tuple[str, int]:
     """Draw a record with its TTL and the name of its pod, if any. Also count the lines used."""
     record_type, _, value = record.partition(" ")
     endpoints = (recorded.get("source") or {}).get("endpoints") or ()
@@ -359,31 +400,18 @@ def _draw_record(
         "CNAME" if "CNAME" in str(recorded["answers"]) else record_type, 11, mono=True
     )
     room = w - x - 16 - measure_text(lifetime, 11)
-    columns = max(int(room / measure_text("m", 11, mono=True)), 1)
-    # Lines break after a dot if possible.
-    chunks = wrap(value.replace(" ", "\0").replace(".", ". "), columns, break_on_hyphens=False)
-    lines = (
-        [value]
-        if len(value) <= columns
-        else [one.replace(" ", "").replace("\0", " ") for one in chunks]
-    )
-    if len(lines) > max_lines:
-        # The first label is what tells the targets of a Service apart.
-        lines[max_lines - 1 :] = [lines[max_lines - 1].rstrip(".") + "…"]
-        if max_lines == 1 and len(value.partition(".")[0]) >= columns:
-            lines = [value.partition(".")[0] + "…"]
+    lines = wrap_name(value, room)
     body = draw_label(
-        10, y, record_type, x - 12, size=11, mono=True, bold=True, fill=get_deep_shade("dns")
+        10, 0, record_type, x - 12, size=11, mono=True, bold=True, fill=get_deep_shade("dns")
     )
     for at, line in enumerate(lines):
-        body += draw_label(x, y + at * ROW, line, room, size=11, mono=True)
+        body += draw_label(x, at * ROW, line, room, size=11, mono=True)
     spare = room - measure_text(value, 11, mono=True) - 14
     if pod and spare > 36:
         name = shorten_name(pod, spare, 11)
-        body += draw_label(x + room - 4, y, name, spare, size=11, anchor="end")
-    return body + draw_label(w - 8, y, lifetime, 80, size=11, fill="muted", anchor="end"), len(
-        lines
-    )
+        body += draw_label(x + room - 4, 0, name, spare, size=11, anchor="end")
+    body += draw_label(w - 8, 0, lifetime, 80, size=11, fill="muted", anchor="end")
+    return body, len(lines)
 
 
 def _explain_response(recorded: Recorded) -> str:

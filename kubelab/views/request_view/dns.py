@@ -23,12 +23,19 @@ from kubelab.views.core.facts import find_object
 from kubelab.views.core.palette import get_label
 from kubelab.views.core.view import Kind, View
 from kubelab.views.core.words import Table, Words, join_names, plural
+from kubelab.views.core.workload_colors import get_workload_tone
 from kubelab.views.request_view import play
 from kubelab.views.request_view.chapters import get_lookup_stages
 from kubelab.views.request_view.coredns_drawing import CoreDnsPod
+from kubelab.views.request_view.dns_controls import (
+    build_controls,
+    build_selection_controls,
+    list_clients,
+)
 from kubelab.views.request_view.dns_drawing import draw, explain_order
 from kubelab.views.request_view.hops import describe_refusal, read_hops
 from kubelab.views.request_view.lookups import (
+    TYPES,
     Lookup,
     LookupStepFilter,
     describe_event,
@@ -36,6 +43,7 @@ from kubelab.views.request_view.lookups import (
     find_root,
     group_earlier_lookups,
     new_query,
+    start_lookup,
 )
 from kubelab.views.request_view.query_path import find_arrow, read_path
 from kubelab.views.request_view.scene import Moment, build_scene, find_host
@@ -43,7 +51,6 @@ from kubelab.views.request_view.shapes import describe_drop
 
 # The table lists at most this many of a query's hops.
 MAX_HOPS = 10
-TYPES = ("A", "AAAA", "SRV", "PTR", "CNAME")
 DNS_PORT = 53
 
 
@@ -105,18 +112,6 @@ def build_step_filter(
     return LookupStepFilter(cluster, by, options)
 
 
-def start_lookup(cluster: ClusterLike, options: dict[str, Any]) -> None:
-    """Start the lookup in the client pod, without advancing the simulation."""
-    pod, name = options["pod"], options.get("name")
-    if name is None:
-        raise Misuse('say which name to look up: views.dns(c, "web")')
-    _, _, node = cluster.whereabouts(pod)
-    token = -cluster.world.seq - 1
-    cluster.history.inject(
-        f"tools/{node}", "resolve", "you", token, pod, "", EMPTY, name, options["type"]
-    )
-
-
 def build_frame(cluster: ClusterLike, cursor: Cursor, options: dict[str, Any]) -> dict[str, Any]:
     """Return the state of the lookup at the cursor."""
     root = find_root(cluster, cursor.focus, ("lookup",))
@@ -146,10 +141,19 @@ def build_frame(cluster: ClusterLike, cursor: Cursor, options: dict[str, Any]) -
         "arrow": None,
         "scene": None,
         "sentence": "",
+        "draft": options.get("draft") or {},
+        "preview": get(options, "draft", "line", default=""),
     }
     if root is None:
+        if not data["name"] and find_object(moment, "Pod", data["pod"]) is None:
+            own = (
+                key
+                for key in list_clients(moment.list("Pod"))
+                if not key.startswith("kube-system/")
+            )
+            data["pod"] = next(own, data["pod"])
         _read_pod(data, find_object(moment, "Pod", data["pod"]) or EMPTY)
-        return data
+        return data | _choose_tones(cluster, data)
     _read_start(data, cluster, moment, root)
     lookup = Lookup(cluster, root, cursor.focus)
     events = _read_queries(data, lookup, cluster.trace[cursor.focus - 1])
@@ -166,7 +170,20 @@ def build_frame(cluster: ClusterLike, cursor: Cursor, options: dict[str, Any]) -
             focus=cursor.focus,
             request="query",
         )
-    return data
+    return data | _choose_tones(cluster, data)
+
+
+def _choose_tones(cluster: ClusterLike, data: dict[str, Any]) -> dict[str, object]:
+    """Return the workload colors of the client and of the endpoints that CoreDNS read."""
+    source = get(data["path"]["recorded"], "source", "value") or {}
+    namespace = source.get("service", "").partition("/")[0]
+    return {
+        "tone": get_workload_tone(cluster, data["pod"]),
+        "tones": {
+            name: get_workload_tone(cluster, f"{namespace}/{name}", "api")
+            for name, _, _ in source.get("endpoints", ())
+        },
+    }
 
 
 def _list_servers(moment: Moment, event: int) -> list[CoreDnsPod]:
@@ -284,6 +301,12 @@ def _describe_step(data: dict[str, Any], cluster: ClusterLike, event: Event) -> 
     for gate in data["path"]["gates"]:
         if not gate["passed"] and gate["fact"]["event"] == event.id:
             return describe_drop(gate, "query")
+    if event.verb == "resolved" and "ndots" in data["draft"]:
+        outcome = "resolve" if data["answers"] else "fail"
+        return (
+            f"With ndots {data['ndots']}, {data['name']} would {outcome} after "
+            f"{plural(len(data['questions']), 'query')}."
+        )
     if "cached" in detail and detail.get("origin") == "upstream":
         return (
             f"CoreDNS answers the {detail['type']} query for {detail['name'].rstrip('.')} from its "
@@ -312,7 +335,10 @@ def describe_frame(data: dict[str, Any]) -> Words:
     if not data["asked"]:
         ready = plural(sum(server["ready"] for server in data["servers"]), "CoreDNS pod")
         text = f"Pod {pod} has not looked up {name} yet."
-        return Words(alt=f"{text} {ready} ready.", sentence=f"{text} Press Step to ask.")
+        advice = "Press Step to ask." if data["name"] else "Enter one, or choose a scene."
+        if not (data["name"] or data["client"]):
+            text, advice = "A lookup needs a running pod.", "Choose a scene below."
+        return Words(alt=f"{text} {ready} ready.", sentence=f"{text} {advice}")
     answered = sum(query["state"] == "answered" for query in data["questions"])
     alt = f"Lookup of {data['type']} {name} from {pod}: {plural(answered, 'query')} finished. "
     alt += explain_order(data)
@@ -371,23 +397,8 @@ def get_title(data: dict[str, Any]) -> str:
     return f"dns · {data['name'] or 'any name'} from {data['pod']}"
 
 
-def build_inputs(data: dict[str, Any], options: dict[str, Any]) -> list[dict[str, Any]]:
-    """Return the inputs for the name, the record type and the client."""
-    return [
-        {"type": "text", "name": "name", "label": "Name", "value": data["name"]},
-        {
-            "type": "choice",
-            "name": "type",
-            "label": "Type",
-            "value": options["type"],
-            "options": list(TYPES),
-        },
-        {"type": "text", "name": "pod", "label": "From pod", "value": options["pod"]},
-    ]
-
-
 def apply_input(view: View, name: str, value: str) -> View:
-    """Apply an input. This does not start a lookup; the Ask button does."""
+    """Change the name, the type or the client without starting a lookup."""
     if name not in ("name", "type", "pod"):
         raise Misuse(f"the DNS view has no input {name!r}")
     if name == "pod" and "/" not in value:
@@ -423,7 +434,8 @@ KIND = Kind(
     describe_frame,
     build_step_filter,
     action=("Ask", start_lookup),
-    inputs=build_inputs,
+    controls=build_controls,
+    selection_controls=build_selection_controls,
     use=apply_input,
     play=play.RESOLVER,
     pick=on_pick,

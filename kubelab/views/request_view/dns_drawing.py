@@ -20,6 +20,7 @@ from kubelab.views.core.diagram import (
 from kubelab.views.core.evidence import compute, constant
 from kubelab.views.core.fonts import clip_text, measure_text, shorten_host_name, shorten_name
 from kubelab.views.core.picture import GROUND, STACK_BELOW, Picture, draw_line, draw_rect
+from kubelab.views.core.scrolling import add_scrolling_list
 from kubelab.views.core.words import plural
 from kubelab.views.request_view.coredns_drawing import add_coredns
 from kubelab.views.request_view.hops import OUTSIDE, Arrow, get_gate_key, get_packet_patterns
@@ -27,18 +28,19 @@ from kubelab.views.request_view.lookups import Query
 from kubelab.views.request_view.query_path import QueryPath
 from kubelab.views.request_view.shapes import (
     GATE_HEIGHT,
-    PICTURE_HEIGHT,
     Box,
     add_gate,
     add_message,
     draw_card,
+    wrap_name,
 )
 from kubelab.views.request_view.traffic_drawing import draw_scene
 
 # The width of the column between the client and CoreDNS.
 GAP = 140
-QUERY_HEIGHT = 38
-NAME_HEIGHT = 58
+PICTURE_HEIGHT = 360
+QUERY_HEIGHT, LINE_HEIGHT = 36, 13
+NAME_HEIGHT = 40
 MAX_CONF_LINES = 6
 Frame = dict[str, Any]
 
@@ -76,11 +78,11 @@ def _lay_out(width: float) -> Layout:
         stacked=False,
         client=Box(0, 0, left, PICTURE_HEIGHT),
         network=Box(left + 8, 62, GAP - 16, 80),
-        server=Box(right, 0, width - right, 320),
+        server=Box(right, 0, width - right, 298),
         upstream=Box(right, PICTURE_HEIGHT - 39, width - right, 39),
         gates={
-            "gate/client": Box(left, 222, GAP - 8, GATE_HEIGHT),
-            "gate/server": Box(left + 8, 272, GAP - 8, GATE_HEIGHT),
+            "gate/client": Box(left, 210, GAP - 8, GATE_HEIGHT),
+            "gate/server": Box(left + 8, 256, GAP - 8, GATE_HEIGHT),
         },
         lane=((left, 176), (right, 176)),
     )
@@ -94,7 +96,7 @@ def draw(data: Frame, width: float) -> Picture:
     layout, path = _lay_out(width), data["path"]
     _add_client(picture, data, layout.client)
     history = [] if data["asked"] else data["earlier"]
-    add_coredns(picture, path, data["servers"], history, layout.server)
+    add_coredns(picture, path, data["servers"], history, layout.server, data["tones"])
     _add_network(picture, data, layout)
     _add_upstream(picture, path, layout)
     for key, decision in {
@@ -129,15 +131,13 @@ def _draw_expanded(data: Frame, width: float) -> Picture:
 
 def _add_client(picture: Picture, data: Frame, box: Box) -> None:
     namespace, _, name = data["pod"].rpartition("/")
-    body = draw_panel(box.w, box.h) + draw_heptagon(22, 21, "Pod")
-    name = clip_text(shorten_name(name, 130, 13, True), 130, 13, True)
-    body += draw_label(42, 18, name, 130, size=13, bold=True)
+    body = draw_panel(box.w, box.h) + draw_heptagon(22, 21, "Pod", tone=data["tone"])
+    name = clip_text(shorten_name(name, box.w - 52, 13, True), box.w - 52, 13, True)
+    body += draw_label(42, 18, name, box.w - 52, size=13, bold=True)
     details = " · ".join(filter(None, [namespace and f"namespace {namespace}", data["client"]]))
     body += draw_label(42, 33, details, box.w - 50, size=11, fill="muted")
-    if data["name"]:
-        room = box.w - 62 - measure_text(name, 13, True)
-        words = f"looks up {data['name']}"
-        words = words if measure_text(words, 11, True) <= room else data["name"]
+    words, room = f"looks up {data['name']}", box.w - 62 - measure_text(name, 13, True)
+    if data["name"] and measure_text(words, 11, True) <= room:
         body += draw_label(box.w - 10, 18, words, room, bold=True, anchor="end")
     picture.put(
         "client",
@@ -192,8 +192,10 @@ def _add_resolv_conf(picture: Picture, data: Frame, x: float, y: float, w: float
             if len(lines[-1]) + len(value) >= columns and lines[-1] != keyword:
                 lines.append(" " * len(keyword))
             lines[-1] += f" {value}"
+    facts = list(data["facts"])
     if len(lines) > MAX_CONF_LINES:
-        lines[MAX_CONF_LINES - 2 : -1] = ["       …"]
+        facts.append(constant(len(lines) - MAX_CONF_LINES + 1))
+        lines[MAX_CONF_LINES - 2 : -1] = [f"       and {facts[-1]['value']} more lines"]
     height = 14 * len(lines) + 10
     body = draw_card(w, height)
     if not lines or char * len(lines[0]) < w - 112:
@@ -207,7 +209,7 @@ def _add_resolv_conf(picture: Picture, data: Frame, x: float, y: float, w: float
                 left, 4 + 14 * index, char * len(domain) + 4, 15, radius=3, fill=get_tint("dns")
             )
         body += draw_label(8, 15 + 14 * index, words, w - 16, size=11, mono=True)
-    picture.put("resolv.conf", x, y, w, height, body, facts=tuple(data["facts"]))
+    picture.put("resolv.conf", x, y, w, height, body, facts=tuple(facts))
     return y + height
 
 
@@ -219,25 +221,33 @@ def _add_queries(picture: Picture, data: Frame, box: Box) -> float:
     sent = compute("count", *(query["facts"][0] for query in data["questions"] if query["facts"]))
     # After a timeout, the resolver skips search domains, so the order is that of the candidates.
     names = [name for name in data["candidates"] if name in rows or not data["hide"]]
-    capacity = int(box.h - 18) // QUERY_HEIGHT
-    current = names.index(data["current"]) if data["current"] in names else 0
-    first = max(0, min(current - capacity + 2, len(names) - capacity))
-    visible = names[first : first + capacity]
-    title = "Names in order"
-    if len(visible) < len(names):
-        title = f"Names {first + 1} to {first + len(visible)} of {len(names)}"
-    body = draw_heading(2, 11, title, box.w - 120) if names else ""
+    body = draw_heading(2, 11, "Names in order", box.w - 120) if names else ""
     if data["asked"]:
         words = f"{plural(sent['value'], 'query')} sent"
         body += draw_label(box.w - 2, 11, words, 116, size=11, bold=True, anchor="end")
-    rows_shown = [constant(n) for n in (first + 1, first + len(visible), len(names))]
-    facts = (sent, *(rows_shown if len(visible) < len(names) else ()))
-    picture.put("queries", box.x, box.y, box.w, 16, body, facts=facts)
-    for index, name in enumerate(visible):
-        place = Box(box.x, box.y + 17 + QUERY_HEIGHT * index, box.w, QUERY_HEIGHT - 3)
-        queries = [query for query in rows.get(name, ()) if query["state"] != "not yet"]
-        _add_query(picture, data, name, queries, first + index + 1, place)
-    return box.y + 17 + QUERY_HEIGHT * len(visible)
+    picture.put("queries", box.x, box.y, box.w, 16, body, facts=(sent,))
+    heights = [QUERY_HEIGHT + LINE_HEIGHT * len(wrap_name(name, box.w - 28)[1:]) for name in names]
+
+    def add_row(index: int, y: float) -> None:
+        queries = [query for query in rows.get(names[index], ()) if query["state"] != "not yet"]
+        place = Box(box.x, y, box.w, heights[index] - 2)
+        _add_query(picture, data, names[index], queries, index + 1, place)
+
+    area = Box(box.x, box.y + 17, box.w + 6, box.h - 17)
+    if sum(heights) <= area.h:
+        for index in range(len(names)):
+            add_row(index, area.y + sum(heights[:index]))
+        return area.y + sum(heights)
+    add_scrolling_list(
+        picture,
+        "names",
+        area,
+        count=len(names),
+        row_height=max(heights),
+        add_row=add_row,
+        reveal=names.index(data["current"]) if data["current"] in names else 0,
+    )
+    return box.bottom
 
 
 def _add_query(
@@ -250,15 +260,14 @@ def _add_query(
     body += draw_label(11, 22, str(number), 18, size=11, fill="muted", anchor="middle")
     base = data["name"] if name.startswith(data["name"]) else name
     room, ink = box.w - 28, "ink" if queries else "muted"
-    suffix = clip_text(
-        name[len(base) :], max(room - measure_text(base, 11, mono=True), room * 0.6), 11, mono=True
-    )
-    base = clip_text(base, room - measure_text(suffix, 11, mono=True), 11, mono=True)
-    body += draw_label(22, 14, base, room, size=11, mono=True, bold=True, fill=ink)
-    x = 22 + measure_text(base, 11, mono=True)
-    body += draw_label(
-        x, 14, suffix, room, size=11, mono=True, fill=get_deep_shade("dns") if queries else ink
-    )
+    typed, y = len(base), 14
+    for line in wrap_name(name, room):
+        # The name as it was typed is bold, and the search domain is colored.
+        x = 22 + measure_text(line[:typed], 11, mono=True)
+        body += draw_label(22, y, line[:typed], room, size=11, mono=True, bold=True, fill=ink)
+        tone = get_deep_shade("dns") if queries else ink
+        body += draw_label(x, y, line[typed:], room, size=11, mono=True, fill=tone)
+        typed, y = max(typed - len(line), 0), y + LINE_HEIGHT
     has_records = any(query["answers"] for query in queries)
     is_waiting = not queries or any(query["state"] == "asked" for query in queries)
     state = "ready" if has_records else "waiting" if is_waiting and not data["result"] else "failed"
@@ -286,15 +295,15 @@ def _add_query(
             state, "ink"
         )
         body += draw_label(
-            22, 29, words, room, size=11, bold=measure_text(words, 11, True) <= room, fill=ink
+            22, y + 1, words, room, size=11, bold=measure_text(words, 11, True) <= room, fill=ink
         )
         reason = next((query["reason"] for query in queries if query["reason"]), "")
         if measure_text(words, 11, True) + measure_text(reason, 11) + 8 <= room:
-            body += draw_label(box.w - 6, 29, reason, room, size=11, fill="muted", anchor="end")
+            body += draw_label(box.w - 6, y + 1, reason, room, size=11, fill="muted", anchor="end")
     else:
         state = "waiting"
         words = _describe_untried(data, name)
-        body += draw_label(22, 29, words, room, size=11, fill="muted")
+        body += draw_label(22, y + 1, words, room, size=11, fill="muted")
     picture.put(
         f"query/{number}",
         *box,
@@ -351,23 +360,18 @@ def _add_name(picture: Picture, data: Frame, box: Box) -> None:
     room = box.w - 4 - 7 * (len(parts) - 1)
     size = next((size for size in (14, 13, 12, 11) if sum(measure(size)) <= room), 0)
     if not size:
-        parts = parts[:-2] if len(parts) > 3 else parts
-        size, room = 11, box.w - 4 - 7 * (len(parts) - 1)
-    # Long parts shrink, but never below the width of their captions.
-    least = [measure_text(meaning, 11) for _, meaning in parts]
-    spare = sum(measure(size)) - sum(least)
-    scale = min(1, max(room - sum(least), 0) / spare) if spare else 1
-    body, x = draw_heading(2, 13, "Parts of the name", box.w), 2.0
+        return  # The list above already shows the whole name.
+    body, x = "", 2.0
     tones = {"Service": "api", "namespace": "controllers", "domain": "dns"}
-    for (part, meaning), natural, minimum in zip(parts, measure(size), least, strict=True):
-        w, ink = minimum + (natural - minimum) * scale, get_deep_shade(tones.get(meaning, "ink"))
+    for (part, meaning), w in zip(parts, measure(size), strict=True):
+        ink = get_deep_shade(tones.get(meaning, "ink"))
         if x > 2:
-            body += draw_rect(x - 4.5, 31, 2, 2, radius=1, fill="ink")
+            body += draw_rect(x - 4.5, 13, 2, 2, radius=1, fill="ink")
         body += draw_label(
-            x + w / 2, 33, part, w + 1, size=size, mono=True, bold=True, fill=ink, anchor="middle"
+            x + w / 2, 15, part, w + 1, size=size, mono=True, bold=True, fill=ink, anchor="middle"
         )
-        body += draw_line(x, 39, x + w, 39, stroke=ink, width=2)
-        body += draw_label(x + w / 2, 53, meaning, w + 1, size=11, fill="muted", anchor="middle")
+        body += draw_line(x, 21, x + w, 21, stroke=ink, width=2)
+        body += draw_label(x + w / 2, 35, meaning, w + 1, size=11, fill="muted", anchor="middle")
         x += w + 7
     facts = [query["facts"][0] for query in data["questions"] if query["facts"]]
     picture.put("name", *box, body, facts=tuple(facts))
@@ -453,8 +457,8 @@ def _add_arrow(picture: Picture, arrow: Arrow, layout: Layout) -> None:
         at = x - 62, (server.bottom + upstream.y) / 2
     elif (first, second) == ("server", "gate/server") and not layout.stacked:
         x = box.center[0]
-        points = [(end[0], box.y - 60), (x, box.y - 60), (x, box.y)]
-        at = x, box.y - 76
+        points = [(end[0], box.y - 52), (x, box.y - 52), (x, box.y)]
+        at = x, box.y - 66
     elif second == "server":
         points = [start, end]
     elif second == "upstream":

@@ -11,12 +11,15 @@ from itertools import islice
 from typing import Any, TypedDict
 
 from kubelab.api.clusterlike import ClusterLike
+from kubelab.api.objects import EMPTY, get
 from kubelab.network.payloads import describe_reply
 from kubelab.sim.kernel import Event
+from kubelab.views.core.arguments import Misuse
 from kubelab.views.core.desk import index_of
 from kubelab.views.core.evidence import Fact, cite, compute
 from kubelab.views.core.words import plural
 
+TYPES = ("A", "AAAA", "SRV", "PTR", "CNAME")
 MILESTONES = ("lookup", "answered", "resolved")
 MAX_EARLIER_LOOKUPS = 1_000
 
@@ -99,6 +102,19 @@ class LookupStepFilter:
             return True
         client = find_client(self.trace, event)
         return event.detail.get("name") == options["name"] and client in (options["pod"], "")
+
+
+def start_lookup(cluster: ClusterLike, options: dict[str, Any]) -> int:
+    """Start a lookup without advancing the simulation, and return the token of its result."""
+    pod, name = options["pod"], options.get("name")
+    if name is None:
+        raise Misuse('say which name to look up: views.dns(c, "web")')
+    _, _, node = cluster.whereabouts(pod)
+    token, ndots = -int(cluster.world.seq) - 1, get(options, "draft", "ndots", default="")
+    cluster.history.inject(
+        f"tools/{node}", "resolve", "you", token, pod, "", EMPTY, name, options["type"], ndots
+    )
+    return token
 
 
 def is_side_effect(event: Event) -> bool:

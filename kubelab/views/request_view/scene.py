@@ -13,6 +13,7 @@ from kubelab.api.clusterlike import ClusterLike
 from kubelab.api.objects import Obj, get, key_of, labels_of
 from kubelab.sim.kernel import Event
 from kubelab.views.core.evidence import Fact, cite, cite_object, compute
+from kubelab.views.core.workload_colors import get_workload_tone
 from kubelab.views.request_view.hops import (
     OUTSIDE,
     Arrow,
@@ -72,6 +73,8 @@ class Scene(TypedDict):
     rules_written: int
     # The name of the program that wrote the rules.
     proxy: str
+    # The workload color of each pod.
+    tones: dict[str, str]
 
 
 def find_service(moment: Moment, address: str, port: int) -> str:
@@ -197,11 +200,14 @@ def build_scene(
         failed=False,
         rules_written=0,
         proxy="kube-proxy",
+        tones={},
     )
     if first and not first["rule"] and events[0].detail.get("kind") != "request":
         # The request was answered or refused at once, so the first packet is the reply.
         scene["client"] = parse_packet_hosts(first["before"])[1]
     _add_backends(scene, moment, events)
+    for name in (pod, *(row["name"] for row in scene["backends"])):
+        scene["tones"][name] = get_workload_tone(cluster, name, "api")
     if hops and hops[-1]["event"] == focus:
         scene["arrow"] = _find_arrow(scene, cluster.trace[focus - 1], request)
     return scene

@@ -3,14 +3,16 @@
 from __future__ import annotations
 
 import glob
+import re
 from collections.abc import Sequence
 from typing import NamedTuple
 
 from kubelab.views.core.diagram import Point, add_arrow, draw_gate
+from kubelab.views.core.fonts import measure_text
 from kubelab.views.core.picture import HEIGHT, ROW_HEIGHT, Picture, draw_rect
 from kubelab.views.request_view.hops import Arrow, PolicyVerdict
 
-# Both views have one row of inputs.
+# The traffic view has one row of controls.
 PICTURE_HEIGHT = HEIGHT - ROW_HEIGHT
 GATE_HEIGHT = 40
 
@@ -41,6 +43,16 @@ def draw_card(w: float, h: float, edge: str = "rule", *, dashed: bool = False) -
     width = 1 if edge == "rule" else 1.8
     dash = "4 3" if dashed else ""
     return draw_rect(0, 0, w, h, radius=6, fill="paper", stroke=edge, width=width, dash=dash)
+
+
+def wrap_name(name: str, room: float) -> list[str]:
+    """Wrap a DNS name or a record in monospace text, after a dot or a space if possible."""
+    columns, lines = max(int(room / measure_text("m", 11, mono=True)), 2), [""]
+    for part in re.findall(rf"[^. ]{{0,{columns - 1}}}[. ]?", name):
+        if len(lines[-1] + part) > columns:
+            lines.append("")
+        lines[-1] += part
+    return lines
 
 
 def shorten_policy_names(decision: PolicyVerdict) -> str:

@@ -20,6 +20,7 @@ from kubelab.sim.kernel import Event
 from kubelab.views import sweeps
 from kubelab.views.core.arguments import Misuse, parse_pod_name, require_one_of, require_string
 from kubelab.views.core.causes import format_elapsed
+from kubelab.views.core.controls.control import Control, join_command
 from kubelab.views.core.cursor import Cursor
 from kubelab.views.core.desk import index_of
 from kubelab.views.core.evidence import Fact, cite, compute
@@ -419,21 +420,19 @@ def get_title(data: dict[str, Any]) -> str:
     return f"traffic · {data['pod']} to {data['url'] or 'anywhere'}"
 
 
-def build_inputs(data: dict[str, Any], options: dict[str, Any]) -> list[dict[str, Any]]:
-    """Return the inputs for the URL and the client, and the button that sends many requests."""
+def build_inputs(view: View, data: dict[str, Any]) -> list[Control]:
+    """Return the controls for the URL and the client, and the button that sends many requests."""
+    pod = view.options["pod"]
+    batch = join_command("send_requests", pod, data["url"], BATCH_SIZE)
     return [
-        {"type": "text", "name": "url", "label": "Request", "value": data["url"]},
-        {"type": "text", "name": "pod", "label": "From pod", "value": options["pod"]},
-        {"type": "button", "name": "hundred", "label": f"Send {BATCH_SIZE}"},
+        Control("url", "Request", "text", data["url"], width=200),
+        Control("pod", "From pod", "text", pod, width=200),
+        Control("hundred", f"Send {BATCH_SIZE}", run=batch),
     ]
 
 
 def apply_input(view: View, name: str, value: str) -> View:
-    """Apply an input. If the view shows the past, a batch of requests is sent in a fork."""
-    if name == "hundred":
-        target = view.fork() if view.is_past else view
-        sweeps.send_requests(target.cluster, target.options, BATCH_SIZE)
-        return target.now()
+    """Change the URL or the client without sending a request."""
     if name not in ("url", "pod"):
         raise Misuse(f"the traffic view has no control named {name!r}")
     value = value.strip()
@@ -449,7 +448,7 @@ KIND = Kind(
     build_step_filter,
     count_parts,
     ("Send", start_request),
-    inputs=build_inputs,
+    controls=build_inputs,
     use=apply_input,
     play=play.PROXY,
     sweep=sweeps.REQUEST_COUNT,

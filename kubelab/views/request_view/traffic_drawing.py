@@ -116,7 +116,11 @@ def _add_client(picture: Picture, scene: Scene, layout: Layout) -> None:
     )
     box, name = layout.client, scene["pod"].rpartition("/")[2]
     x = 10 if is_outside else 38
-    body = draw_card(box.w, box.h) + ("" if is_outside else draw_heptagon(20, 21, "Pod"))
+    body = draw_card(box.w, box.h) + (
+        ""
+        if is_outside
+        else draw_heptagon(20, 21, "Pod", tone=scene["tones"].get(scene["pod"], "api"))
+    )
     body += draw_label(x, 18, shorten_name(name, box.w - x - 4, 12, True), box.w - x - 4, bold=True)
     body += draw_label(x, 33, scene["client"], box.w - x - 4, size=11, fill="muted")
     body += draw_label(7, 53, scene["lookup"], box.w - 12, size=11, fill=get_deep_shade("dns"))
@@ -305,7 +309,12 @@ def _add_backend(picture: Picture, scene: Scene, row: Backend, box: Box) -> None
     )
     if name:
         body += draw_heptagon(
-            18, middle + 1, "Pod", r=13, style="solid" if row["ready"] else "outline"
+            18,
+            middle + 1,
+            "Pod",
+            r=13,
+            tone=scene["tones"].get(row["name"], "api"),
+            style="solid" if row["ready"] else "outline",
         )
     x, room = (35, room) if name else (8, box.w - 12)
     body += draw_label(

@@ -6,11 +6,19 @@ which it may not with a custom configuration.
 
 from __future__ import annotations
 
+from collections import Counter
+from math import exp
+
+from kubelab.api.nodeaffinity import term_matches
+from kubelab.scheduler.backend.cache import NodeInfo
+from kubelab.scheduler.framework.interface import CycleState
 from kubelab.scheduler.framework.pod_info import parse_pod
-from kubelab.scheduler.framework.resources import DEFAULT_CPU_MILLI
+from kubelab.scheduler.plugins import imagelocality, interpodaffinity
 from kubelab.scheduler.plugins.balancedallocation import compute_balance_score
+from kubelab.scheduler.plugins.podtopologyspread import PodTopologySpread
+from kubelab.views.core.words import plural
 from kubelab.views.scheduler_view.record import DecisionRecord
-from kubelab.views.scheduler_view.requirements import format_amount
+from kubelab.views.scheduler_view.requirements import format_amount, format_selector, name_domain
 
 RAW_MEANINGS = {
     "TaintToleration": "untolerated PreferNoSchedule taints",
@@ -30,6 +38,12 @@ def explain_score(record: DecisionRecord, plugin: str, node: str) -> str:
         formula = _explain_fit(record, node, raw)
     elif plugin == "NodeResourcesBalancedAllocation" and record.get("usage", node):
         formula = _explain_balance(record, node, raw)
+    elif plugin in FORMULAS and record.scene is not None and record.scene.pod is not None:
+        cycle = record.scene.cycle
+        scored = {one.name: one for one in cycle.nodes if one.name in column}
+        if node in scored:
+            words, result = FORMULAS[plugin](cycle, scored[node], list(scored.values()))
+            formula = words if result == raw else ""
     steps = [formula or f"{RAW_MEANINGS.get(plugin, 'raw score')}: {raw}"]
     if raw != normalized:
         steps.append(_explain_scaling(plugin, raw, normalized, [one[0] for one in column.values()]))
@@ -62,8 +76,7 @@ def _explain_fit(record: DecisionRecord, node: str, raw: int) -> str:
     if scene is None or scene.requirements.pod is None:
         return ""
     added, others = scene.requirements.pod.scored, [parse_pod(p) for p in scene.pods.get(node, ())]
-    cpu = (record.changes["cpu"] or DEFAULT_CPU_MILLI) if "cpu" in record.changes else added.cpu
-    cpu += sum(pod.nonzero_cpu for pod in others)
+    cpu = added.cpu + sum(pod.nonzero_cpu for pod in others)
     memory = added.memory + sum(pod.nonzero_memory for pod in others)
     requests = record.get("requests")
     has_defaults = (cpu, memory) != (usage[0] + requests[0], usage[2] + requests[1])
@@ -94,3 +107,78 @@ def _explain_balance(record: DecisionRecord, node: str, raw: int) -> str:
     if 50 + (50 + after - before) // 2 != raw:
         return ""
     return f"balance {', '.join(parts)}; 75 + ({after} − {before}) / 2 = {raw}"
+
+
+def _explain_images(cycle: CycleState, node: NodeInfo, _: list[NodeInfo]) -> tuple[str, int]:
+    cache, score = cycle.handle.cache, imagelocality.ImageLocality().score(cycle, node)
+    terms, total = [], 0.0
+    for image in filter(node.images.__contains__, cycle.pod.images):
+        size, count = cache.image_sizes[image] / 2**20, cache.image_nodes[image]
+        total += size * count / len(cycle.nodes)
+        share = f"{count}/{len(cycle.nodes)} nodes that have it"
+        terms.append(f"{image.rpartition('/')[2]} {size:.0f}Mi × {share}")
+    if not terms:
+        return f"the node lists no image named exactly {' or '.join(cycle.pod.images)}: 0", score
+    low = imagelocality.MIN_THRESHOLD_BYTES >> 20
+    high = (imagelocality.MAX_CONTAINER_THRESHOLD_BYTES >> 20) * max(cycle.pod.containers, 1)
+    scale = f"100 × ({total:.1f} − {low}) / ({high} − {low}) = {score}"
+    if not low < total < high:
+        scale = f"{low}Mi or less scores 0" if total <= low else f"{high}Mi or more scores 100"
+    return f"{' + '.join(terms)} = {total:.1f}Mi; {scale}", score
+
+
+def _explain_spread(cycle: CycleState, node: NodeInfo, scored: list[NodeInfo]) -> tuple[str, int]:
+    plugin, terms = PodTopologySpread(), []
+    if plugin.pre_score(cycle, scored) is not None:
+        return "", 0
+    state = cycle.state[f"{plugin.name}/score"]
+    if node.name in state.ignored:
+        return "the node lacks a label that the pod spreads by: 0", 0
+    for rule, (counts, weight, _), value in zip(
+        state.constraints, state.rows, plugin.traits(cycle, node), strict=True
+    ):
+        if value is not None:
+            peers = int(value) if counts is None else counts.get(value, 0)
+            domain = name_domain(rule.topology_key)
+            terms.append(
+                f"{plural(peers, 'peer')} in this {domain} × "
+                f"ln({plural(round(exp(weight)) - 2, domain)} + 2) + (maxSkew {rule.max_skew} − 1)"
+            )
+    score = plugin.score(cycle, node)
+    return f"penalty: {' + '.join(terms) or 0} ≈ {score}", score
+
+
+def _explain_node_affinity(cycle: CycleState, node: NodeInfo, _: list[NodeInfo]) -> tuple[str, int]:
+    matches = [
+        (weight, f"{weight} for {format_selector(term.expressions + term.fields)}")
+        for weight, term in cycle.pod.preferred_nodes
+        if term_matches(term, node.labels, node.name)
+    ]
+    return _add_up(matches, "the node matches none of the pod's preferences")
+
+
+def _explain_pod_affinity(cycle: CycleState, node: NodeInfo, _: list[NodeInfo]) -> tuple[str, int]:
+    rule = interpodaffinity.InterPodAffinity().get_score_inputs(cycle)
+    counts: Counter[tuple[str, int]] = Counter()
+    for other in cycle.nodes:
+        for term, count, weight in interpodaffinity.list_matching_terms(other, rule):
+            key = term.topology_key
+            if key in node.labels and node.labels[key] == other.labels.get(key):
+                rule_name = f"{'anti-' * (weight < 0)}affinity to {format_selector(term.selector)}"
+                counts[f"in this {name_domain(key)} × {weight} ({rule_name})", weight] += count
+    matches = [(n * weight, f"{plural(n, 'pod')} {words}") for (words, weight), n in counts.items()]
+    return _add_up(matches, "no pod near this node matches an affinity rule")
+
+
+def _add_up(terms: list[tuple[int, str]], otherwise: str) -> tuple[str, int]:
+    total = sum(points for points, _ in terms)
+    formula = f"{' + '.join(words for _, words in terms)} = {total}"
+    return formula.replace(" -", " −") if terms else f"{otherwise}: 0", total
+
+
+FORMULAS = {
+    "ImageLocality": _explain_images,
+    "PodTopologySpread": _explain_spread,
+    "NodeAffinity": _explain_node_affinity,
+    "InterPodAffinity": _explain_pod_affinity,
+}

@@ -19,7 +19,8 @@ from kubelab.views.core.diagram import (
     get_tint,
 )
 from kubelab.views.core.evidence import Fact, constant
-from kubelab.views.core.fonts import get_workload_name, measure_text, wrap_text
+from kubelab.views.core.fonts import clip_end, get_workload_name, measure_text, wrap_text
+from kubelab.views.core.palette import SYSTEM_TONE
 from kubelab.views.core.picture import (
     GROUND,
     STACK_BELOW,
@@ -33,6 +34,7 @@ from kubelab.views.core.words import join_names, plural
 from kubelab.views.scheduler_view import queue
 from kubelab.views.scheduler_view.drawing_preemption import add_preemption
 from kubelab.views.scheduler_view.parts import (
+    MAX_HEIGHT,
     PICTURE_HEIGHT,
     RESOURCE_NAMES,
     add_pod_card,
@@ -43,8 +45,10 @@ from kubelab.views.scheduler_view.parts import (
 from kubelab.views.scheduler_view.requirements import format_amount
 
 HEADER_HEIGHT, FOOTER_HEIGHT = 40, 50
-MAX_ROW_HEIGHT = 76
+MAX_ROW_HEIGHT = 61
 BAR_HEIGHT = 14
+# The room beside a node's name for the button that changes the node.
+EDIT_WIDTH = 34
 # How far the block of a pod that does not fit may stick out of its node.
 MAX_OVERFLOW = 12
 SCORE_COLORS = ("scheduler", "kubelet", "proxy", "fill")
@@ -61,12 +65,12 @@ class Layout:
         self.is_stacked = width < STACK_BELOW
         self.has_peers = any(row["name"] and row["peers"]["value"] for row in data["rows"])
         crowded = len(data["gates"]) > 4
-        self.bar_x = 104 if self.is_stacked else 128
+        self.bar_x = 118 if self.is_stacked else 150
         extra = 62 + 40 * self.has_peers
         if self.is_stacked:
             self.bar_width = width - self.bar_x - extra - 6
         else:
-            self.bar_width = (width - 440) * (0.28 if crowded else 0.42)
+            self.bar_width = (width - 440) * (0.24 if crowded else 0.46)
         self.free_end = self.bar_x + self.bar_width + 60
         self.peers_x = self.free_end + 24
         self.filter_x = 8 if self.is_stacked else self.bar_x + self.bar_width + extra + 14
@@ -103,15 +107,16 @@ def draw(data: dict[str, Any], width: float) -> Picture:
     if data["rows"]:
         _add_header(picture, layout, data, top)
     y = top + HEADER_HEIGHT
-    pitch = min((PICTURE_HEIGHT - FOOTER_HEIGHT - y) / max(len(data["rows"]), 1), MAX_ROW_HEIGHT)
+    bottom = MAX_HEIGHT if len(data["rows"]) > 6 else PICTURE_HEIGHT
+    # A pod that fits nowhere has more to explain below the table.
+    footer = FOOTER_HEIGHT * (2 if not data.get("node") and len(data["rows"]) < 5 else 1)
+    pitch = min((bottom - footer - y) / max(len(data["rows"]), 1), MAX_ROW_HEIGHT)
     for index, row in enumerate(data["rows"]):
         if layout.is_stacked:
             pitch = 74 if data["decided"] and row["next_page"] is None else 40
         _add_row(picture, layout, data, row, y, pitch - 2, shaded=index % 2 == 0)
         y += pitch
-    _add_footer(
-        picture, data, y + 2, max_lines=12 if layout.is_stacked else (PICTURE_HEIGHT - y) // 16
-    )
+    _add_footer(picture, data, y + 2, max_lines=12 if layout.is_stacked else (bottom - y) // 16)
     return picture
 
 
@@ -120,7 +125,10 @@ def _add_header(picture: Picture, layout: Layout, data: dict[str, Any], y: float
         return draw_label(x, 33, words, room, size=11, fill="muted", anchor=anchor)
 
     body = draw_heading(
-        8, 17, "Nodes, as the scheduler saw them" if data["decided"] else "Nodes", 300
+        8,
+        17,
+        "Nodes, as the scheduler saw them" if data["decided"] and not data["what_if"] else "Nodes",
+        300,
     )
     body += draw_caption(
         layout.bar_x, "CPU / memory" + " requests" * (layout.bar_width > 112), layout.bar_width + 24
@@ -191,9 +199,9 @@ def _add_node(
     is_winner, is_rejected = row["name"] == data["winner"], row["verdict"] == "rejected"
     indent = 18 if row["open"] else 8
     middle = height / 2
-    body = draw_node_name(row["name"], row["labels"], indent, middle, layout.bar_x - indent - 4)
+    room = layout.bar_x - indent - EDIT_WIDTH
+    body, facts = draw_node_name(row["name"], row["labels"], indent, middle, room)
     has_caption = height > 46
-    facts: list[Fact] = []
     for index, resource in enumerate(RESOURCE_NAMES):
         top = middle - 7 * has_caption + (index - 1) * (BAR_HEIGHT + 1)
         body += _draw_bar(layout, data, row, resource, top)
@@ -203,14 +211,25 @@ def _add_node(
                 amount = f"{round(free['value'] / 2**30, 1):g}Gi"
             body += draw_label(layout.free_end, top + 11, amount, 48, size=11, anchor="end")
             facts += [free, constant(0)] if free["value"] < 0 else [free]
-    room = layout.free_end - layout.bar_x
     if has_caption:
-        words, omitted = _list_pod_names(row["blocks"], room)
-        body += draw_label(layout.bar_x, middle + 20, words, room, size=11, fill="muted")
-        facts += [constant(omitted)] if omitted else []
+        lines = [(layout.bar_x, middle + 20, layout.free_end - layout.bar_x)]
+    else:
+        # Without room below the bars, the names go into their empty part.
+        bars = zip(
+            (-4, 11), (_measure_bar(layout, data, row, n) for n in RESOURCE_NAMES), strict=True
+        )
+        lines = [
+            (layout.bar_x + used + 6, middle + dy, w - used - 8)
+            for dy, (used, w) in bars
+            if w - used > 100
+        ]
+    markup, omitted = _draw_workload_names(data, row["blocks"], lines)
+    body += markup
+    facts += [constant(omitted)] if omitted else []
+    picture.put(f"edit/{row['name']}", layout.bar_x - EDIT_WIDTH + 2, y + middle - 11, 28, 22, "")
     baseline = middle + 4 - 7 * has_caption
     if row["peers"]["value"]:
-        body += draw_heptagon(layout.peers_x - 8, baseline - 4, r=6)
+        body += draw_heptagon(layout.peers_x - 8, baseline - 4, r=6, tone="muted")
         body += draw_label(layout.peers_x + 1, baseline, str(row["peers"]["value"]), 24, size=11)
     picture.put(
         f"node/{row['name']}",
@@ -226,21 +245,40 @@ def _add_node(
     )
 
 
-def _list_pod_names(blocks: list[dict[str, Any]], room: float) -> tuple[str, int]:
-    """List a node's workloads, terminating ones first, and count those that do not fit."""
-    pods = sorted((one for one in blocks if one["pod"]), key=lambda one: not one["terminating"])
-    names = list(
-        dict.fromkeys(
-            get_workload_name(one["pod"].rpartition("/")[2]) + " terminating" * one["terminating"]
-            for one in pods
-        )
-    )
-    shown = min(len(names), 12)
-    while shown > 1 and measure_text(", ".join(names[:shown]), 11) > room - 28:
-        shown -= 1
-    omitted = len(names) - shown
-    words = ", ".join(names[:shown]) + (f" +{omitted}" if omitted else "")
-    return words if blocks else "no pods", omitted
+def _draw_workload_names(
+    data: dict[str, Any], blocks: list[dict[str, Any]], lines: list[tuple[float, float, float]]
+) -> tuple[str, int]:
+    """Name a node's workloads in their colors on lines of (x, y, room), and count the rest."""
+    tones = {
+        get_workload_name(one["pod"].rpartition("/")[2])
+        + " terminating" * one["terminating"]: data["tones"][one["pod"]]
+        for one in blocks
+        if one["pod"]
+    }
+    names = sorted(tones, key=lambda name: (" " not in name, tones[name] == SYSTEM_TONE))
+    body = ""
+    for start, y, room in lines:
+        x, is_last = start, y == lines[-1][1]
+        while names:
+            left = start + room - x - 26 * (is_last and len(names) > 1)
+            if x > start and measure_text(names[0], 11) > left:
+                break
+            words, ink = clip_end(names[0], left, 11), get_deep_shade(tones[names.pop(0)])
+            body += draw_text(x, y, words, size=11, fill=ink)
+            x += measure_text(words, 11) + 7
+        if names and is_last:
+            body += draw_text(x - 4, y, f"+{len(names)}", size=11, fill="muted")
+    return body, len(names)
+
+
+def _measure_bar(
+    layout: Layout, data: dict[str, Any], row: dict[str, Any], resource: str
+) -> tuple[float, float]:
+    """Return the width of a node's requests, including the new pod's, and that of its capacity."""
+    usage = _get_usage(data, row, resource)
+    width = max(layout.bar_width * usage["capacity"] / layout.largest_node[resource], 30)
+    amount = sum(block["amount"] for block in usage["blocks"]) + data["requests"][resource]
+    return width * amount / max(usage["capacity"], 1), width
 
 
 def _draw_bar(
@@ -250,7 +288,7 @@ def _draw_bar(
     usage, request = _get_usage(data, row, resource), data["requests"][resource]
     if not usage["capacity"]:
         return ""
-    width = max(layout.bar_width * usage["capacity"] / layout.largest_node[resource], 30)
+    width = _measure_bar(layout, data, row, resource)[1]
     scale, x = width / usage["capacity"], layout.bar_x
     end = x + width
     body = draw_rect(x, y, width, BAR_HEIGHT, fill="paper", stroke="edge", width=1)
@@ -271,11 +309,11 @@ def _draw_bar(
         blocks = [{"pod": "", "amount": sum(entry["amount"] for entry in blocks), "peer": False}]
     for entry in blocks:
         w = min(entry["amount"] * scale, end - x)
-        fill, edge = (get_tint("api"), get_deep_shade("api")) if entry["peer"] else ("fill", "edge")
+        tone = data["tones"].get(entry["pod"], SYSTEM_TONE)
         if entry.get("terminating"):
             body += draw_block(entry["pod"], w, "muted", fill="paper", stroke="muted", dash="3 2")
         else:
-            body += draw_block(entry["pod"], w, "ink", fill=fill, stroke=edge)
+            body += draw_block(entry["pod"], w, get_text_color_on(tone), fill=tone, stroke="paper")
         x += w
     w = min(max(request * scale, 4), end + MAX_OVERFLOW - x)
     if row["name"] == data["winner"]:
@@ -310,7 +348,8 @@ def _add_group(
     body = draw_rect(0, 0, layout.free_end, height, fill="paper").replace(
         "<rect", '<rect opacity="0"'
     )
-    body += draw_node_name(sign + words, row["labels"], 8, middle, layout.bar_x - 12)
+    name, facts = draw_node_name(sign + words, row["labels"], 8, middle, layout.bar_x - 12)
+    body += name
     tone = {"rejected": "alarm", "unchecked": ""}.get(row["verdict"], "scheduler")
     per_line = int((layout.free_end - layout.bar_x - 14) // 9)
     lines = min(-(-count // per_line), 2)
@@ -333,7 +372,7 @@ def _add_group(
         name=row["group"],
         label=words,
         state=f"{row['verdict']} {count}",
-        facts=(row["count"], *row["facts"]),
+        facts=(row["count"], *row["facts"], *facts),
     )
 
 
@@ -454,6 +493,8 @@ def _add_footer(picture: Picture, data: dict[str, Any], y: float, max_lines: flo
     elif data["done"] and not data["winner"]:
         words = f"No node fits. {data['message']}"
         notes.append(("message", words, get_deep_shade("alarm"), [data["message_source"]]))
+        if fix := data["fix"]:
+            notes.insert(0, ("fix", fix["text"], "ink", [constant(fix["text"])]))
         for node, remedy in data["remedies"].items():
             words = f"It would fit on {node} with {remedy['value']}."
             notes.append((f"remedy/{node}", words, "muted", [remedy]))
@@ -466,17 +507,15 @@ def _add_footer(picture: Picture, data: dict[str, Any], y: float, max_lines: flo
         )
     if any(block.get("terminating") for row in data["rows"] for block in row.get("blocks", ())):
         words = "A gray dashed pod is terminating. Its requests count until it is gone."
-        position = sum(key in ("lead", "preempted", "message", "undecided") for key, *_ in notes)
+        position = sum(
+            key in ("fix", "lead", "preempted", "message", "undecided") for key, *_ in notes
+        )
         notes.insert(position, ("terminating", words, "muted", []))
     others = [entry for entry in data["waiting"] if entry["name"] != data["pod"]]
     if others:
-        names = [f"{entry['name'].rpartition('/')[2]} ({entry['state']})" for entry in others[:2]]
-        words = (
-            f"Also waiting: {', '.join(names)} and more"
-            if others[2:]
-            else f"Also waiting: {join_names(names)}"
-        )
-        notes.append(("queue", f"{words}.", "muted", []))
+        names = [f"{entry['name'].rpartition('/')[2]} ({entry['state']})" for entry in others]
+        facts = [constant(len(names) - 2)] if names[2:] else []
+        notes.append(("queue", f"Also waiting: {join_names(names, 2)}.", "muted", facts))
     if any(row["name"] and row["peers"]["value"] for row in data["rows"]):
         words = "Peers are the pods that count for this pod's spreading or affinity."
         notes.append(("peers", words, "muted", []))

@@ -17,9 +17,11 @@ from kubelab.views.core.diagram import (
 )
 from kubelab.views.core.evidence import constant
 from kubelab.views.core.fonts import measure_text
+from kubelab.views.core.palette import SYSTEM_TONE
 from kubelab.views.core.picture import STACK_BELOW, Picture, draw_path, draw_rect, draw_text
 from kubelab.views.core.words import join_names, plural
 from kubelab.views.scheduler_view.parts import (
+    MAX_HEIGHT,
     PICTURE_HEIGHT,
     RESOURCE_NAMES,
     add_row_background,
@@ -67,7 +69,8 @@ def add_preemption(picture: Picture, data: dict[str, Any], top: float) -> None:
         body, height = draw_paragraph(8, 9, words, width - 16, size=11, fill="deep-controllers")
         picture.put("budgets", 0, y, width, height, body, facts=(constant(join_names(budgets)),))
         y += height
-    pitch = min((PICTURE_HEIGHT - 44 - y - NOMINEE_HEIGHT) / len(preemption["rows"]), 76)
+    bottom = MAX_HEIGHT if len(preemption["rows"]) > 4 else PICTURE_HEIGHT
+    pitch = min((bottom - 44 - y - NOMINEE_HEIGHT) / len(preemption["rows"]), 76)
     largest = max([row["capacity"] for row in preemption["rows"]] + [1])
     for row in preemption["rows"]:
         upper = 112 if is_stacked else pitch - 3
@@ -75,7 +78,7 @@ def add_preemption(picture: Picture, data: dict[str, Any], top: float) -> None:
         add_row_background(picture, row["name"], y, height, chosen=row["chosen"], shaded=True)
         bar_y = 80 if is_stacked else (upper - BLOCK_HEIGHT) / 2
         node_width = max(bar_width * row["capacity"] / largest, 60)
-        body = draw_node_name(
+        body, facts = draw_node_name(
             row["name"],
             row["labels"],
             8,
@@ -97,7 +100,11 @@ def add_preemption(picture: Picture, data: dict[str, Any], top: float) -> None:
             kind="Node",
             name=row["name"],
             state="nominated" if row["chosen"] else "working" if row["victims"] else "failed",
-            facts=(*row["facts"], *(fact for need in data["needs"] for fact in need["facts"])),
+            facts=(
+                *row["facts"],
+                *facts,
+                *(fact for need in data["needs"] for fact in need["facts"]),
+            ),
         )
         y += height + 3
     _add_criteria(picture, preemption, y)
@@ -142,7 +149,8 @@ def _draw_pods(data: dict[str, Any], row: dict[str, Any], x: float, y: float, wi
     squeeze = min(width / max(sum(widths), 1), 1)
     freed = None
     for block, w in zip(blocks, (w * squeeze for w in widths), strict=True):
-        style: dict[str, Any] = {"fill": "fill", "stroke": "edge", "width": 1}
+        tone = data["tones"].get(block["pod"], SYSTEM_TONE)
+        style: dict[str, Any] = {"fill": get_tint(tone), "stroke": get_deep_shade(tone), "width": 1}
         ink = "ink"
         if block["pod"] in victims:
             freed, ink = x if freed is None else freed, get_deep_shade("alarm")

@@ -12,7 +12,7 @@ from collections.abc import Callable
 from typing import Any
 
 from kubelab.api.clusterlike import ClusterLike
-from kubelab.api.objects import EMPTY, get
+from kubelab.api.objects import EMPTY, Obj, get, key_of
 from kubelab.api.origins import was_bound_before_history
 from kubelab.sim.kernel import Event
 from kubelab.sim.templates import format_subject
@@ -22,7 +22,8 @@ from kubelab.views.core.evidence import Fact, compute
 from kubelab.views.core.facts import find_object
 from kubelab.views.core.stand_ins import get_stand_in_name
 from kubelab.views.core.words import get_natural_sort_key
-from kubelab.views.scheduler_view import needs, queue
+from kubelab.views.core.workload_colors import get_workload_tone
+from kubelab.views.scheduler_view import draft, needs, queue
 from kubelab.views.scheduler_view.nodes import (
     RESOURCES,
     Scene,
@@ -78,14 +79,21 @@ def select_stops(cluster: ClusterLike, by: str, options: dict[str, Any]) -> Call
     return is_stop
 
 
-def _load_decision_record(
-    cluster: ClusterLike, event: Event, options: dict[str, Any]
-) -> DecisionRecord:
-    changes: dict[str, Any] = {"weights": options["weights"]} if options.get("weights") else {}
-    # A changed request applies only to the pod for which it was made.
-    if event.detail["pod"] in options.get("cpu", {}):
-        changes["cpu"] = options["cpu"][event.detail["pod"]]
-    return load_record(cluster, event.id, changes)
+def _load_decision(
+    cluster: ClusterLike, event: Event, shown: int, pod: Obj | None, options: dict[str, Any]
+) -> tuple[DecisionRecord, Scene]:
+    """Load a decision and its nodes. A draft of a pod is decided anew, at the moment shown."""
+    key = event.detail["pod"]
+    changes = draft.read_changes(options, key)
+    if "spec" in changes and pod and not get_stand_in_name(cluster, "scheduler", shown):
+        # A scheduler that is cut off does not know the present, so it repeats its last decision.
+        changes["at"] = event.id if queue.find_obstacle(cluster, shown, pod) else shown
+    record = load_record(cluster, event.id, changes)
+    if record.scene is None and (fork := record.preview):
+        fork.scene = fork.scene or Scene(cluster, changes.get("at", event.id), key)
+        record.scene = fork.scene.with_pod(draft.edit_pod(fork.pod, changes))
+    record.scene = record.scene or Scene(cluster, event.id, key)
+    return record, record.scene
 
 
 def _choose_filters(record: DecisionRecord) -> list[str]:
@@ -108,7 +116,7 @@ def count_steps(cluster: ClusterLike, event: Event, options: dict[str, Any]) -> 
     """Return the number of steps in which an event is shown."""
     if not (get_event_pod(event) and is_decision(event)):
         return 1
-    return len(_list_steps(_load_decision_record(cluster, event, options)))
+    return len(_list_steps(load_record(cluster, event.id, {})))
 
 
 def build_frame(cluster: ClusterLike, cursor: Cursor, options: dict[str, Any]) -> dict[str, Any]:
@@ -118,9 +126,9 @@ def build_frame(cluster: ClusterLike, cursor: Cursor, options: dict[str, Any]) -
     pod = options.get("pod") or (get_event_pod(focus) if focus else "")
     obj = find_object(moment, "Pod", pod) if pod else None
     event = find_decision(cluster, pod, cursor.focus or cursor.event) if pod else None
-    record = _load_decision_record(cluster, event, options) if event else None
-    if record is not None:
-        scene = record.scene = record.scene or Scene(cluster, record.event.id, pod)
+    record = None
+    if event is not None:
+        record, scene = _load_decision(cluster, event, cursor.event, obj, options)
     else:
         scene = Scene(cluster, cursor.event, pod)
     requested = scene.requirements.pod
@@ -149,6 +157,8 @@ def build_frame(cluster: ClusterLike, cursor: Cursor, options: dict[str, Any]) -
         "points": None,
         "preemption": None,
         "preempted": None,
+        "fix": None,
+        "tone": get_workload_tone(cluster, pod),
         "nomination": get(obj, "status", "nominatedNodeName", default=""),
         "is_confirmation": bool(focus and focus.detail.get("bound") == pod),
     }
@@ -172,9 +182,17 @@ def build_frame(cluster: ClusterLike, cursor: Cursor, options: dict[str, Any]) -
         data["needs"] = [_summarize_requests(requests), *data["needs"]]
     if record is not None:
         part = cursor.part if record.event.id == cursor.focus else None
+        if record.preview is not None:
+            part = None if cursor.part + 1 >= count_steps(cluster, record.event, {}) else part
+            classes = moment.list("PriorityClass")
+            data["apply"] = draft.build_commands(record.preview.pod, record.changes, classes)
+            # Without any edits, the command line keeps the command that changed the nodes.
+            is_edited = draft.read_changes(options, pod) != {"spec": {}}
+            data["preview"] = " && ".join(data["apply"][1]) if is_edited else True
+            data["nomination"] = ""
         data |= _describe_decision(scene, record, part)
         earlier = find_preemptions(cluster, pod, record.event.id - 1)
-        data["preempted"] = summarize_preemptions(earlier)
+        data["preempted"] = None if record.changes else summarize_preemptions(earlier)
     ran = [gate["plugin"] for gate in data["gates"] if gate["ran"]]
     search = options.get("find") or ""
     groups = group_nodes(scene, record, ran, data["done"])
@@ -182,6 +200,9 @@ def build_frame(cluster: ClusterLike, cursor: Cursor, options: dict[str, Any]) -
     data["rows"] = [_describe_row(scene, record, row, data) for row in rows]
     if record is not None:
         data |= _describe_outcome(cluster, scene, record, data, search)
+    shown = (data["preemption"] or data)["rows"]
+    keys = (key_of(other) for row in shown for other in scene.pods.get(row["name"], ()))
+    data["tones"] = {key: get_workload_tone(cluster, key) for key in keys}
     return data
 
 
@@ -247,6 +268,7 @@ def _describe_decision(scene: Scene, record: DecisionRecord, part: int | None) -
         "requests": {name: fact["value"] or 0 for name, fact in requests.items()},
         "cpu": requests["cpu"]["value"] or 0,
         "largest_cpu": max([usage[1] for usage in (record.get("usage") or {}).values()] + [0]),
+        "largest_memory": max([usage[3] for usage in (record.get("usage") or {}).values()] + [0]),
         "priority": get(scene.pod, "spec", "priority"),
         "node": record.get("node"),
         "winner": record.get("node") if done else None,
@@ -386,7 +408,8 @@ def _describe_outcome(
             rejected = list(record.get("rejected") or ())
             rejections = needs.find_rejections(cluster, record.event.id, data["pod"], rejected)
             record.remedies = needs.find_nearest_fits(rejections)
-        result["misses_near"] = record.remedies
+            record.fix = needs.find_smallest_change(cluster, record.event)
+        result["misses_near"], result["fix"] = record.remedies, record.fix
         # The picture shows a remedy only if the scheduler recorded all of it. Others involve
         # filters that never ran on the node, and appear in the tables and the side panel.
         facts = {node: record.cite("rejected", node, "miss") for node, _ in record.remedies}

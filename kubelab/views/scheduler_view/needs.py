@@ -9,12 +9,17 @@ from __future__ import annotations
 from typing import Any
 
 from kubelab.api.clusterlike import ClusterLike
+from kubelab.api.errors import ApiError
 from kubelab.scheduler.framework.interface import Status
+from kubelab.scheduler.framework.profile import REGISTRY
 from kubelab.scheduler.whatif.closest_miss import describe_closest_miss
+from kubelab.sim.kernel import Event
 from kubelab.views.core.facts import find_object
-from kubelab.views.core.words import get_natural_sort_key
+from kubelab.views.core.words import get_natural_sort_key, join_names
 
 MAX_CLOSEST_NODES = 3
+# In a larger cluster, the search for the smallest change would make a step too slow.
+MAX_SEARCHED_NODES = 200
 RESOURCES_PLUGIN = "NodeResourcesFit"
 
 
@@ -27,6 +32,34 @@ def find_rejections(
     if obj is None or not names:
         return {}
     return dict(cluster.scheduler.refusals(moment, obj, names, cluster.trace[event - 1].ns))
+
+
+def find_smallest_change(cluster: ClusterLike, decision: Event) -> dict[str, str] | None:
+    """Find the cheapest change that a fork's scheduler and API server accept for a rejected pod."""
+    detail = decision.detail
+    if detail["total"] > MAX_SEARCHED_NODES or detail.get("victims"):
+        return None
+    settings = getattr(cluster.world.components.get(decision.target), "settings", None)
+    pod = find_object(cluster.at(event=decision.id), "Pod", detail["pod"])
+    # A user's plugin may have side effects, and a nominated pod only waits for its victims to exit.
+    if (
+        not settings
+        or settings.registry != REGISTRY
+        or not pod
+        or pod["status"].get("nominatedNodeName")
+    ):
+        return None
+    is_present = detail.get("recomputed") or decision.id == len(cluster.trace)
+    source = cluster if is_present else cluster.fork(decision.id)
+    try:
+        remedies = source.scheduler.remedies(detail["pod"])
+    except (ApiError, TimeoutError, ConnectionError):
+        return None
+    if not remedies:
+        return None
+    best = remedies[0]
+    where = f" The pod then fits on {join_names(list(best.nodes))}." if best.nodes else ""
+    return {"text": f"Smallest change: {best.words}.{where}", "command": best.command}
 
 
 def get_rejection_reasons(cluster: ClusterLike, event: int, item: Any) -> dict[str, list[Status]]:

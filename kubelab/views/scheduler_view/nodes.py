@@ -3,13 +3,18 @@
 from __future__ import annotations
 
 from collections.abc import Mapping
+from copy import copy
+from functools import cached_property
 from typing import Any
 
 from kubelab.api.clusterlike import ClusterLike
 from kubelab.api.objects import Obj, get, key_of, name_of
 from kubelab.api.podresources import get_pod_requests, parse_amounts, to_node_units
 from kubelab.scheduler.backend.cache import ZONE_LABELS
-from kubelab.views.core.evidence import Fact, cite_object, compute
+from kubelab.scheduler.config.configuration import load_settings
+from kubelab.scheduler.framework.interface import CycleState
+from kubelab.scheduler.whatif.rejections import build_snapshot_cycle
+from kubelab.views.core.evidence import Fact, cite_object, compute, constant
 from kubelab.views.core.facts import find_object
 from kubelab.views.core.words import get_natural_sort_key, plural
 from kubelab.views.scheduler_view.record import DecisionRecord, find_attempt
@@ -29,7 +34,7 @@ class Scene:
     """The nodes and their pods after an event, not counting the pod that is being scheduled."""
 
     def __init__(self, cluster: ClusterLike, event: int, pod: str) -> None:
-        moment = cluster.at(event=event)
+        moment = self.moment = cluster.at(event=event)
         self.event = event
         self.nodes: dict[str, Obj] = {name_of(node): node for node in moment.list("Node")}
         self.names = sorted(self.nodes, key=get_natural_sort_key)
@@ -48,6 +53,23 @@ class Scene:
                 node = attempt.detail.get("node")
             if node:
                 self.pods.setdefault(node, []).append(other)
+
+    def with_pod(self, pod: Obj) -> Scene:
+        """Return the same nodes with a draft of the pod."""
+        scene = copy(self)
+        scene.pod, scene.usage = pod, {}
+        scene.requirements = read_requirements(self.moment, pod, self.event)
+        for need in scene.requirements.summary:
+            need["facts"] = [constant(need["text"])]
+        return scene
+
+    @cached_property
+    def cycle(self) -> CycleState:
+        """A cycle for the pod in which the default plugins can repeat their calculations."""
+        assert self.pod is not None
+        (profile,) = load_settings(None).build_profiles().values()
+        placed = {key_of(pod): node for node, pods in self.pods.items() for pod in pods}
+        return build_snapshot_cycle(profile, self.moment, self.pod, placed)
 
     def cite(self, obj: Obj, *path: str | int) -> Fact:
         """Cite a field of one of the scene's nodes or pods."""
@@ -124,15 +146,15 @@ def describe_group(scene: Scene, names: list[str]) -> dict[str, Any]:
 
 
 def _describe_labels(node: Obj, requirements: Requirements) -> list[str]:
-    """List the labels that matter to the pod, the node's taints and its zone."""
+    """List the labels that matter to the pod, the node's taints, its zone and custom labels."""
     labels = node["metadata"].get("labels") or {}
     keys = [key for key in requirements.label_keys if key in labels]
     parts = [f"{shorten_key(key)}={labels[key]}".rstrip("=") for key in keys]
     for taint in get(node, "spec", "taints") or ():
         key = shorten_key(taint["key"])
         parts.append("cordoned" if key == "unschedulable" else f"taint {key}")
-    if len(parts) < 2:
-        parts += [f"zone={labels[key]}" for key in ZONE_LABELS[:1] if key in labels]
+    parts += [f"zone={labels[key]}" for key in ZONE_LABELS[:1] if key in labels]
+    parts += [f"{key}={value}".rstrip("=") for key, value in labels.items() if "/" not in key]
     return list(dict.fromkeys(parts))
 
 

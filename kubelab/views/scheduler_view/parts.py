@@ -13,11 +13,20 @@ from kubelab.views.core.diagram import (
     get_tint,
     measure_pill,
 )
-from kubelab.views.core.fonts import measure_text, shorten_host_name
-from kubelab.views.core.picture import GROUND, HEIGHT, ROW_HEIGHT, STACK_BELOW, Picture, draw_rect
+from kubelab.views.core.evidence import Fact, constant
+from kubelab.views.core.fonts import measure_text, shorten_host_name, shorten_name
+from kubelab.views.core.picture import (
+    GROUND,
+    HEIGHT,
+    ROW_HEIGHT,
+    STACK_BELOW,
+    Picture,
+    draw_rect,
+    escape_text,
+)
 
-# The view has one row of inputs below the picture.
-PICTURE_HEIGHT = HEIGHT - ROW_HEIGHT
+# The picture has a row of controls above and below it. It grows only if its rows need the room.
+PICTURE_HEIGHT, MAX_HEIGHT = 360, HEIGHT - ROW_HEIGHT
 RESOURCE_NAMES = {"cpu": "CPU", "memory": "Memory"}
 
 
@@ -43,6 +52,8 @@ def _describe_status(data: dict[str, Any]) -> str:
         verb = "bound to" if data["bound"] == data["winner"] else "assigned to"
         return f"{'would go to' if data['what_if'] else verb} {data['winner']}"
     node = data["nominated"] if data["preemption"] else data["nomination"]
+    if data["what_if"]:
+        return "would preempt" if data["victims"] else "would stay Pending"
     return f"nominated for {node}" if node else "unschedulable"
 
 
@@ -53,19 +64,26 @@ def add_pod_card(picture: Picture, data: dict[str, Any]) -> float:
     status = _describe_status(data)
     status_width = 150 if not is_stacked else 130
     name_width = min(measure_text(name, 13, True), width - status_width - 56 if is_stacked else 250)
-    body = draw_heptagon(20, 18, "Pod", r=13, style="solid" if data["bound"] else "dashed")
-    body += draw_label(40, 23, name, name_width + 1, size=13, bold=True)
+    body = draw_heptagon(
+        20, 18, "Pod", r=13, tone=data["tone"], style="solid" if data["bound"] else "dashed"
+    )
+    body += draw_label(
+        40, 23, shorten_name(name, name_width + 1, 13, True), name_width + 1, size=13, bold=True
+    )
     body += draw_label(
         width - 10, 22, status, status_width, fill=get_deep_shade("scheduler"), anchor="end"
     )
     x, y, end = (8.0, 36.0, width - 8) if is_stacked else (name_width + 52, 8.0, width - 160)
+    facts = [fact for need in data["needs"] for fact in need["facts"]]
     for index, need in enumerate(data["needs"]):
         needed = min(measure_pill(need["text"]), width - 60)
         if x + needed > end and (is_stacked or y < 30):
             x, y, end = 8 if is_stacked else 40, y + 24, width - 8
-        if x + needed > end and not is_stacked:
-            rest = "; ".join(other["text"] for other in data["needs"][index:])
-            body += draw_pill(x, y, rest, room=end - x) if end - x > 40 else ""
+        rest = data["needs"][index:]
+        if y > 30 and not is_stacked and x + needed > end - 80 * (len(rest) > 1):
+            tip = escape_text("; ".join(other["text"] for other in rest))
+            body += f"<g><title>{tip}</title>{draw_pill(x, y, f'{len(rest)} more')}</g>"
+            facts.append(constant(len(rest)))
             break
         body += draw_pill(x, y, need["text"], room=needed + 1)
         x += needed + 6
@@ -82,7 +100,7 @@ def add_pod_card(picture: Picture, data: dict[str, Any]) -> float:
         name=data["pod"],
         label=name,
         state=status,
-        facts=tuple(fact for need in data["needs"] for fact in need["facts"]),
+        facts=tuple(facts),
     )
     return height
 
@@ -97,12 +115,18 @@ def add_row_background(
     picture.put(f"row/{key}", 0, y, picture.width, height, body, layer=GROUND)
 
 
-def draw_node_name(name: str, labels: list[str], x: float, middle: float, room: float) -> str:
-    """Draw the name of a node or a group, with as many of its labels as fit below it."""
+def draw_node_name(
+    name: str, labels: list[str], x: float, middle: float, room: float
+) -> tuple[str, list[Fact]]:
+    """Draw a name above as many labels as fit, and cite the number of those that do not."""
     name = shorten_host_name(name, room, 12, True)
     if not labels:
-        return draw_label(x, middle + 4, name, room, bold=True)
-    while labels[1:] and measure_text(" · ".join(labels), 11) > room:
-        labels = labels[:-1]
-    caption = draw_label(x, middle + 11, " · ".join(labels), room, size=11, fill="muted")
-    return draw_label(x, middle - 3, name, room, bold=True) + caption
+        return draw_label(x, middle + 4, name, room, bold=True), []
+    words, shown = " · ".join(labels), len(labels)
+    tip = f"<title>{escape_text(words)}</title>"
+    while shown > 1 and measure_text(words, 11) > room:
+        shown -= 1
+        words = f"{' · '.join(labels[:shown])} +{len(labels) - shown}"
+    facts = [constant(len(labels) - shown)] if labels[shown:] else []
+    caption = f"<g>{tip}{draw_label(x, middle + 11, words, room, size=11, fill='muted')}</g>"
+    return draw_label(x, middle - 3, name, room, bold=True) + caption, facts

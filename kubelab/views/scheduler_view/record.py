@@ -9,17 +9,22 @@ from __future__ import annotations
 
 import weakref
 from collections.abc import Mapping
+from copy import copy, deepcopy
 from dataclasses import dataclass, field
 from typing import TYPE_CHECKING, Any
 
 from kubelab.api.clusterlike import ClusterLike
+from kubelab.api.objects import Obj
 from kubelab.scheduler.decision import MAX_TRIMMED_NODES, Decision
-from kubelab.scheduler.framework.resources import DEFAULT_CPU_MILLI
+from kubelab.scheduler.framework.pod_info import parse_pod
 from kubelab.scheduler.narration import build_event_detail, describe_requests
-from kubelab.scheduler.whatif.decide import preview_decision, reconfigure
+from kubelab.scheduler.scheduler import Scheduler
+from kubelab.scheduler.whatif.decide import is_running, preview_pod
 from kubelab.sim.kernel import Event
 from kubelab.views.core.desk import index_of
 from kubelab.views.core.evidence import Fact, read_field
+from kubelab.views.core.facts import find_object
+from kubelab.views.scheduler_view.draft import edit_pod
 
 if TYPE_CHECKING:
     from kubelab.views.scheduler_view.nodes import Scene
@@ -30,8 +35,10 @@ MAX_CACHED_RECORDS = 16
 _RECORDS: weakref.WeakKeyDictionary[Any, dict[tuple[int, str], DecisionRecord]] = (
     weakref.WeakKeyDictionary()
 )
-# A fork of each cluster from just before the decision that was last used for a what-if.
-_FORKS: weakref.WeakKeyDictionary[Any, tuple[Event, Any]] = weakref.WeakKeyDictionary()
+# The fork of each cluster that was last used for a preview.
+_FORKS: weakref.WeakKeyDictionary[ClusterLike, PreviewFork] = weakref.WeakKeyDictionary()
+# How long a stored change takes to reach the scheduler, and a new scheduler to fill its caches.
+WATCH_SECONDS, START_SECONDS = 0.02, 5
 
 
 @dataclass
@@ -40,11 +47,13 @@ class DecisionRecord:
 
     event: Event
     detail: Mapping[str, Any]
-    # For a what-if: `weights` by plugin, and the pod's `cpu` request in millicores.
+    # For a preview: the draft (see `draft.py`), and `at`, a later event after which to decide.
     changes: dict[str, Any] = field(default_factory=dict)
+    preview: PreviewFork | None = None
     # These are filled in on first use, because all steps of the decision share them.
     scene: Scene | None = None
     remedies: list[list[str]] | None = None
+    fix: dict[str, str] | None = None
 
     def get(self, *path: str | int) -> Any:
         """Return a field, or None if it is missing."""
@@ -117,13 +126,10 @@ def load_record(cluster: ClusterLike, event_id: int, changes: dict[str, Any]) ->
     event = cluster.trace[event_id - 1]
     records = _RECORDS.setdefault(cluster, {})
     key = (event_id, repr(changes))
-    if key not in records or records[key].event != event:
-        detail = (
-            _recompute_decision(cluster, event, changes)
-            if changes
-            else _add_omitted_nodes(cluster, event)
-        )
-        records[key] = DecisionRecord(event, detail, changes)
+    fork = _get_fork(cluster, event, changes.get("at", event_id)) if changes else None
+    if key not in records or records[key].event != event or records[key].preview is not fork:
+        detail = fork.decide(changes) if fork else _add_omitted_nodes(cluster, event)
+        records[key] = DecisionRecord(event, detail, changes, fork)
         if len(records) > MAX_CACHED_RECORDS:
             del records[next(iter(records))]
     return records[key]
@@ -145,25 +151,44 @@ def _add_omitted_nodes(cluster: ClusterLike, event: Event) -> Mapping[str, Any]:
     return detail
 
 
-def _recompute_decision(cluster: Any, event: Event, changes: dict[str, Any]) -> Mapping[str, Any]:
-    """Run the scheduling cycle again with changes, on a fork from just before the decision."""
-    key = event.detail["pod"]
-    if event.detail.get("recomputed"):
+class PreviewFork:
+    """A fork on which a pod's scheduling cycle can be repeated for each position of a slider."""
+
+    def __init__(self, cluster: ClusterLike, decision: Event, at: int) -> None:
+        self.events = decision, cluster.trace[at - 1]
+        self.key: str = decision.detail["pod"]
         # The past of a real scheduler cannot be replayed, so use the cluster's current state.
-        return _build_full_detail(
-            cluster.scheduler.what_if(key, weights=changes.get("weights")).after
+        is_real = bool(decision.detail.get("recomputed"))
+        self.is_repeat = at == decision.id and not is_real
+        before = at - self.is_repeat
+        self.twin = (
+            cluster.fork() if is_real or before == len(cluster.trace) else cluster.fork(before)
         )
-    if cluster not in _FORKS or _FORKS[cluster][0] != event:
-        _FORKS[cluster] = event, cluster.fork(event.id - 1)
-    scheduler = _FORKS[cluster][1].fork().scheduler.component()
-    reconfigure(scheduler, None, changes.get("weights"))
-    queued = scheduler.queue.pods[key]
-    if "cpu" in changes:
-        pod, cpu = queued.pod, changes["cpu"]
-        queued.pod = pod._replace(
-            requests=pod.requests._replace(cpu=cpu),
-            scored=pod.scored._replace(cpu=cpu or DEFAULT_CPU_MILLI),
-            nonzero_cpu=cpu or DEFAULT_CPU_MILLI,
-        )
-    detail = _build_full_detail(preview_decision(scheduler, key))
-    return detail | describe_requests(queued.pod, scheduler.cache, detail)
+        if self.is_repeat:
+            self.pod: Obj = self.twin.scheduler.component().queue.pods[self.key].pod.obj
+        else:
+            self.pod = find_object(cluster.at(event=at), "Pod", self.key) or Obj()
+            self.twin.run_until(lambda twin: is_running(twin.scheduler.component()), START_SECONDS)
+            self.twin.run(WATCH_SECONDS)
+        self.scheduler: Scheduler = self.twin.scheduler.component()
+        self.scheduler.cache.remove_pod(self.key)
+        self.settings, self.scoring = self.scheduler.settings, ("", Obj())
+        self.scene: Scene | None = None
+
+    def decide(self, changes: dict[str, Any]) -> Mapping[str, Any]:
+        scheduler = self.scheduler
+        scoring = changes.get("strategy", ""), Obj(changes.get("weights", {}))
+        if scoring != self.scoring:
+            scheduler.settings = deepcopy(self.settings)
+            scheduler.set_scoring(*scoring)
+            self.scoring = scoring
+        pod = parse_pod(edit_pod(self.pod, changes))
+        nominated = scheduler.nominator.node_of.get(self.key, "") if self.is_repeat else ""
+        detail = _build_full_detail(preview_pod(scheduler, pod, copy(scheduler.chance), nominated))
+        return detail | describe_requests(pod, scheduler.cache, detail)
+
+
+def _get_fork(cluster: ClusterLike, decision: Event, at: int) -> PreviewFork:
+    if cluster not in _FORKS or _FORKS[cluster].events != (decision, cluster.trace[at - 1]):
+        _FORKS[cluster] = PreviewFork(cluster, decision, at)
+    return _FORKS[cluster]

@@ -121,13 +121,13 @@ def read_requirements(moment: Any, obj: Obj | None, event: int) -> Requirements:
         ("prefers a {} without", pod.preferred_anti_affinity),
     ):
         for peer in terms:
-            rule = verb.format(_name_domain(peer.topology_key))
+            rule = verb.format(name_domain(peer.topology_key))
             result.add(f"{rule} {format_selector(peer.selector)}", cite("affinity"))
             result.label_keys[peer.topology_key] = None
             result.peer_selectors.append(peer.selector)
     for spread in pod.constraints:
         rule = "must spread" if spread.hard else "prefers to spread"
-        text = f"{rule} by {_name_domain(spread.topology_key)}, maxSkew {spread.max_skew}"
+        text = f"{rule} by {name_domain(spread.topology_key)}, maxSkew {spread.max_skew}"
         result.add(text, cite("topologySpreadConstraints"))
         result.label_keys[spread.topology_key] = None
         result.peer_selectors.append(spread.selector)
@@ -145,7 +145,7 @@ def read_requirements(moment: Any, obj: Obj | None, event: int) -> Requirements:
     return result
 
 
-def _name_domain(topology_key: str) -> str:
+def name_domain(topology_key: str) -> str:
     return "node" if topology_key == HOSTNAME else shorten_key(topology_key)
 
 

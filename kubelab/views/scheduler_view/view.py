@@ -1,4 +1,4 @@
-"""The scheduler view's entry point, sentences, tables and inputs."""
+"""The scheduler view's entry point, sentences, tables and side panel."""
 
 from __future__ import annotations
 
@@ -9,17 +9,15 @@ from kubelab.sim.templates import format_subject
 from kubelab.views import sweeps
 from kubelab.views.core.arguments import Misuse, parse_pod_name
 from kubelab.views.core.cursor import Cursor
+from kubelab.views.core.fonts import get_workload_name
 from kubelab.views.core.view import Kind, View
 from kubelab.views.core.words import Table, Words, join_names, plural
-from kubelab.views.scheduler_view import drawing, model, needs, play, queue
+from kubelab.views.scheduler_view import controls, drawing, model, needs, play, queue
 from kubelab.views.scheduler_view.arithmetic import explain_score
 from kubelab.views.scheduler_view.chapters import get_stages
 from kubelab.views.scheduler_view.drawing import SHORT_PLUGIN_NAMES
 from kubelab.views.scheduler_view.record import load_record
 from kubelab.views.scheduler_view.requirements import format_amount, format_resource
-from kubelab.views.scheduler_view.rows import MAX_ROWS
-
-CPU_STEP_MILLI = 100
 
 
 def scheduler(
@@ -57,27 +55,12 @@ def scheduler(
 
 
 def apply_input(view: View, name: str, value: str) -> View:
-    """Apply an input. Changing a weight or the CPU request opens a what-if on a fork."""
+    """Apply a setting that changes only what the view shows."""
     if name == "find":
         return _set_display_options(view, find=value.strip(), group=("", 0))
     if name == "plugin":
         return _set_display_options(view, plugin=value)
-    if name not in ("weight", "cpu"):
-        raise Misuse(f"the scheduler view has no input {name!r}")
-    if not value.isdecimal() or len(value) > 9:
-        raise Misuse(f"{name} must be a non-negative integer, got {value!r}")
-    data = view.frame
-    if not data.get("scale" if name == "weight" else "decided"):
-        raise Misuse(f"step to a decision before you change the {name}")
-    target = view
-    if view.origin is None:
-        is_open = view.twin is not None and view.twin.live is not None
-        target = view.twin if view.twin is not None and is_open else view.fork()
-    if name == "cpu":
-        return target.change(cpu={data["pod"]: int(value)})
-    plugin = sweeps.build_sliders(data, view.options)[0]["value"]
-    weights = {**(target.options.get("weights") or {}), plugin: int(value)}
-    return target.change(weights=weights, plugin=plugin)
+    raise Misuse(f"the scheduler view has no control named {name!r} at this step")
 
 
 def _set_display_options(view: View, **options: Any) -> View:
@@ -125,13 +108,41 @@ def describe_step(data: dict[str, Any]) -> str:
             return ""
         reason = f": {drawing.explain_lead(data['points'])}" if data["points"] else "."
         return f"{who} has bound {pod} to {data['winner']}{reason}"
-    if data["winner"]:
-        reason = drawing.explain_lead(data["points"]) if data["points"] else "it needs no score."
-        return f"{who} would pick {data['winner']} for {pod}: {reason}"
+    return _describe_preview(data)
+
+
+def _describe_preview(data: dict[str, Any]) -> str:
+    changes, pod = data["changes"], get_workload_name(data["pod"].rpartition("/")[2])
+    causes = [
+        format_resource(name, data["requests"][name])
+        for name in data["requests"]
+        if name in changes
+    ]
+    causes += [changes["strategy"]] if "strategy" in changes else []
+    causes += ["these weights"] if "weights" in changes else []
+    causes += dict.fromkeys(
+        f"priority {data['priority']}" if name == "priority" else "these rules"
+        for name in changes.get("spec", ())
+    )
+    start = (
+        f"With {'these changes' if causes[2:] else join_names(causes)}"
+        if causes
+        else "If it were created now"
+    )
+    if winner := data["winner"]:
+        reason = (
+            drawing.explain_lead(data["points"])
+            if data["points"]
+            else "no other node passes the filters."
+        )
+        reason = reason if data["points"] or data["all"] == data["total"] else "it needs no score."
+        still = "still " * (winner == data["bound"])
+        instead = f" instead of {data['bound']}" if data["bound"] and not still else ""
+        return f"{start}, {pod} would {still}go to {winner}{instead}: {reason}"
     if data["victims"]:
         victims = join_names([key.rpartition("/")[2] for key in data["victims"]])
-        return f"{who} would preempt {victims} on {data['nominated']} to make room for {pod}."
-    return f"{who} would find no node for {pod}."
+        return f"{start}, {pod} would preempt {victims} on {data['nominated']}."
+    return f"{start}, {pod} would stay Pending: no node passes the filters."
 
 
 def describe_frame(data: dict[str, Any]) -> Words:
@@ -157,8 +168,7 @@ def describe_frame(data: dict[str, Any]) -> Words:
     checked = f"{data['all']} of {plural(data['total'], 'node')} checked"
     rejected = f"{data['all'] - data['remaining']} rejected"
     alt = f"Decision on pod {data['pod']}{note}: {checked}, {rejected}. {outcome}"
-    if data["preempted"]:
-        alt += f" {data['preempted']['text']}"
+    alt += "".join(f" {data[key]['text']}" for key in ("preempted", "fix") if data[key])
     text = describe_step(data)
     tables = [*_build_tables(data), *tables]
     return Words(
@@ -201,31 +211,6 @@ def _build_tables(data: dict[str, Any]) -> list[Table]:
         Table("Preemption", ("node", "victims", "cost", "outcome"), candidates),
         Table("Closest nodes", ("node", "would fit with"), tuple(map(tuple, data["misses_near"]))),
     ]
-
-
-def build_inputs(data: dict[str, Any], options: dict[str, Any]) -> list[dict[str, Any]]:
-    """Offer the CPU request and the weights for a what-if, and a search in large clusters."""
-    result = []
-    if data["decided"] and not data["recomputed"]:
-        result.append(
-            {
-                "type": "range",
-                "name": "cpu",
-                "label": "CPU request",
-                "min": 0,
-                "max": max(data["largest_cpu"] + 1000, data["cpu"]),
-                "step": CPU_STEP_MILLI,
-                "value": data["cpu"],
-                "text": format_amount("cpu", data["cpu"]),
-            }
-        )
-    result += sweeps.build_sliders(data, options)
-    if data["nodes"] > MAX_ROWS:
-        value = options.get("find") or ""
-        result.append(
-            {"type": "text", "name": "find", "label": "Node", "value": value, "width": 80}
-        )
-    return result
 
 
 def build_details(
@@ -279,7 +264,8 @@ KIND = Kind(
     describe_frame,
     model.select_stops,
     model.count_steps,
-    inputs=build_inputs,
+    controls=controls.build_controls,
+    selection_controls=controls.build_selection_controls,
     use=apply_input,
     pick=on_pick,
     play=play.SCHEDULER,

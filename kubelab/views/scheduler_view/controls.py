@@ -1,0 +1,384 @@
+"""The scheduler view's controls. Those of the pod and the scoring edit a draft (see `draft.py`)."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterable
+from dataclasses import replace
+from functools import partial
+from typing import Any
+
+from kubelab.api.objects import Obj, get, key_of, labels_of, name_of, namespace_of
+from kubelab.scheduler.config.configuration import SCORING_STRATEGIES
+from kubelab.scheduler.scheduler import Scheduler
+from kubelab.views import pod_edits, sweeps
+from kubelab.views.core.arguments import Misuse, parse_pod_name, require_one_of
+from kubelab.views.core.controls.control import Control, apply_manifest, make_choice
+from kubelab.views.core.facts import find_object
+from kubelab.views.core.fonts import get_workload_name
+from kubelab.views.core.view import View
+from kubelab.views.scheduler_view import draft, rules, scenes
+from kubelab.views.scheduler_view.nodes import Scene
+from kubelab.views.scheduler_view.record import is_decision, load_record
+from kubelab.views.scheduler_view.requirements import HOSTNAME, format_amount
+from kubelab.views.scheduler_view.rows import MAX_ROWS
+
+Frame = dict[str, Any]
+CPU_STEP_MILLI, MEMORY_STEP_MIB, PRIORITY_STEP = 100, 256, 100
+MAX_USER_PRIORITY, MAX_SUGGESTIONS = 10**9, 50
+CREATE = "kubectl create -f - <<'EOF' …"
+LATEST = "the latest"
+# How long the scheduler and the kubelets get to act on a change.
+REACTION_SECONDS = 5
+RULE_FIELDS = {
+    "nodeSelector": "the node selector",
+    "tolerations": "the tolerations",
+    "affinity": "the affinity rules",
+    draft.SPREAD: "the spread constraints",
+}
+
+
+def build_controls(view: View, data: Frame) -> list[Control]:
+    """Return the pod's controls above the picture, and those of the scheduler below it."""
+    scheduler = view.cluster.world.components.get("scheduler")
+    search = Control("find", "Node", "text", value=view.options.get("find") or "", width=70)
+    extras = [search] if data["nodes"] > MAX_ROWS else []
+    if not isinstance(scheduler, Scheduler) or view.game is not None:
+        return extras
+    pods = [key_of(pod) for pod in view.cluster.at(event=view.cursor.event).list("Pod")]
+    own = [key for key in pods if not key.startswith("kube-system/")]
+    starts = [
+        Control(
+            f"scene-{name}",
+            label,
+            run=partial(_start_scene, view, build),
+            hint=CREATE,
+            then=_show_result,
+        )
+        for name, (label, build) in scenes.SCENES.items()
+    ]
+    if not own and not data["wanted"]:
+        return [
+            Control("start", "Start from a scene:", "note"),
+            *starts,
+            _list_additions(view, data, pods)[-2],
+        ]
+    scene = (
+        load_record(view.cluster, data["event"], data["changes"]).scene if data["decided"] else None
+    )
+    add = Control(
+        "add-to-scene", "Add", "menu", fields=(*_list_additions(view, data, pods), *starts)
+    )
+    chooser = _build_pod_choice(data, own)
+    if scene is None or scene.pod is None:
+        return [chooser, add, *extras]
+    top = [chooser, *_build_sliders(data, scene), _build_rule_menu(scene, scene.pod)]
+    edits = [
+        Control(
+            f"edit-{name}",
+            "+",
+            title=f"Label, taint or cordon {name}",
+            style="chip",
+            at=(f"edit/{name}", 0, 0),
+            apply=partial(_select_node, name),
+        )
+        for name in dict.fromkeys(row["name"] for row in data["rows"] if row["name"])
+    ]
+    below = [add, *_build_scoring(view, data, scheduler), *extras, *_build_actions(data)]
+    return [*(replace(one, place="top") for one in top), *edits, *below]
+
+
+def build_selection_controls(
+    view: View, kind: str, name: str, standard: list[Control]
+) -> list[Control]:
+    """Make the standard controls of a node show what their change means for the pod."""
+
+    def follow(control: Control) -> Control:
+        if control.type == "menu":
+            return replace(control, fields=tuple(map(follow, control.list_fields())))
+        then = _decide_again if kind == "Node" else _show_result
+        return replace(control, seconds=REACTION_SECONDS, then=then) if control.run else control
+
+    return list(map(follow, standard))
+
+
+def _start_scene(view: View, build: Callable[..., list[str]], _: str) -> list[str]:
+    return build(view.cluster)
+
+
+def _select_node(name: str, view: View, _: str) -> None:
+    view.select("Node", name)
+
+
+def _show_result(view: View, start: int, pod: str = "") -> None:
+    """Drop the draft, and show the latest decision about a pod's workload or else about any pod."""
+    decided = [e.detail["pod"] for e in view.cluster.trace.iter_from(start) if is_decision(e)]
+    own = [key for key in decided if get_workload_name(key) == get_workload_name(pod)]
+    view.desk.selection = None
+    view.change(**draft.NO_DRAFT, pod=own[-1] if own and own[-1] != decided[-1] else None).now()
+
+
+def _decide_again(view: View, start: int) -> None:
+    """Preview the pod on the changed nodes, unless the scheduler has tried it again by itself."""
+    data = view.now().frame
+    if data["decided"] and data["exists"] and data["event"] <= start:
+        _edit_draft(view, data["pod"])
+
+
+def _edit_draft(
+    view: View, pod: str, fields: rules.Fields | None = None, **options: object
+) -> None:
+    spec = {**draft.read_changes(view.options, pod).get("spec", {}), **(fields or {})}
+    view.options = {**view.options, **options, "spec": {pod: spec}}
+    view.cursor = view.cursor._replace(part=view.parts(view.cursor.focus) - 1)
+
+
+def _set_number(name: str, data: Frame, view: View, value: str) -> None:
+    if not value.isdecimal() or len(value) > 10:
+        raise Misuse(f"{name} must be a non-negative integer, got {value!r}")
+    pod, number = data["pod"], int(value)
+    if name == "priority":
+        _edit_draft(view, pod, {"priority": number})
+    elif name == "weight":
+        plugin = sweeps.choose_plugin(data, view.options)["plugin"]
+        weights = {**data["changes"].get("weights", {}), plugin: number}
+        _edit_draft(view, pod, weights=weights, plugin=plugin)
+    else:
+        _edit_draft(view, pod, None, **{name: {pod: number << 20 if name == "memory" else number}})
+
+
+def _build_slider(data: Frame, name: str, value: int, end: int, step: int, text: str) -> Control:
+    return Control(
+        name,
+        "CPU" if name == "cpu" else name.capitalize(),
+        "range",
+        value=value,
+        max=max(end, value),
+        step=step,
+        text=text,
+        width=106 if name in ("cpu", "memory") else 60,
+        apply=partial(_set_number, name, data),
+    )
+
+
+def _build_sliders(data: Frame, scene: Scene) -> list[Control]:
+    cpu, memory, priority = data["cpu"], data["requests"]["memory"], data["priority"] or 0
+    # Each slider reaches beyond the largest node, or beyond the most important pod.
+    others = (pod["spec"].get("priority", 0) for pods in scene.pods.values() for pod in pods)
+    highest = max([500, *(one for one in others if one < MAX_USER_PRIORITY)])
+    max_cpu, max_memory = data["largest_cpu"] + 1000, (data["largest_memory"] >> 20) + 1024
+    return [
+        _build_slider(data, "cpu", cpu, max_cpu, CPU_STEP_MILLI, format_amount("cpu", cpu)),
+        _build_slider(
+            data,
+            "memory",
+            memory >> 20,
+            max_memory,
+            MEMORY_STEP_MIB,
+            format_amount("memory", memory),
+        ),
+        _build_slider(
+            data,
+            "priority",
+            priority,
+            min(2 * highest, MAX_USER_PRIORITY),
+            PRIORITY_STEP,
+            str(priority),
+        ),
+    ]
+
+
+def _build_pod_choice(data: Frame, pods: list[str]) -> Control:
+    def choose(view: View, name: str) -> None:
+        view.change(
+            **draft.NO_DRAFT, pod=None if name in ("", LATEST) else parse_pod_name(name, None)
+        )
+
+    keys = (data["wanted"] or LATEST, LATEST, *pods[:MAX_SUGGESTIONS])
+    current, *names = (key.removeprefix("default/") for key in keys)
+    kind = "text" if len(pods) > MAX_SUGGESTIONS else "choice"
+    options = tuple(dict.fromkeys([*names, current]))
+    return Control(
+        "shown-pod", "Pod", kind, value=current, options=options, width=100, apply=choose
+    )
+
+
+def _suggest(name: str, label: str, values: Iterable[str], example: str) -> Control:
+    options = tuple(dict.fromkeys(values))[:MAX_SUGGESTIONS]
+    return Control(name, label, "text", value=(*options, example)[0], options=options, width=220)
+
+
+def _list_rule_fields(scene: Scene, pod: Obj, rule: str) -> list[Control]:
+    """Return the fields of a rule's form, with suggestions from the cluster."""
+    nodes = [scene.nodes[name] for name in scene.names]
+    pairs = [
+        (key, value)
+        for node in nodes
+        for key, value in labels_of(node).items()
+        if "kubernetes.io/" not in key or key.startswith("topology.")
+    ]
+    domains = dict.fromkeys(
+        [*rules.DOMAINS, *(key for key, _ in pairs if key not in rules.DOMAINS.values())]
+    )
+    pairs += [(HOSTNAME, name) for name in scene.names[:MAX_ROWS]]
+    labels = [f"{key}={value}" for key, value in pairs]
+    taints = [
+        f"{taint['key']}={taint.get('value', '')}".rstrip("=") + f":{taint['effect']}"
+        for node in nodes
+        for taint in node["spec"].get("taints") or ()
+    ]
+    taints.sort(key=lambda taint: "kubernetes.io/" in taint)
+    neighbors = [pod, *scene.moment.list("Pod", namespace_of(pod))[:MAX_SUGGESTIONS]]
+    apps = [f"{k}={v}" for one in neighbors for k, v in rules.get_workload_labels(one).items()]
+    strength = make_choice("strength", "The pod", *rules.STRENGTHS[: 2 if rule == "spread" else 4])
+    return {
+        "selector": [_suggest("label", "Only on nodes with", labels, "disk=ssd")],
+        "toleration": [_suggest("taint", "Tolerate", taints, "gpu:NoSchedule")],
+        "node-affinity": [strength, _suggest("label", "run on nodes with", labels, "disk=ssd")],
+        "pod-affinity": [
+            strength,
+            replace(make_choice("domain", "share a", *domains), value="node"),
+            replace(_suggest("label", "with", apps, "app=web"), width=130),
+        ],
+        "spread": [
+            strength,
+            make_choice("domain", "spread by", *domains),
+            make_choice("skew", "maxSkew", *"12345"),
+        ],
+    }[rule]
+
+
+def _build_rule_menu(scene: Scene, pod: Obj) -> Control:
+    def add_rule(edit: Callable[..., rules.Fields], view: View, **values: str) -> None:
+        # A custom label that is called `zone` takes the place of the standard one.
+        domain = values.get("domain", "")
+        if domain in rules.DOMAINS and not any(
+            domain in labels_of(n) for n in scene.nodes.values()
+        ):
+            values["domain"] = rules.DOMAINS[domain]
+        changed = edit(pod, **values)
+        _validate(view, draft.edit_pod(pod, {"spec": changed}))
+        _edit_draft(view, key_of(pod), changed)
+
+    def remove_rule(field: str, view: View, _: str) -> None:
+        _edit_draft(view, key_of(pod), {field: None})
+
+    items = [
+        Control(
+            name,
+            label,
+            "form",
+            text="Preview",
+            fields=partial(_list_rule_fields, scene, pod, name),
+            apply=partial(add_rule, edit),
+        )
+        for name, (label, edit) in rules.RULES.items()
+    ]
+    present = {**pod["spec"], "tolerations": rules.list_own_tolerations(pod)}
+    items += [
+        Control(f"remove-{field}", f"Remove {words}", apply=partial(remove_rule, field))
+        for field, words in RULE_FIELDS.items()
+        if present.get(field)
+    ]
+    return Control("rules", "Rules", "menu", fields=tuple(items))
+
+
+def _validate(view: View, pod: Obj) -> None:
+    """Raise the API server's own error if a draft is not a valid pod."""
+    spec = {name: pod["spec"][name] for name in RULE_FIELDS if name in pod["spec"]}
+    body = scenes.build_pod(name_of(pod), "0", "0", **spec)
+    response = view.cluster.fork().request(
+        "POST", "/api/v1/namespaces/default/pods?dryRun=All", body
+    )
+    if response.status == 422:
+        raise Misuse(response.message)
+
+
+def _build_scoring(view: View, data: Frame, scheduler: Scheduler) -> list[Control]:
+    def choose(view: View, value: str) -> None:
+        strategy = (
+            None if value == actual else require_one_of(value, SCORING_STRATEGIES, "strategy")
+        )
+        _edit_draft(view, data["pod"], strategy=strategy)
+
+    args = scheduler.settings.resolved[0].args
+    actual = get(args, "NodeResourcesFit", "scoringStrategy", "type") or SCORING_STRATEGIES[0]
+    strategy = Control(
+        "strategy",
+        "Scoring",
+        "choice",
+        value=data["changes"].get("strategy", actual),
+        options=tuple(dict.fromkeys((*SCORING_STRATEGIES, actual))),
+        title="LeastAllocated spreads pods over the nodes, and MostAllocated packs them together",
+        apply=choose,
+    )
+    if not data["scale"]:
+        return [strategy]
+    row, names = (
+        sweeps.choose_plugin(data, view.options),
+        tuple(one["plugin"] for one in data["scale"]),
+    )
+    return [
+        strategy,
+        Control("plugin", "Weight of", "choice", value=row["plugin"], options=names, width=130),
+        _build_slider(data, "weight", row["weight"], 20, 1, f"×{row['weight']}"),
+    ]
+
+
+def _build_actions(data: Frame) -> list[Control]:
+    then = partial(_show_result, pod=data["pod"])
+    if data["what_if"]:
+        title, commands = data["apply"]
+        return [
+            Control(
+                "apply", "Apply", title=title, style="main", run=[*commands, "settle"], then=then
+            ),
+            Control("reset", "Reset", apply=lambda view, _: view.change(**draft.NO_DRAFT)),
+        ]
+    if data["fix"] and data["fix"]["command"]:
+        commands = [data["fix"]["command"], "settle"]
+        return [Control("fix", "Make the smallest change", run=commands, then=then)]
+    title = "Preview where this pod would go now"
+    return [
+        Control(
+            "again",
+            "Decide again",
+            title=title,
+            apply=lambda view, _: _edit_draft(view, data["pod"]),
+        )
+    ]
+
+
+def _list_additions(view: View, data: Frame, pods: list[str]) -> list[Control]:
+    moment, taken = (
+        view.cluster.at(event=view.cursor.event),
+        {key.partition("/")[2] for key in pods},
+    )
+    build = partial(Control, seconds=REACTION_SECONDS, then=_show_result)
+    fresh = scenes.build_pod(pod_edits.choose_free_name("report", taken))
+    items = [
+        build("new-pod", "A new pod", hint=CREATE, run=lambda _: apply_manifest(fresh, "create")),
+        build("new-node", "A node", run=["add_node", "settle"], then=_decide_again),
+    ]
+    pod = find_object(moment, "Pod", data["pod"]) if data["exists"] else None
+    if pod is None:
+        return items
+    namespace = namespace_of(pod)
+    if workload := pod_edits.find_workload(pod):
+        kind, name = workload
+        count = get(find_object(moment, kind, f"{namespace}/{name}"), "spec", "replicas", default=0)
+
+        def scale(replicas: str) -> str:
+            return pod_edits.format_kubectl(
+                namespace, "scale", kind.lower(), name, f"--replicas={replicas}"
+            )
+
+        field = Control("replicas", "Replicas", "text", value=str(count + 1), width=60)
+        return [
+            build(
+                "replicas", f"Replicas of {name}…", "form", fields=(field,), text="Scale", run=scale
+            ),
+            *items,
+        ]
+    name = pod_edits.choose_free_name(name_of(pod).rstrip("0123456789").rstrip("-") or "pod", taken)
+    command = pod_edits.build_copy_command(pod, name, {})
+    return [build("replica", f"A replica of {name_of(pod)}", run=command), *items]

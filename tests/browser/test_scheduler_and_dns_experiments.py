@@ -1,0 +1,135 @@
+"""Experiments in the scheduler and DNS views in JupyterLab, with no Python and no typed command."""
+
+import pytest
+
+pytestmark = [pytest.mark.browser, pytest.mark.slow]
+
+ZONE = "topology.kubernetes.io/zone"
+LAST_LOOKUP = "[e.detail for e in c.trace if 'questions' in e.detail and 'asked' in e.detail][-1]"
+
+
+@pytest.fixture
+def start(open_bench):
+    def open_scene(tab, scene, *, alone=False, keyboard=False):
+        view = f"views.{tab.lower()}(c)" if alone else "c.show()"
+        bench = open_bench(f"c = Cluster()\n{view}")
+        bench.keyboard = keyboard
+        if not alone:
+            bench.tab(tab)
+        bench.use(f"scene-{scene}")
+        return bench
+
+    return open_scene
+
+
+def get_node(bench, pod="report"):
+    return bench.python(f"c.get('pod/{pod}')['spec'].get('nodeName')")
+
+
+def get_lookup(bench, field):
+    return bench.python(f"{LAST_LOOKUP}[{field!r}]")
+
+
+def test_drag_the_requests_until_the_winner_changes_and_nothing_fits(start):
+    bench = start("Scheduler", "uneven")
+    assert get_node(bench) == "node-1"
+    bench.drag("cpu", 1000, 2000, 3000)
+    assert "would go to node-2 instead of node-1" in bench.sentence
+    assert "3000m" in bench.command
+    bench.drag("memory", 2048, 4096)
+    assert "would stay Pending" in bench.sentence
+    assert get_node(bench) == "node-1"
+    bench.use("apply")
+    assert get_node(bench) is None
+    assert "Smallest change" in bench.drawn
+    bench.use("fix")
+    assert get_node(bench)
+
+
+def test_taint_a_node_and_tolerate_it(start):
+    bench = start("Scheduler", "uneven")
+    bench.use("edit-node-1")
+    bench.use("selected-taint")
+    assert "is not tolerated" in bench.drawn
+    bench.use("apply")
+    assert get_node(bench) == "node-2"
+    bench.use("toleration")
+    bench.use("apply")
+    assert get_node(bench) == "node-1"
+    assert bench.python("len(c.get('node/node-1')['spec']['taints'])") == 1
+
+
+def test_label_zones_and_spread_over_them(start):
+    bench = start("Scheduler", "uneven", alone=True)
+    for number, zone in enumerate("aab", 1):
+        bench.use(f"edit-node-{number}")
+        bench.use("selected-labels", labels=f"{ZONE}={zone}")
+    bench.use("spread")
+    bench.use("apply")
+    bench.use("replica")
+    assert (get_node(bench), get_node(bench, "report-2")) == ("node-1", "node-3")
+    assert "zone=a has 1 peer" in bench.drawn
+
+
+def test_switch_between_spreading_and_bin_packing(start):
+    bench = start("Scheduler", "uneven")
+    for strategy, node in (("MostAllocated", "node-3"), ("LeastAllocated", "node-1")):
+        bench.use("strategy", strategy)
+        assert f"would go to {node}" in bench.sentence
+        bench.use("apply")
+        assert get_node(bench) == node
+
+
+def test_raise_the_priority_until_the_pod_preempts_by_keyboard(start):
+    bench = start("Scheduler", "full", keyboard=True)
+    assert get_node(bench) is None
+    bench.drag("priority", 100)
+    victim = bench.sentence.partition("would preempt ")[2].split()[0]
+    node = get_node(bench, victim)
+    bench.use("apply")
+    assert get_node(bench) == node
+    assert victim not in bench.python("str(c.kubectl('get pods'))")
+
+
+def test_look_up_one_name_from_two_namespaces(start):
+    bench = start("DNS", "namespaces")
+    assert bench.python("c.get('service/api')['spec']['clusterIP']") in bench.drawn
+    bench.use("pod", "shop/client")
+    assert get_lookup(bench, "result") == "NXDOMAIN"
+    bench.use("name", "api.default")
+    assert (get_lookup(bench, "result"), get_lookup(bench, "questions")) == ("NOERROR", 2)
+
+
+def test_drag_ndots_and_count_the_queries_by_keyboard(start):
+    bench = start("DNS", "outside", keyboard=True)
+    bench.drag("ndots", 3)
+    assert "4 queries sent" in bench.drawn
+    bench.drag("ndots", 2)
+    assert "1 query sent" in bench.drawn
+    assert get_lookup(bench, "questions") == 4
+    bench.use("apply")
+    assert get_lookup(bench, "questions") == 1
+    assert bench.python("c.get('pod/client')['spec']['dnsConfig']['options'][0]['value']") == "2"
+
+
+def test_compare_a_headless_service_with_a_normal_one_while_a_pod_is_unready(start):
+    bench = start("DNS", "headless", alone=True)
+    assert "3 records" in bench.drawn
+    bench.use("unready")
+    assert bench.python("c.get('statefulset/kv')['status']['readyReplicas']") == 2
+    assert "2 records" in bench.drawn and "not ready" in bench.drawn
+    bench.use("name", "kv")
+    address = bench.python("c.get('service/kv')['spec']['clusterIP']")
+    assert get_lookup(bench, "answers") == [f"A {address}"]
+
+
+def test_scale_coredns_to_zero_and_then_block_it(start):
+    bench = start("DNS", "outside")
+    bench.use("coredns", 0)
+    assert "coredns" not in bench.python("str(c.kubectl('get pods -A'))")
+    assert "connection refused" in bench.drawn
+    bench.use("coredns", 1)
+    assert get_lookup(bench, "result") == "NOERROR"
+    bench.use("deny-egress")
+    assert get_lookup(bench, "result") == "TIMEOUT"
+    assert "deny-egress" in bench.drawn

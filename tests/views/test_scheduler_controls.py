@@ -1,0 +1,134 @@
+"""The scheduler view's previews, smallest changes and arithmetic agree with the real scheduler."""
+
+from functools import cache
+
+import pytest
+
+from kubelab import Cluster, views
+from tests.browser import cast
+from tests.views.test_scheduler import drawn_text
+
+NODE_3 = "kubernetes.io/hostname=node-3"
+
+
+@cache
+def build_scene(name):
+    return views.scheduler(Cluster()).use(f"scene-{name}").cluster
+
+
+def start(scene="uneven"):
+    return views.scheduler(build_scene(scene).fork())
+
+
+def near(strength, app):
+    return "pod-affinity", {"strength": strength, "domain": "node", "label": f"app={app}"}
+
+
+def explain(view, plugin, node):
+    view.select("score", f"{plugin}/{node}")
+    return dict(view.state()["head"]["selected"]["rows"])[plugin]
+
+
+@pytest.mark.parametrize(
+    ("edits", "node"),
+    [
+        ([("cpu", "3000")], "node-2"),
+        ([("cpu", "3000"), ("memory", "4096")], None),
+        ([("selector", {"label": NODE_3})], "node-3"),
+        ([("selector", {"label": "disk=ssd"})], None),
+        ([("selector", {"label": NODE_3}), ("apply", ""), ("remove-nodeSelector", "")], "node-1"),
+        ([("node-affinity", {"strength": "prefers to", "label": NODE_3})], "node-3"),
+        ([("node-affinity", {"strength": "must", "label": NODE_3})], "node-3"),
+        ([near("must", "checkout")], "node-3"),
+        ([near("must not", "catalog"), near("prefers not to", "db")], "node-3"),
+        ([("strategy", "MostAllocated")], "node-3"),
+        ([("plugin", "NodeResourcesFit"), ("weight", "0")], "node-2"),
+        ([("edit-node-1", ""), ("selected-cordon", "")], "node-2"),
+        ([("new-node", "")], "node-4"),
+    ],
+)
+def test_applying_a_draft_does_what_its_preview_showed(edits, node):
+    view = start()
+    for edit in edits:
+        view.use(*edit)
+    preview = view.frame
+    assert preview["preview"] and preview["winner"] == node
+    view.use("apply")
+    assert view.cluster.get("pod/report")["spec"].get("nodeName") == node
+    assert not view.frame["what_if"] and view.frame["totals"] == preview["totals"]
+
+
+def test_previews_leave_the_cluster_alone_and_can_be_reset():
+    view = start()
+    before, events = view.frame, len(view.cluster.trace)
+    view.use("cpu", "3000").use("strategy", "MostAllocated").use("priority", "100")
+    with pytest.raises(ValueError, match=r"spec\.nodeSelector: Invalid value"):
+        view.use("selector", {"label": "a b=c"})
+    assert view.use("reset").frame == before and len(view.cluster.trace) == events
+    assert view.use("again").frame["totals"] == before["totals"]
+
+
+def test_a_workload_gets_the_draft_in_its_template():
+    view = start("zones")
+    for domain in ("node", "zone"):
+        view.use("spread", {"strength": "must", "domain": domain, "skew": "1"})
+        view.use("priority", "200").use("apply")
+    specs = [pod["spec"] for pod in view.cluster.moment().list("Pod", "default")]
+    assert sorted(spec["nodeName"] for spec in specs) == ["node-1", "node-2", "node-3", "node-3"]
+    assert {(spec["priority"], len(spec["topologySpreadConstraints"])) for spec in specs} == {
+        (200, 2)
+    }
+    view.use("replicas", {"replicas": "5"})
+    assert len(view.cluster.moment().list("Pod", "default")) == 5
+
+
+def test_a_request_counts_the_sidecar_and_raises_the_limit():
+    view, pod = start(), cast.pod("pair")
+    container = {"image": "registry.k8s.io/pause:3.10", "resources": {"limits": {"cpu": "200m"}}}
+    pod["spec"]["containers"] = [container | {"name": name} for name in "ab"]
+    view.cluster.apply(pod)
+    view.settle().use("cpu", "3000").use("apply")
+    assert (view.frame["cpu"], view.frame["bound"]) == (3000, "node-2")
+
+
+def test_the_scoring_survives_saving(tmp_path):
+    view = start().use("strategy", "MostAllocated").use("weight", "3").use("apply")
+    view.cluster.save(tmp_path / "packed.kubelab")
+    opened = views.scheduler(Cluster.open(tmp_path / "packed.kubelab")).use("new-pod")
+    assert opened.frame["totals"] == view.use("new-pod").frame["totals"]
+    assert opened.frame["winner"] == "node-3"
+
+
+@pytest.mark.parametrize("argument", ["Most", "Nope=1", "NodeAffinity=-1", "NodeAffinity=x"])
+def test_invalid_scoring_is_refused(argument):
+    output = str(start().cluster.terminal(f"set_scoring {argument}; echo status $?"))
+    assert argument.partition("=")[0] in output and "status 0" not in output
+
+
+def test_the_smallest_change_works_and_a_smaller_one_does_not():
+    view = start("full")
+    assert "request 500m cpu instead of 2" in drawn_text(view, "fix")
+    assert view.use("cpu", "501").frame["winner"] is None
+    view.use("reset").use("fix")
+    assert view.cluster.get("pod/report")["status"]["phase"] == "Running"
+
+
+def test_each_score_is_explained_from_its_inputs():
+    view = start("zones").use(*near("prefers not to", "store"))
+    view.use("node-affinity", {"strength": "prefers to", "label": NODE_3})
+    assert "100 for hostname=node-3 = 100" in explain(view, "NodeAffinity", "node-3")
+    assert "1 pod in this node × −100 (anti-affinity to app=store)" in explain(
+        view, "InterPodAffinity", "node-1"
+    )
+    assert "2 peers in this zone × ln(2 zones + 2)" in explain(view, "PodTopologySpread", "node-1")
+    for name in ("first", "second"):
+        view.cluster.kubectl(f"run {name} --image=docker.io/library/nginx:latest")
+        view.run(30)
+    assert "Mi × 3/3 nodes that have it" in explain(view, "ImageLocality", "node-1")
+
+
+def test_a_draft_survives_failures():
+    view = start().use("cpu", "3000")
+    for component in ("scheduler", "etcd-1"):
+        view.cluster.faults.stop(component)
+        assert view.run(30).frame["winner"] == "node-2"

@@ -26,6 +26,7 @@ USAGE = {
     "free_pids": "NODE",
     "kill_container": "POD CONTAINER",
     "set_latency": "COMPONENT COMPONENT DURATION",
+    "slow_disk": "MEMBER DURATION",
     "time_out": "MEMBER",
     "drop": "MEMBER MEMBER",
     "delay": "MEMBER MEMBER DURATION",
@@ -60,6 +61,11 @@ def parse_duration(text: str) -> int:
     if match is None:
         raise ValueError(f"`{text}` is not a duration; use a value such as `30s`, `5m` or `1h`")
     return int(match[1]) * UNITS[match[2]]
+
+
+def _parse_delay(text: str) -> float:
+    """Parse a duration that may also be given in milliseconds, such as `200ms`."""
+    return int(text[:-2]) / 1000 if re.fullmatch(r"\d{1,9}ms", text) else parse_duration(text)
 
 
 def _parse_number(text: str) -> float | str:
@@ -126,9 +132,9 @@ def _inject_fault(cluster: Any, verb: str, words: Sequence[str]) -> None:
     if verb == "partition":
         # `partition A from B` separates two groups, and `partition A` isolates one.
         cluster.faults.partition(*(group.split() for group in " ".join(words).split(" from ")))
-    elif verb == "set_latency":
-        cluster.faults.set_latency(*words[:2], parse_duration(words[2]))
+    elif verb in ("set_latency", "slow_disk"):
+        getattr(cluster.faults, verb)(*words[:-1], _parse_delay(words[-1]))
     elif verb == "delay":
-        cluster.faults.drop(*words[:2], share=0.0, delay=parse_duration(words[2]))
+        cluster.faults.drop(*words[:2], share=0.0, delay=_parse_delay(words[2]))
     else:
         getattr(cluster.faults, verb)(*words)

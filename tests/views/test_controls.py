@@ -89,7 +89,7 @@ def test_every_control_works_with_its_defaults(c, kind):
     c.settle()
     pod = c.moment().list("Pod", "default")[0]["metadata"]["name"]
     names = {"Pod": f"default/{pod}", "Node": "node-2", "component": "scheduler"}
-    view = (views.architecture(c)).select(kind, names.get(kind, "default/web"))
+    view = views.architecture(c).select(kind, names.get(kind, "default/web"))
     controls = [one for one in Page(view).list_commands() if one.name != "add-manifest"]
     view.live = None
     assert len(controls) >= 2
@@ -163,9 +163,9 @@ def test_undo_and_the_copied_cell_are_exact(seed):
 def test_a_refused_action_changes_nothing(c, page):
     before = read_state(c)
     manifest = "\n---\n".join(
-        f"{{apiVersion: v1, kind: ConfigMap, metadata: {{name: {name}}}}}" for name in ("ok", "NO")
+        f"{{apiVersion: v1, kind: ConfigMap, metadata: {{name: {name}}}}}" for name in ("ok", "Bad")
     )
-    assert 'The ConfigMap "NO" is invalid' in page.use("add-manifest", {"text": manifest})
+    assert 'The ConfigMap "Bad" is invalid' in page.use("add-manifest", {"text": manifest})
     assert "is invalid" in page.use("add-deployment", {"name": "a'; stop scheduler; echo '"})
     assert "whole number" in page.use("add-deployment", {"replicas": "9" * 5000})
     assert read_state(c) == before and not page.head["console"]["undo"]

@@ -15,12 +15,6 @@ from kubelab.views.core.view import View
 
 # With more nodes than this, their headers have no room for a switch.
 MAX_SWITCHES = 3
-PAUSES = {"10s": "10 seconds", "1m": "1 minute", "6m": "6 minutes", "30m": "30 minutes"}
-WAIT = make_menu(
-    "wait",
-    "Let time pass",
-    *(Control(f"skip-{time}", label, run=f"skip {time}") for time, label in PAUSES.items()),
-)
 
 
 def list_controls(view: View, data: Frame) -> list[Control]:
@@ -61,13 +55,13 @@ def _iter_general_controls(view: View, data: Frame) -> Iterator[Control]:
     else:
         text = "Click an app, a pod, a node or a component to change it."
         yield Control("invitation", text, "note", style="fill")
-        yield WAIT
     if len(data["nodes"]) > MAX_DETAILED_NODES:
         yield Control("find", "Find a node or pod", "text", width=100, apply=_find)
     yield from objects.list_repairs(cluster)
     if list_running_loads(cluster):
         yield Control("stop-traffic", "Stop traffic", run="stop_load")
     if not view.outermost.describe_tabs():
+        yield additions.WAIT
         yield additions.build_add_menu(view)
 
 

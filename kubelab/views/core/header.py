@@ -5,7 +5,7 @@ from __future__ import annotations
 from typing import TYPE_CHECKING, Any
 
 from kubelab.views.core import causes, headline
-from kubelab.views.core.cursor import STATE, STEP
+from kubelab.views.core.cursor import CHAPTER, STATE, STEP
 from kubelab.views.core.facts import describe_selection
 from kubelab.views.core.kind import SWEEP, get_detail_levels
 from kubelab.views.core.palette import get_actor
@@ -73,6 +73,9 @@ def build_header(view: View, frame: dict[str, Any], words: Words) -> dict[str, A
         out |= {"part": 1, "between": 0}
     elif kind.explain and not view.walked and (text := kind.explain(cluster, cursor, view.options)):
         out["sentence"] = {"actor": "", "who": "", "text": text, **causes.split_sentence(text)}
+    elif view.has_acted and kind.related and cursor.shows == CHAPTER and view.is_present:
+        if not out["chapters"]["at"]:
+            out["sentence"]["why"] = "Press Step to see what follows, or End for the outcome."
     game = view.game.to_json() if view.game is not None else {}
     return {**out, "question": None, "verdict": None, "score": "", **game}
 

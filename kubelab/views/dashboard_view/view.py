@@ -28,6 +28,7 @@ from kubelab.views.dashboard_view.saving import build_save_form
 from kubelab.views.dashboard_view.tabs import MAIN_TABS, MAP, OTHER_TABS, TABS, open_tab
 
 EXPLAINED_KINDS = ("Pod", "Service", "Node", "component", *workloads.KINDS)
+NARROWING_TABS = ("scheduler", "etcd", "request", "kubelet")
 MAX_PROBLEMS = 12
 
 
@@ -78,6 +79,9 @@ class Workbench(View):
     def _switch_to(self, tab: str) -> None:
         previous = self.inner if self.inner is not None and self.inner.is_tab else self
         shown = self.innermost.owner
+        if self._views and self.tab in NARROWING_TABS:
+            # What was selected inside a tab is no reason to open that tab afresh.
+            self._views[self.tab] = previous, self.desk.selection
         view = self._get_view(tab, previous.cursor)
         if view is not previous:
             if previous is not self:
@@ -99,8 +103,7 @@ class Workbench(View):
         if tab == MAP and not self.steps_by_chapter:
             return self
         self._views = self._views or {}
-        follows_selection = tab in ("scheduler", "etcd", "request", "kubelet")
-        subject = self.desk.selection if follows_selection else None
+        subject = self.desk.selection if tab in NARROWING_TABS else None
         if tab == "why" or tab not in self._views or self._views[tab][1] != subject:
             # A new view would otherwise bring a running cluster's views back from the past.
             self.desk.size = len(self.cluster.trace)
@@ -139,7 +142,7 @@ class Workbench(View):
     def list_shared_controls(self, shown: View) -> list[Control]:
         if not hasattr(shown.cluster, "kubectl"):
             return []
-        header = additions.build_add_menu(shown), build_save_form(shown)
+        header = additions.WAIT, additions.build_add_menu(shown), build_save_form(shown)
         controls = [replace(one, place="header") for one in header]
         if self.tab != MAP:
             return controls

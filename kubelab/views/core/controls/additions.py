@@ -1,4 +1,4 @@
-"""The Add menu, and the scenes that an empty cluster offers."""
+"""The Add and Wait menus, and the scenes that an empty cluster offers."""
 
 from __future__ import annotations
 
@@ -27,7 +27,12 @@ if TYPE_CHECKING:
     from kubelab.views.core.view import View
 
 IMAGE = "nginx:1.27"
-ADD_NODE = Control("add-node", "Node", run="add_node")
+PAUSES = {"10s": "10 seconds", "1m": "1 minute", "6m": "6 minutes", "30m": "30 minutes"}
+WAIT = make_menu(
+    "wait",
+    "Wait",
+    *(Control(f"skip-{time}", label, run=f"skip {time}") for time, label in PAUSES.items()),
+)
 
 
 def _create(what: str, name: str, *flags: str) -> str:
@@ -74,7 +79,7 @@ def _select_newest(kind: str, view: View, start: int) -> None:
     for obj in view.cluster.moment().list(kind):
         if obj["metadata"]["uid"] not in before and namespace_of(obj) != "kube-system":
             view.desk.selection = kind, f"{namespace_of(obj)}/{name_of(obj)}"
-    show_action(view, start)
+    view.desk.refresh()
 
 
 def _build_form(
@@ -88,7 +93,10 @@ def _build_form(
         name = next(name for name in names if name not in taken)
         return [make_field("name", "Name", name, 76), *fields]
 
-    then = partial(_select_newest, kind)
+    def then(view: View, start: int) -> None:
+        _select_newest(kind, view, start)
+        show_action(view, start)
+
     name = f"add-{kind.lower()}"
     return Control(name, label, "form", text="Create", fields=list_fields, run=run, then=then)
 
@@ -164,7 +172,7 @@ def build_add_menu(view: View) -> Control:
             lambda name, hard: _create("quota", name, f"--hard={hard}"),
             make_field("hard", "Limits", "pods=4", 200),
         ),
-        ADD_NODE,
+        Control("add-node", "Node", run="add_node"),
         make_form(
             "add-node-group",
             "Autoscaled node group…",
@@ -207,7 +215,8 @@ def list_scenes() -> list[Control]:
             "settle",
         ],
     }
+    then = partial(_select_newest, "Deployment")
     return [
-        Control(f"scene-{name}", label, run=["settle", *commands], then=lambda view, _: view)
+        Control(f"scene-{name}", label, run=["settle", *commands], then=then)
         for (name, label), commands in scenes.items()
     ]

@@ -148,15 +148,20 @@ def _build_resource_form(app: Target) -> Control:
             group: {name: amounts[f"{name}_{group}"].strip() or None for name in ("cpu", "memory")}
             for group in ("requests", "limits")
         }
+        given = {group: {k: v for k, v in one.items() if v} for group, one in resources.items()}
+        flags = [f"--{group}={format_labels(one)}" for group, one in given.items() if one]
+        if flags and all(current.get(group, {}).keys() <= given[group].keys() for group in given):
+            return app.kubectl("set resources", "-c", _get_container(app)["name"], *flags)
+        # Only a patch can remove an amount.
         return _patch_container(app, resources=resources)
 
     current = _get_container(app).get("resources") or {}
     fields = [
-        make_field(f"{name}_{group}", f"{label} {group[:-1]}", get(current, group, name), 64)
+        make_field(f"{name}_{group}", f"{label} {group[:-1]}", get(current, group, name), 52)
         for group in ("requests", "limits")
         for name, label in (("cpu", "CPU"), ("memory", "Memory"))
     ]
-    return make_form("resources", "CPU and memory…", set_resources, *fields)
+    return make_form("resources", "Resources…", set_resources, *fields)
 
 
 def _iter_settings(app: Target) -> Iterator[Control]:

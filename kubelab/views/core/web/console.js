@@ -3,6 +3,9 @@
 import { LineEditor } from "../../terminal_view/line_editor.js";
 import { button, listen, make } from "./dom.js";
 
+// A longer command is shown in two smaller lines.
+const LONG_COMMAND = 76;
+
 export function createConsole(send) {
   const screen = make("div");
   let onCompleted = null,
@@ -46,6 +49,7 @@ export function createConsole(send) {
         : [state.command, state.output];
     const invitation = state.accepts_typing ? "Use a control, or type a command" : "";
     line.textContent = text.replace(/\s*\n\s*/g, " ↵ ") || invitation;
+    line.dataset.long = String(text.length > LONG_COMMAND);
     screen.title = text;
     if (note.textContent !== remark) note.textContent = remark;
     overlay.dataset.shows = hint ? "hint" : text ? "command" : "invitation";

@@ -46,7 +46,7 @@ def build_header(view: View, frame: dict[str, Any], words: Words) -> dict[str, A
         "by": view.by,
         "rungs": list(get_detail_levels(kind)),
         "between": max(between, 0),
-        "sentence": describe_step(view, words)
+        "sentence": describe_step(view, words, is_preview=bool(frame.get("preview")))
         if cursor.shows == STEP or frame.get("explains") or frame.get("preview")
         else headline.describe_moment(view),
         "alt": words.alt,
@@ -80,12 +80,12 @@ def build_header(view: View, frame: dict[str, Any], words: Words) -> dict[str, A
     return {**out, "question": None, "verdict": None, "score": "", **game}
 
 
-def describe_step(view: View, words: Words) -> dict[str, str]:
+def describe_step(view: View, words: Words, *, is_preview: bool = False) -> dict[str, str]:
     """Describe what happened in the current step, and why."""
     description = causes.describe_event(view.cluster, view.cursor.focus, words.sentence)
     if words.actor:
         description |= {"actor": words.actor, "who": words.who}
-    age = headline.describe_age(view) if view.kind.stages else ""
+    age = headline.describe_age(view) if view.kind.stages and not is_preview else ""
     return {**description, "why": " ".join(filter(None, (description["why"], words.why, age)))}
 
 

@@ -60,6 +60,7 @@ nav:
       - terminal.md
       - lab-sheets.md
       - serving.md
+      - monitoring.md
       - own-cluster.md
       - on-call.md
       - troubleshooting.md

@@ -5757,7 +5757,7 @@ RENAMED: dict[str, dict[str, str]] = {
     },
     "kubelab.nodetools.systemd": {
         "FAR": "MAX_JOURNAL_EVENTS",
-        "QUIET": "UNLOGGED_VERBS",
+        "QUIET": "kubelab.sim.logbook:UNLOGGED_VERBS",
         "SHORT": "kubelab._compat.retired_tools:COMBINED_FLAGS",
         "SHOWN": "MAX_JOURNAL_LINES",
         "WANTED": "ENABLE_SYMLINK",

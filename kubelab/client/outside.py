@@ -139,9 +139,9 @@ class OutsideProgram(UserClient):
         super().response(call_id, response)
         if call is None or call.request.method != "GET" or not response.ok:
             return
-        if isinstance(body, bytes):
+        if isinstance(body, bytes) and body.startswith(wire.PREFIX):
             with suppress(wire.WireError):
-                body = freeze(wire.decode_body(body))
+                body = freeze(wire.decode_metadata(body))
         if isinstance(body, Obj):
             kind, items = str(body.get("kind", "")), body.get("items")
             is_list = kind.endswith("List") and isinstance(items, (list, tuple))

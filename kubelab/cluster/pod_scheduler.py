@@ -84,7 +84,8 @@ class SchedulerProgram(HostedProgram):
             return Refuse
         status, body = 200, "ok"
         if payload.path not in ("/healthz", "/livez", "/readyz"):
-            status, body = 501, "kubelab: this scheduler serves only its health checks\n"
+            advice = f"read its metrics with c.metrics({self.component!r})"
+            status, body = 501, f"kubelab: this scheduler serves only its health checks; {advice}\n"
         elif payload.path == "/readyz":
             if scheduler.starting or not all(one.synced for one in scheduler.informers.values()):
                 status, body = 500, "[-]sched-handler-sync failed\nreadyz check failed\n"

@@ -18,25 +18,16 @@ from kubelab.runtime.shell import processes
 from kubelab.runtime.shell.options import NotSimulated, Syntax
 from kubelab.runtime.shell.processes import get_process_title
 from kubelab.runtime.shell.shell import Script
+from kubelab.sim import logbook
 from kubelab.sim.kernel import SECOND, Event, to_datetime
 
 UNITS = {
     "kubelet": ("kubelet: The Kubernetes Node Agent", "https://kubernetes.io/docs/", 812),
     "containerd": ("containerd container runtime", "https://containerd.io", 640),
 }
-# How many events the journal searches, and the most lines that it shows.
-MAX_JOURNAL_EVENTS, MAX_JOURNAL_LINES = 200_000, 1000
-# Routine events that are omitted from the journal.
-UNLOGGED_VERBS = (
-    "answered",
-    "cri_answered",
-    "probe",
-    "relist",
-    "renew_lease",
-    "report_node",
-    "response",
-    "watched",
-)
+# How many events are searched for the last start or stop of a unit.
+MAX_JOURNAL_EVENTS = 200_000
+MAX_JOURNAL_LINES = logbook.MAX_ENTRIES
 VERBS = (
     "status",
     "start",
@@ -240,16 +231,11 @@ def read_journal(script: Any, unit: str, since_ns: int = 0) -> list[str]:
     name, pid, trace = get_unit_component(script, unit), UNITS[unit][2], runtime.world.trace
     pid = systemd.process if systemd is not None else pid
     entries: list[tuple[int, str]] = []
-    for event in trace.iter_recent(MAX_JOURNAL_EVENTS):
-        if event.target != name or event.verb in UNLOGGED_VERBS:
-            continue
+    for event in runtime.world.logbook.read(trace, name):
         component: Any = runtime.world.components.get(name)
         message = format_connection_error_line(event, component, pid) if systemd is not None else ""
         message = message or describe_event(event, component)
         entries.append((event.ns, f"{unit}[{pid}]: {message}"))
-        if len(entries) == MAX_JOURNAL_LINES:
-            break
-    entries.reverse()
     if systemd is not None:
         entries += [(ns, f"{who}: {text}") for ns, who, text in systemd.journal]
         entries.sort(key=_get_line_time)

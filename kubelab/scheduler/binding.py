@@ -258,6 +258,7 @@ class Binder:
         del self.in_progress[key]
         scheduler = self.scheduler
         scheduler.note(bound=key, node=binding.node)
+        scheduler.count_result(binding.pod, "scheduled")
         text = f"Successfully assigned {key} to {binding.node}"
         scheduler.record_event(binding.pod, "Normal", "Scheduled", text, "Binding")
         for plugin, _ in scheduler.profiles[binding.pod.scheduler_name].get_plugins("postBind"):

@@ -42,6 +42,7 @@ from kubelab.scheduler.schedule_one import (
     select_host,
 )
 from kubelab.sim.kernel import SECOND, Event
+from kubelab.sim.metrics import Family
 
 REASON_UNSCHEDULABLE = "Unschedulable"
 REASON_ERROR = "SchedulerError"
@@ -95,6 +96,8 @@ class Scheduler(Candidate):
         self.history = DecisionHistory()
         # The number of pods popped from the queue so far.
         self.attempts = 0
+        # The finished attempts by profile and result.
+        self.result_counts: dict[tuple[str, str], int] = {}
         self.last: Decision | None = None
         self.next_start = 0
         self.running = False
@@ -139,6 +142,15 @@ class Scheduler(Candidate):
     def discard_past(self, event: int, ns: int) -> None:
         pods = self.lister.informers["v1/Pod"]
         self.history.discard_deleted(ns, lambda key: pods.get(key) is not None)
+
+    def count_result(self, pod: PodInfo, result: str) -> None:
+        key = pod.scheduler_name, result
+        self.result_counts[key] = self.result_counts.get(key, 0) + 1
+
+    def collect_metrics(self) -> list[Family]:
+        from kubelab.scheduler import metrics
+
+        return [*super().collect_metrics(), *metrics.collect(self.queue, self.result_counts)]
 
     def explain(self, key: str) -> Decision | None:
         """Return the latest decision for a pod, or None."""
@@ -352,6 +364,7 @@ class Scheduler(Candidate):
         case `settle` waits for the retry.
         """
         pod = queued.pod
+        self.count_result(pod, "error" if reason == REASON_ERROR else "unschedulable")
         current = self.lister.get("v1/Pod", pod.key)
         if current is None or get(current, "metadata", "uid") != get(pod.obj, "metadata", "uid"):
             self.queue.remove(pod.key)

@@ -30,10 +30,12 @@ UNLOGGED_VERBS = (
     "program_timer",
     "received",
     "relist",
+    "reload",
     "renew_lease",
     "report_node",
     "requeue",
     "response",
+    "refetch",
     "watched",
 )
 # The parts of the simulation that are not programs of the cluster.

@@ -96,6 +96,25 @@ def decode_body(body: bytes) -> dict[str, Any]:
     return {"apiVersion": api_version, "kind": kind, **decode_message(name, raw)}
 
 
+def decode_metadata(body: bytes) -> dict[str, object]:
+    """Decode only the kind of a response and the metadata of its objects. Raises WireError."""
+
+    def list_values(data: bytes, field: int) -> list[bytes]:
+        return [value for n, type_, value in iter_wire_fields(data) if (n, type_) == (field, BYTES)]
+
+    def get_value(data: bytes, field: int) -> bytes:
+        return b"".join(list_values(data, field))
+
+    def decode(item: bytes) -> dict[str, object]:
+        return {"metadata": decode_message("meta.v1.ObjectMeta", get_value(item, 1))}
+
+    envelope = body.removeprefix(PREFIX)
+    kind, raw = _decode_string(get_value(get_value(envelope, 1), 2)), get_value(envelope, 2)
+    if kind.endswith("List"):
+        return {"kind": kind, "items": [decode(item) for item in list_values(raw, 2)]}
+    return {"kind": kind, **decode(raw)}
+
+
 def iter_wire_fields(data: bytes) -> Iterator[tuple[int, int, Any]]:
     """Yield the number, wire type and raw value (int or bytes) of each encoded field."""
     at = 0

@@ -30,7 +30,14 @@ Frame = dict[str, Any]
 
 ZONE = "topology.kubernetes.io/zone"
 CONTROL_PLANE = ("controller-manager", "scheduler", "apiserver", "etcd")
-ADD_ONS = ("operator", "metrics-server", "prometheus-adapter", "cluster-autoscaler", "kubeadm")
+ADD_ONS = (
+    "operator",
+    "outside",
+    "metrics-server",
+    "prometheus-adapter",
+    "cluster-autoscaler",
+    "kubeadm",
+)
 
 
 def _get_event_topic(event: Event) -> str:

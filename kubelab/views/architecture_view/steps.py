@@ -154,6 +154,8 @@ def describe_write(trace: Trace, write: Event, kind: str, name: str) -> tuple[st
 
 def get_display_name(component: str) -> str:
     role, _, place = component.partition("/")
+    if role == "outside":
+        return place
     if role == "operator":
         return f"operator {place}"
     if get_role(role) in ("kubelet", "scheduler", "controller-manager", "apiserver"):

@@ -364,7 +364,9 @@ def _is_in_top_row(who: str) -> bool:
     """Check whether an actor belongs in the row above the API server."""
     if who.startswith(("apiserver-", "etcd-")):
         return False
-    return bool(who) and ("/" not in who or who.startswith(("controller/", "operator/")))
+    return bool(who) and (
+        "/" not in who or who.startswith(("controller/", "operator/", "outside/"))
+    )
 
 
 def _get_slot_center(form: Layout, slot: int) -> float:

@@ -368,9 +368,9 @@ def _list_control_plane(
         name
         for name in cluster.world.components
         if name in ("you", "controller-manager", "scheduler")
-        or name.startswith(("apiserver-", "etcd-", "operator/"))
+        or name.startswith(("apiserver-", "etcd-", "operator/", "outside/"))
     ]
-    order = ("you", "apiserver", "etcd", "controller-manager", "operator", "scheduler")
+    order = ("you", "apiserver", "etcd", "controller-manager", "operator", "scheduler", "outside")
     names.sort(
         key=lambda name: (next(i for i, head in enumerate(order) if name.startswith(head)), name)
     )

@@ -64,6 +64,9 @@ def is_decision(event: Event) -> bool:
         # The Endpoints controller only duplicates the EndpointSlices for older clients.
         idle = detail.get("act", IDLE) == IDLE or verb == "response"
         return not idle and detail.get("controller") != "endpoints"
+    if role == "outside":
+        routine = {"leases", "events", "status"}.intersection(detail.get("path", "").split("/"))
+        return verb == "ask" and detail.get("method") != "GET" and not routine
     if role == "kubelet":
         return bool(detail.get("status"))
     if role == "runtime":
@@ -110,7 +113,7 @@ def describe_action(event: Event) -> tuple[str, str]:
         return verb, " ".join(rest.split()[:2])
     if event.verb == "ask" and detail.get("method") in METHOD_VERBS:
         what = detail.get("what") or str(detail.get("path", "")).rpartition("/")[2]
-        return METHOD_VERBS[detail["method"]], str(what)
+        return METHOD_VERBS[detail["method"]] + "s" * (role == "outside"), str(what)
     if detail.get("act") == IDLE:
         return "finds nothing to do", ""
     if role == "faults":

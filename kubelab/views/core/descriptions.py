@@ -33,6 +33,8 @@ DESCRIPTIONS = {
     "It removes nodes whose pods can run elsewhere.",
     "operator": "An operator is a controller that runs outside the controller manager. "
     "Like any other controller, it watches objects and changes them through the API server.",
+    "outside": "This is a real program that is connected to the served cluster. "
+    "kubelab sees only its requests and watches, so it infers why the program acts.",
     "kubeadm": "kubeadm sets up the cluster and installs its add-ons, such as CoreDNS. "
     "It takes no part in running the cluster afterward.",
 }

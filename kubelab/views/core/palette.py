@@ -109,7 +109,7 @@ _ROLES = (
     ("kube-network-policies", "proxy"), ("resolver", "dns"), ("tools", "you"),
     ("metrics-server", "controllers"), ("operator", "controllers"),
     ("prometheus-adapter", "controllers"), ("cluster-autoscaler", "controllers"),
-    ("cluster", "controllers"),
+    ("cluster", "controllers"), ("outside/kube-scheduler", "scheduler"), ("outside", "controllers"),
 )  # fmt: skip
 
 _LABELS = {
@@ -148,6 +148,8 @@ def get_label(component: str) -> str:
         return "API server" if number == "1" else f"API server {number}"
     if head.startswith("etcd-"):
         return "etcd" if head == "etcd-1" else f"etcd {head.rpartition('-')[2]}"
+    if head == "outside":
+        return f"{place} (outside)" if place else "Outside programs"
     if head == "you":
         return "You"
     named = {

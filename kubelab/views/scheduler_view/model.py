@@ -18,6 +18,7 @@ from kubelab.sim.kernel import Event
 from kubelab.sim.templates import format_subject
 from kubelab.views.core.arguments import find_similar_pods
 from kubelab.views.core.cursor import Cursor
+from kubelab.views.core.desk import index_of
 from kubelab.views.core.evidence import Fact, compute
 from kubelab.views.core.facts import find_object
 from kubelab.views.core.stand_ins import get_stand_in_name
@@ -166,6 +167,7 @@ def build_frame(cluster: ClusterLike, cursor: Cursor, options: dict[str, Any]) -
         data |= _describe_stand_in(cluster, cursor, pod)
         if data["bound"]:
             data["predates"] = was_bound_before_history(cluster.world, obj)
+            data |= _describe_outside_binding(cluster, cursor, pod)
         for entry in data["waiting"][:1]:
             pending = (
                 find_object(moment, "Pod", entry["name"]) if pod in ("", entry["name"]) else None
@@ -204,6 +206,18 @@ def build_frame(cluster: ClusterLike, cursor: Cursor, options: dict[str, Any]) -
     keys = (key_of(other) for row in shown for other in scene.pods.get(row["name"], ()))
     data["tones"] = {key: get_workload_tone(cluster, key) for key in keys}
     return data
+
+
+def _get_bound_pod(event: Event) -> str:
+    detail = event.detail
+    return f"{detail.get('namespace')}/{detail.get('name')}" if "binds" in detail else ""
+
+
+def _describe_outside_binding(cluster: ClusterLike, cursor: Cursor, pod: str) -> dict[str, str]:
+    """Name the real program that bound a pod, if one did."""
+    number = index_of(cluster, "bindings", _get_bound_pod).find_last(pod, cursor.event)
+    role, _, name = (cluster.trace[number - 1].actor if number else "").partition("/")
+    return {"binder": name, "sentence": f"{name} bound this pod."} if role == "outside" else {}
 
 
 def _describe_stand_in(cluster: ClusterLike, cursor: Cursor, pod: str) -> dict[str, Any]:

@@ -72,6 +72,8 @@ def find_obstacle(cluster: ClusterLike, event: int, pod: Obj) -> str:
     schedulers = [part for part in parts if isinstance(part, Scheduler)]
     if not schedulers or cluster.history.followed:
         return ""
+    if any(name.startswith("outside/") and "scheduler" in name for name in components):
+        return ""
     wanted = pod["spec"].get("schedulerName") or "default-scheduler"
     names = [
         part.name
@@ -128,6 +130,11 @@ def explain_missing_decision(data: dict[str, Any]) -> str:
         )
     if data.get("obstacle"):
         return str(data["obstacle"])
+    if data.get("binder"):
+        return (
+            f"{data['binder']} bound this pod to {data['bound']}. It runs outside the simulation, "
+            "so its filters and scores cannot be shown."
+        )
     if data.get("predates"):
         return (
             f"This pod is on {data['bound']}, but that decision predates this cluster's history. "

@@ -180,12 +180,13 @@ def _list_transitions(
     if is_custom and old and new:
         return [transitions.describe_edit(old, new)]
     results = list(transitions.iter_transitions(kind, old, new))
-    if not request.actor.startswith("operator/"):
+    if not request.actor.startswith(("operator/", "outside/")):
         return results
     if not results and old and new:
         results = [transitions.describe_edit(old, new)]
     name = request.actor.partition("/")[2].replace("{", "{{").replace("}", "}}")
-    return [one._replace(text=f"{one.text} by controller {name}", topic="") for one in results]
+    name = f"controller {name}" if request.actor.startswith("operator/") else name
+    return [one._replace(text=f"{one.text} by {name}", topic="") for one in results]
 
 
 def _read_object(cluster: ClusterLike, revision: int, key: str) -> Obj | None:

@@ -110,4 +110,8 @@ def _build_files(name: str, members: Sequence[Member], now: int) -> dict[str, ob
 def _format_cpu_stat(members: Sequence[Member], now: int, *, has_quota: bool) -> str:
     used = round(sum(usage.get_cpu_seconds(*member, now) for member in members) * 1e6)
     rows = {"usage_usec": used, "user_usec": used, "system_usec": 0}
+    if has_quota:
+        counts = [usage.get_throttling(container) for _, container in members]
+        rows["nr_periods"] = max((periods for periods, _ in counts), default=0)
+        rows["nr_throttled"] = min((throttled for _, throttled in counts), default=0)
     return "\n".join(f"{name} {value}" for name, value in rows.items())

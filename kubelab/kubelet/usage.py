@@ -18,7 +18,7 @@ from kubelab.api.objects import EMPTY, Obj, get
 from kubelab.kubelet.node import node_status
 from kubelab.kubelet.pod import container_actions
 from kubelab.runtime import cpu as cpu_model
-from kubelab.runtime import resource_usage
+from kubelab.runtime import cpu_meter, resource_usage
 from kubelab.runtime.cri.api import CpuConfig
 from kubelab.runtime.cri.container import Container
 from kubelab.runtime.resource_usage import to_cores
@@ -26,6 +26,7 @@ from kubelab.sim.kernel import SECOND
 
 if TYPE_CHECKING:
     from kubelab.kubelet.pod.pod_worker import PodWorker
+    from kubelab.runtime.cri.runtime_service import Runtime
 
 CPU_ANNOTATION, MEMORY_ANNOTATION = "kubelab.io/usage-cpu", "kubelab.io/usage-memory"
 COST_ANNOTATION = "kubelab.io/cpu-per-request"
@@ -73,6 +74,8 @@ def apply_annotations(worker: PodWorker) -> None:
         config = container.config
         settings = config.cpu._replace(per_request=per_request, usage=constant)
         container.config = config._replace(cpu=settings)
+        if settings != config.cpu and container.process is not None:
+            container.process.update_cpu_usage()
         # The runtime itself checks the memory that a container uses from its start.
         limit = config.memory_limit_bytes if _get_annotation(pod, MEMORY_ANNOTATION) else 0
         if limit and get_memory_bytes(pod, container) > limit:
@@ -108,12 +111,27 @@ def get_cpu_nanocores(pod: Obj, container: Container, at_ns: int | None = None) 
 
 def get_cpu_seconds(pod: Obj, container: Container, now_ns: int) -> float:
     """Return the CPU time that a container has used since it started."""
-    lived = (now_ns - container.status.started_ns) / SECOND
-    # A window that ends at the start contains no requests, which leaves the constant usage.
-    constant = get_cpu_nanocores(pod, container, container.status.started_ns) / NANO * lived
-    if container.queue is None or container.process is None:
-        return constant
-    return constant + container.queue.used(container.process.runtime.seconds)
+    if container.process is None:
+        return 0.0
+    now = (now_ns - container.process.runtime.world.epoch) / SECOND
+    return cpu_meter.read_meter(container, now).used
+
+
+def get_throttling(container: Container) -> tuple[int, int]:
+    """Return the periods in which a container's CPU limit was enforced, and in which it was hit."""
+    if container.process is None or container.meter is None or not container.config.cpu.limit:
+        return 0, 0
+    now, period = container.process.runtime.seconds, cpu_meter.PERIOD_SECONDS
+    throttled = cpu_meter.read_meter(container, now).throttled
+    return round((now - container.meter.started) / period), round(throttled / period)
+
+
+def get_node_cpu_seconds(runtime: Runtime) -> float:
+    """Return the CPU time that a node has used since it booted."""
+    uptime = (runtime.now - max(runtime.booted_ns, runtime.world.epoch)) / SECOND
+    meters = (cpu_meter.read_meter(one, runtime.seconds) for one in runtime.containers.values())
+    system = resource_usage.SYSTEM_CPU / NANO * uptime
+    return system + runtime.ended_cpu_seconds + sum(times.used for times in meters)
 
 
 def get_pod_usage(

@@ -223,7 +223,7 @@ def logs(script: Any, line: Options) -> int:
     container = _find_container(script, line)
     if container is None:
         return 1
-    lines = list(container.process.lines) if container.process else []
+    lines = list(container.read_log())
     tail = line.get("tail")
     shown = lines[max(len(lines) - int(tail), 0) :] if tail.isdigit() else lines
     for ns, text in shown:

@@ -17,11 +17,12 @@ from collections.abc import Mapping
 from typing import TYPE_CHECKING, Any, NamedTuple
 
 from kubelab.network import resolvconf
-from kubelab.runtime import images
+from kubelab.runtime import cpu_meter, images
 from kubelab.runtime.cri.api import ContainerConfig, Sandbox
 from kubelab.runtime.custom.image import CustomImage
 from kubelab.runtime.filesystem import base_images
 from kubelab.runtime.filesystem.files import FileSystem
+from kubelab.runtime.resource_usage import busy_threads
 from kubelab.sim.log import AppendOnlyLog
 from kubelab.sim.tree import Obj
 
@@ -245,7 +246,18 @@ class Process:
     def stop_timer(self, name: str) -> None:
         """Cancel a timer."""
         self.runtime.cancel(self.timers.pop(name, None))
-        self.busy.pop(name, None)
+        if self.busy.pop(name, None):
+            self.update_cpu_usage()
+
+    def update_cpu_usage(self, *, if_threads_changed: bool = False) -> None:
+        """Tell the node's CPU meters that this container's demand or settings have changed."""
+        containers = self.runtime.containers
+        container = containers.get(self.container_id)
+        if container is None:
+            return
+        meter = container.meter
+        if not (if_threads_changed and meter and meter.threads == busy_threads(container)):
+            cpu_meter.update_meters(container, containers.values(), self.runtime.seconds)
 
     def listen(self, port: int, protocol: str = "TCP") -> None:
         """Listen on a port. Requests are passed to `request(process, port, protocol, payload)`."""

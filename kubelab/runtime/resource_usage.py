@@ -21,6 +21,8 @@ if TYPE_CHECKING:
     from kubelab.runtime.cri.container import Container
 
 DEFAULT_CPU, DEFAULT_MEMORY = "1m", "10Mi"
+# The nanocores and bytes that a node uses in addition to its pods.
+SYSTEM_CPU, SYSTEM_BYTES = 20_000_000, 200 * 1024 * 1024
 
 # The CPU seconds that one request costs, unless the pod or its program says otherwise.
 DEFAULT_REQUEST_COST = 0.001

@@ -164,6 +164,9 @@ class TerminalProcess(Process):
     def stop_timer(self, name: str) -> None:
         self.computer.release(name)
 
+    def update_cpu_usage(self, *, if_threads_changed: bool = False) -> None:
+        """Do nothing, because the terminal is not on a node."""
+
     def listen(self, port: int, protocol: str = "TCP") -> None:
         raise ValueError("kubelab does not simulate servers in this terminal; run one in a pod")
 

@@ -14,7 +14,7 @@ HOOKS = (
     "apiserver.metrics.request_label_values",
     "apiserver.storage.etcd_client.EtcdClientMixin._record_duration",
     "client.client.Client._count_response",
-    "runtime.cpu.update_meters",
+    "runtime.cpu_meter.update_meters",
     "sim.logbook.Logbook.update",
     "sim.metrics.Histogram.observe",
 )

@@ -53,7 +53,7 @@ def test_top_supports_containers_and_sum(measured: Cluster) -> None:
 def test_top_nodes_shows_percentages(measured: Cluster) -> None:
     assert measured.kubectl("top node") == (
         "NAME     CPU(cores)   CPU(%)   MEMORY(bytes)   MEMORY(%)   \n"
-        "node-1   600m         15%      40Mi            0%          \n"
+        "node-1   620m         15%      240Mi           2%          \n"
     )
 
 

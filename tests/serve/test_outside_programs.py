@@ -155,8 +155,11 @@ def test_the_real_scheduler_is_named(c, tmp_path):
     assert story.startswith("You send a request to create Deployment web.")
     assert "The ReplicaSet controller" in story
     assert re.search(rf"kube-scheduler sends .*/binding, .* Pod {name} \(inferred\)", story)
-    assert "kube-scheduler (outside)" in views.architecture(c).picture().svg()
-    assert "kube-scheduler bound this pod" in views.scheduler(c, pod=name).text()
+    assert any(
+        piece.name == "outside/kube-scheduler" and ">kube-scheduler<" in piece.body
+        for piece in views.architecture(c).picture().pieces
+    )
+    assert "kube-scheduler bound this pod" in repr(views.scheduler(c, pod=name))
     c.rewind(next(e for e in chain if (e.target, e.verb) == ("outside/kube-scheduler", "watched")))
     assert "kube-scheduler (outside)" in views.etcd(c).picture().svg()
 

@@ -79,7 +79,7 @@ def test_every_program_has_a_log_that_is_quiet_while_the_cluster_is_idle(c):
     before = {name: c.logs(name) for name in list_programs(c)}
     assert all(before.values())
     c.run(130, quick=False)
-    assert {name: c.logs(name) for name in before} == before
+    assert "".join(c.logs(name).removeprefix(log) for name, log in before.items()) == ""
 
 
 def test_control_plane_pods_show_their_logs(kubeadm):
@@ -216,7 +216,7 @@ def test_cpu_time_is_the_integral_of_usage(c):
 
 def test_top_agrees_with_the_kubelet(c):
     run_pod(c, "busy", "while true; do :; done", cpu="500m")
-    c.load("http://web", rps=100, duration=60)
+    c.load.start("http://web", rps=100)
     c.run(20)
     before = total(read_node(c, "resource"), "node_cpu_usage_seconds_total")
     c.run(20)

@@ -20,6 +20,7 @@ from kubelab.api.objects import EMPTY, NOTHING, Obj, freeze, labels_of, name_of,
 from kubelab.api.rest import Request, Response, build_url
 from kubelab.api.selectors import parse_fields, parse_labels
 from kubelab.client.client import Client
+from kubelab.runtime.resource_usage import SYSTEM_BYTES, SYSTEM_CPU
 from kubelab.sim.kernel import SECOND, format_timestamp
 
 NAME = "metrics-server"
@@ -156,12 +157,13 @@ class MetricsServer(Client):
         self._send_response(ask, _build_response(ask, metrics, "PodMetrics"))
 
     def _sum_node_usage(self) -> list[tuple[Obj, int, int]]:
-        """Return each scraped node with the total CPU and memory usage of its containers."""
+        """Return each scraped node with the total CPU and memory usage, including its own."""
         used = []
         for name, node in self.nodes.items():
             if name in self.rows:
                 containers = [item for row in self.rows[name] for item in row[2]]
-                used.append((node, sum(c[1] for c in containers), sum(c[2] for c in containers)))
+                cpu, memory = sum(c[1] for c in containers), sum(c[2] for c in containers)
+                used.append((node, SYSTEM_CPU + cpu, SYSTEM_BYTES + memory))
         return used
 
     def _send_response(self, ask: PendingRequest, response: Response) -> None:

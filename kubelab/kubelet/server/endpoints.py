@@ -18,7 +18,9 @@ from kubelab.api.objects import Obj, get, merge_fields, name_of, namespace_of, t
 from kubelab.kubelet import config, usage
 from kubelab.network.payloads import HttpRequest, HttpResponse
 from kubelab.runtime.cri.container import Container
+from kubelab.runtime.resource_usage import SYSTEM_BYTES, SYSTEM_CPU
 from kubelab.sim.kernel import SECOND, format_timestamp
+from kubelab.sim.metrics import format_metrics
 
 if TYPE_CHECKING:
     from kubelab.kubelet.kubelet import Kubelet
@@ -29,8 +31,6 @@ PLAIN = (("Content-Type", "text/plain; charset=utf-8"),)
 HTML = (("Content-Type", "text/html; charset=utf-8"),)
 METRICS = (("Content-Type", "text/plain; version=0.0.4; charset=utf-8; escaping=underscores"),)
 NOT_FOUND = HttpResponse(404, "404 page not found\n", PLAIN)
-# The node's own resource usage, in addition to its pods.
-SYSTEM_CPU, SYSTEM_BYTES = 20_000_000, 200 * 1024 * 1024
 
 
 def handle_request(kubelet: Kubelet, request: HttpRequest) -> HttpResponse:
@@ -48,10 +48,9 @@ def handle_request(kubelet: Kubelet, request: HttpRequest) -> HttpResponse:
     if path == "/stats/summary":
         return _build_json_response(_build_summary(kubelet))
     if path in ("/metrics", "/metrics/resource", "/metrics/cadvisor", "/metrics/probes"):
-        lines = {"/metrics": _get_kubelet_metrics, "/metrics/probes": _get_probe_metrics}.get(
-            path, _get_resource_metrics
-        )(kubelet)
-        return HttpResponse(200, "".join(f"{line}\n" for line in lines), METRICS)
+        from kubelab.kubelet.server.metrics import collect_page
+
+        return HttpResponse(200, format_metrics(collect_page(kubelet, path)), METRICS)
     if path == "/configz":
         return _build_json_response({"kubeletconfig": _build_configz(kubelet)})
     if path == "/logs/":
@@ -101,8 +100,8 @@ def _serve_container_log(kubelet: Kubelet, where: list[str], query: dict[str, st
 # Statistics.
 
 
-def _build_cpu_stats(now_ns: int, nano: int, since_ns: int) -> dict[str, Any]:
-    used = nano * (now_ns - since_ns) // SECOND
+def _build_cpu_stats(now_ns: int, nano: int, seconds: float) -> dict[str, Any]:
+    used = round(seconds * SECOND)
     return {"time": format_timestamp(now_ns), "usageNanoCores": nano, "usageCoreNanoSeconds": used}
 
 
@@ -133,7 +132,9 @@ def _build_summary(kubelet: Kubelet) -> dict[str, Any]:
                 {
                     "name": container.config.name,
                     "startTime": format_timestamp(began),
-                    "cpu": _build_cpu_stats(now, cpu, began),
+                    "cpu": _build_cpu_stats(
+                        now, cpu, usage.get_cpu_seconds(worker.pod, container, now)
+                    ),
                     "memory": _build_memory_stats(now, memory),
                 }
             )
@@ -160,108 +161,10 @@ def _build_summary(kubelet: Kubelet) -> dict[str, Any]:
     node = {
         "nodeName": kubelet.node_name,
         "startTime": format_timestamp(began),
-        "cpu": _build_cpu_stats(now, nano, began),
+        "cpu": _build_cpu_stats(now, nano, usage.get_node_cpu_seconds(kubelet.runtime)),
         "memory": _build_memory_stats(now, size),
     }
     return {"node": node, "pods": pods}
-
-
-# Prometheus metrics.
-
-
-def _format_metric(name: str, kind: str, text: str, *rows: str) -> list[str]:
-    return [f"# HELP {name} {text}", f"# TYPE {name} {kind}", *rows]
-
-
-def _get_kubelet_metrics(kubelet: Kubelet) -> list[str]:
-    """Return the kubelet's own metrics."""
-    workers = list(kubelet.workers.values())
-    running = sum(len(_get_running_containers(kubelet, worker)) for worker in workers)
-    sandboxes = sum(1 for box in kubelet.runtime.sandboxes.values() if box.ready)
-    ended = sum(1 for container in kubelet.runtime.containers.values() if not container.running)
-    return [
-        *_format_metric(
-            "kubelet_node_name",
-            "gauge",
-            "[ALPHA] The node's name. The count is always 1.",
-            f'kubelet_node_name{{node="{kubelet.node_name}"}} 1',
-        ),
-        *_format_metric(
-            "kubelet_running_containers",
-            "gauge",
-            "[ALPHA] Number of containers currently running",
-            f'kubelet_running_containers{{container_state="exited"}} {ended}',
-            f'kubelet_running_containers{{container_state="running"}} {running}',
-        ),
-        *_format_metric(
-            "kubelet_running_pods",
-            "gauge",
-            "[ALPHA] Number of pods that have a running pod sandbox",
-            f"kubelet_running_pods {sandboxes}",
-        ),
-    ]
-
-
-def _get_probe_metrics(kubelet: Kubelet) -> list[str]:
-    """Return no metrics, because probes are not counted."""
-    del kubelet
-    return []
-
-
-def _get_resource_metrics(kubelet: Kubelet) -> list[str]:
-    """Return the resource metrics of the containers and the node."""
-    at = kubelet.now // 1_000_000
-    cpu_rows, memory_rows, starts = [], [], []
-    total_seconds, total_bytes = 0.0, SYSTEM_BYTES
-    for worker in kubelet.workers.values():
-        namespace, _, pod = worker.key.partition("/")
-        for container in _get_running_containers(kubelet, worker):
-            labels = f'container="{container.config.name}",namespace="{namespace}",pod="{pod}"'
-            seconds = usage.get_cpu_seconds(worker.pod, container, kubelet.now)
-            size = usage.get_memory_bytes(worker.pod, container)
-            total_seconds, total_bytes = total_seconds + seconds, total_bytes + size
-            cpu_rows.append(f"container_cpu_usage_seconds_total{{{labels}}} {seconds:g} {at}")
-            memory_rows.append(f"container_memory_working_set_bytes{{{labels}}} {size} {at}")
-            started = container.status.started_ns / SECOND
-            starts.append(f"container_start_time_seconds{{{labels}}} {started:.3f}")
-    return [
-        *_format_metric(
-            "container_cpu_usage_seconds_total",
-            "counter",
-            "[STABLE] Cumulative cpu time consumed by the container in core-seconds",
-            *cpu_rows,
-        ),
-        *_format_metric(
-            "container_memory_working_set_bytes",
-            "gauge",
-            "[STABLE] Current working set of the container in bytes",
-            *memory_rows,
-        ),
-        *_format_metric(
-            "container_start_time_seconds",
-            "gauge",
-            "[STABLE] Start time of the container since unix epoch in seconds",
-            *starts,
-        ),
-        *_format_metric(
-            "node_cpu_usage_seconds_total",
-            "counter",
-            "[STABLE] Cumulative cpu time consumed by the node in core-seconds",
-            f"node_cpu_usage_seconds_total {total_seconds:g} {at}",
-        ),
-        *_format_metric(
-            "node_memory_working_set_bytes",
-            "gauge",
-            "[STABLE] Current working set of the node in bytes",
-            f"node_memory_working_set_bytes {total_bytes} {at}",
-        ),
-        *_format_metric(
-            "resource_scrape_error",
-            "gauge",
-            "[STABLE] 1 if there was an error while getting container metrics, 0 otherwise",
-            "resource_scrape_error 0",
-        ),
-    ]
 
 
 def _build_configz(kubelet: Kubelet) -> dict[str, Any]:

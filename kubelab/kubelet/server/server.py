@@ -27,6 +27,7 @@ from kubelab.kubelet.server import endpoints
 from kubelab.network.payloads import HttpRequest, RequestOutcome
 from kubelab.runtime.cri.api import EXITED, RUNNING, CallResult, ContainerStatus, ExecResult
 from kubelab.sim.kernel import SECOND, format_micro_timestamp, parse_timestamp
+from kubelab.sim.metrics import Family
 
 if TYPE_CHECKING:
     from kubelab.kubelet.kubelet import Kubelet
@@ -309,6 +310,11 @@ class KubeletServer(Client):
         )
 
     # HTTP endpoints and port forwarding.
+
+    def collect_metrics(self) -> list[Family]:
+        from kubelab.kubelet.server import metrics
+
+        return [*super().collect_metrics(), *metrics.collect_own(cast("Kubelet", self))]
 
     def page(self, reply_to: str, token: Any, request: HttpRequest) -> None:
         """Serve a request for one of the HTTP endpoints in `endpoints.py`."""

@@ -8,6 +8,7 @@ from __future__ import annotations
 from typing import Any
 
 from kubelab.runtime.cpu import CpuQueue
+from kubelab.runtime.cpu_meter import CpuMeter
 from kubelab.runtime.cri.api import (
     CREATED,
     RUNNING,
@@ -18,6 +19,13 @@ from kubelab.runtime.cri.api import (
 )
 from kubelab.runtime.cri.exec_session import ExecSession
 from kubelab.runtime.process import Process
+from kubelab.runtime.programs.hosted import HostedProgram
+from kubelab.sim.links import get_role
+from kubelab.sim.log import AppendOnlyLog
+from kubelab.sim.logbook import format_entries
+
+# The components whose logs come from the trace. The others write their own lines.
+NARRATED_ROLES = ("etcd", "apiserver", "controller-manager", "scheduler", "kube-proxy")
 
 
 class Container:
@@ -46,6 +54,9 @@ class Container:
         self.process: Process | None = None
         # The requests that wait for the CPU, once there has been one.
         self.queue: CpuQueue | None = None
+        self.meter: CpuMeter | None = None
+        # The last event of its component that is in the log.
+        self.logged_event = 0
         self.sessions: dict[str, ExecSession] = {}
         self.last_session = 0
         # The StopContainer calls that wait for the exit, and the timer of the pending SIGKILL.
@@ -54,6 +65,25 @@ class Container:
         self.kill_ns = 0
         # Whether it was healthy in a real cluster and has not received a signal since.
         self.runs_elsewhere = False
+
+    def read_log(self) -> AppendOnlyLog[tuple[int, str]]:
+        """Return the log, after adding what the container's component has done in the meantime."""
+        process, program = self.process, self.program
+        if process is None:
+            return AppendOnlyLog()
+        if isinstance(program, HostedProgram) and get_role(program.component) in NARRATED_ROLES:
+            world = process.runtime.world
+            end_ns = world.now if self.running else self.status.finished_ns
+            events = [
+                event
+                for event in world.logbook.read(world.trace, program.component)
+                if event.id > self.logged_event and process.started_ns <= event.ns <= end_ns
+            ]
+            if events:
+                self.logged_event = events[-1].id
+                lines = [*process.lines, *format_entries(events)]
+                process.lines = AppendOnlyLog(sorted(lines, key=lambda line: line[0]))
+        return process.lines
 
     def drop_clients(self) -> None:
         """Drop all sessions and pending calls because the daemon has stopped."""

@@ -17,7 +17,7 @@ from typing import TYPE_CHECKING, Any, cast
 
 from kubelab.network import hosts, resolvconf
 from kubelab.network.kernel import Kernel
-from kubelab.runtime import pid_namespace, resource_usage
+from kubelab.runtime import cpu_meter, pid_namespace, resource_usage
 from kubelab.runtime.cri.api import EXITED, RUNNING, CallResult, ContainerConfig, ExecResult
 from kubelab.runtime.cri.container import Container
 from kubelab.runtime.cri.errors import CannotStart, RuntimeErrors
@@ -154,6 +154,7 @@ class ExecutionMixin(PortsMixin, MemoryMixin, RuntimeErrors, Component):
             process.working_dir = script.directory
         self.note(program=describe_program(program))
         container.program.host(process, program)
+        process.update_cpu_usage()
         return True
 
     def launch_program(self, container: Container) -> None:
@@ -164,6 +165,7 @@ class ExecutionMixin(PortsMixin, MemoryMixin, RuntimeErrors, Component):
         assert process is not None
         process.started_ns = self.now
         container.status = container.status._replace(state=RUNNING, started_ns=self.now)
+        process.update_cpu_usage()
         self._write_defaults(process)
         pid_namespace.link_filesystems(process)
         self.note(program=describe_program(program))
@@ -222,6 +224,11 @@ class ExecutionMixin(PortsMixin, MemoryMixin, RuntimeErrors, Component):
             reason=reason or ("Completed" if code == 0 else "Error"),
             log_tail=tail,
         )
+        process.runtime.ended_cpu_seconds += cpu_meter.read_meter(
+            container, process.runtime.seconds
+        ).used
+        container.meter = None
+        process.update_cpu_usage()
         self.promote()
         self.note(ended=container.config.name, pod=container.pod, exit_code=code)
         self.note(reason=container.status.reason)
@@ -327,7 +334,13 @@ class ExecutionMixin(PortsMixin, MemoryMixin, RuntimeErrors, Component):
             return
         self.note(pod=container.pod, container=container.config.name, timer=name)
         container.process.timers.pop(name, None)
-        container.process.busy.pop(name, None)
+        was_busy = container.process.busy.pop(name, None)
+        self._resume_after_timer(container, name)
+        if was_busy:
+            container.process.update_cpu_usage(if_threads_changed=True)
+
+    def _resume_after_timer(self, container: Container, name: str) -> None:
+        assert container.process is not None
         # Even a periodic program can change what the next probe or eviction check finds.
         self.stirred = self.now
         if name in container.sessions:

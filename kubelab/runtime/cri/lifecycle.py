@@ -64,6 +64,8 @@ class LifecycleMixin(Component):
     left_ns = 0
     known: dict[str, ContainerStatus]
     shutdown_timer: int | None = None
+    # The time from which the CPU usage of the node is counted.
+    booted_ns = 0
 
     if TYPE_CHECKING:
 
@@ -77,6 +79,7 @@ class LifecycleMixin(Component):
         if self.orphaned:
             self.recover_containers()
             return
+        self.booted_ns, self.ended_cpu_seconds = self.now, 0.0
         self.containers.pop(HOST, None)
         self.end_hosted_programs()
         for sandbox in list(self.sandboxes.values()):
@@ -86,7 +89,7 @@ class LifecycleMixin(Component):
                 container.status = container.status._replace(
                     state=EXITED, finished_ns=self.now, exit_code=255, reason="Unknown"
                 )
-            container.process = container.program = None
+            container.process = container.program = container.meter = None
             container.sessions = {}
             container.waiting = []
         for pod_uid in self.by_pod:

@@ -94,6 +94,8 @@ class Runtime(
         self.programs: dict[str, type] = {} if programs is None else programs
         self.disk = Disk(self.node, self)
         self.pids_gone = False
+        # The CPU time of the containers that have exited.
+        self.ended_cpu_seconds = 0.0
         self.private: dict[str, str] = {}
         self.images = images.ImageStore()
         for image in present:
@@ -128,7 +130,7 @@ class Runtime(
         container = self.containers.get(container_id)
         if container is None or (process := container.process) is None:
             return []
-        return list(process.lines.iter_from(max(start - process.rotated_lines, 0)))
+        return list(container.read_log().iter_from(max(start - process.rotated_lines, 0)))
 
     def count_log_lines(self, container_id: str) -> int:
         """Return how many lines a container has logged, including those that were rotated away."""
@@ -379,6 +381,8 @@ class Runtime(
             container.config = container.config._replace(
                 memory_limit_bytes=memory_limit_bytes, cpu=cpu or container.config.cpu
             )
+            if container.process is not None:
+                container.process.update_cpu_usage()
         self.answer(caller, call_id, CallResult(True))
 
     def remove_container(self, caller: str, call_id: int, container_id: str) -> None:

@@ -9,7 +9,7 @@ pkg/kubelet/kuberuntime).
 from __future__ import annotations
 
 from collections.abc import Iterable
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING
 
 from kubelab.sim.kernel import to_datetime
 
@@ -32,7 +32,7 @@ def format_timestamp(ns: int) -> str:
 
 def format_log(held: Container) -> str:
     """Return a container's log in the CRI log format."""
-    lines: Any = held.process.lines if held.process else ()
+    lines = held.read_log()
     return "".join(
         f"{format_timestamp(ns)} {_detect_stream(text)} F {text}\n" for ns, text in lines
     )

@@ -234,6 +234,7 @@ class PythonApp(Program, LiveProgram):
             job.ending = (result,)
             if is_busy:
                 process.busy[key] = 1
+                process.update_cpu_usage(if_threads_changed=True)
             if seconds:
                 process.after(seconds, key)
             else:
@@ -305,6 +306,7 @@ class PythonApp(Program, LiveProgram):
         process.after(max(pause, seconds), key, background=is_background)
         if is_busy:
             process.busy[key] = 1
+            process.update_cpu_usage(if_threads_changed=True)
 
     def _add_segment(
         self, job: _Job, calls: tuple[OutboundCall, ...] = (), status: int = 200

@@ -34,6 +34,7 @@ def keep_busy(
     """Keep threads busy until a time has passed or the script is killed."""
     control.suspend_script(script, seconds)
     script.process.busy[script.key] = threads
+    script.process.update_cpu_usage(if_threads_changed=True)
     return control.WAIT
 
 

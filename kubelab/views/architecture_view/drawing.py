@@ -20,7 +20,7 @@ from kubelab.views.core.diagram import (
 )
 from kubelab.views.core.evidence import constant
 from kubelab.views.core.fonts import clip_text, measure_text
-from kubelab.views.core.palette import get_actor, get_label
+from kubelab.views.core.palette import get_actor
 from kubelab.views.core.picture import (
     GROUND,
     Picture,
@@ -259,8 +259,8 @@ def _draw_add_ons(picture: Picture, layout: Layout, data: Frame) -> None:
         ),
     )
     if names:
-        title = get_label(names[0]) if names[0].startswith("outside/") else names[0]
-        title = clip_text(title.removeprefix("operator/"), box.w - 40, 11, True)
+        title = names[0].removeprefix("operator/").removeprefix("outside/")
+        title = clip_text(title, box.w - 40, 11, True)
         add_component(picture, data, box, title, "controllers", name=names[0], size=11)
     # kubeadm sets up the cluster and exits.
     others = [name for name in box.names if name != "kubeadm" and name != names[0]]

@@ -24,6 +24,10 @@ export function render({ model, el, signal }) {
     role: "group",
     "data-lm-suppress-shortcuts": "true",
   });
+  // JupyterLab matches its shortcuts on the focused element before it looks at any ancestor.
+  root.addEventListener("focusin", ({ target }) => {
+    target.dataset.lmSuppressShortcuts = "true";
+  });
   const calm = matchMedia("(prefers-reduced-motion: reduce)");
   let shown = null,
     asked = false;

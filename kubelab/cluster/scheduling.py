@@ -300,8 +300,10 @@ class SchedulerClient(PublicApi):
             return []
         scheduler = SchedulerClient(twin, self._name)
         twin.run_until(scheduler._is_running, START_SECONDS)
-        with twin.history.batch_run():
-            return find_remedies(twin, scheduler.component(), pod_object)
+        # The dry runs advance a cluster, which must not be the one whose scheduler is in use.
+        server = twin.fork()
+        with server.history.batch_run():
+            return find_remedies(server, scheduler.component(), pod_object)
 
     def waiting(self) -> dict[str, list[str]]:
         """List the pods that are waiting in the Permit phase.

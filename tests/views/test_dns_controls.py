@@ -33,6 +33,7 @@ def summarize(view):
         ([("name", "kv-headless"), ("unready", ""), ("ready", "")], ("NOERROR", 1, 3)),
         ([("name", "kv-headless"), ("unready", ""), ("publish", "")], ("NOERROR", 1, 3)),
         ([("replicas", {"replicas": "0"})], ("NOERROR", 1, 1)),
+        ([("delete-service", ""), ("scene-namespaces", "")], ("NOERROR", 1, 1)),
         ([("delete-service", "")], ("NXDOMAIN", 4, 0)),
         ([("external-name", {"name": "pay", "target": "example.com"})], ("NOERROR", 1, 2)),
         ([("new-client", {"namespace": "test"})], ("NXDOMAIN", 4, 0)),

@@ -132,3 +132,11 @@ def test_a_draft_survives_failures():
     for component in ("scheduler", "etcd-1"):
         view.cluster.faults.stop(component)
         assert view.run(30).frame["winner"] == "node-2"
+
+
+def test_an_old_decision_can_be_explained_and_edited_after_a_compaction():
+    view = start("zones")
+    before = explain(view, "PodTopologySpread", "node-1")
+    view.cluster.run(1000, quick=True)
+    assert explain(view, "PodTopologySpread", "node-1") == before
+    assert view.use("selector", {"label": NODE_3}).frame["winner"] == "node-3"

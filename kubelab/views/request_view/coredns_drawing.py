@@ -54,7 +54,7 @@ def add_coredns(
     recorded = {field: fact["value"] for field, fact in path["recorded"].items()}
     _add_header(picture, path, servers, box)
     _add_plugins(picture, path, recorded, Box(box.x + 8, box.y + 42, box.w - 16, 38))
-    area = Box(box.x + 8, box.y + 90, box.w - 16, box.h - 98)
+    area = Box(box.x + 8, box.y + 86, box.w - 16, box.h - 90)
     if not recorded:
         if history:
             _add_history(picture, history, area)
@@ -160,9 +160,7 @@ def _add_plugins(picture: Picture, path: QueryPath, recorded: Recorded, box: Box
         )
         body += draw_label(w / 2, 31, state, w - 4, size=11, fill=ink, anchor="middle")
         if is_last:
-            body += draw_line(
-                w / 2, box.h, w / 2, box.h + 10, stroke=get_deep_shade("dns"), width=2
-            )
+            body += draw_line(w / 2, box.h, w / 2, box.h + 6, stroke=get_deep_shade("dns"), width=2)
         picture.put(
             f"plugin/{plugin}",
             box.x + (w + 6) * index,
@@ -365,7 +363,7 @@ def _add_response(picture: Picture, path: QueryPath, recorded: Recorded, box: Bo
             count=total,
             row_height=ROW * max(lines for _, lines in records),
             add_row=lambda index, top: picture.add(
-                f"record/{index}", box.x, top + 12, records[index][0], facts=tuple(facts)
+                f"response/{index}", box.x, top + 12, records[index][0], facts=tuple(facts)
             ),
         )
         return

@@ -129,7 +129,9 @@ def build_frame(cluster: ClusterLike, cursor: Cursor, options: dict[str, Any]) -
         "focus": cursor.focus,
         "address": get(service, "spec", "clusterIP", default=""),
         "servers": _list_servers(moment, event),
-        "earlier": group_earlier_lookups(cluster, root.id if root is not None else cursor.event),
+        "earlier": []
+        if options.get("draft")
+        else group_earlier_lookups(cluster, root.id if root is not None else cursor.event),
         "questions": [],
         "hops": [],
         "result": "",

@@ -215,15 +215,14 @@ class DnsControls:
         return Control(name, label, run=[*commands, "settle", self._look_up()], then=self._show)
 
     def _build_scene(self, name: str) -> Control:
-        label, host, build = dns_scenes.SCENES[name]
+        label, host = dns_scenes.SCENES[name]
         query = {"pod": "default/client", "name": host, "type": "A"}
 
         def list_commands(_: str) -> list[str]:
-            objects = [] if f"default/{host}" in map(key_of, self.services) else build()
+            commands = dns_scenes.build_scene(name, self.view.cluster.moment())
             if query["pod"] in self.clients:
-                return [*objects, "settle", self._look_up(**query)]
-            lookup = _format_lookup(query["pod"], host, "A", has_tools=True)
-            return [*dns_scenes.add_client("default"), *objects, "settle", lookup]
+                return [*commands, self._look_up(**query)]
+            return [*commands, _format_lookup(query["pod"], host, "A", has_tools=True)]
 
         return Control(
             f"scene-{name}",

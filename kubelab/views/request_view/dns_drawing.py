@@ -38,9 +38,9 @@ from kubelab.views.request_view.traffic_drawing import draw_scene
 
 # The width of the column between the client and CoreDNS.
 GAP = 140
-PICTURE_HEIGHT = 360
-QUERY_HEIGHT, LINE_HEIGHT = 36, 13
-NAME_HEIGHT = 40
+PICTURE_HEIGHT = 350
+QUERY_HEIGHT, LINE_HEIGHT = 35, 13
+NAME_HEIGHT = 38
 MAX_CONF_LINES = 6
 Frame = dict[str, Any]
 
@@ -78,11 +78,11 @@ def _lay_out(width: float) -> Layout:
         stacked=False,
         client=Box(0, 0, left, PICTURE_HEIGHT),
         network=Box(left + 8, 62, GAP - 16, 80),
-        server=Box(right, 0, width - right, 298),
+        server=Box(right, 0, width - right, 289),
         upstream=Box(right, PICTURE_HEIGHT - 39, width - right, 39),
         gates={
-            "gate/client": Box(left, 210, GAP - 8, GATE_HEIGHT),
-            "gate/server": Box(left + 8, 256, GAP - 8, GATE_HEIGHT),
+            "gate/client": Box(left, 206, GAP - 8, GATE_HEIGHT),
+            "gate/server": Box(left + 8, 249, GAP - 8, GATE_HEIGHT),
         },
         lane=((left, 176), (right, 176)),
     )

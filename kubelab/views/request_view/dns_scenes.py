@@ -4,7 +4,10 @@ from __future__ import annotations
 
 from functools import lru_cache
 
+from kubelab.api.clusterlike import SnapshotLike
+from kubelab.api.objects import freeze, key_of
 from kubelab.views.core.controls.control import apply_manifest
+from kubelab.views.core.facts import find_object
 
 Manifest = dict[str, object]
 CLIENT_IMAGE = "registry.k8s.io/e2e-test-images/jessie-dnsutils:1.3"
@@ -52,23 +55,31 @@ def _build_app(kind: str, name: str, namespace: str, **spec: object) -> list[Man
     return [workload, _build_service(name, namespace, name)]
 
 
-def add_two_namespaces() -> list[str]:
-    app = _build_app("Deployment", "api", "default", replicas=2)
-    return [apply_manifest(app, "create"), *add_client("shop")]
-
-
-def add_headless_service() -> list[str]:
-    app = _build_app("StatefulSet", "kv", "default", replicas=3, serviceName="kv-headless")
-    return [
-        apply_manifest(
-            [*app, _build_service("kv-headless", "default", "kv", clusterIP="None")], "create"
+def build_scene(name: str, moment: SnapshotLike) -> list[str]:
+    """Return the commands that create those objects of a scene that do not exist yet."""
+    objects, namespaces = [], ["default"]
+    if name == "namespaces":
+        objects, namespaces = (
+            _build_app("Deployment", "api", "default", replicas=2),
+            ["default", "shop"],
         )
+    elif name == "headless":
+        objects = _build_app("StatefulSet", "kv", "default", replicas=3, serviceName="kv-headless")
+        objects.append(_build_service("kv-headless", "default", "kv", clusterIP="None"))
+    commands = []
+    for namespace in namespaces:
+        commands += (
+            [] if find_object(moment, "Pod", f"{namespace}/client") else add_client(namespace)
+        )
+    missing = [
+        one for one in map(freeze, objects) if not find_object(moment, one["kind"], key_of(one))
     ]
+    return [*commands, *(apply_manifest(one, "create") for one in missing), "settle"]
 
 
-# Each scene has a label, the name that it looks up, and its commands besides those for the client.
+# The label of each scene, and the name that it looks up.
 SCENES = {
-    "namespaces": ("Two namespaces", "api", add_two_namespaces),
-    "outside": ("An outside name", "www.example.com", list[str]),
-    "headless": ("A headless Service", "kv-headless", add_headless_service),
+    "namespaces": ("Two namespaces", "api"),
+    "outside": ("An outside name", "www.example.com"),
+    "headless": ("A headless Service", "kv-headless"),
 }

@@ -319,7 +319,7 @@ def _build_scoring(view: View, data: Frame, scheduler: Scheduler) -> list[Contro
     )
     return [
         strategy,
-        Control("plugin", "Weight of", "choice", value=row["plugin"], options=names, width=130),
+        Control("plugin", "Weight of", "choice", value=row["plugin"], options=names, width=156),
         _build_slider(data, "weight", row["weight"], 20, 1, f"×{row['weight']}"),
     ]
 

@@ -45,7 +45,7 @@ from kubelab.views.scheduler_view.parts import (
 from kubelab.views.scheduler_view.requirements import format_amount
 
 HEADER_HEIGHT, FOOTER_HEIGHT = 40, 50
-MAX_ROW_HEIGHT = 61
+MAX_ROW_HEIGHT = 58
 BAR_HEIGHT = 14
 # The room beside a node's name for the button that changes the node.
 EDIT_WIDTH = 34

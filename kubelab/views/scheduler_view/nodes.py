@@ -2,12 +2,12 @@
 
 from __future__ import annotations
 
+import weakref
 from collections.abc import Mapping
 from copy import copy
-from functools import cached_property
 from typing import Any
 
-from kubelab.api.clusterlike import ClusterLike
+from kubelab.api.clusterlike import ClusterLike, SnapshotLike
 from kubelab.api.objects import Obj, get, key_of, name_of
 from kubelab.api.podresources import get_pod_requests, parse_amounts, to_node_units
 from kubelab.scheduler.backend.cache import ZONE_LABELS
@@ -34,7 +34,7 @@ class Scene:
     """The nodes and their pods after an event, not counting the pod that is being scheduled."""
 
     def __init__(self, cluster: ClusterLike, event: int, pod: str) -> None:
-        moment = self.moment = cluster.at(event=event)
+        moment, self._cluster = cluster.at(event=event), weakref.proxy(cluster)
         self.event = event
         self.nodes: dict[str, Obj] = {name_of(node): node for node in moment.list("Node")}
         self.names = sorted(self.nodes, key=get_natural_sort_key)
@@ -54,6 +54,12 @@ class Scene:
             if node:
                 self.pods.setdefault(node, []).append(other)
 
+    @property
+    def moment(self) -> SnapshotLike:
+        """The stored objects. A snapshot that was kept would not survive a compaction."""
+        cluster: ClusterLike = self._cluster
+        return cluster.at(event=self.event)
+
     def with_pod(self, pod: Obj) -> Scene:
         """Return the same nodes with a draft of the pod."""
         scene = copy(self)
@@ -63,9 +69,8 @@ class Scene:
             need["facts"] = [constant(need["text"])]
         return scene
 
-    @cached_property
-    def cycle(self) -> CycleState:
-        """A cycle for the pod in which the default plugins can repeat their calculations."""
+    def build_cycle(self) -> CycleState:
+        """Build a cycle for the pod, in which the default plugins can repeat their calculations."""
         assert self.pod is not None
         (profile,) = load_settings(None).build_profiles().values()
         placed = {key_of(pod): node for node, pods in self.pods.items() for pod in pods}

@@ -26,7 +26,7 @@ from kubelab.views.core.picture import (
 )
 
 # The picture has a row of controls above and below it. It grows only if its rows need the room.
-PICTURE_HEIGHT, MAX_HEIGHT = 360, HEIGHT - ROW_HEIGHT
+PICTURE_HEIGHT, MAX_HEIGHT = 350, HEIGHT - ROW_HEIGHT
 RESOURCE_NAMES = {"cpu": "CPU", "memory": "Memory"}
 
 

@@ -46,7 +46,7 @@ def _prepare_nodes(cluster: ClusterLike) -> tuple[list[str], Scene, list[str]]:
             [name for name in scene.names if not scene.nodes[name]["spec"].get("taints")],
         )
 
-    clear = f"kubectl delete deployments,pods -l {SCENE_LABEL}=scheduler -n default"
+    clear = f"kubectl delete deployments,pods -l {SCENE_LABEL}=scheduler -n default --force"
     result = rehearse(*[clear] * bool(twin.moment().list("Pod", "default")))
     missing = MIN_NODES - len(result[2])
     return rehearse(*["add_node"] * missing) if missing > 0 else result

@@ -137,7 +137,8 @@ def _describe_preview(data: dict[str, Any]) -> str:
         )
         reason = reason if data["points"] or data["all"] == data["total"] else "it needs no score."
         still = "still " * (winner == data["bound"])
-        instead = f" instead of {data['bound']}" if data["bound"] and not still else ""
+        is_tie = data["points"] and not data["points"]["lead"]["value"]
+        instead = f" instead of {data['bound']}" if data["bound"] and not (still or is_tie) else ""
         return f"{start}, {pod} would {still}go to {winner}{instead}: {reason}"
     if data["victims"]:
         victims = join_names([key.rpartition("/")[2] for key in data["victims"]])

@@ -12,6 +12,7 @@ from typing import TYPE_CHECKING, Any
 from kubelab.api.clusterlike import ClusterLike
 from kubelab.sim.kernel import SECOND
 from kubelab.views.core.arguments import Misuse
+from kubelab.views.core.controls.control import Control
 from kubelab.views.core.fonts import shorten_names
 from kubelab.views.core.sweep import Sweep, build_outcome
 from kubelab.views.core.words import plural
@@ -107,19 +108,11 @@ def _with_weight(view: View, value: str) -> View:
     )
 
 
-def get_plugin_choice(data: dict[str, Any], options: dict[str, Any]) -> list[dict[str, Any]]:
+def get_plugin_choice(data: dict[str, Any], options: dict[str, Any]) -> list[Control]:
     """Return the control that selects the plugin whose weight is varied."""
     if not data.get("plugins"):
         return []
-    return [
-        {
-            "type": "choice",
-            "name": "plugin",
-            "label": "Weight of",
-            "value": data["plugin"],
-            "options": data["plugins"],
-        }
-    ]
+    return [Control("plugin", "Weight of", "choice", data["plugin"], options=data["plugins"])]
 
 
 def choose_plugin(data: dict[str, Any], options: dict[str, Any]) -> dict[str, Any]:

@@ -67,7 +67,7 @@ def drained(cluster: Any) -> None:
         ),
         (
             lambda c: c.apply([QUOTA, deployment("web")]),
-            "cannot create pods: exceeded quota: q, "
+            "cannot create pods (exceeded quota: q, "
             "requested: pods=1, used: pods=2, limited: pods=2",
             "ReplicaSet",
         ),
@@ -94,8 +94,8 @@ def drained(cluster: Any) -> None:
             "1 pod: Init:CrashLoopBackOff (a container keeps exiting after it starts)",
             "Pod",
         ),
-        (cut_off, "node-1 is cut off from the others", "Node"),
-        (drained, "1 node cordoned (SchedulingDisabled)", "Node"),
+        (cut_off, "the network is partitioned", "Node"),
+        (drained, "node-1 is cordoned", "Node"),
     ],
 )
 def test_troubles_are_named(trouble: Callable[[Any], Any], said: str, thing: str) -> None:
@@ -131,9 +131,10 @@ def test_a_stopped_server_of_names_is_seen() -> None:
     cluster.settle()
     cluster.faults.stop("coredns")
     view = views.dashboard(cluster)
-    assert [row["text"] for row in view.frame["attention"]] == ["2 CoreDNS servers stopped"]
-    drawn = [p.state for p in view.picture().pieces if p.kind == "Pod" and "coredns" in p.name]
-    assert drawn == ["stopped", "stopped"]
+    (row,) = view.frame["attention"]
+    assert row["text"].count("CoreDNS") == 2 and row["text"].endswith("are stopped")
+    drawn = [p.body for p in view.picture().pieces if p.key.startswith("pod/kube-system/")]
+    assert [">stopped<" in body for body in drawn] == [True, True]
 
 
 def test_one_of_several_has_its_number() -> None:
@@ -142,7 +143,7 @@ def test_one_of_several_has_its_number() -> None:
     cluster.settle()
     cluster.faults.stop("etcd-1")
     (row,) = views.dashboard(cluster).frame["attention"]
-    assert row["text"] == "etcd 1 is stopped"
+    assert row["text"] == "etcd-1 is stopped"
 
 
 def test_what_the_api_server_refuses_is_a_step() -> None:

@@ -117,6 +117,25 @@ def test_a_bad_version_has_the_effect_that_its_label_promises(page, control, val
     assert outcome in page.head["sentence"]["text"]
 
 
+def test_the_headline_says_what_became_of_the_traffic(page):
+    page.select(*WEB)
+    page.use("selected-traffic")
+    assert "All requests succeed" in page.head["sentence"]["why"]
+    page.use("selected-deny")
+    page.use("skip-10s")
+    assert "100% of the requests fail" in page.head["sentence"]["why"]
+
+
+def test_a_blocked_drain_is_a_story_of_its_own_and_leaves_the_cordon(c, page):
+    page.select(*WEB)
+    page.use("selected-budget")
+    page.select(*NODE)
+    error = page.use("selected-drain")
+    assert "disruption budget" in error and "drained" not in error
+    assert "cordon" in page.head["chapters"]["items"][0][1]
+    assert c.get("node/node-2")["spec"]["unschedulable"]
+
+
 def act_at_random(page, chance):
     """Select something in some tab, and use one of the controls that this brings up."""
     page.select("tab", chance.choice(["map"] * 5 + ["scheduler", "etcd", "dns", "traffic"]))
@@ -173,7 +192,7 @@ def test_a_refused_action_changes_nothing(c, page):
 
 def test_text_stays_text_in_commands_and_in_the_cell(c):
     twin, page = c.fork(), Page(c.show())
-    text = "$(stop scheduler) `x` '\"\"\" \\n é"
+    text = '$(stop scheduler) `x` \'""" \\n é'
     assert page.use("add-configmap", {"data": f"a={text}"}) == ""
     exec(page.ask("copy")["cell"], {"c": twin})
     assert twin.get("configmap/settings")["data"] == {"a": text}

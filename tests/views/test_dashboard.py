@@ -74,7 +74,7 @@ def test_stopped_parts_and_empty_services_need_attention() -> None:
     cluster.settle()
     cluster.faults.stop("scheduler")
     said = [row["text"] for row in views.dashboard(cluster).frame["attention"]]
-    assert said == ["Scheduler is stopped", "Service default/web has no endpoints"]
+    assert said == ["the scheduler is stopped", "Service web has no ready endpoints"]
 
 
 def test_a_node_that_is_off_is_explained_and_can_be_mended() -> None:
@@ -85,7 +85,7 @@ def test_a_node_that_is_off_is_explained_and_can_be_mended() -> None:
     view.use("power-node-2", "")
     cluster.run(60)
     (row,) = view.now().frame["attention"]
-    assert row["text"] == "node-2 is switched off"
+    assert row["text"] == "node-2 is powered off"
     panel = view.select(row["kind"], row["name"]).frame["panel"]
     assert panel["kind"] == "reasons"
     said = [line["text"] for line in panel["frame"]["rows"]]

@@ -54,7 +54,8 @@ def drain(session: Session, args: list[str]) -> None:
         evicted = [pod for pod in leaving if _evict_pod(session, pod)]
         for pod in evicted:
             _wait_for_deletion(session, pod)
-        session.print(f"{target.shown} drained{get_dry_run_suffix(session)}")
+        if len(evicted) == len(leaving) or get_dry_run_suffix(session):
+            session.print(f"{target.shown} drained{get_dry_run_suffix(session)}")
     if pending:
         session.warn("There are pending nodes to be drained:")
         # Print one line per reason for a single node, and one line per node otherwise.

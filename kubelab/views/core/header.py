@@ -5,6 +5,8 @@ from __future__ import annotations
 from typing import TYPE_CHECKING, Any
 
 from kubelab.views.core import causes, headline
+from kubelab.views.core.chapters.story import get_story
+from kubelab.views.core.controls.traffic import describe_traffic
 from kubelab.views.core.cursor import CHAPTER, STATE, STEP
 from kubelab.views.core.facts import describe_selection
 from kubelab.views.core.kind import SWEEP, get_detail_levels
@@ -73,9 +75,12 @@ def build_header(view: View, frame: dict[str, Any], words: Words) -> dict[str, A
         out |= {"part": 1, "between": 0}
     elif kind.explain and not view.walked and (text := kind.explain(cluster, cursor, view.options)):
         out["sentence"] = {"actor": "", "who": "", "text": text, **causes.split_sentence(text)}
-    elif view.has_acted and kind.related and cursor.shows == CHAPTER and view.is_present:
-        if not out["chapters"]["at"]:
-            out["sentence"]["why"] = "Press Step to see what follows, or End for the outcome."
+    elif view.has_acted and kind.related and cursor.shows != STEP:
+        sentence, story = out["sentence"], get_story(cluster, cursor.event)
+        if cursor.shows == CHAPTER and view.is_present and not out["chapters"]["at"]:
+            sentence["why"] = "Press Step to see what follows, or End for the outcome."
+        elif traffic := describe_traffic(cluster, story.start, cursor.event):
+            sentence["why"] = f"{traffic} {sentence['why']}".strip()
     game = view.game.to_json() if view.game is not None else {}
     return {**out, "question": None, "verdict": None, "score": "", **game}
 

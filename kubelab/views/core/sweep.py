@@ -15,6 +15,7 @@ from kubelab.views.core.picture import Picture, draw_rect, draw_text, translate_
 from kubelab.views.core.words import Table, Words
 
 if TYPE_CHECKING:
+    from kubelab.views.core.controls.control import Control
     from kubelab.views.core.view import View
 
 MAX_BARS = 8
@@ -29,7 +30,7 @@ class Sweep:
     frame: Callable[[View], dict[str, Any]]
     # Handles a click on a panel, and returns the view that shows its run.
     descend: Callable[[View, str], View]
-    inputs: Callable[[dict[str, Any], dict[str, Any]], list[dict[str, Any]]] | None = None
+    inputs: Callable[[dict[str, Any], dict[str, Any]], list[Control]] | None = None
 
     def draw(self, data: dict[str, Any], width: float) -> Picture:
         """Draw the panels in rows."""

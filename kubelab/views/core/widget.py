@@ -251,7 +251,9 @@ class LiveView:
 
     def report_refusal(self, error: Exception | str, request: dict[str, Any]) -> None:
         """Show an error next to the control that sent a request."""
-        text, offers = str(error)[-MAX_ERROR_LENGTH:], getattr(error, "offers", ())
+        # A command that retries prints the same lines many times.
+        lines = dict.fromkeys(str(error).split("\n"))
+        text, offers = "\n".join(lines)[-MAX_ERROR_LENGTH:], getattr(error, "offers", ())
         self.reply["refusal"] = {"text": text, "offers": offers, "request": request}
 
     def show_result(self, where: View) -> None:

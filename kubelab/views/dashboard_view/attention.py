@@ -1,23 +1,23 @@
-"""Summarize the cluster's current problems in a few lines.
+"""List the problems that the workbench offers to explain.
 
-The list covers unscheduled, failing and stuck pods, rejected pod creations, unready nodes, stopped
-components, network partitions, and Services without endpoints. Similar problems share one line,
-which links to the first of them. A transitional state only counts as a problem once it has lasted
-too long or the cluster has settled. Objects are read from a snapshot, so no requests are sent.
-
-Upstream: similar to reading `kubectl get pods,nodes,endpointslices -A` and `kubectl get events`.
+They are those of the headline's summary, except that a pod in a transitional state counts only once
+that state has lasted too long or the cluster has settled.
 """
 
 from __future__ import annotations
 
 from typing import Any
 
+from kubelab.api.clusterlike import ClusterLike
 from kubelab.api.objects import get
 from kubelab.api.status_conditions import get_condition
 from kubelab.sim.kernel import SECOND, parse_timestamp
-from kubelab.views.core.facts import find_object, get_replica_failure
-from kubelab.views.core.palette import get_label
-from kubelab.views.core.words import join_names, plural
+from kubelab.views.cluster_view.frame import get_pod_state
+from kubelab.views.core.chapters.milestones import is_well_formed
+from kubelab.views.core.chapters.summary import PARTITIONED, Trouble, summarize
+from kubelab.views.core.idle import is_settled
+from kubelab.views.core.words import plural
+from kubelab.views.outages import Outages
 
 # Statuses that a healthy pod passes through.
 TRANSITIONAL_STATUSES = ("ContainerCreating", "PodInitializing", "Pending", "Running", "Completed")
@@ -44,82 +44,41 @@ STATUS_EXPLANATIONS = {
 }
 
 
-def list_problems(
-    moment: Any, data: dict[str, Any], now_ns: int, rests: bool
-) -> list[dict[str, str]]:
-    """Return the problems, most serious first.
-
-    `data` is the cluster view's frame for the same snapshot. If `rests` is true, the cluster has
-    settled, so any pod in a transitional state is stuck.
-    """
-    out = [
-        _make_problem(f"{part['label']} is stopped", "component", part["name"])
-        for part in data["components"]
-        if part["stopped"]
-    ]
-    if data["servers"]:
-        message = f"{plural(len(data['servers']), 'CoreDNS server')} stopped"
-        out.append(_make_problem(message, "component", data["servers"][0]))
-    off = []
-    for node in data["nodes"]:
-        down = [part for part in node["parts"] if part["stopped"]]
-        if len(down) == len(node["parts"]):
-            off.append(node)
-            out.append(_make_problem(f"{node['name']} is switched off", "Node", node["name"]))
-        else:
-            out += [
-                _make_problem(f"{get_label(part['name'])} is stopped", "component", part["name"])
-                for part in down
-            ]
-    unready = [node for node in data["nodes"] if node["state"] != "ready" and node not in off]
-    if unready:
-        word = "is" if len(unready) == 1 else "are"
-        named = f"{plural(len(unready), 'node')} {word} not ready"
-        out.append(_make_problem(named, "Node", unready[0]["name"]))
-    if data["apart"]:
-        word = "is" if len(data["apart"]) == 1 else "are"
-        message = f"{join_names(data['apart'])} {word} cut off from the others"
-        out.append(_make_problem(message, *_get_selection(data["apart"][0], data)))
-    tray = data["tray"]
-    if tray:
-        message = (
-            f"{plural(len(tray), 'pod')} {'is' if len(tray) == 1 else 'are'} waiting for a node"
-        )
-        out.append(_make_problem(message, "Pod", tray[0]["name"]))
-    out += _find_pod_problems(moment, data, now_ns, 0 if rests else STUCK_AFTER_NS)
-    out += _find_workload_problems(moment)
-    out += [
-        _make_problem(f"Service {name} has no endpoints", "Service", name)
-        for name in _get_services_without_endpoints(moment)
-    ]
-    cordoned = [node["name"] for node in data["nodes"] if node["word"].endswith(CORDONED)]
-    if cordoned:
-        message = f"{plural(len(cordoned), 'node')} cordoned ({CORDONED})"
-        out.append(_make_problem(message, "Node", cordoned[0]))
-    return out
+def list_problems(cluster: ClusterLike, event: int) -> list[dict[str, str]]:
+    """Return the text of each problem, and the kind and name of the item that it concerns."""
+    summary, moment = summarize(cluster, event), cluster.at(event=event)
+    troubles = [one for one in (*summary.faults, *summary.problems) if isinstance(one, Trouble)]
+    problems = [_make_problem(str(one), *one.subject) for one in troubles]
+    if PARTITIONED in summary.faults and (names := Outages(cluster, event).list_isolated()):
+        nodes = [name.partition("/")[2] for name in names if name.startswith("kernel/")]
+        subject = ("Node", nodes[0]) if nodes else ("component", names[0])
+        problems.insert(0, _make_problem(PARTITIONED, *subject))
+    now_ns = cluster.trace[event - 1].ns if event else 0
+    patience_ns = 0 if event >= len(cluster.trace) and is_settled(cluster) else STUCK_AFTER_NS
+    return problems + _find_pod_problems(moment, now_ns, patience_ns) + _find_stuck_rollouts(moment)
 
 
-def _find_pod_problems(
-    moment: Any, data: dict[str, Any], now_ns: int, stuck_after_ns: int
-) -> list[dict[str, str]]:
-    """Report the bound pods that have a problem, grouped by status."""
+def _find_pod_problems(moment: Any, now_ns: int, stuck_after_ns: int) -> list[dict[str, str]]:
+    """Report the pods that have a problem, grouped by status."""
     words: dict[str, list[str]] = {}
-    restarted = []
-    for node in data["nodes"]:
-        for pod in node["pods"]:
-            state, word = pod["state"], pod["word"]
-            passing = word in TRANSITIONAL_STATUSES or "/" in word
-            if state == "failed" or (state == "working" and not passing):
-                words.setdefault(word, []).append(pod["name"])
-            elif state in ("working", "leaving"):
-                since = _get_unready_time(find_object(moment, "Pod", pod["name"]) or {})
-                if since is not None and now_ns - since > stuck_after_ns:
-                    words.setdefault(word, []).append(pod["name"])
-            elif pod["restarts"] >= MIN_RESTARTS:
-                ended = _get_last_termination(find_object(moment, "Pod", pod["name"]) or {})
-                if ended is not None and now_ns - ended < RECENT_NS:
-                    restarted.append(pod["name"])
-    out = []
+    restarted, waiting, out = [], [], []
+    for pod in filter(is_well_formed, moment.list("Pod")):
+        name, (state, word) = _get_full_name(pod), get_pod_state(pod)
+        passing = word in TRANSITIONAL_STATUSES or "/" in word
+        statuses = get(pod, "status", "containerStatuses") or ()
+        if not get(pod, "spec", "nodeName"):
+            waiting.append(name)
+        elif state == "failed" or (state == "working" and not passing):
+            words.setdefault(word, []).append(name)
+        elif state in ("working", "leaving"):
+            if now_ns - (_get_unready_time(pod) or now_ns) > stuck_after_ns:
+                words.setdefault(word, []).append(name)
+        elif sum(status.get("restartCount", 0) for status in statuses) >= MIN_RESTARTS:
+            if now_ns - (_get_last_termination(pod) or 0) < RECENT_NS:
+                restarted.append(name)
+    if waiting:
+        who = f"{plural(len(waiting), 'pod')} {'are' if waiting[1:] else 'is'}"
+        out.append(_make_problem(f"{who} waiting for a node", "Pod", waiting[0]))
     for word, names in words.items():
         # `Init:0/1` shows progress, whereas `Init:Error` contains an ordinary reason.
         meaning = STATUS_EXPLANATIONS.get(
@@ -151,13 +110,8 @@ def _get_last_termination(pod: Any) -> int | None:
     return max((parse_timestamp(end) for end in ends if end), default=None)
 
 
-def _find_workload_problems(moment: Any) -> list[dict[str, str]]:
-    """Report ReplicaSets whose pods are rejected, and rollouts that exceeded their deadline."""
+def _find_stuck_rollouts(moment: Any) -> list[dict[str, str]]:
     out = []
-    for obj in moment.list("ReplicaSet"):
-        name, why = _get_full_name(obj), get_replica_failure(obj)
-        if why:
-            out.append(_make_problem(f"{name} cannot create pods: {why}", "ReplicaSet", name))
     for obj in moment.list("Deployment"):
         name = _get_full_name(obj)
         for item in get(obj, "status", "conditions") or ():
@@ -171,21 +125,8 @@ def _get_full_name(obj: Any) -> str:
     return f"{obj['metadata'].get('namespace')}/{obj['metadata']['name']}"
 
 
-def _get_selection(name: str, data: dict[str, Any]) -> tuple[str, str]:
-    """Return the kind and name to select for an isolated node or component."""
-    known = any(node["name"] == name for node in data["nodes"])
-    return ("Node" if known else "component"), name
-
-
 def _make_problem(words: str, kind: str, name: str) -> dict[str, str]:
     return {"text": words, "kind": kind, "name": name}
-
-
-def _get_services_without_endpoints(moment: Any) -> list[str]:
-    """Return the Services that have a selector but no ready endpoints."""
-    served = _get_services_with_endpoints(moment)
-    names = [_get_full_name(svc) for svc in moment.list("Service") if get(svc, "spec", "selector")]
-    return [name for name in names if name not in served]
 
 
 def has_ready_endpoint(moment: Any, service: str) -> bool:

@@ -19,11 +19,10 @@ from kubelab.views.core.controls import additions, workloads
 from kubelab.views.core.controls.control import Control, Value
 from kubelab.views.core.cursor import Cursor
 from kubelab.views.core.desk import lock_of
-from kubelab.views.core.idle import is_settled
 from kubelab.views.core.landing import are_alike
 from kubelab.views.core.picture import Picture
 from kubelab.views.core.view import View
-from kubelab.views.dashboard_view import attention
+from kubelab.views.dashboard_view.attention import list_problems
 from kubelab.views.dashboard_view.saving import build_save_form
 from kubelab.views.dashboard_view.tabs import MAIN_TABS, MAP, OTHER_TABS, TABS, open_tab
 
@@ -151,7 +150,7 @@ class Workbench(View):
             return [*controls, why] if selection[0] in EXPLAINED_KINDS else controls
         problems = [
             self._build_explanation(f"problem-{index}", one["text"], one["kind"], one["name"])
-            for index, one in enumerate(list_problems(shown.cluster, shown.cursor))
+            for index, one in enumerate(list_problems(shown.cluster, shown.cursor.event))
         ]
         label, entries = f"Needs attention: {len(problems)}", problems[:MAX_PROBLEMS]
         menu = Control("problems", label, "menu", fields=entries, style="danger", place="selection")
@@ -165,15 +164,6 @@ class Workbench(View):
         return Control(name, label, apply=explain, place="selection")
 
 
-def list_problems(cluster: ClusterLike, cursor: Cursor) -> list[dict[str, str]]:
-    """Return the text of each problem, and the kind and name of the item that it concerns."""
-    event = cursor.event
-    whole = board.build_frame(cluster, Cursor(event, 0, since=event), {})
-    now_ns = cluster.trace[event - 1].ns if event else 0
-    has_settled = event >= len(cluster.trace) and is_settled(cluster)
-    return attention.list_problems(cluster.at(event=event), whole, now_ns, has_settled)
-
-
 def build_frame(cluster: ClusterLike, cursor: Cursor, options: dict[str, Any]) -> dict[str, Any]:
     """Return the map's frame, with the problems and the explanation of the selection."""
     # Imported here, so that the map opens without loading every other view.
@@ -182,7 +172,7 @@ def build_frame(cluster: ClusterLike, cursor: Cursor, options: dict[str, Any]) -
     chosen = answers.choose_explanation(cluster, cursor)
     return {
         **ARCHITECTURE.frame(cluster, cursor, options),
-        "attention": list_problems(cluster, cursor),
+        "attention": list_problems(cluster, cursor.event),
         "panel": chosen and answers.build_panel(cluster, *chosen, cursor),
     }
 

@@ -128,6 +128,7 @@ class MilestoneReader:
             if key.startswith(HEARTBEAT_KEYS) or _is_old_node_report(cluster, event, key):
                 continue
             is_system = "/kube-" in key or key.count("/") < 4 or key.endswith("/kubernetes")
+            is_system |= "/apiservices/" in key
             if is_system and self._is_boot(trace, event):
                 continue
             try:

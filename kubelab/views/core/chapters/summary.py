@@ -18,6 +18,20 @@ from kubelab.views.core.facts import get_replica_failure
 from kubelab.views.core.words import join_names, plural
 
 MAX_PROBLEMS = 2
+PARTITIONED = "the network is partitioned"
+
+
+class Trouble(str):
+    """A fault or a problem in words. `subject` is the kind and name of the item to select."""
+
+    subject: tuple[str, str]
+
+
+def _attach(text: str, kind: str, item: Obj | str) -> Trouble:
+    trouble = Trouble(text)
+    name = item if isinstance(item, str) else f"{namespace_of(item)}/{name_of(item)}".lstrip("/")
+    trouble.subject = kind, name
+    return trouble
 
 
 class Summary(NamedTuple):
@@ -37,15 +51,15 @@ def summarize(cluster: ClusterLike, event: int) -> Summary:
     """Summarize the state just after an event."""
     stopped = _list_stopped(cluster, event)
     off = [name.partition("/")[2] for name in stopped if name.startswith("kernel/")]
-    down = [to_lower(format_subject(one)) for one in stopped if one.partition("/")[2] not in off]
+    down = [one for one in stopped if one.partition("/")[2] not in off]
     # A CoreDNS server that went down with its node is reported as a pod.
-    down = [one for one in down if not (off and one.startswith("CoreDNS"))]
-    faults = [*_state(off, "powered off"), *_state(down, "stopped")]
+    down = [one for one in down if not (off and one.startswith("coredns/"))]
+    faults = [*_state(off, "powered off"), *_state(down, "stopped", "component")]
     members = [name for name in cluster.world.components if name.startswith("etcd-")]
     if len(members) > 1 and 2 * sum(name in stopped for name in members) >= len(members):
-        faults[-1] += ", so etcd has no quorum"
+        faults[-1] = _attach(f"{faults[-1]}, so etcd has no quorum", "component", members[0])
     if _is_partitioned(cluster, event):
-        faults.append("the network is partitioned")
+        faults.append(PARTITIONED)
     snapshot = cluster.at(event=event)
     if "apiserver-1" not in cluster.world.components:
         return Summary(f"etcd is at revision {snapshot.revision}", [], faults)
@@ -79,8 +93,10 @@ def summarize(cluster: ClusterLike, event: int) -> Summary:
         counts += (
             f"; {plural(leftovers, 'failed pod')} {'are' if leftovers > 1 else 'is'} still listed"
         )
-    problems = [
-        f"Job {name_of(job)} has failed" for job in jobs if is_true(job.get("status"), "Failed")
+    problems: list[str] = [
+        _attach(f"Job {name_of(job)} has failed", "Job", job)
+        for job in jobs
+        if is_true(job.get("status"), "Failed")
     ]
     problems += [*_iter_pod_problems(snapshot, pods, unready), *_iter_other_problems(snapshot)]
     return Summary(counts if nodes else "the cluster has no nodes yet", problems, faults)
@@ -101,8 +117,11 @@ def _is_leftover(pod: Obj, complete_jobs: Container[str]) -> bool:
     )
 
 
-def _state(names: list[str], state: str) -> list[str]:
-    return [f"{join_names(names)} {'are' if names[1:] else 'is'} {state}"] if names else []
+def _state(names: list[str], state: str, kind: str = "Node") -> list[str]:
+    if not names:
+        return []
+    labels = names if kind == "Node" else [to_lower(format_subject(name)) for name in names]
+    return [_attach(f"{join_names(labels)} {'are' if names[1:] else 'is'} {state}", kind, names[0])]
 
 
 def _list_stopped(cluster: ClusterLike, event: int) -> list[str]:
@@ -203,7 +222,8 @@ def _describe_finalizers(obj: Obj) -> str:
 def _iter_other_problems(snapshot: SnapshotLike) -> Iterator[str]:
     for obj in _list(snapshot, "ReplicaSet"):
         if reason := get_replica_failure(obj):
-            yield f"ReplicaSet {name_of(obj)} cannot create pods ({shorten_note(reason)})"
+            text = f"ReplicaSet {name_of(obj)} cannot create pods ({shorten_note(reason)})"
+            yield _attach(text, "ReplicaSet", obj)
     for kind in ("Deployment", "StatefulSet", "DaemonSet"):
         for obj in _list(snapshot, kind):
             if get(obj, "metadata", "generation") != get(obj, "status", "observedGeneration"):
@@ -221,4 +241,4 @@ def _iter_other_problems(snapshot: SnapshotLike) -> Iterator[str]:
     }
     for obj in _list(snapshot, "Service"):
         if get(obj, "spec", "selector") and (namespace_of(obj), name_of(obj)) not in served:
-            yield f"Service {name_of(obj)} has no ready endpoints"
+            yield _attach(f"Service {name_of(obj)} has no ready endpoints", "Service", obj)

@@ -35,8 +35,7 @@ def list_controls(view: View, frame: dict[str, Any] | None = None) -> list[Contr
     kind = view.kind
     frame = frame or (view.inner if view.inner and view.inner.is_preview else view).frame
     if view.by == SWEEP:
-        inputs = kind.sweep.inputs(frame, view.options) if kind.sweep and kind.sweep.inputs else []
-        return [one if isinstance(one, Control) else Control(**one) for one in inputs]
+        return kind.sweep.inputs(frame, view.options) if kind.sweep and kind.sweep.inputs else []
     controls = kind.controls(view, frame) if kind.controls else []
     selected: list[Control] = []
     if selection := view.desk.selection:

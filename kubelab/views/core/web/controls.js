@@ -78,6 +78,10 @@ export function createControls({ root, send, toggle }, svg, connection) {
     title.hidden = deselect.hidden = !head.selected;
     title.textContent = head.selected?.title ?? "";
     title.title = `Details of ${title.textContent}`;
+    title.ariaLabel = title.textContent;
+    // If space is short, the name matters more than the kind.
+    if (head.selected && title.scrollWidth > title.clientWidth)
+      title.textContent = head.selected.title.replace(`${head.selected.kind} `, "");
     // A form belongs to the item and the tab for which it was opened.
     const next = JSON.stringify([head.tab, head.selected?.kind, head.selected?.name]);
     if (next !== subject && form.box.dataset.form !== "editor") closeForm();

@@ -75,7 +75,9 @@ function buildNote() {
 
 function buildText(get, host) {
   const isArea = get().type === "area";
-  const field = isArea ? make("textarea", { rows: 9, wrap: "off" }) : make("input", { type: "text" });
+  const field = isArea
+    ? make("textarea", { rows: 9, wrap: "off" })
+    : make("input", { type: "text" });
   Object.assign(field, { spellcheck: false, autocapitalize: "off" });
   const list = make("datalist", { id: `kl-${Math.random().toString(36).slice(2)}` });
   let isEdited = false;
@@ -189,7 +191,8 @@ function buildMenu(_, host) {
   // Open toward the middle of the view, because a notebook clips whatever leaves it.
   listen(summary, "click", () => {
     const [at, frame] = [node, node.closest(".kl")].map((one) => one.getBoundingClientRect());
-    const [above, below] = [at.top - frame.top, frame.bottom - at.bottom];
+    const above = at.top - Math.max(frame.top, 0);
+    const below = Math.min(frame.bottom, innerHeight) - at.bottom;
     node.dataset.side = above > below ? "above" : "below";
     list.style.maxHeight = `${Math.max(above, below) - 8}px`;
     list.style.maxWidth = `${frame.width - 16}px`;

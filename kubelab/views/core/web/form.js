@@ -12,7 +12,8 @@ export function createForm() {
     box.hidden = true;
     box.replaceChildren();
     delete box.dataset.form;
-    if (hadFocus) (opener?.isConnected ? opener : box.closest(".kl")).focus({ preventScroll: true });
+    if (hadFocus)
+      (opener?.isConnected ? opener : box.closest(".kl")).focus({ preventScroll: true });
   }
   function open(spec, { onSubmit, onChange, onCancel }) {
     const read = () =>

@@ -20,7 +20,9 @@ export function createRefusal(root, send) {
     return candidates.find((one) => one && one.getClientRects().length > 0);
   }
   function show({ text, offers, request }) {
-    const choices = offers.map(([label, where]) => button(label, () => send({ ...request, where })));
+    const choices = offers.map(([label, where]) =>
+      button(label, () => send({ ...request, where })),
+    );
     box.replaceChildren(
       make("div", { class: "kl-refusal-text", tabindex: "0", text }),
       button("×", hide, { "aria-label": "Dismiss" }),

@@ -11,7 +11,13 @@ export function buildSections({ root, parts, send }) {
   parts.holder = make("div", { class: "kl-drawing", tabindex: "-1" }, parts.stage.svg);
   parts.tabs = createTabs(send);
   const { rows, below, undoHolder, refusal } = parts.controls;
-  parts.header = make("div", { class: "kl-header", hidden: "" }, parts.tabs.box, rows.header, undoHolder);
+  parts.header = make(
+    "div",
+    { class: "kl-header", hidden: "" },
+    parts.tabs.box,
+    rows.header,
+    undoHolder,
+  );
   parts.since = make("div", { class: "kl-since", role: "status", hidden: "" });
   parts.playback.speed.after(parts.quiz.note, parts.since);
   parts.sentence = make("div", { class: "kl-sentence", "aria-live": "polite", role: "status" });

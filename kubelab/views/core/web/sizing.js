@@ -43,7 +43,9 @@ export function createSizing({ root, parts, send }, large) {
     if (below.querySelector("[data-form], .kl-console > [aria-expanded=true]")) return;
     const around = parts.holder.offsetTop + below.offsetHeight + 13;
     root.style.setProperty("--around", `${around}px`);
-    const screen = parseFloat(root.style.getPropertyValue("--screen").replace("100vh", innerHeight));
+    const screen = parseFloat(
+      root.style.getPropertyValue("--screen").replace("100vh", innerHeight),
+    );
     const height = around - 2 + parts.stage.svg.clientHeight;
     const hasConsole = below.querySelector(".kl-console:not([hidden])") !== null;
     root.toggleAttribute("data-short", hasConsole && height > Math.max(screen, SHORTEST));

@@ -48,7 +48,7 @@ ERROR_FIELDS = frozenset(
 )
 ETCD_FIELDS = frozenset(("role", "compacted", "installed", "snapshot_to", "alarm"))
 ETCD_VERBS = ("start", "member_add", "member_remove", "member_promote", "snapshot", "defragment")
-CLIENT_FIELDS = frozenset(("bound", "ignored", "before", "reloaded", "ready", "listed"))
+CLIENT_FIELDS = frozenset(("bound", "ignored", "before", "reloaded", "listed"))
 SLOW_FSYNC_MS = 100
 IDLE_ACTS = ("", "—")
 

@@ -259,9 +259,14 @@ def _draw_add_ons(picture: Picture, layout: Layout, data: Frame) -> None:
         ),
     )
     if names:
-        title = names[0].removeprefix("operator/").removeprefix("outside/")
+        # A real control plane program must not look like the simulated one above it.
+        title = (
+            names[0].replace("outside/kube-", "real kube-").split("/", 1)[-1]
+            if names[0].startswith(("operator/", "outside/"))
+            else names[0]
+        )
         title = clip_text(title, box.w - 40, 11, True)
-        add_component(picture, data, box, title, "controllers", name=names[0], size=11)
+        add_component(picture, data, box, title, get_actor(names[0]), name=names[0], size=11)
     # kubeadm sets up the cluster and exits.
     others = [name for name in box.names if name != "kubeadm" and name != names[0]]
     if others:

@@ -49,7 +49,8 @@ class NetworkAgent(StatefulHostedProgram):
             cidr = json.loads(result.body)["spec"].get("podCIDR", "")
         except (ValueError, LookupError, TypeError):
             why = result.error or f"HTTP {result.status}"
-            process.log(f"Cannot read the Node from the API server, will retry: {why}")
+            host = process.env.get("KUBERNETES_SERVICE_HOST")
+            process.log(f"Cannot read the Node from the API server at {host}, will retry: {why}")
             process.after(RETRY_SECONDS, "node", background=True)
             return
         process.runtime.promote()

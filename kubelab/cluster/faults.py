@@ -229,8 +229,9 @@ class FaultInjector(LinkFaultInjector):
 
         self.note(node=node, certificate=certificate)
         address = cast("Kernel", self.world.components[f"kernel/{node}"]).node_ip
+        disk = self.world.components[f"runtime/{node}"].disk
         expired = create_expired(
-            certificate, node, address, to_datetime(self.now), self.world.pki_seed
+            certificate, node, address, to_datetime(self.now), self.world.pki_seed, disk
         )
         self.send(f"runtime/{node}", "write_file", expired.path, expired.text)
         if expired.program:

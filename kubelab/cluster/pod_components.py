@@ -13,6 +13,7 @@ from kubelab.dns.corefile import DEFAULT_COREFILE, CorefileError, parse
 from kubelab.dns.corefile import PATH as COREFILE
 from kubelab.dns.server import CoreDNS
 from kubelab.kubelet.kubelet import Kubelet
+from kubelab.network.load_balancer import is_manual
 from kubelab.proxy import config as proxy_config
 from kubelab.proxy.proxy import KubeProxy
 from kubelab.runtime.host_shell import Command
@@ -174,8 +175,10 @@ def make_control_plane_program(process: Process) -> HostedProgram | None:
     """Return the control plane program of a static pod. See `kubeadm/processes.py`."""
     if not process.runtime.control_plane_slot:
         return None
+    from kubelab.cluster.replicas import add_replicas
     from kubelab.kubeadm.processes import get_control_plane_program
 
+    add_replicas(process.runtime.world, process.runtime.node)
     return get_control_plane_program(process)
 
 
@@ -197,6 +200,17 @@ def make_scheduler(process: Process) -> HostedProgram | None:
     return SchedulerProgram(start_scheduler) if command.endswith(PROGRAM) else None
 
 
+def make_network_agent(process: Process) -> HostedProgram | None:
+    """Return a network plugin's agent, or None for its init containers or a built-in network."""
+    if not is_manual(process.runtime.world) or process.is_expected_to_exit:
+        return None
+    from kubelab.addons.pod_network import Flannel, NetworkAgent
+
+    if process.image.last == "flannel":
+        return Flannel("flannel")
+    return NetworkAgent("calico" if process.image.last == "node" else "bridge")
+
+
 def get_root_commands() -> Mapping[str, Command]:
     """Return the additional commands that are available to root on a node."""
     from kubelab.nodetools.commands import COMMANDS
@@ -216,6 +230,9 @@ PROGRAM_FACTORIES: dict[str, Maker] = {
     "nginx-gateway-fabric/nginx": make_gateway_proxy,
     "dra-example-driver": make_device_driver,
     "prometheus-adapter": make_metrics_adapter,
+    "kubelab/pod-network": make_network_agent,
+    "flannel": make_network_agent,
+    "calico/node": make_network_agent,
     "kube-proxy": make_kube_proxy,
     "etcd": make_control_plane_program,
     "kube-apiserver": make_control_plane_program,

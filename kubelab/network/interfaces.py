@@ -48,6 +48,8 @@ class Interfaces:
     listeners: dict[tuple[str, str, int], Listener]
     sockets: dict[int, Socket]
     last_offset: int
+    # Why the network plugin that is installed cannot assign addresses.
+    cni_error = ""
 
     def reset_addresses(self) -> None:
         """Clear all addresses. The kubelet and the CNI plugin assign them again."""
@@ -130,8 +132,8 @@ class Interfaces:
         if host_network:
             self.sandboxes[sandbox_id] = self.node_ip
             return self.node_ip
-        if not self.pod_cidr:
-            raise LookupError("cni plugin not initialized")
+        if self.cni_error or not self.pod_cidr:
+            raise LookupError(self.cni_error or "cni plugin not initialized")
         first, self.last_offset = addresses.find_next_free(
             self.pod_cidr, self.pods, self.last_offset
         )

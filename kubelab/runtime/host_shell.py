@@ -199,11 +199,13 @@ class HostShellMixin(Component):
             self.send("you/etcd", "hang_up", (self.name, token))
 
     def leave(self) -> None:
-        """Clean up after a command, and notify the components that watch files it may have
-        changed.
-        """
+        """Clean up after a command."""
         if HOST in self.containers and not self.containers[HOST].sessions:
             del self.containers[HOST]
+        self.notify_file_watchers()
+
+    def notify_file_watchers(self) -> None:
+        """Notify the components that watch files which a command may have changed."""
         if self.manifests != (files := self.disk.read_files(self.watched_path)):
             self.manifests = files
             self.send(f"kubelet/{self.node}", "file_changed", self.watched_path)

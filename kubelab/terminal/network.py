@@ -21,6 +21,7 @@ from kubelab.kubectl.errors import CommandError
 from kubelab.network import httpwire
 from kubelab.network.addresses import is_address, join_host_port
 from kubelab.network.payloads import Exchange, HttpRequest, HttpResponse, Resolution
+from kubelab.network.plugin_manifests import serve_manifest
 from kubelab.network.podclient import OUTSIDE
 from kubelab.runtime.shell.shell import Script
 from kubelab.terminal.computer import Computer, Wait, get_computer, get_user_client
@@ -150,6 +151,8 @@ def _fail(error: str, address: str = "") -> Exchange:
 def _send_http_request(
     computer: Computer, url: str, more: tuple[Any, ...]
 ) -> tuple[Target, Wait | Exchange]:
+    if manifest := serve_manifest(url):
+        return Target(url, 443, ""), manifest
     try:
         parts = urlsplit(url if "://" in url else f"http://{url}")
         host, port = parts.hostname or "", parts.port or (443 if parts.scheme == "https" else 80)

@@ -2,6 +2,7 @@
 
 A scenario is a list of steps that depends only on its seed, so the same one can be played on two
 clusters. Each cluster configuration boots once per process, and every scenario runs on a fork.
+Half of the kubeadm clusters are assembled from empty machines.
 """
 
 from __future__ import annotations
@@ -15,6 +16,7 @@ from kubelab import ApiError, Cluster
 from kubelab.api.objects import name_of
 from kubelab.cluster import nodes
 from kubelab.sim.rng import Rng
+from tests.kubeadm.clusters import create_cluster
 
 KINDS = ("default", "kubeadm", "large", "node-groups")
 # The configurations of each kind. The first is the most common one.
@@ -116,10 +118,14 @@ def base_manifests() -> list[dict]:
 
 
 @cache
-def boot(kind: str, configuration: str, *, hollow: bool = True) -> Cluster:
+def boot(kind: str, configuration: str, *, hollow: bool = True, manual: bool = False) -> Cluster:
     """Return a running cluster with the base workloads. Callers must fork it."""
     with mock.patch.object(nodes, "LARGE", nodes.LARGE if hollow else 10_000):
-        cluster = Cluster(**CONFIGURATIONS[kind][configuration])
+        options = CONFIGURATIONS[kind][configuration]
+        if manual:
+            cluster = create_cluster(**{**options, "control_plane": "manual"})
+        else:
+            cluster = Cluster(**options)
     if kind == "node-groups":
         cluster.add_node_group("pool", 1, 4)
     cluster.settle()
@@ -141,7 +147,8 @@ class Scenario:
         self.kind = kind_of(seed)
         common, rare = CONFIGURATIONS[self.kind]
         self.configuration = rare if Rng(seed, "configuration").randbelow(4) == 0 else common
-        self.cluster = boot(self.kind, self.configuration, hollow=hollow).fork()
+        manual = self.kind == "kubeadm" and seed % 24 > 12
+        self.cluster = boot(self.kind, self.configuration, hollow=hollow, manual=manual).fork()
         self.steps = generate_steps(seed)
         self.quick = quick
         self.stopped: list[str] = []

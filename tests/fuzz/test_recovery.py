@@ -12,10 +12,10 @@ from tests.fuzz.scenarios import boot, settings, web
 
 # Seeds that once found a bug are part of the sample.
 SAMPLE = {
-    "recovers": (0, 1, 2, 3, 4, 5, 9, 11, 318),
+    "recovers": (0, 1, 2, 3, 4, 5, 9, 11, 13, 17, 318),
     "skipping": (0, 4, 5, 7, 28),
     "hollow": (0,),
-    "saving": (0, 1, 2, 3, 5, 9),
+    "saving": (0, 1, 2, 3, 5, 9, 13),
 }
 
 
@@ -41,8 +41,9 @@ def test_the_command_lists_every_failure(monkeypatch, capsys):
 
 
 @pytest.mark.parametrize("node", ["node-1", "control-plane"])
-def test_a_kubeadm_node_comes_back_after_a_power_cut(node):
-    c = boot("kubeadm", "plain").fork()
+@pytest.mark.parametrize("manual", [False, True])
+def test_a_kubeadm_node_comes_back_after_a_power_cut(node, manual):
+    c = boot("kubeadm", "plain", hollow=True, manual=manual).fork()
     c.apply(settings("written before the power cut"))
     c.faults.stop_node(node)
     c.run(10)

@@ -6,16 +6,17 @@ import pytest
 
 from kubelab import Cluster, KubectlError
 from kubelab.kubeadm import certificates, manifests, packages
+from tests.kubeadm.clusters import SAMPLED_KINDS, create_cluster
 
 LONG_AGO = datetime(2024, 12, 1, tzinfo=timezone.utc)
 MACHINE = manifests.ControlPlaneNode("control-plane", "192.168.0.2", ())
 AGAIN = "crictl stop $(crictl ps -q --name kube-scheduler)"
 
 
-@pytest.fixture(scope="module")
-def ready():
+@pytest.fixture(scope="module", params=SAMPLED_KINDS)
+def ready(request):
     """Return a cluster set up by kubeadm."""
-    return Cluster(nodes=1, control_plane="kubeadm", dns=False)
+    return create_cluster(1, request.param, dns=False)
 
 
 def test_kubelet_with_an_expired_certificate_is_rejected_and_cannot_restart(ready):

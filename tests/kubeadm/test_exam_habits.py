@@ -6,16 +6,16 @@ import json
 
 import pytest
 
-from kubelab import Cluster
+from tests.kubeadm.clusters import SAMPLED_KINDS, create_cluster
 
 PKI = "/etc/kubernetes/pki"
 API = "https://127.0.0.1:6443/api/v1/namespaces/default/pods"
 REQUEST = "openssl genrsa -out mia.key 2048; openssl req -new -key mia.key -subj /CN=mia/O=pupils"
 
 
-@pytest.fixture(scope="module")
-def base():
-    c = Cluster(nodes=1, control_plane="kubeadm")
+@pytest.fixture(scope="module", params=SAMPLED_KINDS)
+def base(request):
+    c = create_cluster(1, request.param)
     c.settle()
     return c
 

@@ -2,13 +2,13 @@
 
 import pytest
 
-from kubelab import Cluster
+from tests.kubeadm.clusters import SAMPLED_KINDS, create_cluster
 
 
-@pytest.fixture(scope="module")
-def c():
+@pytest.fixture(scope="module", params=SAMPLED_KINDS)
+def c(request):
     """Return a cluster set up by kubeadm, with one pod."""
-    c = Cluster(nodes=1, control_plane="kubeadm", dns=False)
+    c = create_cluster(1, request.param, dns=False)
     c.kubectl("create deployment web --image=nginx")
     c.settle()
     return c

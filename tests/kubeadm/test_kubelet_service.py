@@ -2,16 +2,16 @@
 
 import pytest
 
-from kubelab import Cluster
+from tests.kubeadm.clusters import SAMPLED_KINDS, create_cluster
 
 CONFIG, LOGIN = "/var/lib/kubelet/config.yaml", "/etc/kubernetes/kubelet.conf"
 DROP_IN = "/usr/lib/systemd/system/kubelet.service.d/10-kubeadm.conf"
 
 
-@pytest.fixture(scope="module")
-def ready():
+@pytest.fixture(scope="module", params=SAMPLED_KINDS)
+def ready(request):
     """Return a cluster set up by kubeadm."""
-    return Cluster(nodes=1, control_plane="kubeadm", dns=False)
+    return create_cluster(1, request.param, dns=False)
 
 
 @pytest.mark.parametrize(

@@ -2,15 +2,15 @@
 
 import pytest
 
-from kubelab import Cluster
+from tests.kubeadm.clusters import SAMPLED_KINDS, create_cluster
 
 INSTALL = "apt-get install -y kubeadm='{}'; echo $?"
 
 
-@pytest.fixture(scope="module")
-def on():
+@pytest.fixture(scope="module", params=SAMPLED_KINDS)
+def on(request):
     """Run a command on a machine set up by kubeadm."""
-    c = Cluster(nodes=1, control_plane="kubeadm", dns=False)
+    c = create_cluster(1, request.param, dns=False)
     return lambda command: c.fork().shell("node-1", command)
 
 

@@ -4,9 +4,9 @@ from datetime import datetime, timezone
 
 import pytest
 
-from kubelab import Cluster
 from kubelab.kubeadm import certificates, manifests
 from kubelab.kubectl.errors import KubectlError
+from tests.kubeadm.clusters import KINDS, create_cluster
 
 MANIFESTS = "/etc/kubernetes/manifests"
 ETCD = (
@@ -15,10 +15,10 @@ ETCD = (
 )
 
 
-@pytest.fixture(scope="module")
-def ready():
+@pytest.fixture(scope="module", params=KINDS)
+def ready(request):
     """Return a cluster set up by kubeadm, with one additional machine."""
-    c = Cluster(nodes=1, control_plane="kubeadm", dns=False)
+    c = create_cluster(1, request.param, dns=False)
     c.settle()
     c.kubectl("create deployment web --image=nginx")
     c.settle()

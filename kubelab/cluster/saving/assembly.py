@@ -11,9 +11,18 @@ from kubelab.cluster import builder, nodes
 from kubelab.cluster.cloud_provider import SimulatedCloudAutoscaler
 from kubelab.cluster.options import ClusterOptions
 from kubelab.cluster.pod_components import PROGRAM_FACTORIES
-from kubelab.cluster.saving.schema import SavedEtcd, SavedImport, SavedMachine, SavedWorld
+from kubelab.cluster.replicas import add_replicas
+from kubelab.cluster.saving.schema import (
+    SavedEtcd,
+    SavedImport,
+    SavedMachine,
+    SavedMember,
+    SavedWorld,
+)
 from kubelab.etcd.client import EtcdClient
+from kubelab.etcd.maintenance import Attributes
 from kubelab.etcd.member import Member
+from kubelab.etcd.raftlog import ConfChange
 from kubelab.etcd.snapshot import build_compacted_store
 from kubelab.imported.state import InitialState
 from kubelab.kubelet.hollow.hollow_nodes import HollowNodes
@@ -45,12 +54,15 @@ def assemble_world(saved: SavedWorld) -> World:
         _add_imported_control_plane(world, saved, saved.imported)
     else:
         _add_control_plane(world, saved)
-    _fill_etcd(world, saved.etcd)
     you = world.components["you"]
     you.images, you.private = dict(saved.registry), dict(saved.registry_credentials)
     world.components[FABRIC].balancers = dict(saved.load_balancers)
     for machine in list_own_machines(saved):
         _add_machine(world, saved, machine, you.servers)
+    for machine in saved.machines:
+        _restore_unit(world, machine)
+    _restore_membership(world, saved.etcd.members)
+    _fill_etcd(world, saved.etcd)
     _add_optional_components(world, saved, you.servers)
     world.add(EtcdClient())
     world.work.clear()
@@ -78,7 +90,7 @@ def _add_control_plane(world: World, saved: SavedWorld) -> None:
     options.storage = given.has_metrics_server
     role = ("metadata", "labels", nodes.CONTROL_PLANE_ROLE)
     hosts = [with_(one.manifest, role, "") for one in saved.machines if one.is_control_plane]
-    builder.build_cluster(world, hosts, options)
+    builder.build_cluster(world, hosts[: given.etcd], options)
     world.components["kubeadm"].objects = saved.pending_addons
 
 
@@ -100,6 +112,26 @@ def _add_imported_control_plane(world: World, saved: SavedWorld, source: SavedIm
     builder.build_imported_cluster(world, state, saved.options.scheduler_config)
 
 
+def _restore_membership(world: World, members: tuple[SavedMember, ...]) -> None:
+    voters = tuple(one.component for one in members if not one.is_learner)
+    for own in members:
+        if not isinstance(world.components.get(own.component), Member):
+            continue
+        member = Member(own.component, members=voters)
+        member.store.member_id = own.id
+        for one in members:
+            member.ids[one.component] = one.id
+            if one.is_learner:
+                member.raft.change_members(ConfChange("add_learner", one.component))
+            if one.name:
+                member.published[one.component] = None
+            if one.peer_urls:
+                member.attributes[one.component] = Attributes(one.component, *one[3:])
+        world.add(member, start=False)
+    if members and "etcd-1" not in (one.component for one in members):
+        world.add(Member("etcd-1", joining=True), start=False)
+
+
 def _fill_etcd(world: World, saved: SavedEtcd) -> None:
     if not all(0 < row.mod_revision <= saved.revision for row in saved.keys):
         raise ValueError("a key has a revision that etcd has not reached")
@@ -116,7 +148,7 @@ def _add_machine(
     world: World, saved: SavedWorld, machine: SavedMachine, servers: tuple[str, ...]
 ) -> None:
     name, options = name_of(machine.manifest), saved.options
-    if not machine.is_control_plane:
+    if f"kubelet/{name}" not in world.components:
         nodes.add_node(
             world,
             machine.manifest,
@@ -134,7 +166,15 @@ def _add_machine(
         # It starts before the shared informers do.
         world.components[writer].on_demand = False
     kubelet.runtime.private = dict(saved.registry_credentials)
+    if machine.control_plane_slot:
+        kubelet.runtime.control_plane_slot = machine.control_plane_slot
+        add_replicas(world, name)
+
+
+def _restore_unit(world: World, machine: SavedMachine) -> None:
     if unit := machine.unit:
+        name = name_of(machine.manifest)
+        kubelet = world.components[f"kubelet/{name}"]
         systemd = world.components[f"systemd/{name}"]
         systemd.enabled, systemd.journal = unit.is_enabled, AppendOnlyLog(list(unit.journal))
         if unit.servers:

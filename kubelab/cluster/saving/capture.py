@@ -35,6 +35,7 @@ from kubelab.kubelet.kubelet import Kubelet
 from kubelab.load.generator import LoadGenerator
 from kubelab.network.fabric import FABRIC, Fabric
 from kubelab.network.kernel import Kernel
+from kubelab.network.load_balancer import is_manual
 from kubelab.nodetools.units import Systemd
 from kubelab.runtime.cri import checkpoint
 from kubelab.runtime.cri.runtime_service import Runtime
@@ -62,7 +63,10 @@ class WorldReader:
     def __init__(self, world: World) -> None:
         self.world = world
         self.parts = dict(world.components.peek_items())
-        self.member = max(self._list(Member), key=lambda member: member.store.revision)
+        # A member that has been removed may still hold the data of an earlier cluster.
+        current = max(self._list(Member), key=lambda one: (not one.stopped, one.store.revision))
+        peers = [one for one in self._list(Member) if one.name in current.ids or not current.ids]
+        self.member = max(peers or [current], key=lambda member: member.store.revision)
 
     def _get(self, kind: type[C], name: str) -> C:
         part = self.parts[name]
@@ -131,7 +135,9 @@ class WorldReader:
         count = max(families, default=len(servers[0].service_cidrs))
         options = options._replace(ip_families=tuple(SERVICE_CIDRS)[:count])
         if options.control_plane:
-            return options
+            # The other members follow from the machines.
+            mode = "manual" if is_manual(self.world) else "kubeadm"
+            return options._replace(etcd=1, control_plane=mode)
         return options._replace(
             apiservers=len(servers),
             controller_managers=len(self._list(ControllerManager)),
@@ -152,6 +158,15 @@ class WorldReader:
             term=self.member.raft.term,
             data_file=self._get(Member, "etcd-1").kept,
             leader=max(leaders, key=lambda one: one.raft.term).name if leaders else "",
+            members=tuple(
+                schema.SavedMember(
+                    name,
+                    member_id,
+                    name in self.member.raft.learners,
+                    *self.member.attributes.get(name, ())[1:],
+                )
+                for name, member_id in (self.member.ids.items() if self._list(Systemd) else ())
+            ),
         )
 
     def _iter_deferred_events(self) -> Iterator[KeyValue]:
@@ -193,6 +208,7 @@ class WorldReader:
             runtime=checkpoint.capture_runtime(runtime),
             unit=unit,
             kubelet=capture_checkpoint(kubelet) if _has_started(kubelet) else None,
+            control_plane_slot=runtime.control_plane_slot,
         )
 
     def _capture_faults(self) -> schema.SavedFaults:
@@ -270,7 +286,8 @@ class WorldReader:
             for load in generator.loads.values():
                 if load.is_running and callable(load.spec.rps):
                     yield f"the rate function of the load {load.name}; it keeps its current rate"
-        if sorted(self.member.raft.members) != sorted(one.name for one in self._list(Member)):
+        members = sorted(one.name for one in self._list(Member))
+        if sorted(self.member.raft.members) != members and not self._list(Systemd):
             yield "the changes to etcd's membership"
         if isinstance(self.parts.get(SHARED), ImportedNodes) and self._list(Kubelet):
             yield "the logs of containers on imported nodes, and their files outside volumes"

@@ -219,6 +219,10 @@ class WorldRestorer:
             if systemd.running:
                 systemd.load_certificates()
 
+    def _runs_in_pod(self, name: str) -> bool:
+        in_pod = getattr(self.world.components[name], "in_pod", False)
+        return bool(in_pod or get_static_pod_host(self.world, name))
+
     def iter_faults(self) -> Iterator[tuple[str, tuple[object, ...]]]:
         """Yield the fault injector's messages that apply and record the saved faults."""
         faults, parts = self.saved.faults, self.world.components
@@ -231,7 +235,7 @@ class WorldRestorer:
             if name in faults.restarting:
                 yield "begin", ((name,),)
             # Halting the component of a static pod would also remove its manifest.
-            elif not (parts[name].stopped and get_static_pod_host(self.world, name)):
+            elif not (parts[name].stopped and self._runs_in_pod(name)):
                 yield "halt", ((name,),)
         for node, seconds in faults.shutdowns.items():
             yield "shut_down", (self._list_node_components(node), node, max(seconds, 0), 0)

@@ -39,6 +39,17 @@ class SavedOptions(NamedTuple):
     has_metrics_server: bool = True
 
 
+class SavedMember(NamedTuple):
+    """An etcd member of a kubeadm cluster. One that has never started has no `name`."""
+
+    component: str
+    id: int
+    is_learner: bool
+    name: str = ""
+    peer_urls: tuple[str, ...] = ()
+    client_urls: tuple[str, ...] = ()
+
+
 class SavedEtcd(NamedTuple):
     """The current keys and leases of the most advanced member.
 
@@ -52,6 +63,7 @@ class SavedEtcd(NamedTuple):
     term: int
     data_file: str
     leader: str = ""
+    members: tuple[SavedMember, ...] = ()
 
 
 class SavedUnit(NamedTuple):
@@ -78,6 +90,7 @@ class SavedMachine(NamedTuple):
     runtime: SavedRuntime
     unit: SavedUnit | None
     kubelet: KubeletCheckpoint | None = None
+    control_plane_slot: str = ""
 
 
 class SavedHollowNode(NamedTuple):

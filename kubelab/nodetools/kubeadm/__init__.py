@@ -1,7 +1,7 @@
-"""The kubeadm command, which manages certificates and tokens and joins, resets and upgrades nodes.
+"""The kubeadm command, which creates a cluster and joins, resets and upgrades its nodes.
 
 Each module implements one command, and `command.py` dispatches to them. The output matches
 kubeadm's. A command function's docstring is the usage line that `--help` prints.
 
-Upstream: cmd/kubeadm. Configuration files and most phases of `init` are not simulated.
+Upstream: cmd/kubeadm. Patches, external etcd and the phases of `join` are not simulated.
 """

@@ -1,21 +1,24 @@
-"""`kubeadm certs`, and the phases of `kubeadm init` that write manifests.
+"""`kubeadm certs`, which lists and renews the certificates of a control plane node.
 
-Upstream: cmd/kubeadm/app/cmd/certs.go, phases/certs/renewal and phases/controlplane.
+Upstream: cmd/kubeadm/app/cmd/certs.go and phases/certs/renewal.
 """
 
 from __future__ import annotations
 
+from collections.abc import Mapping
 from datetime import datetime
 from typing import Any
 
 from kubelab.api import x509
-from kubelab.kubeadm import certificates, manifests
+from kubelab.api.objects import EMPTY
+from kubelab.kubeadm import certificates
 from kubelab.kubeadm.certificates import AUTHORITIES, CERTIFICATE_SPECS, USERS
 from kubelab.kubeadm.manifests import KUBERNETES_DIR, PKI, ControlPlaneNode
 from kubelab.kubectl.printers import tabwriter
-from kubelab.nodetools.kubeadm import common
+from kubelab.nodetools.kubeadm import common, configuration
 from kubelab.nodetools.kubeadm.common import build_exit_error
 from kubelab.nodetools.requests import ProgramExit, ProgramRun
+from kubelab.runtime.shell.options import Options
 from kubelab.sim.kernel import to_datetime
 
 CONFIGS = {f"{name}.conf": name for name in USERS if name != "kubelet"}
@@ -44,11 +47,6 @@ DESCRIPTIONS = {
 FALLBACK_MESSAGE = (
     "Error reading configuration from the Cluster. Falling back to default configuration\n"
 )
-PHASES = {
-    "apiserver": "kube-apiserver",
-    "controller-manager": "kube-controller-manager",
-    "scheduler": "kube-scheduler",
-}
 
 
 def check_expiration(run: ProgramRun, args: list[str]) -> int:
@@ -71,24 +69,13 @@ def renew(run: ProgramRun, args: list[str]) -> int:
     return _renew_certificates(run, describe_control_plane_node(run), options.operands[0])
 
 
-def init_phase(run: ProgramRun, args: list[str]) -> int:
-    """kubeadm init phase control-plane NAME, kubeadm init phase etcd local"""
-    options = common.parse_flags(args, "")
-    machine = describe_control_plane_node(run)
-    if options.operands[:1] == ["control-plane"] and len(options.operands) == 2:
-        return _write_manifests(run.script, machine, options.operands[1])
-    if options.operands[:2] == ["etcd", "local"]:
-        return _write_manifests(run.script, machine, "etcd")
-    raise build_exit_error("the only simulated init phases are control-plane NAME and etcd local")
-
-
-def describe_control_plane_node(run: ProgramRun) -> ControlPlaneNode:
-    """Describe this control plane node. Raises ProgramExit on any other node."""
-    script = run.script
-    node, address = script.process.runtime.node, script.process.ip
-    if not script.process.runtime.control_plane_slot:
+def describe_control_plane_node(
+    run: ProgramRun, config: Mapping[str, object] = EMPTY
+) -> ControlPlaneNode:
+    """Describe this node, given a ClusterConfiguration. Raises ProgramExit on a worker."""
+    if not run.script.process.runtime.control_plane_slot:
         raise build_exit_error("this command must be run on a control plane node")
-    return ControlPlaneNode(node, address, ((node, address),))
+    return configuration.resolve(run, Options(), config)
 
 
 def _get_certificate_path(name: str) -> str:
@@ -162,6 +149,10 @@ def _renew_certificates(run: ProgramRun, machine: ControlPlaneNode, wanted: str)
         output += f"[renew] {FALLBACK_MESSAGE}"
     script.write(f"{output}\n")
     for name in chosen:
+        authority = CERTIFICATE_SPECS[name].authority if name in CERTIFICATE_SPECS else "ca"
+        if not script.files.is_file(f"{PKI}/{authority}.crt"):
+            script.write(f"MISSING! certificate {DESCRIPTIONS[name]}\n")
+            continue
         renew_certificate(script, machine, name)
         script.write(f"certificate {DESCRIPTIONS[name]} renewed\n")
     if wanted == "all":
@@ -174,24 +165,9 @@ def _renew_certificates(run: ProgramRun, machine: ControlPlaneNode, wanted: str)
 def renew_certificate(script: Any, machine: ControlPlaneNode, name: str) -> None:
     """Renew a single certificate."""
     now, seed = to_datetime(script.process.now), script.process.runtime.world.pki_seed
+    machine = certificates.keep_names(machine, script.files.text)
     if name in CONFIGS:
         text = certificates.create_kubeconfig(CONFIGS[name], machine, now, seed)
     else:
         text = certificates.issue_certificate(name, machine, now, seed)
     script.files.write(_get_certificate_path(name), text)
-
-
-def _write_manifests(script: Any, machine: ControlPlaneNode, part: str) -> int:
-    """Write the default static pod manifests."""
-    contents = manifests.create_manifests(machine)
-    wanted = [*PHASES] if part == "all" else [part]
-    if part != "etcd":
-        script.write(f'[control-plane] Using manifest folder "{KUBERNETES_DIR}/manifests"\n')
-    for item in wanted:
-        name = PHASES.get(item, item)
-        if f"{name}.yaml" not in contents:
-            script.error(f'error: invalid subcommand "{item}"')
-            return 1
-        script.files.write(f"{KUBERNETES_DIR}/manifests/{name}.yaml", contents[f"{name}.yaml"])
-        script.write(f'[control-plane] Creating static Pod manifest for "{name}"\n')
-    return 0

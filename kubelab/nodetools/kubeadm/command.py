@@ -11,13 +11,24 @@ from typing import Any
 
 from kubelab.api import yamltext
 from kubelab.api.objects import freeze
-from kubelab.kubeadm import manifests, packages
-from kubelab.network.resolvconf import DNS_IMAGE
-from kubelab.nodetools.kubeadm import certs, common, join, reset, tokens, upgrade, upgrade_plan
+from kubelab.kubeadm import packages
+from kubelab.nodetools.kubeadm import (
+    certs,
+    common,
+    configuration,
+    init,
+    join,
+    node_phases,
+    reset,
+    shared_certs,
+    tokens,
+    upgrade,
+    upgrade_plan,
+)
 from kubelab.nodetools.kubeadm.common import build_exit_error
 from kubelab.nodetools.requests import ProgramRun, run_program
+from kubelab.runtime.shell.options import Options
 
-PAUSE_IMAGE = "registry.k8s.io/pause:3.10.1"
 COMMANDS: dict[str, Callable[[ProgramRun, list[str]], int]] = {
     "token create": tokens.create,
     "token list": tokens.list_tokens,
@@ -31,7 +42,10 @@ COMMANDS: dict[str, Callable[[ProgramRun, list[str]], int]] = {
     "upgrade diff": upgrade_plan.diff,
     "certs check-expiration": certs.check_expiration,
     "certs renew": certs.renew,
-    "init phase": certs.init_phase,
+    "certs certificate-key": shared_certs.print_key,
+    "config print init-defaults": configuration.print_defaults,
+    "init": init.init,
+    "init phase": init.init_phase,
 }
 
 
@@ -66,20 +80,31 @@ def get_installed_version(run: ProgramRun) -> str:
     )
 
 
+def _select_images(run: ProgramRun, args: list[str]) -> list[str]:
+    options = common.parse_flags(args, "kubernetes-version= config=")
+    fields = run.call_once(configuration.load_file, run, options).fields
+    default = configuration.resolve(run, Options(), fields).version
+    return node_phases.list_images(f"v{options.get('kubernetes-version', default).lstrip('v')}")
+
+
 def list_images(run: ProgramRun, args: list[str]) -> int:
     """kubeadm config images list"""
-    options = common.parse_flags(args, "kubernetes-version=")
-    version_ = f"v{options.get('kubernetes-version', get_installed_version(run)).lstrip('v')}"
-    etcd_image, *programs = manifests.list_images(version_)
-    for image in (*programs, DNS_IMAGE, PAUSE_IMAGE, etcd_image):
-        run.script.write(f"{image}\n")
+    run.script.write("".join(f"{image}\n" for image in _select_images(run, args)))
+    return 0
+
+
+def pull_images(run: ProgramRun, args: list[str]) -> int:
+    """kubeadm config images pull"""
+    for image in _select_images(run, args):
+        node_phases.pull_image(run, image)
+        run.call_once(run.script.write, f"[config/images] Pulled {image}\n")
     return 0
 
 
 COMMANDS |= {
     "version": version,
     "config images list": list_images,
-    "config images pull": list_images,
+    "config images pull": pull_images,
 }
 
 
@@ -88,5 +113,8 @@ def kubeadm(script: Any, args: list[str]) -> Any:
     name, rest = common.KUBEADM.require_subcommand(args, COMMANDS)
     if {"-h", "--help"} & {*rest}:
         script.write(f"Usage:\n  {COMMANDS[name].__doc__}\n")
+        if name.startswith("init"):
+            script.write("\nPhases:\n" + "".join(f"  {phase}\n" for phase in init.PHASES))
+            script.write(f"\nFlags:\n  {' '.join(init.INIT.list_accepted())}\n")
         return 0
     return run_program(script, lambda run: COMMANDS[name](run, rest))

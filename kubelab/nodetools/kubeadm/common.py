@@ -16,7 +16,7 @@ from kubelab.kubeadm.manifests import KUBERNETES_DIR
 from kubelab.kubectl import flags as durations
 from kubelab.nodetools import api_client
 from kubelab.nodetools.requests import ProgramExit, ProgramRun
-from kubelab.runtime.shell.options import Options, Syntax
+from kubelab.runtime.shell.options import NotSimulated, Options, Syntax
 from kubelab.sim.kernel import SECOND, to_datetime
 
 ADMIN = f"{KUBERNETES_DIR}/admin.conf"
@@ -35,6 +35,14 @@ def build_exit_error(text: str, status: int = 1) -> ProgramExit:
 def parse_flags(args: Sequence[str], known: str, harmless: str = "") -> Flags:
     """Parse the flags of a command, along with those that every command has."""
     return KUBEADM.extend(known, harmless).parse(args)
+
+
+def require_kubeadm_machine(run: ProgramRun) -> None:
+    """Refuse a command that needs the kubelet's systemd unit if the node has none."""
+    runtime = run.script.process.runtime
+    if f"systemd/{runtime.node}" not in runtime.world.components:
+        advice = 'Use Cluster(control_plane="manual") or Cluster(control_plane="kubeadm").'
+        raise NotSimulated("this command on a node that kubeadm does not manage", advice)
 
 
 def parse_duration(text: str, flag: str) -> float:

@@ -9,8 +9,8 @@ Upstream: cmd/kubeadm/app/cmd/join.go, phases/join and discovery/token.
 from __future__ import annotations
 
 import base64
-import json
 import re
+from functools import partial
 from typing import Any
 
 from kubelab.api import bootstraptokens as tokens
@@ -19,24 +19,31 @@ from kubelab.api.objects import freeze
 from kubelab.api.status_conditions import is_ready
 from kubelab.client.kubeconfig import access
 from kubelab.kubeadm import packages
-from kubelab.kubeadm.manifests import KUBERNETES_DIR, PKI
-from kubelab.kubeadm.objects import RUNTIME
+from kubelab.kubeadm.manifests import PKI
 from kubelab.nodetools import api_client
-from kubelab.nodetools.kubeadm import common
+from kubelab.nodetools.kubeadm import (
+    api_phases,
+    common,
+    configuration,
+    etcd_members,
+    file_phases,
+    node_phases,
+    shared_certs,
+)
 from kubelab.nodetools.kubeadm.common import build_exit_error
 from kubelab.nodetools.kubeadm.tokens import compute_ca_cert_hash
-from kubelab.nodetools.requests import ProgramExit, ProgramRun
-from kubelab.runtime.shell.options import Options
+from kubelab.nodetools.kubeadm.workflow import Phase, Setup, run_once, run_phases
+from kubelab.nodetools.kubelet_startup import get_server_url
+from kubelab.nodetools.requests import ProgramRun
+from kubelab.runtime.shell.options import NotSimulated, Options
 
 FLAGS = (
     "control-plane discovery-token= discovery-token-ca-cert-hash= node-name= token= "
     "discovery-token-unsafe-skip-ca-verification tls-bootstrap-token="
 )
-# These matter only on a control plane node, which cannot join.
 CONTROL_PLANE_FLAGS = "apiserver-advertise-address= apiserver-bind-port= certificate-key="
 CLUSTER_INFO_PATH = "/api/v1/namespaces/kube-public/configmaps/cluster-info"
-# Timeouts for discovery, the kubelet's health check and the TLS bootstrap.
-DISCOVERY_SECONDS, KUBELET_SECONDS, TLS_BOOTSTRAP_SECONDS = 300.0, 240.0, 300.0
+DISCOVERY_SECONDS = TLS_BOOTSTRAP_SECONDS = 300.0
 PHASE = "error execution phase preflight: "
 UNSAFE = (
     'discovery.bootstrapToken.caCertHashes: Invalid value: "": using token-based discovery without '
@@ -51,57 +58,78 @@ This node has joined the cluster:
 Run 'kubectl get nodes' on the control-plane to see this node join the cluster.
 
 """
-UNHEALTHY_MESSAGE = """[kubelet-check] The kubelet is not healthy after 4m0s
+CONTROL_PLANE_MESSAGE = """
+This node has joined the cluster and a new control plane instance was created:
 
-Unfortunately, an error has occurred, likely caused by:
-	- The kubelet is not running
-	- The kubelet is unhealthy due to a misconfiguration of the node in some way (required cgroups \
-disabled)
+* Certificate signing request was sent to apiserver and approval was received.
+* The Kubelet was informed of the new secure connection details.
+* Control plane label and taint were applied to the new node.
+* The Kubernetes control plane instances scaled up.
+* A new etcd member was added to the local/stacked etcd cluster.
 
-If you are on a systemd-powered system, you can try to troubleshoot the error with the following \
-commands:
-	- 'systemctl status kubelet'
-	- 'journalctl -xeu kubelet'
+Run 'kubectl get nodes' to see this node join the cluster.
 
 """
-NO_ENDPOINT = """
+UNMET_CONDITIONS = """
 One or more conditions for hosting a new control plane instance is not satisfied.
 
-unable to add a new control plane instance to a cluster that doesn't have a stable \
-controlPlaneEndpoint address
+{}
 
 Please ensure that:
 * The cluster has a stable controlPlaneEndpoint address.
 * The certificates that must be shared among control plane instances are provided.
 
 """
+NO_ENDPOINT = (
+    "unable to add a new control plane instance to a cluster that doesn't have a stable "
+    "controlPlaneEndpoint address"
+)
+INIT_ONLY_PHASES = ("kubeconfig/super-admin", "kubeconfig/kubelet", "etcd/local")
 
 
 def join(run: ProgramRun, args: list[str]) -> int:
-    """kubeadm join ENDPOINT --token TOKEN --discovery-token-ca-cert-hash HASH"""
-    options = common.parse_flags(args, FLAGS, CONTROL_PLANE_FLAGS)
+    """kubeadm join ENDPOINT --token TOKEN --discovery-token-ca-cert-hash HASH [--control-plane]"""
+    options = common.parse_flags(args, f"{FLAGS} {CONTROL_PLANE_FLAGS}")
+    if options.operands[:1] == ["phase"]:
+        raise NotSimulated("running one phase of `kubeadm join`", "Run the whole command.")
     endpoint, discovery_token, bootstrap_token = _parse_join_arguments(options)
-    node = run.script.process.runtime.node
-    if options.get("node-name", node) != node:
+    common.require_kubeadm_machine(run)
+    setup = Setup(run, options, configuration.describe_machine(run))
+    if options.get("node-name", node := setup.machine.name) != node:
         raise build_exit_error(
             f"a simulated node cannot be renamed; omit the flag or use --node-name={node}"
         )
-    output = "[preflight] Running pre-flight checks\n"
-    common.enforce_preflight(run, _run_preflight_checks(run), options, output)
-    try:
-        info, authority = _discover_cluster(run, endpoint, discovery_token, options)
-        server = _make_client(run, f"https://{endpoint}", authority, bootstrap_token)
-        output += common.format_reading_config_message("preflight")
-        prefix = f"{PHASE}unable to fetch the kubeadm-config ConfigMap: "
-        configuration = common.fetch_cluster_configuration(server, prefix)
-        if "control-plane" in options:
-            _reject_control_plane_join(configuration)
-        output += _start_kubelet(run, server, info, bootstrap_token)
-        output += _await_kubelet(run)
-    except ProgramExit:
-        run.script.write(output)
-        raise
-    run.script.write(f"{output}{JOINED_MESSAGE}")
+    run_phases(setup, {"preflight": _run_preflight_checks})
+    info, authority = run_once(
+        run, lambda: _discover_cluster(run, endpoint, discovery_token, options)
+    )
+    url = get_server_url(info[tokens.KUBECONFIG_KEY])
+    server = _make_client(run, url, authority, bootstrap_token)
+    setup.print(common.format_reading_config_message("preflight").rstrip())
+    prefix = f"{PHASE}unable to fetch the kubeadm-config ConfigMap: "
+    config = run_once(run, lambda: freeze(common.fetch_cluster_configuration(server, prefix)))
+    phases: dict[str, Phase] = {
+        "kubelet-start": partial(_start_kubelet, server, authority, bootstrap_token),
+        "kubelet-wait-bootstrap": _await_kubelet,
+    }
+    if "control-plane" in options:
+        setup.machine = configuration.resolve(run, options, config)
+        phases = {
+            "preflight": _prepare_control_plane,
+            "control-plane-prepare/download-certs": partial(shared_certs.download, server),
+            **{
+                f"control-plane-prepare/{name}": phase
+                for name, phase in file_phases.PHASES.items()
+                if name not in INIT_ONLY_PHASES
+            },
+            "check-etcd": etcd_members.check_health,
+            **phases,
+            "etcd-join": etcd_members.add_member,
+            "control-plane-join/mark-control-plane": api_phases.mark_control_plane,
+            "wait-control-plane": node_phases.wait_for_components,
+        }
+    run_phases(setup, phases)
+    run.script.write(CONTROL_PLANE_MESSAGE if "control-plane" in options else JOINED_MESSAGE)
     return 0
 
 
@@ -129,31 +157,17 @@ def _parse_join_arguments(options: Options) -> tuple[str, str, str]:
     return options.operands[0].removeprefix("https://"), discovery_token, bootstrap_token
 
 
-def _run_preflight_checks(run: ProgramRun) -> list[tuple[str, str]]:
-    """Run the preflight checks and return the failures."""
-    script = run.script
-
-    def list_failures() -> tuple[tuple[str, str], ...]:
-        failures = []
-        for path in (
-            f"{KUBERNETES_DIR}/kubelet.conf",
-            f"{KUBERNETES_DIR}/bootstrap-kubelet.conf",
-            f"{PKI}/ca.crt",
-        ):
-            if script.files.is_file(path):
-                name = f"FileAvailable-{path.replace('/', '-')}"
-                failures.append((name, f"{path} already exists"))
-        if _get_systemd(run).running:
-            failures.insert(len(failures) - 1, ("Port-10250", "Port 10250 is in use"))
-        return tuple(failures)
-
-    return list(run.call_once(list_failures))
-
-
-def _get_systemd(run: ProgramRun) -> Any:
-    """Return the node's systemd component."""
-    runtime = run.script.process.runtime
-    return runtime.world.components[f"systemd/{runtime.node}"]
+def _run_preflight_checks(setup: Setup) -> None:
+    setup.print("[preflight] Running pre-flight checks")
+    failures = [
+        *node_phases.check_files(setup, packages.KUBELET_KUBECONFIG, packages.BOOTSTRAP_KUBECONFIG),
+        *node_phases.check_services(setup),
+    ]
+    if "control-plane" in setup.options:
+        failures += node_phases.check_control_plane(setup)
+    else:
+        failures += node_phases.check_files(setup, f"{PKI}/ca.crt")
+    common.enforce_preflight(setup.run, failures, setup.options, "")
 
 
 def _make_client(run: ProgramRun, url: str, authority: str, token: str = "") -> api_client.Server:
@@ -226,59 +240,33 @@ def _verify_cluster_info(data: Any, token: str, pins: list[str]) -> str:
     return ""
 
 
-def _reject_control_plane_join(configuration: Any) -> None:
-    """Reject an attempt to join as a control plane node by raising ProgramExit."""
-    if not configuration.get("controlPlaneEndpoint"):
-        raise build_exit_error(f"{PHASE}{NO_ENDPOINT}")
-    raise build_exit_error(
-        f"{PHASE}adding control plane nodes is not simulated; use Cluster(etcd=3) to start "
-        "with three"
-    )
+def _prepare_control_plane(setup: Setup) -> None:
+    """Check that the cluster can have another control plane node, and pull its images."""
+    if not setup.machine.endpoint:
+        raise build_exit_error(UNMET_CONDITIONS.format(NO_ENDPOINT))
+    for file in () if setup.options.get("certificate-key") else shared_certs.FILES:
+        if not setup.read(path := f"{PKI}/{file}"):
+            why = f"failure loading certificate for CA: open {path}: no such file or directory"
+            raise build_exit_error(UNMET_CONDITIONS.format(why))
+    setup.runtime.control_plane_slot = etcd_members.choose_slot(setup.runtime)
+    node_phases.pull_images(setup)
 
 
-def _start_kubelet(run: ProgramRun, server: api_client.Server, info: Any, token: str) -> str:
+def _start_kubelet(server: api_client.Server, authority: str, token: str, setup: Setup) -> None:
     """Write the kubelet's files and start it."""
-    script, phase = run.script, "error execution phase kubelet-start: "
-    node = script.process.runtime.node
-    existing = common.send_request(server, "GET", f"/api/v1/nodes/{node}", None, phase)
+    node = setup.machine.name
+    existing = common.send_request(server, "GET", f"/api/v1/nodes/{node}")
     if not existing.ok and existing.status != 404:
-        raise build_exit_error(f'{phase}cannot get Node "{node}": {existing.message}')
+        raise build_exit_error(f'cannot get Node "{node}": {existing.message}')
     if existing.ok and is_ready(existing.body):
         raise build_exit_error(
-            f'{phase}a Node with name "{node}" and status "Ready" already exists in the '
-            "cluster. You must delete the existing Node or change the name of this new joining "
-            "Node"
+            f'a Node with name "{node}" and status "Ready" already exists in the cluster. You '
+            "must delete the existing Node or change the name of this new joining Node"
         )
-    text = common.fetch_config_map_key(server, "kubelet-config", "kubelet", phase)
-    settings = {**manifests.load_configuration(text), "containerRuntimeEndpoint": RUNTIME}
-    files = {
-        **packages.build_kubelet_config_files(),
-        packages.CONFIG: yamltext.to_yaml(freeze(settings)),
-        packages.BOOTSTRAP_KUBECONFIG: _build_bootstrap_kubeconfig(
-            server.url, _extract_ca(info), token
-        ),
-        f"{PKI}/ca.crt": _extract_ca(info),
-    }
-
-    def begin() -> None:
-        systemd = _get_systemd(run)
-        systemd.stop_kubelet()
-        for path, contents in files.items():
-            script.files.make_directory(path.rpartition("/")[0])
-            script.files.write(path, contents)
-        systemd.start_kubelet()
-
-    run.call_once(begin)
-    return (
-        f'[kubelet-start] Writing kubelet configuration to file "{packages.INSTANCE}"\n'
-        '[patches] Applied patch of type "application/strategic-merge-patch+json" to target '
-        '"kubeletconfiguration"\n'
-        f'[kubelet-start] Writing kubelet configuration to file "{packages.CONFIG}"\n'
-        "[kubelet-start] Writing kubelet environment file with flags to file "
-        f'"{packages.FLAGS}"\n[kubelet-start] Starting the kubelet\n'
-        "[kubelet-check] Waiting for a healthy kubelet at http://127.0.0.1:10248/healthz. This can "
-        "take up to 4m0s\n"
-    )
+    text = common.fetch_config_map_key(server, "kubelet-config", "kubelet")
+    kubeconfig = _build_bootstrap_kubeconfig(server.url, authority, token)
+    setup.write({packages.BOOTSTRAP_KUBECONFIG: kubeconfig, f"{PKI}/ca.crt": authority})
+    node_phases.start_kubelet(setup, manifests.load_configuration(text))
 
 
 def _build_bootstrap_kubeconfig(url: str, authority: str, token: str) -> str:
@@ -314,30 +302,11 @@ def _build_bootstrap_kubeconfig(url: str, authority: str, token: str) -> str:
     )
 
 
-def _await_kubelet(run: ProgramRun) -> str:
+def _await_kubelet(setup: Setup) -> None:
     """Wait until the kubelet is healthy and has its own certificate. Raises ProgramExit."""
-    script, phase = run.script, "error execution phase kubelet-start: "
-    began = run.now
-    # The kubelet starts listening after half a second.
-    run.sleep(0.5)
-    if not run.poll_until(
-        lambda: run.call_once(lambda: _get_systemd(run).running), KUBELET_SECONDS
-    ):
-        script.write(UNHEALTHY_MESSAGE)
-        url = "http://127.0.0.1:10248/healthz"
-        why = f'Get "{url}": dial tcp 127.0.0.1:10248: connect: connection refused'
-        raise build_exit_error(
-            f"{phase}the HTTP call equal to 'curl -sSL {url}' returned error: {why}"
-        )
-    healthy = (run.now - began) / 1e6
-
-    def is_registered() -> bool:
-        return bool(run.call_once(lambda: script.files.is_file(packages.KUBELET_KUBECONFIG)))
-
-    if not run.poll_until(is_registered, TLS_BOOTSTRAP_SECONDS):
-        raise build_exit_error(f"{phase}context deadline exceeded")
-    run.call_once(lambda: script.files.remove(packages.BOOTSTRAP_KUBECONFIG) and None)
-    return (
-        f"[kubelet-check] The kubelet is healthy after {json.dumps(round(healthy, 6))}ms\n"
-        "[kubelet-start] Waiting for the kubelet to perform the TLS Bootstrap\n"
-    )
+    run = setup.run
+    node_phases.wait_for_kubelet(setup)
+    setup.print("[kubelet-start] Waiting for the kubelet to perform the TLS Bootstrap")
+    if not run.poll_until(lambda: setup.read(packages.KUBELET_KUBECONFIG), TLS_BOOTSTRAP_SECONDS):
+        raise build_exit_error("context deadline exceeded")
+    run.call_once(run.script.files.remove, packages.BOOTSTRAP_KUBECONFIG)

@@ -1,16 +1,16 @@
 """`kubeadm reset`, which reverts the changes that kubeadm made to a node.
 
-Upstream: cmd/kubeadm/app/cmd/reset.go and phases/reset. Removing the etcd member is not simulated.
+Upstream: cmd/kubeadm/app/cmd/reset.go and phases/reset.
 """
 
 from __future__ import annotations
 
-from typing import Any
-
 from kubelab.kubeadm.manifests import KUBERNETES_DIR, PKI
-from kubelab.nodetools.kubeadm import common
+from kubelab.nodetools.kubeadm import common, configuration, etcd_members
 from kubelab.nodetools.kubeadm.common import build_exit_error
-from kubelab.nodetools.requests import ProgramRun
+from kubelab.nodetools.kubeadm.node_phases import ETCD_DATA_DIR
+from kubelab.nodetools.kubeadm.workflow import Setup
+from kubelab.nodetools.requests import ProgramExit, ProgramRun
 from kubelab.runtime.filesystem.disk import with_trailing_slash
 
 QUESTION = "[reset] Are you sure you want to proceed? [y/N]: "
@@ -18,7 +18,6 @@ WARNING = (
     "[reset] WARNING: Changes made to this host by 'kubeadm init' or 'kubeadm join' will be "
     "reverted."
 )
-ETCD_DATA_DIR = "/var/lib/etcd"
 DIRECTORIES = (f"{KUBERNETES_DIR}/manifests", "/var/lib/kubelet", PKI)
 KUBECONFIG_NAMES = "admin super-admin kubelet bootstrap-kubelet controller-manager scheduler"
 FILES = tuple(f"{KUBERNETES_DIR}/{name}.conf" for name in KUBECONFIG_NAMES.split())
@@ -35,22 +34,30 @@ For information on how to perform this cleanup manually, please see:
 def reset(run: ProgramRun, args: list[str]) -> int:
     """kubeadm reset [-f]"""
     options = common.parse_flags(args, "force|f", harmless="cleanup-tmp-dir")
-    script = run.script
+    common.require_kubeadm_machine(run)
+    script, setup = run.script, Setup(run, options, configuration.describe_machine(run))
     if "force" not in options:
         answer = run.call_once(lambda: script.take_all() or "")
-        script.error(common.format_warning(run, "preflight.go:56", WARNING))
-        script.write(QUESTION)
+        setup.warn(common.format_warning(run, "preflight.go:56", WARNING))
+        run.call_once(script.write, QUESTION)
         if answer.strip().lower()[:1] != "y":
             text = "won't proceed; the user didn't answer (Y|y) in order to continue"
             raise build_exit_error(f"error execution phase preflight: {text}")
-    runtime = script.process.runtime
-    systemd: Any = runtime.world.components[f"systemd/{runtime.node}"]
-    etcd = script.files.is_file(f"{KUBERNETES_DIR}/manifests/etcd.yaml")
-    if not etcd:
+    if setup.read(f"{KUBERNETES_DIR}/manifests/etcd.yaml") is not None:
+        try:
+            etcd_members.remove_member(setup)
+        except ProgramExit as end:
+            why = str(end).removeprefix("error: ").partition("\n")[0]
+            message = (
+                f"[reset] Failed to remove etcd member: {why}, please manually remove this etcd "
+                "member using etcdctl"
+            )
+            setup.warn(common.format_warning(run, "removeetcdmember.go:67", message))
+    else:
         message = "[reset] No kubeadm config, using etcd pod spec to get data directory"
         script.error(common.format_warning(run, "removeetcdmember.go:106", message))
-    systemd.stop_kubelet()
-    runtime.clear()
+    setup.systemd.stop_kubelet()
+    setup.runtime.clear()
     for folder in (ETCD_DATA_DIR, *DIRECTORIES):
         for name in script.files.names(folder) if script.files.is_directory(folder) else ():
             script.files.remove(f"{with_trailing_slash(folder)}{name}")

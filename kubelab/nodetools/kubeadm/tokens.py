@@ -10,6 +10,7 @@ import hashlib
 import json
 import re
 import string
+from collections.abc import Sequence
 from typing import Any
 
 from kubelab.api import bootstraptokens as tokens
@@ -43,6 +44,31 @@ def generate_token(run: ProgramRun) -> str:
     return str(run.call_once(lambda: f"{draw(6)}.{draw(16)}"))
 
 
+def build_secret(
+    run: ProgramRun,
+    token: str,
+    ttl: float,
+    description: str,
+    usages: Sequence[str] = USAGES,
+    groups: Sequence[str] = (BOOTSTRAP_GROUP,),
+) -> Obj:
+    """Return the Secret that stores a token."""
+    token_id, _, secret = token.partition(".")
+    data = {
+        "token-id": token_id,
+        "token-secret": secret,
+        "description": description,
+        "expiration": format_timestamp(run.now + round(ttl * SECOND)) if ttl else "",
+        **{f"usage-bootstrap-{usage}": "true" for usage in usages},
+        "auth-extra-groups": ",".join(groups),
+    }
+    encoded = {key: base64.b64encode(text.encode()).decode() for key, text in data.items() if text}
+    metadata = Obj(name=f"{tokens.PREFIX}{token_id}", namespace=tokens.NAMESPACE)
+    return Obj(
+        apiVersion="v1", kind="Secret", type=tokens.TYPE, metadata=metadata, data=Obj(encoded)
+    )
+
+
 def create(run: ProgramRun, args: list[str]) -> int:
     """kubeadm token create [TOKEN]"""
     options = common.parse_flags(
@@ -57,24 +83,8 @@ def create(run: ProgramRun, args: list[str]) -> int:
         options.get_list("groups") or [BOOTSTRAP_GROUP],
     )
     _validate_usages_and_groups(usages, groups)
-    server, (token_id, _, word) = common.connect_as_admin(run, options), token.partition(".")
-    data = {
-        "token-id": token_id,
-        "token-secret": word,
-        "description": options.get("description"),
-        "expiration": format_timestamp(run.now + round(ttl * SECOND)) if ttl else "",
-        **{f"usage-bootstrap-{usage}": "true" for usage in usages},
-        "auth-extra-groups": ",".join(groups),
-    }
-    body = {
-        "apiVersion": "v1",
-        "kind": "Secret",
-        "type": tokens.TYPE,
-        "metadata": {"name": f"{tokens.PREFIX}{token_id}", "namespace": tokens.NAMESPACE},
-        "data": {
-            name: base64.b64encode(value.encode()).decode() for name, value in data.items() if value
-        },
-    }
+    server, token_id = common.connect_as_admin(run, options), token.partition(".")[0]
+    body = build_secret(run, token, ttl, options.get("description"), usages, groups)
     if "dry-run" in options:
         run.script.write(f"{token}\n")
         return 0

@@ -50,8 +50,9 @@ def apply(run: ProgramRun, args: list[str]) -> int:
         raise build_exit_error(
             "missing one or more required arguments. Required arguments: [version]"
         )
-    server, machine = create_client(run, options), certs.describe_control_plane_node(run)
+    server = create_client(run, options)
     config = common.fetch_cluster_configuration(server)
+    machine = certs.describe_control_plane_node(run, config)
     current = parse_release(str(config["kubernetesVersion"])) or get_installed_release(run)
     wanted = parse_release(options.operands[0])
     output = common.format_reading_config_message("upgrade")
@@ -213,7 +214,7 @@ def upgrade_node(run: ProgramRun, args: list[str]) -> int:
     output += "[upgrade/control-plane] Upgrading your Static Pod-hosted control plane instance to "
     output += f'version "{wanted}"...\n'
     output += static_pods.upgrade_control_plane(
-        run, server, certs.describe_control_plane_node(run)._replace(version=wanted)
+        run, server, certs.describe_control_plane_node(run, config)
     )
     script.write(output + _write_kubelet_config(run, server, first=True) + ADDON_MESSAGES)
     return 0

@@ -153,8 +153,9 @@ def _get_image_tag(image: str) -> str:
 def diff(run: ProgramRun, args: list[str]) -> int:
     """kubeadm upgrade diff VERSION"""
     options = common.parse_flags(args, FLAGS)
-    server, machine = create_client(run, options), certs.describe_control_plane_node(run)
+    server = create_client(run, options)
     config = common.fetch_cluster_configuration(server)
+    machine = certs.describe_control_plane_node(run, config)
     wanted = parse_release((options.operands or [str(config["kubernetesVersion"])])[0])
     if wanted is None:
         raise build_exit_error(f'couldn\'t parse Kubernetes version "{options.operands[0]}"')

@@ -87,6 +87,7 @@ class EtcdClient(Component):
             if refusal := target and target.explain_unsupported(method):
                 self.answers[call_id] = Failure(12, f"kubelab: {refusal}")
             elif method == "watch":
+                self.note(start=fields["start_revision"])
                 self._send_call(
                     call_id, member, method, build_request(WatchRequest, fields), call_id, True
                 )
@@ -130,6 +131,7 @@ class EtcdClient(Component):
         for table in (self.calls, self.answers, self.streams):
             table.pop(call_id, None)
         if watch := self.watches.pop(call_id, None):
+            self.note(watched=explain.format_range(*watch.request[:2]))
             request = WatchCancelRequest()
             self.send(watch.member, "watch_cancel", self.name, call_id, request, call_id)
 
@@ -157,6 +159,8 @@ class EtcdClient(Component):
         if call_id > RELAYED_IDS and call_id not in self.streams:
             self.note(canceled=response.canceled)
             return
+        if call_id > RELAYED_IDS and call_id in self.watches:
+            self.note(watched=explain.format_range(*self.watches[call_id].request[:2]))
         responses = self.streams.setdefault(call_id, [])
         if response.canceled:
             self.note(canceled=True)

@@ -13,6 +13,7 @@ from collections.abc import Iterable
 from typing import TYPE_CHECKING, Any
 
 from kubelab.etcd.member import Member
+from kubelab.etcd.status import is_announced
 from kubelab.sim import arguments, faults, narration
 from kubelab.sim.faults import LinkFaultInjector, LinkFaults
 from kubelab.sim.kernel import Event
@@ -39,7 +40,8 @@ class EtcdFaultInjector(LinkFaultInjector):
         """Start members. A member that has never run starts with an empty disk."""
         self.note(started=list(names))
         for name in names:
-            if name not in self.world.components:
+            if name not in self.world.components or is_announced(self.world, name):
+                self.world.remove(name)
                 self.world.add(Member(name, joining=True), start=False)
             self.world.begin(name)
 

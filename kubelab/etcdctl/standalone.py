@@ -13,6 +13,9 @@ from kubelab.sim.history import History
 
 # How long a watch waits for further responses before it is left open in the background.
 QUIET_SECONDS = 0.25
+# The two things for which the controls would otherwise need a shell.
+STOP_WATCHES = "pkill -f 'etcdctl watch'"
+NEW_LEASE = "--lease=$({} | cut -d' ' -f2)"
 
 
 class Detached(Exception):
@@ -72,7 +75,22 @@ class StandaloneHost(Host):
 
 
 def run_line(history: History, line: str) -> tuple[str, int]:
-    """Run `etcdctl ARGS [<<< INPUT] [&]`, and return its output and exit status."""
+    """Run a line, and return its output and exit status.
+
+    The line is `STOP_WATCHES`, or `etcdctl ARGS [<<< INPUT] [&]`, which may end in `NEW_LEASE`.
+    """
+    if line == STOP_WATCHES:
+        for caller in history.world.components[CLIENT].relayed:
+            history.inject(CLIENT, "hang_up", caller)
+        history.run(QUIET_SECONDS)
+        return "", 0
+    opening, _, closing = NEW_LEASE.partition("{}")
+    if line.endswith(closing):
+        line, _, grant = line.removesuffix(closing).rpartition(opening)
+        output, status = run_line(history, grant)
+        if status:
+            return output, status
+        line += f"--lease={output.split()[1]}"
     try:
         args, stdin = shlex.split(line.removesuffix("&"))[1:], ""
         if args[-2:-1] == ["<<<"]:

@@ -10,6 +10,7 @@ from typing import Any
 
 from kubelab.views.core.diagram import (
     draw_heading,
+    draw_heptagon,
     draw_label,
     draw_meter,
     draw_paragraph,
@@ -84,6 +85,13 @@ class Grid:
         self.current = (
             current if current and not data["expiry"] else {"key": "", "event": 0, "revision": 0}
         )
+        if read := data.get("read"):
+            # Highlight the write that the read returns.
+            writes = (c for c in self.columns if c["verb"] == "write" and not read["is_compacted"])
+            self.current = {"key": read["key"], "event": 0, "revision": 0}
+            for column in writes:
+                if read["key"] in column["changes"] and column["revision"] <= read["revision"]:
+                    self.current = {**column, "key": read["key"]}
 
     def is_current(self, column: dict[str, Any]) -> bool:
         """Return whether a column is the one that the step is about."""
@@ -180,6 +188,9 @@ def _add_columns(picture: Picture, grid: Grid, data: dict[str, Any]) -> None:
         )
         body += draw_label(0, h + 12, words, grid.width - grid.left, size=11, fill="muted")
         picture.put("compacted", grid.left, 20, w, h, body, layer=GROUND, facts=(compacted,))
+    if read := data.get("read"):
+        line = draw_line(0, 0, 0, grid.bottom - 20, stroke="api", width=2)
+        picture.add("read", grid.get_x_before(read["revision"] + 1), 20, line, layer=LINES)
     revisions = [column["revision"] for column in grid.columns if column["verb"] == "write"]
     if not compacted and revisions and revisions[-1] - revisions[0] >= len(revisions):
         words = "Missing numbers are writes to hidden keys."
@@ -270,6 +281,9 @@ def _add_key(
     body += draw_label(
         24, 14, row["name"], grid.left - 28, size=11, mono=True, bold=is_written, fill=ink
     )
+    if "tone" in row:
+        style = "solid" if row["exists"] else "dashed"
+        body += draw_heptagon(14, middle, r=6, tone=row["tone"], style=style)
     facts = [constant(key)]
     if lease := row["lease"]:
         left, ttl = lease["left"]["value"], lease["ttl"]["value"]
@@ -368,12 +382,11 @@ def _add_legend(picture: Picture, grid: Grid, data: dict[str, Any], y: float) ->
 def _add_watchers(picture: Picture, grid: Grid, data: dict[str, Any], y: float) -> float:
     """Draw a line for each watcher, and return the bottom of the last one."""
     rows = [row for row in data["readers"] if not row["hidden"]]
-    body = draw_heading(
-        4, 11, "Some watchers" if len(rows) < len(data["readers"]) else "Watchers", 120
-    )
+    hidden = sum(len(row["names"]) for row in data["readers"] if row["hidden"])
+    body = draw_heading(4, 11, f"Watchers (+{hidden})" if hidden else "Watchers", 126)
     words = "● seen  ○ not seen yet" if rows else "None of these keys has a watcher."
     body += draw_label(grid.left, 11, words, grid.width - grid.left, size=11, fill="muted")
-    picture.put("watchers", 0, y, grid.width, 14, body)
+    picture.put("watchers", 0, y, grid.width, 14, body, facts=(constant(hidden),))
     y += 15
     for row in rows:
         _add_watcher(picture, grid, data, row, y)

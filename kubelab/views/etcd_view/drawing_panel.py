@@ -23,6 +23,7 @@ from kubelab.views.core.palette import get_actor, get_label
 from kubelab.views.core.picture import GROUND, STACK_BELOW, Picture, draw_rect
 from kubelab.views.core.words import plural
 from kubelab.views.etcd_view.model import split_key
+from kubelab.views.etcd_view.reading import ReadResult
 from kubelab.views.etcd_view.watchers import name_component
 
 PADDING, LINE_HEIGHT = 10, 16
@@ -57,12 +58,24 @@ class PanelBuilder:
         body, height = draw_paragraph(0, 13, words, self.width, max_lines=lines, fill=fill)
         self.add(key, body, height + 4, facts)
 
+    def add_omitted(self, count: int, noun: str) -> None:
+        """Say how many items have no room."""
+        words = f"… and {plural(count, f'more {noun}')}"
+        body = draw_label(0, 12, words, self.width, size=11, fill="muted")
+        self.add("more", body, 14, [constant(count)])
+
     def add_title(
-        self, title: str, caption: str, facts: list[Fact], kind: str = "", **data: Any
+        self,
+        title: str,
+        caption: str,
+        facts: list[Fact],
+        kind: str = "",
+        tone: str = "api",
+        **data: Any,
     ) -> None:
         """Add the title, with the symbol of a kind if there is one."""
         x = 34 if kind else 0
-        body = draw_heptagon(14, 16, kind) if kind else ""
+        body = draw_heptagon(14, 16, kind, tone=tone) if kind else ""
         body += draw_label(x, 13, title, self.width - x, size=13, bold=True)
         body += draw_label(x, 29, caption, self.width - x, size=11, fill="muted")
         self.add("title", body, 34, facts, **data)
@@ -82,13 +95,16 @@ def add_panel(
 
 def _add_sections(box: PanelBuilder, data: dict[str, Any]) -> None:
     current = data["current"]
+    if "read" in data:
+        _add_read(box, data["read"])
+        return
     if data["since"]:
         _add_comparison(box, data["since"])
         return
     if data["expiry"]:
         _add_expired_watch(box, data["expiry"])
     elif current is None:
-        words = "Nothing has been written here yet. Press Step, or write a key."
+        words = "Nothing has been written here yet. Put a key, or choose a scene."
         box.add_text("idle", words, [], fill="muted")
         return
     elif current["verb"] == "compact":
@@ -114,9 +130,18 @@ def _add_key_title(box: PanelBuilder, data: dict[str, Any]) -> None:
         facts += [value["create_revision"], value["version"]]
         caption = f"created at {value['create_revision']['value']} · "
         caption += f"version {value['version']['value']}" if value["exists"] else "now deleted"
+    tone = next((row.get("tone") for row in data["rows"] if row.get("key") == key), None)
     box.add_title(
-        split_key(key)[1], caption, facts, data["kind"], shapes="object" if data["kind"] else ""
+        split_key(key)[1],
+        caption,
+        facts,
+        data["kind"],
+        tone or "api",
+        shapes="object" if data["kind"] else "",
     )
+    if took := data["current"].get("took_ms"):
+        words = f"This write took {took['value']:.0f} ms to commit."
+        box.add_text("took", words, [took], fill=get_deep_shade("alarm"))
     if lease := value["lease"]:
         words = f"Lease: {lease['left']['value']:.0f} of {lease['ttl']['value']} s left"
         box.add_text("lease", words, list(lease.values()), fill=get_deep_shade("etcd"))
@@ -152,7 +177,8 @@ def _add_comparison_of_revisions(
     action = "delete the key" if data["value"]["what"] == "deleted" else "put the new value"
     lines = [(f"if   {conditions[0]}" if conditions else compare, "ink")]
     lines += [(f"and  {condition}", "ink") for condition in conditions[1:2]]
-    lines += [("and  …", "ink")] if conditions[2:] else []
+    lines += [(f"and  {len(conditions) - 2} more", "ink")] if conditions[2:] else []
+    facts = [*facts, constant(len(conditions[2:]))]
     if succeeded:
         lines.append((f"then {action}", "ink"))
     else:
@@ -205,18 +231,16 @@ def _add_diff(box: PanelBuilder, data: dict[str, Any]) -> None:
         for (parent, _), group in groups.items()
         for field in group
     ]
-    has_more = data["value"]["has_more"]
-    for index, (parent, field) in enumerate(fields):
+    remaining = data["value"]["field_count"]
+    for parent, field in fields:
         body, height = _draw_field(parent, field, box.width)
-        if box.y + height + 14 * (has_more or index + 1 < len(fields)) > box.bottom - PATH_HEIGHT:
-            has_more = True
+        if box.y + height + 14 * (remaining > 1) > box.bottom - PATH_HEIGHT:
             break
         facts = [*field["facts"], constant(field["path"])]
         box.add(f"field/{field['path']}", body, height, facts, label=field["path"])
-    if has_more:
-        box.add(
-            "more", draw_label(0, 12, "… and more fields", box.width, size=11, fill="muted"), 14, []
-        )
+        remaining -= 1
+    if remaining:
+        box.add_omitted(remaining, "field")
 
 
 def _draw_field(parent: str, field: dict[str, Any], width: float) -> tuple[str, float]:
@@ -258,6 +282,22 @@ def _drop_common_words(old: str, new: str) -> tuple[str, str]:
     return start + " ".join(one) + end, start + " ".join(other) + end
 
 
+def _add_read(box: PanelBuilder, read: ReadResult) -> None:
+    """Show a key as it was at a revision."""
+    facts, fields = read["facts"], read["fields"]
+    box.add_title(split_key(read["key"])[1], f"at revision {read['revision']}", facts)
+    ink = get_deep_shade("alarm") if read["is_compacted"] else "ink"
+    box.add_text("reason", read["sentence"], facts, fill=ink)
+    for index, field in enumerate(fields):
+        if box.y + 56 > box.bottom:
+            box.add_omitted(len(fields) - index, "field")
+            break
+        path, text = field["path"], " ".join(field["fact"]["value"].split())
+        body = draw_label(0, 16, f"{path or 'value'}:", box.width, size=11, mono=True, fill="muted")
+        body += draw_label(10, 31, text, box.width - 10, size=13, mono=True, bold=True)
+        box.add(f"read/{path}", body, 34, [field["fact"], constant(path)])
+
+
 def _add_compaction(box: PanelBuilder, revision: Fact) -> None:
     box.add_title("Compaction", f"up to revision {revision['value']}", [revision])
     box.y += 8
@@ -292,14 +332,9 @@ def _add_comparison(box: PanelBuilder, since: dict[str, Any]) -> None:
     rows = since["rows"]
     caption = f"{plural(len(rows), 'key')} changed"
     box.add_title(f"Revision {since['from']} to {since['to']}", caption, since["facts"])
-    for row in rows:
+    for index, row in enumerate(rows):
         if box.y + 50 > box.bottom:
-            box.add(
-                "more",
-                draw_label(0, 12, "… and more in the tables", box.width, size=11, fill="muted"),
-                14,
-                [],
-            )
+            box.add_omitted(len(rows) - index, "key")
             break
         words = f"{SIGNS[row['what']]} {row['key'].removeprefix('/registry/')}"
         body = draw_label(0, 14, words, box.width, size=11, mono=True)

@@ -24,6 +24,7 @@ from kubelab.views.core.cursor import MAX_SCANNED_EVENTS
 
 # The keys of heartbeats and Events, which are hidden by default.
 NOISE = ("/registry/leases/", "/registry/masterleases/", "/registry/events/", "compact_rev_key")
+USER_CLIENT = "you/etcd"
 TOO_OLD = re.compile(r"too old resource version: (\d+) \((\d+)\)")
 _JOURNALS: weakref.WeakKeyDictionary[Any, Journal] = weakref.WeakKeyDictionary()
 _PREFIXES = {kind.kind: kind.prefix for kind in reversed(kinds.ALL)}
@@ -53,6 +54,16 @@ class Watch:
     selector: str = ""
     opened: list[int] = field(default_factory=list)
     closed: list[int] = field(default_factory=list)
+
+
+class CommandWatch(NamedTuple):
+    """The user's `etcdctl watch` since an event: `watching`, `paused` or `canceled`."""
+
+    event: int
+    state: str
+    subject: str
+    # The first revision that it has not received.
+    next_revision: int
 
 
 class WatchProgress:
@@ -105,6 +116,7 @@ class Journal:
         self.progress: dict[tuple[str, str], WatchProgress] = {}
         # The events in which a watch failed because its revision was too old, by client and kind.
         self.expirations: dict[tuple[str, str], list[int]] = {}
+        self.command_watches: list[CommandWatch] = []
         # The custom resources that clients have watched, by key prefix.
         self.custom_kinds: dict[str, str] = {}
         # The stored values that watchers' selectors have been matched against.
@@ -121,6 +133,8 @@ class Journal:
         """Index the events that were added since the last call."""
         size = len(trace)
         for event in trace.iter_from(max(self.seen, size - MAX_SCANNED_EVENTS)):
+            if event.target == USER_CLIENT:
+                self._track_command_watch(event)
             if event.target.startswith("etcd"):
                 self._add_etcd_event(event)
             elif event.verb in ("watched", "watch_response", "response"):
@@ -149,6 +163,27 @@ class Journal:
         revision = str(event.detail.get("revision", ""))
         is_change = event.detail.get("type") != "BOOKMARK" and event.detail.get("events") != 0
         return self.by_revision.get(int(revision)) if is_change and revision.isdecimal() else None
+
+    def find_command_watch(self, event: int) -> CommandWatch | None:
+        """Return the state of the user's latest `etcdctl watch` after an event."""
+        index = bisect_right(self.command_watches, event, key=lambda watch: watch.event)
+        return self.command_watches[index - 1] if index else None
+
+    def _track_command_watch(self, event: Event) -> None:
+        detail, last = event.detail, self.find_command_watch(event.id)
+        if event.verb == "relay" and detail.get("method") == "watch":
+            watch = CommandWatch(event.id, "watching", detail.get("key", ""), detail["start"])
+        elif last is None or last.state != "watching" or detail.get("watched") != last.subject:
+            return
+        elif event.verb != "watch_response":
+            watch = last._replace(state="paused")
+        elif detail.get("canceled"):
+            watch = last._replace(state="canceled")
+        elif detail["events"] or not last.next_revision:
+            watch = last._replace(next_revision=detail["revision"] + 1)
+        else:
+            return
+        self.command_watches.append(watch._replace(event=event.id))
 
     def _append(self, entry: Entry) -> None:
         self.entries.append(entry)

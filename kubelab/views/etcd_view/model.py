@@ -24,17 +24,20 @@ from kubelab.views.core.evidence import (
     count_rest,
 )
 from kubelab.views.core.stand_ins import get_stand_in_name
+from kubelab.views.core.workload_colors import KINDS, get_workload_tone
 from kubelab.views.etcd_view.journal import (
     NOISE,
     Entry,
     Journal,
     get_journal,
+    get_kind_of_key,
     get_notified_kind,
     get_prefix_of_kind,
     is_expired_watch,
     is_visible,
 )
 from kubelab.views.etcd_view.leases import describe_lease
+from kubelab.views.etcd_view.reading import describe_read
 from kubelab.views.etcd_view.watchers import describe_expiry, describe_watchers
 from kubelab.views.etcd_view.writes import describe_entry, describe_transaction, describe_value
 
@@ -173,6 +176,8 @@ def build_frame(cluster: ClusterLike, cursor: Cursor, options: dict[str, Any]) -
         data["notification"] = [cite(focus, "actor"), cite(focus, "target")]
         if is_expired_watch(focus):
             expired, data["expiry"] = focus.id, describe_expiry(cluster, focus.id)
+    if (read := options.get("read")) and read.event == cursor.event:
+        data["read"] = describe_read(cluster, read, moment.revision, data["compacted"])
     tracked = columns if current is None or entry in entries else [current, *columns]
     revision = current["revision"] if current and current["verb"] == "write" else 0
     data["readers"] = describe_watchers(
@@ -227,21 +232,21 @@ def _choose_rows(
         kv = kvs.get(key)
         lease = describe_lease(cluster, event, kv.lease) if kv and kv.lease else None
         rows.append({"key": key, "name": name, "exists": kv is not None, "lease": lease})
-    return rows + _list_collapsed_folders(data, kvs, keys, MAX_ROWS - len(rows))
+        if get_kind_of_key(key) in KINDS:
+            rows[-1]["tone"] = get_workload_tone(cluster, "/".join(key.split("/")[-2:]), "api")
+    return rows + _list_collapsed_folders(data, kvs, keys)
 
 
 def _list_collapsed_folders(
-    data: dict[str, Any], kvs: dict[str, Any], shown: dict[str, None], limit: int
+    data: dict[str, Any], kvs: dict[str, Any], shown: dict[str, None]
 ) -> list[dict[str, Any]]:
-    """List the largest subfolders of the prefix that contain none of the keys that are shown."""
-    if limit <= 0:
-        return []
+    """List the subfolders of the prefix that contain none of the keys that are shown."""
     start = len(data["prefix"]) + 1
     counts = Counter([key[: key.find("/", start) + 1] for key in kvs])
     for key in ("", *shown):
         counts.pop(key[: key.find("/", start) + 1], None)
     rows = []
-    for folder, count in sorted(counts.most_common(limit)):
+    for folder, count in sorted(counts.items()):
         fact: Fact = cite_key(folder, data["revision"], count, "count")
         rows.append({"folder": folder, "count": fact})
     return rows

@@ -10,10 +10,8 @@ from kubelab.views.core.arguments import Misuse, require_cluster, require_string
 from kubelab.views.core.palette import get_actor
 from kubelab.views.core.view import Kind, View
 from kubelab.views.core.words import Table, Words, join_names, plural
-from kubelab.views.etcd_view import drawing, model
+from kubelab.views.etcd_view import controls, drawing, model
 
-NOTHING = "nothing"
-ALL_WRITES, WITHOUT_HEARTBEATS = "all writes", "without heartbeats"
 # A step by decision waits this long for the writes that follow from it.
 LANDS_NS = 20_000_000
 VERBS = {"created": "creates", "changed": "updates", "deleted": "deletes"}
@@ -64,6 +62,8 @@ def etcd(
 def _describe_step(data: dict[str, Any]) -> str:
     """Describe the step, or return an empty string to use the event's own sentence."""
     current, expiry = data["current"], data["expiry"]
+    if "read" in data:
+        return str(data["read"]["sentence"])
     if expiry:
         client, oldest = describe_component(data["notification"][1]["value"]), expiry["oldest"]
         if expiry["direct"]:
@@ -73,6 +73,8 @@ def _describe_step(data: dict[str, Any]) -> str:
             f"{expiry['from']}, but the cache only goes back to {oldest}."
         )
     if current is None:
+        if data["revision"] == 1:
+            return "etcd has no keys yet: put one, or choose a scene."
         if data["prefix"] and not data["count"]:
             return (
                 f"No key begins with {data['prefix']} yet; the API server's keys begin with "
@@ -142,7 +144,7 @@ def describe_frame(data: dict[str, Any]) -> Words:
     revisions = [
         (
             str(column["revision"]),
-            ", ".join(list(column["changes"])[:5]),
+            join_names(list(column["changes"]), 5) if column["changes"] else "",
             column["verb"],
             column["who"],
         )
@@ -205,29 +207,6 @@ def on_pick(view: View, kind: str, name: str) -> bool:
     return False
 
 
-def build_inputs(data: dict[str, Any], options: dict[str, Any]) -> list[dict[str, Any]]:
-    """Offer the key prefix, whether to show heartbeats, and a revision to compare with."""
-    since = str(data["since"]["revision"]) if data["since"] else NOTHING
-    revisions = [str(column["revision"]) for column in data["ribbon"] if column["verb"] == "write"]
-    return [
-        {"type": "text", "name": "prefix", "label": "Keys below", "value": options["prefix"]},
-        {
-            "type": "choice",
-            "name": "noise",
-            "label": "Show",
-            "value": ALL_WRITES if options.get("noise") else WITHOUT_HEARTBEATS,
-            "options": [WITHOUT_HEARTBEATS, ALL_WRITES],
-        },
-        {
-            "type": "choice",
-            "name": "since",
-            "label": "Compare with",
-            "value": since,
-            "options": [NOTHING, *([] if since in (NOTHING, *revisions) else [since]), *revisions],
-        },
-    ]
-
-
 def apply_input(view: View, name: str, value: str) -> View:
     """Apply one of the view's inputs."""
     if name == "since":
@@ -236,7 +215,7 @@ def apply_input(view: View, name: str, value: str) -> View:
     if name == "prefix":
         return view.change(prefix=value.strip())
     if name == "noise":
-        return view.change(noise=value == ALL_WRITES)
+        return view.change(noise=value == controls.ALL_WRITES)
     raise Misuse(f"the etcd view has no input {name!r}")
 
 
@@ -248,7 +227,8 @@ KIND = Kind(
     describe_frame,
     model.select_stops,
     routine=model.has_routine_stops,
-    inputs=build_inputs,
+    controls=controls.list_controls,
+    selection_controls=controls.list_selection_controls,
     use=apply_input,
     pick=on_pick,
     before=drawing.build_frame_before_step,

@@ -23,7 +23,14 @@ from kubelab.api.selectors import (
 from kubelab.views.core.changes import read_key_at
 from kubelab.views.core.evidence import Fact, cite, compute
 from kubelab.views.core.palette import get_actor, get_label
-from kubelab.views.etcd_view.journal import TOO_OLD, Journal, Watch, get_kind_of_key
+from kubelab.views.etcd_view.journal import (
+    TOO_OLD,
+    USER_CLIENT,
+    Journal,
+    Watch,
+    get_kind_of_key,
+    is_expired_watch,
+)
 
 MAX_ROWS = 5
 MAX_CACHED_VALUES = 512
@@ -154,6 +161,21 @@ def _track_watchers(
                 watcher.event = max(watcher.event, notified or opened)
                 if expired > notified:
                     watcher.expired = expired
+    if command := journal.find_command_watch(event):
+        # This row stays while the watch is paused, to show what it is missing.
+        revisions = {
+            column["revision"]
+            for column in columns
+            if column["verb"] == "write"
+            and any(is_in_range(key, command.subject) for key in column["changes"])
+        }
+        missed = {revision for revision in revisions if 0 < command.next_revision <= revision}
+        seen = watchers[USER_CLIENT].seen - missed if USER_CLIENT in watchers else set()
+        if revisions or not columns or command.state == "watching":
+            expired = command.event * is_expired_watch(cluster.trace[command.event - 1])
+            watchers[USER_CLIENT] = Watcher(
+                USER_CLIENT, seen, missed, command.event, expired, command.state != "watching"
+            )
     return watchers
 
 
@@ -215,7 +237,8 @@ def describe_watchers(
     def rank_group(group: list[Watcher]) -> tuple[bool, ...]:
         first = group[0]
         has_seen = any(current in watcher.seen for watcher in group)
-        return first.name == notified, bool(first.expired), bool(first.missed), has_seen
+        is_pinned = first.name in (notified, USER_CLIENT)
+        return is_pinned, bool(first.expired), bool(first.missed), has_seen
 
     chosen = sorted(groups.values(), key=rank_group, reverse=True)
     rows = [_describe_group(cluster, group, current) for group in chosen]

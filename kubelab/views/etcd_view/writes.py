@@ -7,11 +7,13 @@ from typing import Any
 from kubelab.api.clusterlike import ClusterLike
 from kubelab.sim.kernel import Event
 from kubelab.views.core.changes import diff_fields, read_key_at
-from kubelab.views.core.evidence import Fact, cite, cite_key, compute
+from kubelab.views.core.evidence import Fact, cite, cite_key, compute, constant
 from kubelab.views.core.palette import get_actor
 from kubelab.views.etcd_view.journal import Entry, is_visible
 from kubelab.views.etcd_view.leases import describe_lease
 
+# The panel says how long a write took if it was at least this slow.
+SLOW_WRITE_NS = 20_000_000
 MAX_FIELDS = 9
 
 
@@ -70,6 +72,9 @@ def describe_entry(cluster: ClusterLike, entry: Entry, options: dict[str, Any]) 
     }
     if entry.type == "write":
         column["source"] = cite(event, *entry.path, "revision")
+        if messages and event.ns - messages[-1].ns >= SLOW_WRITE_NS:
+            waited = compute("difference", cite(event, "ns"), cite(messages[-1], "ns"))
+            column["took_ms"] = compute("quotient", waited, constant(1_000_000))
         several = len(entry.keys) > 1
         if several:
             column["key_count"] = compute("length", cite(event, *entry.path, "keys"))
@@ -139,7 +144,7 @@ def describe_value(
     kv = after or before
     value: dict[str, Any] = {
         "what": "deleted" if after is None else "created" if before is None else "changed",
-        "has_more": len(changes) > MAX_FIELDS,
+        "field_count": len(changes),
         "exists": after is not None,
         "lease": describe_lease(cluster, event, after.lease) if after and after.lease else None,
     }

@@ -194,6 +194,8 @@ def _format_role(data: dict[str, Any], member: dict[str, Any]) -> str:
         return f"{role} · {len(member['votes'])} of {data['quorum']} votes"
     if member["learner"]:
         return "learner"
+    if "fsync_ms" in member:
+        return f"{role} · fsync {member['fsync_ms']:g} ms"
     return f"{role} · {member['left_ms']} ms" if member["timer"] == "election" else role
 
 

@@ -8,12 +8,16 @@ replaying the simulation (see `core/past.py`).
 from __future__ import annotations
 
 from collections.abc import Callable
+from dataclasses import replace
 from typing import Any
 
 from kubelab.api.clusterlike import ClusterLike
 from kubelab.sim.kernel import Event
 from kubelab.views import sweeps
+from kubelab.views.core import by_chapter
 from kubelab.views.core.arguments import Misuse
+from kubelab.views.core.controls.control import Control
+from kubelab.views.core.controls.objects import HEAL
 from kubelab.views.core.cursor import STEP, Cursor
 from kubelab.views.core.evidence import Fact, cite, cite_fields, cite_state, compute, constant
 from kubelab.views.core.kind import Side
@@ -23,9 +27,11 @@ from kubelab.views.core.picture import Picture
 from kubelab.views.core.stand_ins import get_stand_in_name
 from kubelab.views.core.view import Kind, View
 from kubelab.views.core.words import Table, Words, join_names, plural
+from kubelab.views.etcd_members import ANY_MEMBER, Members
 from kubelab.views.raft_view import motion, ring
 
 MAX_ENTRIES = 12
+NOTE_KEY = "kubelab/note"
 HEARTBEAT_VERBS = ("heartbeat", "heartbeat_result", "heartbeat_timeout")
 MESSAGE_VERBS = (
     "request_pre_vote",
@@ -40,7 +46,7 @@ MESSAGE_VERBS = (
     "read_index",
     "read_index_result",
 )
-TIMERS = ("election_timeout", "campaign_now")
+TIMERS = ("election_timeout", "campaign_now", "fsync")
 WRITES = ("put", "txn", "delete_range")
 
 
@@ -85,7 +91,8 @@ def is_stop(event: Event, by: str, options: dict[str, Any]) -> bool:
         about = [*named, *cut, *(detail.get("between") or ()), str(detail.get("member", ""))]
         return verb == "heal" or any(name.startswith("etcd-") for name in about)
     if not target.startswith("etcd-"):
-        return target == "you/etcd" and verb in ("call", "answered")
+        is_relayed = verb == "abandon" or (verb == "relay" and "member" in detail)
+        return target == "you/etcd" and (is_relayed or verb in ("call", "answered"))
     role_changed = "role" in detail and detail.get("role") != detail.get("was") and verb != "start"
     if role_changed or "overwritten" in detail or detail.get("timed_out"):
         return True
@@ -194,7 +201,10 @@ def get_members(world: Any) -> dict[str, Any]:
     committed = max((part.raft.commit for part in parts), default=0)
     event = len(world.trace)
     members = [_describe_member(part, world.now, event) for part in parts]
-    voters = max((len(part.raft.voters) for part in parts), default=1)
+    # A member that is down or has been removed may have an outdated list of voters.
+    informed = max(parts, key=lambda part: part.raft.applied, default=None)
+    voting = list(informed.raft.voters) if informed else []
+    voters = len(voting) or 1
     quorum = voters // 2 + 1
     links = world.links
     cut = [
@@ -204,13 +214,12 @@ def get_members(world: Any) -> dict[str, Any]:
         if links.is_partitioned(a["name"], b["name"])
     ]
     running = [m["name"] for m in members if m["role"] != "stopped"]
-    connected = max((_list_reachable(name, running, cut) for name in running), key=len, default=[])
+    active = [name for name in running if name in voting]
+    connected = max((_list_reachable(name, active, cut) for name in active), key=len, default=[])
     together = len(connected)
-    sizes = [
-        compute("length", cite_state(event, part.name, list(part.raft.voters), "raft", "voters"))
-        for part in parts
-    ]
-    size = compute("max", *sizes) if sizes else constant(voters)
+    size = constant(voters)
+    if informed:
+        size = compute("length", cite_state(event, informed.name, voting, "raft", "voters"))
     stopped = (cite_state(event, name, False, "stopped") for name in connected)
     return {
         "revision": max((part.store.revision for part in parts), default=0),
@@ -276,7 +285,10 @@ def _describe_member(part: Any, now: int, event: int) -> dict[str, Any]:
     if due is not None:
         clock = cite_state(event, "", now, "now")
         facts.append(compute("milliseconds left", read(due[0], "raft_due", 0), clock))
+    if part.fsync_ns:
+        facts.append(compute("quotient", read(part.fsync_ns, "fsync_ns"), constant(1_000_000)))
     return {
+        **({"fsync_ms": facts[-1]["value"]} if part.fsync_ns else {}),
         "name": part.name,
         "short": part.name.removeprefix("etcd-"),
         "role": "stopped" if part.stopped else raft.role,
@@ -322,7 +334,8 @@ MESSAGE_LABELS = {
     "install_snapshot": "InstallSnapshot", "timeout_now": "TimeoutNow",
     "heartbeat_result": "heartbeat", "forward_proposal": "forwarded write",
     "read_index": "ReadIndex", "read_index_result": "ReadIndex",
-    "answered": "reply", "call": "request", "txn": "write", "delete_range": "delete",
+    "answered": "reply", "call": "request", "relay": "request",
+    "txn": "write", "delete_range": "delete",
 }  # fmt: skip
 
 
@@ -477,40 +490,37 @@ def format_title(data: dict[str, Any]) -> str:
     return f"{data['stand_in'] or 'raft'} · {plural(len(data['members']), 'member')}"
 
 
-def list_inputs(data: dict[str, Any], options: dict[str, Any]) -> list[dict[str, Any]]:
-    """Return the inputs for writing a value and healing the network."""
-    out: list[dict[str, Any]] = [{"type": "button", "name": "put", "label": "Put a value"}]
-    names = [member["name"] for member in data["members"]]
-    if len(names) > 1:
-        via = options.get("via") if options.get("via") in names else "any member"
-        out.append(
-            {
-                "type": "choice",
-                "name": "via",
-                "label": "through",
-                "value": via,
-                "options": ["any member", *names],
-            }
-        )
-    return [*out, {"type": "button", "name": "heal", "label": "Heal all links"}]
+def list_inputs(view: View, data: dict[str, Any]) -> list[Control]:
+    """Return the controls for writing and reading a value, and for faults and repairs."""
+    members = Members(view.cluster)
+    via = view.options["via"] if view.options.get("via") in members.ids else ANY_MEMBER
+    put = members.etcdctl("put", NOTE_KEY, data["committed"] + 1, member=via)
+    get = members.etcdctl("get", NOTE_KEY, member=via)
+    return [
+        Control("put", "Put a value", run=put, keeps_failure=True, then=_show_request),
+        Control("get", "Get it", run=get, keeps_failure=True, then=_show_request),
+        *(replace(choice, name="via", value=via) for choice in members.list_choice()),
+        members.build_menu(),
+        HEAL,
+        *(members.list_scenes() if len(members.ids) == 1 else ()),
+    ]
+
+
+def _show_request(view: View, start: int) -> None:
+    """Go to the request, so that Step follows its messages. After a timeout, stay at the end."""
+    own = [event for event in view.cluster.trace.iter_from(start) if event.target == "you/etcd"]
+    requests = [event.id for event in own if event.verb == "relay" and "member" in event.detail]
+    if requests and not any(event.verb == "abandon" for event in own):
+        cursor = Cursor(requests[0], requests[0])
+        by_chapter.reveal(view, cursor, has_advanced=True)
+        view.desk.on_view_moved(view)
 
 
 def handle_input(view: View, name: str, value: str) -> View:
-    """Start a write or heal the network. If the cursor is in the past, fork the cluster first."""
-    if name == "via":
-        return view.change(via=value)
-    where = view.fork() if view.is_past else view
-    if name == "put":
-        store = getattr(where.cluster, "etcd", where.cluster)
-        via = where.options.get("via") or ""
-        member = via if via.startswith("etcd-") else ""
-        number = len(where.cluster.trace)
-        store.call("put", member=member, key=b"kubelab/note", value=str(number).encode())
-    elif name == "heal":
-        where.cluster.faults.heal()
-    else:
+    """Choose the member that receives the requests."""
+    if name != "via":
         raise Misuse(f"the raft view has no input {name!r}")
-    return where.step() if name == "put" else where.now()
+    return view.change(via=value)
 
 
 def split_by_line(
@@ -536,7 +546,7 @@ KIND = Kind(
     describe_frame,
     make_stop_filter,
     routine=has_periodic_traffic,
-    inputs=list_inputs,
+    controls=list_inputs,
     use=handle_input,
     cut=split_by_line,
     pace=motion.get_pace,

@@ -258,6 +258,10 @@ def run_command(cluster: ClusterLike, session: Any, command: str) -> tuple[str, 
 
 def _run_without_terminal(store: Any, command: str) -> tuple[str, int]:
     verb, *words = shlex.split(command)
+    if verb in ("etcdctl", "pkill"):
+        from kubelab.etcdctl.standalone import run_line
+
+        return run_line(store.history, command)
     try:
         verbs.run_verb(store, verb, words)
     except ValueError as error:

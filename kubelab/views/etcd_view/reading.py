@@ -1,0 +1,61 @@
+"""Work out what `etcdctl get --rev` would return, for the slider that reads a key's past."""
+
+from __future__ import annotations
+
+from typing import NamedTuple, TypedDict
+
+from kubelab.api.clusterlike import ClusterLike
+from kubelab.views.core.changes import diff_fields, read_key_at
+from kubelab.views.core.evidence import Fact, cite_key, constant
+
+
+class Read(NamedTuple):
+    """The slider's position. It applies only while the view stays at `event`."""
+
+    key: str
+    revision: int
+    event: int
+
+
+class Field(TypedDict):
+    path: str
+    fact: Fact
+
+
+class ReadResult(TypedDict):
+    key: str
+    revision: int
+    is_compacted: bool
+    sentence: str
+    facts: list[Fact]
+    fields: list[Field]
+
+
+def describe_read(
+    cluster: ClusterLike, read: Read, latest: int, compacted: Fact | None
+) -> ReadResult:
+    """Describe a key at a revision. The fields that have changed since then come first."""
+    key, revision, _ = read
+    facts, fields = [constant(key), constant(revision)], []
+    is_compacted = compacted is not None and revision < compacted["value"]
+    if compacted is not None and is_compacted:
+        facts.append(compacted)
+        outcome = f"fails, because etcd has compacted its history up to {compacted['value']}"
+    elif (kv := read_key_at(cluster, revision, key)) is None:
+        outcome = "finds nothing, because the key did not exist then"
+    else:
+        facts += [cite_key(key, revision, getattr(kv, n), n) for n in ("version", "mod_revision")]
+        outcome = f"returns version {kv.version}, which was written at revision {kv.mod_revision}"
+        changed = {one.path for one in diff_fields(kv, read_key_at(cluster, latest, key))}
+        fields = [
+            Field(path=path, fact=cite_key(key, revision, text, "value", path))
+            for path, _, text in sorted(diff_fields(None, kv), key=lambda f: f.path not in changed)
+        ]
+    return ReadResult(
+        key=key,
+        revision=revision,
+        is_compacted=is_compacted,
+        sentence=f"A read at revision {revision} {outcome}.",
+        facts=facts,
+        fields=fields,
+    )

@@ -5,6 +5,7 @@ from __future__ import annotations
 import json
 import shlex
 from collections.abc import Container, Mapping
+from functools import lru_cache
 from itertools import chain, count
 
 from kubelab.api.objects import Obj, controller_of, labels_of, name_of, namespace_of
@@ -12,6 +13,7 @@ from kubelab.api.objects import Obj, controller_of, labels_of, name_of, namespac
 Patch = Mapping[str, object]
 
 
+@lru_cache(maxsize=256)
 def format_kubectl(namespace: str, *words: str) -> str:
     """Format a kubectl command. It names the namespace, because the terminal's may differ."""
     return shlex.join(["kubectl", *words, "-n", namespace])

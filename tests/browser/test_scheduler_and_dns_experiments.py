@@ -83,12 +83,11 @@ def test_switch_between_spreading_and_bin_packing(start):
 def test_raise_the_priority_until_the_pod_preempts_by_keyboard(start):
     bench = start("Scheduler", "full", keyboard=True)
     assert get_node(bench) is None
-    bench.drag("priority", 100)
-    victim = bench.sentence.partition("would preempt ")[2].split()[0]
-    node = get_node(bench, victim)
+    assert "would stay Pending" in bench.drag("priority", 200).sentence
+    assert "would preempt backup on node-2" in bench.drag("priority", 300).sentence
     bench.use("apply")
-    assert get_node(bench) == node
-    assert victim not in bench.python("str(c.kubectl('get pods'))")
+    assert get_node(bench) == "node-2"
+    assert "backup" not in bench.python("str(c.kubectl('get pods'))")
 
 
 def test_look_up_one_name_from_two_namespaces(start):

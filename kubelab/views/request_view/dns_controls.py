@@ -9,7 +9,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Sequence
 from dataclasses import replace
-from functools import partial
+from functools import lru_cache, partial
 from ipaddress import ip_address
 from typing import Any
 
@@ -97,6 +97,7 @@ def _find_successor(cluster: ClusterLike, key: str) -> str:
     return key if key in clients else next(alike, key)
 
 
+@lru_cache(maxsize=64)
 def _format_lookup(pod: str, name: str, record_type: str, *, has_tools: bool) -> str:
     if not has_tools:
         return join_command("resolve", pod, name, record_type)

@@ -5,6 +5,7 @@ from __future__ import annotations
 import glob
 import re
 from collections.abc import Sequence
+from functools import lru_cache
 from typing import NamedTuple
 
 from kubelab.views.core.diagram import Point, add_arrow, draw_gate
@@ -45,7 +46,8 @@ def draw_card(w: float, h: float, edge: str = "rule", *, dashed: bool = False) -
     return draw_rect(0, 0, w, h, radius=6, fill="paper", stroke=edge, width=width, dash=dash)
 
 
-def wrap_name(name: str, room: float) -> list[str]:
+@lru_cache(maxsize=256)
+def wrap_name(name: str, room: float) -> Sequence[str]:
     """Wrap a DNS name or a record in monospace text, after a dot or a space if possible."""
     columns, lines = max(int(room / measure_text("m", 11, mono=True)), 2), [""]
     for part in re.findall(rf"[^. ]{{0,{columns - 1}}}[. ]?", name):

@@ -152,6 +152,10 @@ def _add_header(picture: Picture, layout: Layout, data: dict[str, Any], y: float
             )
             key = f"filter/{gate['plugin']}"
             picture.put(key, x - room / 2, y + 21, room, 17, markup, label=gate["plugin"])
+    if waiting := sum(entry["name"] != data["pod"] for entry in data["waiting"]):
+        # The footer names these pods only if it has room.
+        count = draw_label(0, 17, f"+{waiting} waiting", 90, size=11, fill="muted", anchor="end")
+        picture.add("waiting", picture.width - 8, y, count, facts=(constant(waiting),))
     picture.put(
         "header", 0, y, picture.width, 0, body, layer=GROUND, facts=(constant(1), constant(2))
     )

@@ -12,6 +12,7 @@ MIN_NODES, MAX_NODES = 3, 200
 # Each pod fills its node up to this many eighths of the CPU and of the memory.
 UNEVEN = (("catalog", 3, 1), ("db", 1, 5), ("checkout", 4, 3))
 FULL = (("batch", 7, 2), ("backup", 7, 3), ("render", 7, 4))
+PRIORITIES = {"batch": 400, "backup": 200, "render": 600}
 
 
 def build_pod(
@@ -63,15 +64,22 @@ def _fill_nodes(
         usage = describe_usage(scene, None, node, resource)
         return int(max(usage["free"]["value"] - usage["capacity"] * (8 - eighths) // 8, 0))
 
+    header = {"apiVersion": "scheduling.k8s.io/v1", "kind": "PriorityClass"}
+    classes = {name: f"priority-{PRIORITIES[name]}" for name, *_ in loads if name in PRIORITIES}
+    for name, class_name in classes.items():
+        commands.append(
+            apply_manifest({**header, "metadata": {"name": class_name}, "value": PRIORITIES[name]})
+        )
     pods = []
     for index, node in enumerate(nodes):
         name, cpu_share, memory_share = loads[index % len(loads)]
+        spec = {"priorityClassName": classes[name]} if classes else {}
         name += f"-{index // len(loads) + 1}" if index >= len(loads) else ""
         requests = (
             f"{top_up(node, 'cpu', cpu_share)}m",
             f"{top_up(node, 'memory', memory_share) >> 20}Mi",
         )
-        pods.append(build_pod(name, *requests, nodeName=node))
+        pods.append(build_pod(name, *requests, nodeName=node, **spec))
     for manifest in (pods, build_pod("report", cpu)):
         commands += [apply_manifest(manifest, "create"), "settle"]
     return commands

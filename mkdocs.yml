@@ -51,6 +51,7 @@ nav:
       - build-your-own.md
       - reference-solutions.md
       - machines.md
+      - assembling.md
       - node-internals.md
       - Inside a node: node-internals.md
       - etcd.md

@@ -230,6 +230,8 @@ def add_node(
             writer.defer_start()
     world.add(Resolver(f"resolver/{name}"))
     world.add(PodClients(f"tools/{name}", install_load_generator))
+    if load_balancer.is_manual(world):
+        world.mark_unstarted()
 
 
 def install_load_generator(world: World) -> str:

@@ -9,6 +9,7 @@ from kubelab.etcd.member import Member
 from kubelab.kubeadm.processes import COMPONENTS, get_component_name
 from kubelab.kubelet.kubelet import Kubelet
 from kubelab.network.apiserver_endpoint import ApiServerEndpoint
+from kubelab.network.load_balancer import is_manual
 from kubelab.scheduler.scheduler import Scheduler
 from kubelab.sim.kernel import World
 
@@ -30,6 +31,8 @@ def add_replicas(world: World, node: str) -> None:
     ):
         world.add(replica, start=False)
     world.add(ApiServerEndpoint(parts[f"kubelet/{node}"].address, server, f"kernel/{node}"))
+    if is_manual(world):
+        world.mark_unstarted()
     parts["scheduler"].alone = parts["controller-manager"].alone = False
     for part in parts.values():
         if isinstance(part, APIServer):

@@ -297,8 +297,10 @@ class ControlPlane(StatefulHostedProgram):
             with suppress(OSError):
                 process.files.make_directory(self.data.rpartition("/")[0])
                 process.files.write(self.data, "")
+        switches = world.switches.get(name, ())
         world.remove(name)
         world.add(fresh, start=False)
+        world.switches[name] = switches
 
     def end(self, world: Any) -> None:
         """Stop the component. etcd saves its state to its data directory."""

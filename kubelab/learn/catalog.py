@@ -24,7 +24,7 @@ from kubelab.practice.items import LETTERS as LETTERS
 from kubelab.sim.rng import Rng
 
 # The lessons that make up the shortest complete path through the course. The rest are optional.
-CORE_PATH = ("0", "00", "01", "02", "04", "07", "10", "13", "15", "16", "24")
+CORE_PATH = ("0", "00", "01", "02", "04", "07", "10", "13", "15", "16", "24", "31")
 
 # The answer when no option describes what happened, for example in a modified cluster.
 ELSE = "else"

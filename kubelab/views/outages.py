@@ -39,6 +39,17 @@ def list_stopped_components(cluster: ClusterLike, event: int) -> set[str]:
     return down
 
 
+def list_unstarted_components(cluster: ClusterLike, event: int) -> set[str]:
+    """Return the components that have yet to start in a cluster that is being assembled."""
+    unstarted = set()
+    for name, events in getattr(cluster.world, "switches", {}).items():
+        count = bisect_right(events, event)
+        # Opening a saved cluster starts and stops some components before its first event.
+        if count % 2 and events[0] < 0 and events[count - 1] <= 0:
+            unstarted.add(name)
+    return unstarted
+
+
 def _list_running_pods(world: World) -> dict[str, set[str]]:
     """Return the pods that have a running container, for each node that has a runtime."""
     return {
@@ -72,7 +83,8 @@ class Outages:
         self.links = Links()
         self.links.partition(*self.groups)
         self.stopped = list_stopped_components(cluster, event)
-        self.members = [name for name in names if name.startswith("etcd-")]
+        self.unstarted = list_unstarted_components(cluster, event)
+        self.members = [n for n in names if n.startswith("etcd-") and n not in self.unstarted]
         self.servers = [name for name in names if name.startswith("apiserver-")]
 
     def list_reachable(self, name: str, others: list[str]) -> list[str]:

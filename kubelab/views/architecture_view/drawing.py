@@ -99,9 +99,10 @@ def _draw_links(picture: Picture, layout: Layout, data: Frame) -> None:
     spurs = [box.network_spur for box in boxes if box.network_spur and box.node is None]
     ends = sorted(spur[-1] for spur in spurs)
     network = "".join(map(diagram.build_route_path, [*spurs, [ends[0], ends[-1]]]))
-    body += draw_path(network, stroke="edge", width=1, dash="2 3")
+    if not data.get("lacks_network"):
+        body += draw_path(network, stroke="edge", width=1, dash="2 3")
     picture.add("links", 0, 0, body, layer=GROUND)
-    if not layout.stacked:
+    if not (layout.stacked or data.get("lacks_network")):
         caption = draw_rect(-3, -10, 76, 13, fill="paper") + draw_label(
             0, 0, "pod network", 72, size=11, fill="muted"
         )
@@ -267,6 +268,8 @@ def _draw_add_ons(picture: Picture, layout: Layout, data: Frame) -> None:
         )
         title = clip_text(title, box.w - 40, 11, True)
         add_component(picture, data, box, title, get_actor(names[0]), name=names[0], size=11)
+    elif "machines" in data:
+        nodes.add_box(picture, data, box, nodes.draw_outline(box, "add-ons", 11))
     # kubeadm sets up the cluster and exits.
     others = [name for name in box.names if name != "kubeadm" and name != names[0]]
     if others:

@@ -9,6 +9,7 @@ from kubelab.api.objects import Obj, get
 from kubelab.api.podresources import parse_amounts, to_node_units
 from kubelab.api.status_conditions import get_condition
 from kubelab.controllers.narration import ACTORS
+from kubelab.network.load_balancer import is_manual
 from kubelab.sim.kernel import Event, World
 from kubelab.views.architecture_view import steps, store
 from kubelab.views.architecture_view.flows import find_flows, is_finished_request
@@ -122,7 +123,8 @@ def _read_state(cluster: ClusterLike, index: Index, moment: int, event: Event | 
         "selection": [kind, selected],
         "selected_pods": tree.list_pods_of(selection),
         "subject": f"{subject[1]}/{subject[2]}" if subject and subject[0] == "Pod" else "",
-        "stopped": sorted(stopped),
+        "stopped": sorted(stopped - outages.unstarted),
+        **_describe_missing_parts(outages, nodes),
         "unscheduled": compute("count", *(cite_object(pod, "spec", "nodeName") for pod in pending)),
         "nodes": [
             _describe_node(
@@ -131,6 +133,19 @@ def _read_state(cluster: ClusterLike, index: Index, moment: int, event: Event | 
             for node in nodes
             for name in [node["metadata"]["name"]]
         ],
+    }
+
+
+def _describe_missing_parts(outages: Outages, nodes: list[Obj]) -> Frame:
+    """List the outlines of a cluster that is being assembled."""
+    if not is_manual(outages.cluster.world):
+        return {}
+    joined = [node["metadata"]["name"] for node in nodes]
+    machines = [name for name in outages.cluster.machines if name not in joined]
+    return {
+        "unstarted": sorted(n for n in outages.unstarted if "network-policies" not in n),
+        "machines": machines[: max(MAX_DETAILED_NODES - len(nodes), 0)],
+        "lacks_network": all("cni" in get_condition(n, "Ready").get("message", "") for n in nodes),
     }
 
 
@@ -288,6 +303,10 @@ def _list_components(cluster: ClusterLike, index: Index, moment: int) -> dict[st
     groups: dict[str, list[Frame]] = {role: [] for role in (*CONTROL_PLANE, "add-ons")}
     for name in cluster.world.components:
         if name.startswith(ADD_ONS):
+            if name in ("kubeadm", "metrics-server") and is_manual(cluster.world):
+                services = (one["spec"] for one in cluster.at(event=moment).list("APIService"))
+                if not any(get(spec, "service", "name") == name for spec in services):
+                    continue
             groups["add-ons"].append({"name": name})
         elif name.startswith(CONTROL_PLANE) and get_role(name) in CONTROL_PLANE:
             leader = None

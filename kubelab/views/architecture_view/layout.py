@@ -14,6 +14,7 @@ from typing import Any
 
 from kubelab.views.core.diagram import Point
 from kubelab.views.core.picture import HEIGHT, STACK_BELOW
+from kubelab.views.core.words import get_natural_sort_key
 
 # A larger cluster shows one node in detail, and all nodes as tiles.
 MAX_DETAILED_NODES = 8
@@ -77,7 +78,11 @@ class Layout:
         else:
             self._spread_control_plane()
         self._place_replicas()
-        self._place_nodes(data["nodes"])
+        nodes = data["nodes"]
+        if machines := data.get("machines"):
+            nodes = [*nodes, *({"name": name, "detailed": True, "pods": []} for name in machines)]
+            nodes.sort(key=lambda node: get_natural_sort_key(node["name"]))
+        self._place_nodes(nodes)
 
     def add(self, box: Box) -> Box:
         self.boxes[box.key] = box

@@ -85,6 +85,8 @@ def add_component(
         bold=box.node is None,
     )
     state = "stopped" if stopped else state or "running"
+    if name in data.get("unstarted", ()):
+        body, extra, state = draw_outline(box, title, size, "not started"), "", "not started"
     add_box(
         picture,
         data,
@@ -99,8 +101,27 @@ def add_component(
     )
 
 
+def draw_outline(box: Box, title: str, size: float, note: str = "") -> str:
+    body = draw_rect(0, 0, box.w, box.h, radius=6, fill="paper", stroke="edge", width=1, dash="4 3")
+    body += draw_label(7, min(box.h / 2 + 4, 14), title, box.w - 10, size=size, fill="muted")
+    if note and box.h > 40:
+        body += draw_label(7, 30, note, box.w - 10, size=11, fill="muted")
+    return body
+
+
+def _draw_machine(picture: Picture, layout: Layout, data: Frame, name: str) -> None:
+    """Draw a machine that has no Node object."""
+    frame = layout.boxes[f"node/{name}"]
+    body = draw_outline(frame, f"{name} · not a node yet", 12)
+    add_box(picture, data, frame, body, layer=GROUND, facts=(constant(name),))
+    for role in NODE_PARTS:
+        add_component(picture, data, layout.boxes[f"{role}/{name}"], role, get_actor(role), size=11)
+
+
 def draw_nodes(picture: Picture, layout: Layout, data: Frame) -> None:
-    if not data["nodes"]:
+    for name in data.get("machines", ()):
+        _draw_machine(picture, layout, data, name)
+    if not (data["nodes"] or data.get("machines")):
         message = draw_label(
             0, 0, "No node has registered yet.", 300, fill="muted", anchor="middle"
         )

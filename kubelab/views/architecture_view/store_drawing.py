@@ -89,6 +89,9 @@ def _choose_row(rows: list[Row], selection: list[str], size: int) -> int:
 
 def _draw_drum(picture: Picture, layout: Layout, data: Frame) -> None:
     store, members = layout.boxes["store"], layout.replicas["etcd"]
+    if len(members) == 1 and members[0] in data.get("unstarted", ()):
+        nodes.add_component(picture, data, layout.boxes[members[0]], "etcd", "etcd")
+        return
     is_stopped = all(name in data["stopped"] for name in members)
     w, h, n = store.w, store.h, format_number
     edge, dash = ("deep-alarm", "4 3") if is_stopped else ("deep-etcd", "")

@@ -58,6 +58,8 @@ def describe_frame(data: Frame) -> Words:
     alt += "".join(f" From {sender} to {receiver}: {label}." for sender, receiver, label in hops)
     if data["stopped"]:
         alt += f" Stopped: {join_names(data['stopped'])}."
+    if data.get("unstarted"):
+        alt += f" Not started: {join_names(data['unstarted'])}."
     if data["isolated"]:
         alt += f" Cut off by a network partition: {join_names(data['isolated'])}."
     if data["no_quorum"]:
@@ -67,6 +69,8 @@ def describe_frame(data: Frame) -> Words:
             one["name"],
             "stopped"
             if one["name"] in data["stopped"]
+            else "not started"
+            if one["name"] in data.get("unstarted", ())
             else "leader"
             if one.get("leader")
             else "running",

@@ -1,0 +1,45 @@
+"""The exercise of notebook 31: a whole cluster from empty machines."""
+
+from __future__ import annotations
+
+from kubelab.api.objects import get
+from kubelab.api.status_conditions import is_ready
+from kubelab.learn import checks
+from kubelab.learn.catalog import Exercise
+from kubelab.learn.units.nb31_assembly.progress import OUTCOMES, STARTUP_SECONDS, measure_progress
+from kubelab.network.load_balancer import is_manual
+from kubelab.practice.verdicts import CheckFailedError
+
+
+def check_cluster(thing: object, seed: int) -> str:
+    """Check that three assembled nodes use the required range and serve an app by name."""
+    c = checks.require_cluster(thing).fork()
+    if not is_manual(c.world):
+        raise CheckFailedError("the cluster", "a prebuilt one", 'one with control_plane="manual"')
+    c.run(STARTUP_SECONDS)
+    nodes = [node for node in c.moment().list("Node") if is_ready(node)]
+    if len(nodes) < 3:
+        raise CheckFailedError("the number of ready nodes", str(len(nodes)), "3")
+    for node in nodes:
+        if not (cidr := get(node, "spec", "podCIDR", default="none")).startswith("10.32."):
+            raise CheckFailedError("a node's pod CIDR", cidr, "a part of 10.32.0.0/16")
+    if (outcome := measure_progress(c)) != "name":
+        raise CheckFailedError("a test app", OUTCOMES[outcome], OUTCOMES["name"])
+    return "Your nodes are ready, and a test app answers by name."
+
+
+EXERCISES = (
+    Exercise(
+        "31.1",
+        "create a cluster with two workers whose pods get addresses from 10.32.0.0/16",
+        "cluster",
+        check_cluster,
+        (
+            "pass the range to kubeadm init with --pod-network-cidr",
+            "run the join command that it prints on node-1 and on node-2",
+            "the nodes stay NotReady until you apply pod-network.yaml",
+        ),
+        ("V1",),
+        "transfer",
+    ),
+)

@@ -87,7 +87,7 @@ def run_extra_command(name: str, script: Script, args: list[str]) -> Any:
 
 def run_verb(name: str, script: Script, args: list[str]) -> Any:
     """Run a verb such as `stop_node`, which acts on the simulation and not through its API."""
-    args = Syntax().parse(args).operands if args[:1] and args[0].startswith("--") else args
+    args = Syntax().parse(args).operands if args[:1] and re.match(r"-\D", args[0]) else args
     stdin = script.take_all() if name == "write_file" else ""
     if stdin is None:
         return control.READ

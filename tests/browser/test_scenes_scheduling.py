@@ -47,7 +47,8 @@ def test_a_filter_drops_the_nodes_with_their_numbers(notebook: Notebook) -> None
 
 def test_a_pending_pod_is_explained_by_one_click(notebook: Notebook) -> None:
     view = notebook.play(FULL + "c.settle()\nc.show()")
-    view.locator(".kl-attention button").first.click()
+    view.locator("[data-input=problems] summary").click()
+    view.locator("[data-input=problem-0]").click()
     notebook.lab.idle(notebook.page)
     words = notebook.drawn(view)
     assert "No node fits" in words

@@ -190,7 +190,7 @@ def test_a_dead_node_shows_what_the_api_server_believes():
     for seconds, reported, unready in ((10, "Ready", 0), (60, "NotReady", 1)):
         c.run(seconds)
         view = views.architecture(c.fork())
-        assert f"powered off, API says {reported}" in view.picture().piece("node/node-2").body
+        assert f">off, API says {reported}<" in view.picture().piece("node/node-2").body
         pods = [
             row["status"] for row in view.frame["objects"] if row["name"].startswith("default/web")
         ]

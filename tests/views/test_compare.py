@@ -58,10 +58,9 @@ def test_a_revision_is_chosen_to_compare_with(built: Any) -> None:
     view = views.etcd(built.fork())
     revision = str(view.frame["ribbon"][0]["revision"])
     view.use("since", revision)
-    chosen = next(
-        row for row in view.kind.inputs(view.frame, view.options) if row["name"] == "since"
-    )
-    assert chosen["value"] == revision
+    controls = view.kind.controls(view, view.frame)
+    chosen = next(one for form in controls for one in form.list_fields() if one.name == "since")
+    assert chosen.value == revision
     assert view.frame["since"]["rows"]
     assert view.use("since", "nothing").frame["since"] is None
 

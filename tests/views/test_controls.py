@@ -126,7 +126,7 @@ def test_the_headline_says_what_became_of_the_traffic(page):
     assert "100% of the requests fail" in page.head["sentence"]["why"]
 
 
-def test_a_blocked_drain_is_a_story_of_its_own_and_leaves_the_cordon(c, page):
+def test_a_blocked_drain_says_why_and_leaves_the_cordon(c, page):
     page.select(*WEB)
     page.use("selected-budget")
     page.select(*NODE)

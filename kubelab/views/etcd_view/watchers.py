@@ -231,7 +231,7 @@ def describe_watchers(
     groups: dict[tuple[Any, ...], list[Watcher]] = {}
     for name, watcher in watchers.items():
         is_alone = len(watchers) <= MAX_ROWS or name == notified or bool(watcher.expired)
-        role = name if is_alone else name.partition("/")[0]
+        role = name if is_alone or name.startswith("outside/") else name.partition("/")[0]
         groups.setdefault((role, bool(watcher.missed), watcher.is_stopped), []).append(watcher)
 
     def rank_group(group: list[Watcher]) -> tuple[bool, ...]:

@@ -70,7 +70,9 @@ def test_a_component_is_explained_stopped_and_opened(stage, cluster):
     stage.click("scheduler")
     assert "filters and scores" in stage.root.locator(".kl-selection").inner_text()
     # The controls are a bar below the map, so that they cover none of it.
-    picture, bar = (stage.root.locator(part).bounding_box() for part in (".kl-drawing", ".kl-below"))
+    picture, bar = (
+        stage.root.locator(part).bounding_box() for part in (".kl-drawing", ".kl-below")
+    )
     assert bar["y"] >= picture["y"] + picture["height"]
     assert stage.layout_problems() == []
     stage.press("Stop")

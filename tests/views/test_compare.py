@@ -7,6 +7,7 @@ from typing import Any
 import pytest
 
 from kubelab import Cluster, views
+from kubelab.views.core.controls.control import iter_controls
 from kubelab.views.core.widget import LiveView
 from kubelab.views.core.words import Table, mark_changed_cells
 from tests.browser.cast import deployment, service
@@ -58,7 +59,7 @@ def test_a_revision_is_chosen_to_compare_with(built: Any) -> None:
     view = views.etcd(built.fork())
     revision = str(view.frame["ribbon"][0]["revision"])
     view.use("since", revision)
-    controls = view.kind.controls(view, view.frame)
+    controls = iter_controls(view.kind.controls(view, view.frame))
     chosen = next(one for form in controls for one in form.list_fields() if one.name == "since")
     assert chosen.value == revision
     assert view.frame["since"]["rows"]

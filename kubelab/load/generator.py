@@ -131,9 +131,9 @@ class LoadGenerator(Component):
         self.last_benchmark = 0
         # Hollow nodes that have been asked to become real ones since the last tick.
         self.requested_nodes: dict[str, None] = {}
-        # The workers of each container and port, and the load of each gate whose caller waits.
+        # The workers of each container and port, and the gates whose callers are waiting.
         self.workers: dict[tuple[str, int], Workers] = {}
-        self.tickets: dict[int, str] = {}
+        self.tickets: dict[int, None] = {}
         self.apps = apps.AppTraffic()
         # The timer for the next step while requests run an app's code, and when it is due.
         self.advance_timer: int | None = None

@@ -67,6 +67,10 @@ class RequestPlayer:
         # Those containers, and the bytes that requests have leaked in them.
         self.containers: dict[str, Container] = {}
         self.leaks: dict[str, int] = defaultdict(int)
+        # The DNS pods of each route, after their queue and the CPU time and delay of a lookup.
+        self.dns_servers: dict[str, list[tuple[cpu.CpuQueue, float, float, RouteTarget]]] = {}
+        # The open gates that expire after the end time. Most close before they need a step.
+        self.timeouts: dict[int, tuple[Request, CallFrame]] = {}
         # The number of new connections to each target of a route, by the key of the route.
         self.opened: dict[str, tuple[Route, list[int]]] = {}
 
@@ -101,10 +105,21 @@ class RequestPlayer:
                     workers.serve(self, time, request, frame)
                 else:
                     self._deliver_request(time, request, frame.target, frame.deadline, frame.caller)
+        for ticket, (request, gate) in self.timeouts.items():
+            heappush(steps, (gate.deadline, ticket, EXPIRE, request, gate, None))
         workers.publish_waits(self)
         for key, size in self.leaks.items():
             if process := self.containers[key].process:
                 process.runtime.add_memory(process, size)
+        for key in self.opened:
+            self._count_connections(key)
+
+    def _count_connections(self, key: str) -> None:
+        """Add the new connections of a route to the counters of the rules that they matched."""
+        route, counts = self.opened[key]
+        for target, count in zip(route.targets, counts, strict=True):
+            if count:
+                target.path.count_connections(self.generator.world, count)
 
     def schedule_step(
         self,
@@ -129,12 +144,21 @@ class RequestPlayer:
     def _send_arrivals(self, time: float, load: Load) -> None:
         """Send the requests of an open-loop load until another step is due."""
         steps, end, random, rps = self.steps, self.end, self.random, load.rps
-        route, connections = self.routes[load.name], len(load.connections)
+        name, route, connections = load.name, self.routes[load.name], len(load.connections)
+        targets, timeout, has_cache = route.targets, load.spec.timeout, load.spec.dns_cache
         while time <= end:
             if steps and steps[0][0] < time:
-                self.schedule_step(time, ARRIVE, (load.name, time, 0))
+                self.schedule_step(time, ARRIVE, (name, time, 0))
                 return
-            self._begin(time, load, route, int(random() * connections) if connections else 0)
+            if connections:
+                self._begin(time, load, route, int(random() * connections))
+            else:
+                # This is what `_begin` does, without a call for each request.
+                request, target = (name, time, 0), targets[self._choose_target(route)]
+                if has_cache:
+                    self._deliver_request(time, request, target, time + timeout, None)
+                else:
+                    self._deliver_after_lookup(time, request, route, target, time + timeout, None)
             time -= log(1.0 - random()) / rps
 
     def _send_next(self, time: float, load: Load, worker: int) -> None:
@@ -164,13 +188,18 @@ class RequestPlayer:
 
     def look_up(self, time: float, route: Route, deadline: float) -> float | RouteTarget:
         """Return when a lookup of a route's name ends, or the DNS server that is too busy."""
-        servers = self.generator.router.get_dns_servers(route)
+        servers = self.dns_servers.get(route.key)
+        if servers is None:
+            servers = self.dns_servers[route.key] = [
+                (queue, server.cost, server.delay, server)
+                for server in self.generator.router.iter_dns_servers(route)
+                if (queue := self.get_cpu_queue(server))
+            ]
         if not servers:
             return time
-        server = servers[int(self.random() * len(servers))]
-        queue = self.queues.get(server.container) or self.get_cpu_queue(server)
-        done = queue.admit(time, server.cost, deadline - server.delay) if queue else time
-        return server if done is None else done + server.delay
+        queue, cost, delay, server = servers[int(self.random() * len(servers))]
+        done = queue.admit(time, cost, deadline - delay)
+        return server if done is None else done + delay
 
     def _deliver_after_lookup(
         self,
@@ -182,7 +211,7 @@ class RequestPlayer:
         caller: CallFrame | None,
     ) -> None:
         done = self.look_up(time, route, deadline)
-        if isinstance(done, RouteTarget):
+        if not isinstance(done, float):
             reason = f"the DNS lookup took too long, because {done.pod} is overloaded"
             self.fail_request(time, request, done, deadline, caller, "timeout", reason)
         elif done <= self.end and done - time < SHORT_LOOKUP_SECONDS and target.container:
@@ -216,14 +245,14 @@ class RequestPlayer:
             load.recorder.add_response(time - start, result.pod, result.status)
         if result.error:
             load.recorder.add_failure(time, time - start, result)
-        self._continue_worker(time, load, start, slot)
+        if load.spec.workers:
+            self._continue_worker(time, load, start, slot)
 
     def _continue_worker(self, time: float, load: Load, start: float, worker: int) -> None:
         spec = load.spec
-        if spec.workers:
-            load.last_response = max(load.last_response, time)
-            gap = max(spec.worker_gap, spec.workers / MAX_RPS)
-            self.schedule_step(max(time, start + gap), SEND, (load.name, time, worker))
+        load.last_response = max(load.last_response, time)
+        gap = max(spec.worker_gap, spec.workers / MAX_RPS)
+        self.schedule_step(max(time, start + gap), SEND, (load.name, time, worker))
 
     # Servers.
 
@@ -271,7 +300,7 @@ class RequestPlayer:
         if queue is None:
             self.drop_request(time, request, target, deadline, caller)
         elif target.behavior is None:
-            self.use_cpu(time, request, target, deadline, caller, queue)
+            self.use_cpu(time, request, target, deadline, caller, queue, target.cost, target.delay)
         else:
             workers.deliver(self, time, request, target, deadline, caller, queue)
 
@@ -283,15 +312,17 @@ class RequestPlayer:
         deadline: float,
         caller: CallFrame | None,
         queue: cpu.CpuQueue,
+        cost: float,
+        delay: float,
     ) -> None:
         """Put a request in the queue for its target's CPU."""
-        done = queue.admit(time, target.cost, deadline - target.delay)
+        done = queue.admit(time, cost, deadline - delay)
         if done is None:
-            needed = queue.get_service_time(target.cost) + target.delay
+            needed = queue.get_service_time(cost) + delay
             reason = workers.explain_timeout(target, needed, deadline - time)
             self.fail_request(time, request, target, deadline, caller, "timeout", reason)
         else:
-            self.finish_work(done + target.delay, request, target, deadline, caller)
+            self.finish_work(done + delay, request, target, deadline, caller)
 
     def finish_work(
         self,
@@ -302,7 +333,10 @@ class RequestPlayer:
         caller: CallFrame | None,
     ) -> None:
         """Let a server make its calls or respond at the time `done`."""
-        if done <= self.end and caller is None and not target.calls and target.status < 400:
+        if done <= self.end and not target.calls:
+            if caller is not None or target.status >= 400:
+                self.schedule_step(done, RETURN, request, caller, build_response_result(target))
+                return
             # The common case needs no step, because nothing can happen to the request now.
             name, start, slot = request
             load = self.loads[name]
@@ -389,14 +423,14 @@ class RequestPlayer:
         self, time: float, request: Request, frame: CallFrame | None, result: RequestResult
     ) -> None:
         """Hand a result to the server that made the call, or to the load's client."""
+        if frame is not None and frame.call == GATE:
+            if not workers.close_gate(self, time, frame):
+                return
+            frame = frame.caller
         if frame is None:
             self._record_result(time, request, result)
             return
         target, index, deadline, caller, depth, fallbacks, retries, _, history = frame
-        if index == GATE:
-            if workers.close_gate(self, time, frame):
-                self.return_result(time, request, caller, result)
-            return
         call = target.calls[index][0]
         has_failed = not result.status or result.status >= 500
         if time >= deadline and not result.status:
@@ -428,6 +462,8 @@ class RequestPlayer:
             status = (result.error == "timeout" and call.timeout_status) or call.error_status
             what = f"{target.pod} returned {status} because its call to {call.url} failed"
             outcome = _build_dependent_failure(result, target, status, what)
+        elif index + 1 == len(target.calls) and target.container in self.containers:
+            outcome = build_response_result(target)
         else:
             self._process_frame(
                 time, request, CallFrame(target, index + 1, deadline, caller, depth)

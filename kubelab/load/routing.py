@@ -198,7 +198,6 @@ class Router:
     def __init__(self, generator: LoadGenerator) -> None:
         self.generator = generator
         self.routes: dict[str, Route] = {}
-        self.dns_servers: dict[str, tuple[RouteTarget, ...]] = {}
         # Whether any route has led to a Python app.
         self.has_apps = False
         # By node, source address, destination address, port and protocol.
@@ -215,12 +214,11 @@ class Router:
 
     def forget_routes(self) -> None:
         """Discard the targets, because a program or its settings may be about to change."""
-        self.routes, self.dns_servers = {}, {}
+        self.routes = {}
 
     def forget_paths(self) -> None:
         """Discard the paths too, because rules, addresses or links may be about to change."""
-        self.forget_routes()
-        self.paths = {}
+        self.routes, self.paths = {}, {}
 
     def expire(self) -> None:
         """Discard everything that has been cached for too long."""
@@ -275,15 +273,11 @@ class Router:
 
     # DNS.
 
-    def get_dns_servers(self, route: Route) -> tuple[RouteTarget, ...]:
-        """Return the DNS pods that a route's client reaches, with the cost of a whole lookup."""
-        servers = self.dns_servers.get(route.key)
-        if servers is None:
-            servers = tuple(self._iter_dns_servers(*route.lookup)) if route.lookup else ()
-            self.dns_servers[route.key] = servers
-        return servers
-
-    def _iter_dns_servers(self, client: Client, resolution: Resolution) -> Iterator[RouteTarget]:
+    def iter_dns_servers(self, route: Route) -> Iterator[RouteTarget]:
+        """Yield the DNS pods that a route's client reaches, with the cost of a whole lookup."""
+        if route.lookup is None:
+            return
+        client, resolution = route.lookup
         world, queries = self.generator.world, [step for step in resolution.steps if step.origin]
         try:
             paths = self._find_paths(client, queries[0].server, 53, "UDP") if queries else ()

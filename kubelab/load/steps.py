@@ -6,6 +6,7 @@ from typing import NamedTuple
 
 from kubelab.load.routing import RouteTarget
 from kubelab.runtime.work import CallHistory
+from kubelab.sim.kernel import new_tuple
 
 # The name of a request's load, the time at which it started, and its connection or worker.
 Request = tuple[str, float, int]
@@ -85,8 +86,9 @@ def delay_step(step: Step, seconds: float) -> Step:
 
 def build_response_result(target: RouteTarget) -> RequestResult:
     """Return the result of a target that responds with its own status."""
-    status, pod = target.status, target.pod
+    status, pod = target.status, target.edge[1]
     if status < 400:
-        return RequestResult(status, pod)
+        result: RequestResult = new_tuple(RequestResult, (status, pod, "", "", ()))
+        return result
     reason = target.reason or f"{pod} responded with status {status}"
     return RequestResult(status, pod, f"HTTP {status}", reason, (target,))

@@ -13,6 +13,7 @@ from typing import TYPE_CHECKING
 from kubelab.load.routing import RouteTarget
 from kubelab.load.steps import EXPIRE, GATE, SERVE, CallFrame, Request, RequestResult
 from kubelab.runtime.cpu import CpuQueue
+from kubelab.sim.kernel import new_tuple
 
 if TYPE_CHECKING:
     from kubelab.load.player import RequestPlayer
@@ -60,13 +61,23 @@ def deliver(
     workers = _get_workers(player, target) if target.workers else None
     if status:
         target = target._replace(status=status, calls=())
+    limit = deadline + MAX_LATE_SECONDS if behavior.finishes_abandoned else deadline
     if target.calls or target.app or (workers and not workers.free):
-        if factor != 1.0 or delay != target.delay:
+        must_wait = workers is not None and (not workers.free or workers.free[0] > time)
+        if must_wait:
             target = target._replace(cost=cost, delay=delay)
-        _open_gate(player, time, request, target, deadline, caller, workers)
+        gate = _open_gate(player, request, target, deadline, caller, must_wait or limit > deadline)
+        if workers and not workers.free:
+            workers.waiting.append((time, request, gate))
+        elif workers and (begin := heappop(workers.free)) > time:
+            player.schedule_step(begin, SERVE, request, gate)
+        elif target.app:
+            player.generator.apps.serve(player, time, request, gate, limit)
+        else:
+            player.leaks[target.container] += behavior.leak
+            player.use_cpu(time, request, target, limit, gate, queue, cost, delay)
         return
     # Without calls, the whole course of the request is already known.
-    limit = deadline + MAX_LATE_SECONDS if behavior.finishes_abandoned else deadline
     earliest = workers.free[0] + queue.get_service_time(cost) if workers else 0.0
     done = (
         queue.admit(time, cost, limit - target.delay) if earliest + target.delay <= limit else None
@@ -93,28 +104,26 @@ def explain_timeout(target: RouteTarget, needed: float, available: float) -> str
 
 def _open_gate(
     player: RequestPlayer,
-    time: float,
     request: Request,
     target: RouteTarget,
     deadline: float,
     caller: CallFrame | None,
-    workers: Workers | None,
-) -> None:
-    generator, ticket = player.generator, 0
-    begin = (workers.free[0] if workers.free else None) if workers else time
-    if begin is None or begin > time or _get_extension(target):
-        # The server may miss the deadline, so the caller needs a timer of its own.
-        ticket = generator.last_step + 1
-        generator.tickets[ticket] = request[0]
-    gate = CallFrame(target, GATE, deadline, caller, caller.depth if caller else -1, (), 0, ticket)
+    may_be_late: bool,
+) -> CallFrame:
+    """Create a gate, with a timer for the caller if the server may miss the deadline."""
+    generator, depth = player.generator, caller.depth if caller else -1
+    generator.last_step += 1
+    ticket = generator.last_step if may_be_late else 0
+    gate: CallFrame = new_tuple(
+        CallFrame, (target, GATE, deadline, caller, depth, (), 0, ticket, None)
+    )
     if ticket:
-        player.schedule_step(deadline, EXPIRE, request, gate)
-    if workers and begin is None:
-        workers.waiting.append((time, request, gate))
-    elif workers and (begin := heappop(workers.free)) > time:
-        player.schedule_step(begin, SERVE, request, gate)
-    else:
-        serve(player, time, request, gate)
+        generator.tickets[ticket] = None
+        if deadline > player.end:
+            player.timeouts[ticket] = (request, gate)
+        else:
+            player.schedule_step(deadline, EXPIRE, request, gate)
+    return gate
 
 
 def _get_extension(target: RouteTarget) -> float:
@@ -127,8 +136,6 @@ def serve(player: RequestPlayer, time: float, request: Request, gate: CallFrame)
     queue = player.get_cpu_queue(target)
     if time >= deadline or request[0] not in player.loads:
         _release_worker(player, time, target)
-        if not gate.ticket:
-            expire(player, time, request, gate)
     elif queue is None:
         player.drop_request(time, request, target, deadline, gate)
     elif target.app:
@@ -136,7 +143,7 @@ def serve(player: RequestPlayer, time: float, request: Request, gate: CallFrame)
     else:
         if target.behavior and target.behavior.leak:
             player.leaks[target.container] += target.behavior.leak
-        player.use_cpu(time, request, target, deadline, gate, queue)
+        player.use_cpu(time, request, target, deadline, gate, queue, target.cost, target.delay)
 
 
 def _release_worker(player: RequestPlayer, time: float, target: RouteTarget) -> None:
@@ -151,12 +158,14 @@ def close_gate(player: RequestPlayer, time: float, gate: CallFrame) -> bool:
     """Free the worker of a finished request, and return whether its caller is still waiting."""
     if gate.target.workers:
         _release_worker(player, time, gate.target)
-    return not gate.ticket or player.generator.tickets.pop(gate.ticket, None) is not None
+    ticket = gate.ticket
+    player.timeouts.pop(ticket, None)
+    return not ticket or player.generator.tickets.pop(ticket, True) is None
 
 
 def expire(player: RequestPlayer, time: float, request: Request, gate: CallFrame) -> None:
     """Let a caller give up, unless it has got its response."""
-    if gate.ticket and player.generator.tickets.pop(gate.ticket, None) is None:
+    if player.generator.tickets.pop(gate.ticket, True):
         return
     target, queue = gate.target, player.get_cpu_queue(gate.target)
     reason = f"{target.pod} was still working on the request when its client gave up"

@@ -83,7 +83,7 @@ class CpuQueue:
 
     def get_service_time(self, cost: float) -> float:
         """Return how long a request takes once it has the CPU."""
-        return cost / min(1.0, self.speed)
+        return cost / self.speed if self.speed < 1.0 else cost
 
     def admit(self, now: float, cost: float, deadline: float) -> float | None:
         """Queue a request and return the time at which its CPU work is done.

@@ -20,7 +20,13 @@ EXACT_ITERATIONS = 100
 # A built-in function handles this many numbers in the time of one step.
 ITEMS_PER_STEP = 4
 
-_ITEM_BYTES = {str: 1, bytes: 1, bytearray: 1, list: REFERENCE_BYTES, tuple: REFERENCE_BYTES}
+_ITEM_BYTES: dict[type, int] = {
+    str: 1,
+    bytes: 1,
+    bytearray: 1,
+    list: REFERENCE_BYTES,
+    tuple: REFERENCE_BYTES,
+}
 
 
 def enter_block(site: Site) -> None:

@@ -19,8 +19,6 @@ from operator import length_hint
 from types import BuiltinMethodType, CellType, FunctionType, GeneratorType, MethodType, ModuleType
 from typing import Any, NamedTuple
 
-from kubelab.sim.fork import get_slot_names
-
 Contents = tuple[Any, ...]
 
 _LIBRARY = "kubelab.runtime.pyapp.library."
@@ -96,7 +94,7 @@ def build_rule(kind: type, modules: Container[str]) -> Rule:
         parts.append(Part(lambda value: (type(value),), _write_type))
     if kind.__dictoffset__:
         parts.append(ATTRIBUTES)
-    if get_slot_names(kind):
+    if _list_slots(kind):
         parts.append(Part(_read_slots, _write_slots))
     if parts or "__slots__" in vars(kind):
         is_value = issubclass(kind, (tuple, frozenset)) and not kind.__dictoffset__
@@ -181,7 +179,7 @@ def _describe_mapping(base: Any) -> Part:
 
 
 def _describe_collection(base: Any) -> Part:
-    def write(target: object, contents: Contents) -> None:
+    def write(target: Any, contents: Contents) -> None:
         base.clear(target)
         (set.update if base is set else base.extend)(target, contents)
 
@@ -288,6 +286,9 @@ def _write_element(element: Any, contents: Contents) -> None:
     element.tag, element.attrib, element.text, element.tail, *element[:] = contents
 
 
+# The state of a random number generator is large, and most requests do not change it.
+_share_state = functools.lru_cache(maxsize=32)(Opaque)
+
 ATTRIBUTES = Part(_read_attributes, _write_attributes)
 DICT, LIST, SET = _describe_mapping(dict), _describe_collection(list), _describe_collection(set)
 # Stands for a buffer or a long list of atoms, which `snapshot.py` copies as a whole.
@@ -307,7 +308,7 @@ _BASE_PARTS: tuple[tuple[type | tuple[type, ...], Part], ...] = (
     (
         random.Random,
         Part(
-            lambda generator: (Opaque(random.Random.getstate(generator)),),
+            lambda generator: (_share_state(random.Random.getstate(generator)),),
             lambda generator, contents: random.Random.setstate(generator, contents[0].value),
         ),
     ),

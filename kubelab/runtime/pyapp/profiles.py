@@ -56,7 +56,7 @@ class Profiles:
 
     def add_segment(self, endpoint: Endpoint, history: CallHistory, work: RequestWork) -> None:
         for key in ((endpoint, history), ((*endpoint[:2], ""), history)):
-            profile = self.groups[key] = self.groups.pop(key, None) or Profile()
+            profile = self.groups[key] = self.groups.pop(key, Profile())
             update_profile(profile, work)
             if len(self.groups) > MAX_GROUPS:
                 del self.groups[next(iter(self.groups))]

@@ -63,7 +63,7 @@ class Snapshot:
 
     def __init__(self) -> None:
         # The objects that have an identity, in the order of their discovery, and their labels.
-        self.objects: dict[int, object] = {}
+        self.objects: dict[int, Any] = {}
         self.labels: dict[int, int] = {}
         # How many of them are reachable without the variables of other tasks.
         self.visible = 0

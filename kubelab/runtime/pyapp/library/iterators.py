@@ -17,7 +17,9 @@ if TYPE_CHECKING:
     from kubelab.runtime.pyapp.interpreter import Interpreter
 
 SEQUENCES = (list, tuple, range, str, bytes)
-_KEYS, _VALUES, _ITEMS = type({}.keys()), type({}.values()), type({}.items())
+_KEYS: type = type({}.keys())
+_VALUES: type = type({}.values())
+_ITEMS: type = type({}.items())
 _END = Opaque(None)
 FINISHED = -1
 
@@ -51,7 +53,7 @@ class _CollectionIterator(_SequenceIterator):
 
     def __next__(self) -> Any:
         if self.items != () and len(self.items) != len(self.source):
-            problems = {set: "Set changed size", deque: "deque mutated"}
+            problems: dict[type, str] = {set: "Set changed size", deque: "deque mutated"}
             problem = problems.get(self.kind, "dictionary changed size")
             raise RuntimeError(f"{problem} during iteration")
         key = super().__next__()
@@ -67,7 +69,8 @@ def iterate(items: Any, *sentinel: object) -> Iterator[Any]:
         return _SequenceIterator(items)
     if not sentinel and type(items) in (dict, set, frozenset, deque, _KEYS, _VALUES, _ITEMS):
         return _CollectionIterator(items)
-    return iter(items, *sentinel)
+    iterator: Iterator[Any] = iter(items, *sentinel)
+    return iterator
 
 
 def _reverse(items: Any) -> Iterator[object]:

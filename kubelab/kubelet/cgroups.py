@@ -4,7 +4,8 @@ A container sees its own cgroup at /sys/fs/cgroup. A node sees the hierarchy tha
 with the systemd driver: a slice for each QoS class and pod, and a scope for each container.
 
 Upstream: pkg/kubelet/cm (helpers_linux.go and qos_container_manager_linux.go). The files are
-read-only, and those of a slice cover only the containers that are running.
+read-only, and those of a slice cover only the containers that are running. `cpu.stat` counts
+throttled periods, but not their length.
 """
 
 from __future__ import annotations
@@ -110,6 +111,7 @@ def _build_files(name: str, members: Sequence[Member], now: int) -> dict[str, ob
 def _format_cpu_stat(members: Sequence[Member], now: int, *, has_quota: bool) -> str:
     used = round(sum(usage.get_cpu_seconds(*member, now) for member in members) * 1e6)
     rows = {"usage_usec": used, "user_usec": used, "system_usec": 0}
+    rows |= {"nr_periods": 0, "nr_throttled": 0}
     if has_quota:
         counts = [usage.get_throttling(container) for _, container in members]
         rows["nr_periods"] = max((periods for periods, _ in counts), default=0)

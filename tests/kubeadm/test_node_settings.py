@@ -1,5 +1,6 @@
 """Settings take effect, and a node's tools and files show the models behind them."""
 
+import hashlib
 import shutil
 import subprocess
 
@@ -168,6 +169,13 @@ def test_cgroup_files_follow_resources_and_usage(c):
     assert in_pod(c, "cat /sys/fs/cgroup/cpu.max") == "100000 100000\n"
 
 
+def test_cpu_stat_counts_the_periods_in_which_a_limit_was_hit(c):
+    assert "nr_throttled 0\n" in in_pod(c, "cat /sys/fs/cgroup/cpu.stat")
+    text = in_pod(c, "stress --cpu 1 --timeout 4 > /dev/null; cat /sys/fs/cgroup/cpu.stat")
+    rows = dict(line.split() for line in text.splitlines())
+    assert (rows["nr_throttled"], int(rows["usage_usec"]) // 10**6) == ("40", 2)
+
+
 @pytest.mark.native
 @pytest.mark.skipif(shutil.which("openssl") is None, reason="apt-get install openssl")
 def test_real_openssl_signs_with_the_clusters_keys(c, tmp_path):
@@ -205,6 +213,13 @@ def test_a_cluster_with_older_keys_keeps_signing_with_them(c, tmp_path):
     c.run(1)
     old = signing.encode_public_key(signing.derive_key("0/pki/ca"))
     assert x509.read_public_key(c.shell(node, "cat /etc/kubernetes/pki/ca.crt")) == old
+
+
+def test_a_join_command_that_was_recorded_with_older_keys_still_works(c):
+    old = hashlib.sha256(signing.encode_public_key(signing.derive_key("0/pki/ca"))).hexdigest()
+    join = c.shell("control-plane", "kubeadm token create --print-join-command")
+    assert old not in join
+    assert "has joined" in c.shell(c.add_machine(), f"{join.partition('sha256:')[0]}sha256:{old}")
 
 
 def test_a_copy_of_the_schedulers_manifest_needs_its_own_port(c):

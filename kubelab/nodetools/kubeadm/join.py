@@ -31,7 +31,7 @@ from kubelab.nodetools.kubeadm import (
     shared_certs,
 )
 from kubelab.nodetools.kubeadm.common import build_exit_error
-from kubelab.nodetools.kubeadm.tokens import compute_ca_cert_hash
+from kubelab.nodetools.kubeadm.tokens import compute_ca_cert_hash, upgrade_pins
 from kubelab.nodetools.kubeadm.workflow import Phase, Setup, run_once, run_phases
 from kubelab.nodetools.kubelet_startup import get_server_url
 from kubelab.nodetools.requests import ProgramRun
@@ -184,6 +184,7 @@ def _discover_cluster(
     """
     server, why = _make_client(run, f"https://{endpoint}", ""), [""]
     pins = options.get_list("discovery-token-ca-cert-hash")
+    pins = upgrade_pins(pins, run.script.process.runtime.world.pki_seed)
     prefix = f"{PHASE}couldn't validate the identity of the API Server: "
     for pin in pins:
         kind, colon, _ = pin.partition(":")

@@ -14,7 +14,7 @@ from collections.abc import Sequence
 from typing import Any
 
 from kubelab.api import bootstraptokens as tokens
-from kubelab.api import x509
+from kubelab.api import signing, x509
 from kubelab.api.objects import Obj
 from kubelab.kubeadm.objects import BOOTSTRAP_GROUP
 from kubelab.kubectl.printers import tabwriter
@@ -122,6 +122,16 @@ def _validate_usages_and_groups(usages: list[str], groups: list[str]) -> None:
             errors.append(f'{value}bootstrap group "{group}" is invalid (must match {form})')
     if errors:
         raise build_exit_error(errors[0] if len(errors) == 1 else f"[{', '.join(errors)}]")
+
+
+def upgrade_pins(pins: list[str], seed: int | str) -> list[str]:
+    """Translate the hash that this cluster's CA had when its key had 32 primes.
+
+    Recorded attempts and playground links contain pasted join commands, which must still replay.
+    """
+    keys = (signing.derive_pki_key("ca", one) for one in (signing.LegacySeed(seed), seed))
+    old, new = (hashlib.sha256(signing.encode_public_key(key)).hexdigest() for key in keys)
+    return [pin.replace(old, new) for pin in pins]
 
 
 def compute_ca_cert_hash(authority: str) -> str:

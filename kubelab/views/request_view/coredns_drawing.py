@@ -28,6 +28,8 @@ ROW = 16
 # The endpoints and the records share this many rows.
 MAX_ROWS = 8
 MAX_SERVERS = 4
+# The list of earlier lookups scrolls if it has more rows than this, or than fit.
+MAX_EARLIER_ROWS = 5
 # The fields that CoreDNS recorded, without their sources.
 Recorded = dict[str, Any]
 
@@ -246,7 +248,7 @@ def _add_history(picture: Picture, history: list[EarlierLookup], box: Box) -> No
             facts=tuple(row["facts"]),
         )
 
-    area = Box(box.x, box.y + 20, box.w + 6, box.h - 20)
+    area = Box(box.x, box.y + 20, box.w + 6, min(box.h - 20, MAX_EARLIER_ROWS * (height + 4)))
     add_scrolling_list(
         picture, "lookups", area, count=len(history), row_height=height + 4, add_row=add_row
     )

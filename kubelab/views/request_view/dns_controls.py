@@ -41,7 +41,7 @@ from kubelab.views.pod_edits import (
     format_patch,
 )
 from kubelab.views.request_view import dns_scenes
-from kubelab.views.request_view.lookups import TYPES, start_lookup
+from kubelab.views.request_view.lookups import TYPES, inject_lookup
 
 MAX_NDOTS, MAX_SUGGESTIONS, MAX_NAME_LENGTH = 15, 60, 254
 DNS_POLICIES = ("Default", "ClusterFirst", "ClusterFirstWithHostNet", "None")
@@ -207,7 +207,7 @@ class DnsControls:
         has_tools = "dnsutils" in image and query["type"] != "PTR"
         return _format_lookup(query["pod"], query["name"], query["type"], has_tools=has_tools)
 
-    def _show(self, view: View, start: int, **changes: str) -> None:
+    def _show(self, view: View, start: int, /, **changes: str) -> None:
         query = self.query | changes
         view.desk.selection = None
         view.change(**query | {"pod": _find_successor(view.cluster, query["pod"])}).now()
@@ -279,11 +279,11 @@ class DnsControls:
         draft["line"] = " && ".join(
             self._list_draft_commands(draft, self.clients.get(query["pod"], self.pod))
         )
-        twin = self.view.preview(draft["commands"], **query, draft=draft)
+        twin = self.view.preview(draft["commands"], 0, **query, draft=draft)
         cluster = twin.cluster
         if draft["commands"]:
             twin.change(pod=_find_successor(cluster, query["pod"]))
-        cluster.await_answer(start_lookup(cluster, twin.options))
+        cluster.await_answer(inject_lookup(cluster, twin.options))
         twin.follow(None)
 
     @staticmethod
@@ -366,7 +366,7 @@ class DnsControls:
 
     def _find_service(self) -> Obj | None:
         """Find the Service that answered the lookup, or else the one that its name suggests."""
-        name, namespace, *_ = *self.query["name"].split("."), self.namespace
+        name, namespace, *_ = f"{self.query['name']}.{self.namespace}".split(".")
         key = (
             get(self.data["path"]["recorded"], "source", "value", "service")
             or f"{namespace}/{name}"

@@ -104,7 +104,12 @@ class LookupStepFilter:
         return event.detail.get("name") == options["name"] and client in (options["pod"], "")
 
 
-def start_lookup(cluster: ClusterLike, options: dict[str, Any]) -> int:
+def start_lookup(cluster: ClusterLike, options: dict[str, Any]) -> None:
+    """Start the lookup that the Ask button steps through."""
+    inject_lookup(cluster, options)
+
+
+def inject_lookup(cluster: ClusterLike, options: dict[str, Any]) -> int:
     """Start a lookup without advancing the simulation, and return the token of its result."""
     pod, name = options["pod"], options.get("name")
     if name is None:

@@ -65,7 +65,7 @@ class Layout:
         self.is_stacked = width < STACK_BELOW
         self.has_peers = any(row["name"] and row["peers"]["value"] for row in data["rows"])
         crowded = len(data["gates"]) > 4
-        self.bar_x = 118 if self.is_stacked else 150
+        self.bar_x: float = 118 if self.is_stacked else 150
         extra = 62 + 40 * self.has_peers
         if self.is_stacked:
             self.bar_width = width - self.bar_x - extra - 6

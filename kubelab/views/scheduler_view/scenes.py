@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from typing import Any
+
 from kubelab.api.clusterlike import ClusterLike
 from kubelab.views.core.arguments import Misuse
 from kubelab.views.core.controls.control import apply_manifest
@@ -33,7 +35,7 @@ def build_pod(
 
 def _prepare_nodes(cluster: ClusterLike) -> tuple[list[str], Scene, list[str]]:
     """Rehearse the commands that clear the last scene and provide enough untainted nodes."""
-    twin = cluster.fork()
+    twin: Any = cluster.fork()
     commands: list[str] = []
 
     def rehearse(*lines: str) -> tuple[list[str], Scene, list[str]]:

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Iterable, Mapping
-from copy import deepcopy
 from pathlib import Path
 from typing import TYPE_CHECKING
 
@@ -161,7 +160,8 @@ class SchedulerClient(PublicApi):
                 raise ValueError(
                     f"the weight of {name} must be a non-negative integer, got {weight!r}"
                 )
-        deepcopy(self.component().settings).set_scoring(strategy, weights)
+        # Refuse unknown names before any replica changes.
+        self.component().settings.with_scoring(strategy, weights)
         components = self._cluster.world.components
         replicas = [name for name in components if get_role(name) == self._name]
         if stopped := [name for name in replicas if components[name].stopped]:

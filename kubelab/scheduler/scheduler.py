@@ -179,7 +179,7 @@ class Scheduler(Candidate):
 
     def set_scoring(self, strategy: str, weights: Obj) -> None:
         """Change the scoring of every profile, starting with the next cycle."""
-        self.settings.set_scoring(strategy, weights)
+        self.settings = self.settings.with_scoring(strategy, weights)
         self.configuration = self.settings.export_scoring(self.configuration or EMPTY)
         self.profiles = self.queue.profiles = self.settings.build_profiles(self)
         self.handle.memo.columns.clear()

@@ -134,20 +134,27 @@ class SchedulerSettings:
             ]
             resolved_profile.points["score"] = [entry for entry in entries if entry[1]]
 
-    def set_scoring(self, strategy: str, weights: Mapping[str, int]) -> None:
-        """Change NodeResourcesFit's strategy, if given, and enable, disable or weight plugins."""
+    def with_scoring(self, strategy: str, weights: Mapping[str, int]) -> SchedulerSettings:
+        """Return settings with new plugin weights and, if given, another scoring strategy."""
         if strategy:
             _require_known(strategy, SCORING_STRATEGIES, "", "scoring strategy")
         known = [name for name, kind in self.registry.items() if hasattr(kind, "score")]
         for name in weights:
             _require_known(name, known, "", "score plugin")
-        for profile in self.resolved:
+        resolved = [
+            ProfileSettings(one.name, dict(one.points), one.args, one.percentage)
+            for one in self.resolved
+        ]
+        for profile in resolved:
             entries = {**dict(profile.points["score"]), **weights}
             profile.points["score"] = [entry for entry in entries.items() if entry[1]]
             if strategy:
                 scoring = {"type": strategy, "requestedToCapacityRatio": None}
                 patch = freeze({"NodeResourcesFit": {"scoringStrategy": scoring}})
                 profile.args = merge_patch(profile.args, patch)
+        return SchedulerSettings(
+            resolved, self.percentage, self.initial_seconds, self.max_seconds, self.registry
+        )
 
     def export_scoring(self, configuration: Obj) -> Obj:
         """Return a configuration with the current arguments and weights of the built-in plugins."""

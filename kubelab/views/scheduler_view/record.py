@@ -9,7 +9,7 @@ from __future__ import annotations
 
 import weakref
 from collections.abc import Mapping
-from copy import copy, deepcopy
+from copy import copy
 from dataclasses import dataclass, field
 from typing import TYPE_CHECKING, Any
 
@@ -179,7 +179,7 @@ class PreviewFork:
         scheduler = self.scheduler
         scoring = changes.get("strategy", ""), Obj(changes.get("weights", {}))
         if scoring != self.scoring:
-            scheduler.settings = deepcopy(self.settings)
+            scheduler.settings = self.settings
             scheduler.set_scoring(*scoring)
             self.scoring = scoring
         pod = parse_pod(edit_pod(self.pod, changes))

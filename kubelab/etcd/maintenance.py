@@ -324,7 +324,9 @@ class MaintenanceMixin(Peer):
         if len(started) < voters // 2 + 1:
             return NOT_ENOUGH_STARTED
         if self.is_leader and joining:
-            up = [n for n in raft.voters if n == self.name or raft.progress[n].active]
+            # A quorum check clears every `active` flag until the next responses arrive.
+            known = (self.name, *raft.recently_active)
+            up = [n for n in raft.voters if n in known or raft.progress[n].active]
             if len(up) < len(raft.voters):
                 return UNHEALTHY
         return None

@@ -30,6 +30,7 @@ from kubelab.network.fabric import FABRIC
 from kubelab.scheduler.scheduler import Scheduler
 from kubelab.sim import time_skip
 from kubelab.sim.kernel import World
+from kubelab.sim.links import get_role
 from kubelab.sim.log import AppendOnlyLog
 from kubelab.sim.times import to_datetime
 
@@ -61,6 +62,8 @@ def assemble_world(saved: SavedWorld) -> World:
         _add_machine(world, saved, machine, you.servers)
     for machine in saved.machines:
         _restore_unit(world, machine)
+    if saved.etcd.members and not saved.options.control_plane:
+        _add_members(world, saved.etcd.members)
     _restore_membership(world, saved.etcd.members)
     _fill_etcd(world, saved.etcd)
     _add_optional_components(world, saved, you.servers)
@@ -110,6 +113,16 @@ def _add_imported_control_plane(world: World, saved: SavedWorld, source: SavedIm
         source.summary,
     )
     builder.build_imported_cluster(world, state, saved.options.scheduler_config)
+
+
+def _add_members(world: World, members: tuple[SavedMember, ...]) -> None:
+    """Create the members that do not run in pods, and point the API servers at them."""
+    names = tuple(one.component for one in members if get_role(one.component) == "etcd")
+    for name in names:
+        world.add(Member(name), start=False)
+    for name, part in world.components.items():
+        if get_role(name) == "apiserver":
+            part.members = names
 
 
 def _restore_membership(world: World, members: tuple[SavedMember, ...]) -> None:

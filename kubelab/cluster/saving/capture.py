@@ -25,6 +25,7 @@ from kubelab.cluster.nodes import SERVICE_CIDRS
 from kubelab.cluster.saving import schema
 from kubelab.cluster.saving.caches import RULE_WRITERS, StoredObjects
 from kubelab.controllers.manager import ControllerManager
+from kubelab.etcd.identity import compute_member_id
 from kubelab.etcd.member import Member
 from kubelab.etcd.records import KeyValue
 from kubelab.imported.state import ImportSummary
@@ -125,7 +126,7 @@ class WorldReader:
             name for one in runtimes for name, kind in RUNTIME_CLASSES.items() if type(one) is kind
         )
         options = schema.SavedOptions(
-            etcd=len(self._list(Member)),
+            etcd=1 if self._has_own_membership() else len(self._list(Member)),
             runtime=next(names, "containerd"),
             control_plane="kubeadm" if self._list(Systemd) else None,
             scheduler_config=self._get(Scheduler, "scheduler").configuration,
@@ -143,6 +144,13 @@ class WorldReader:
             controller_managers=len(self._list(ControllerManager)),
             schedulers=sum(part.elects for part in self._list_standalone_schedulers()) or 1,
         )
+
+    def _has_own_membership(self) -> bool:
+        """Check whether etcd's members can differ from those that `Cluster(etcd=N)` creates."""
+        initial = {one.name: compute_member_id(one.name) for one in self._list(Member)}
+        count = len(initial)
+        is_standard = count in (1, 3, 5) and max(initial) == f"etcd-{count}"
+        return bool(self._list(Systemd)) or not is_standard or self.member.ids != initial
 
     def _capture_etcd(self) -> schema.SavedEtcd:
         store, members = self.member.store, self._list(Member)
@@ -165,7 +173,9 @@ class WorldReader:
                     name in self.member.raft.learners,
                     *self.member.attributes.get(name, ())[1:],
                 )
-                for name, member_id in (self.member.ids.items() if self._list(Systemd) else ())
+                for name, member_id in (
+                    self.member.ids.items() if self._has_own_membership() else ()
+                )
             ),
         )
 
@@ -226,7 +236,7 @@ class WorldReader:
             if not part.stopped
             and (part.enabled if part.starting else part.failure or part.login in self.parts)
         ]
-        members = self._list(Member)
+        members = [one for one in self._list(Member) if one.name in self.member.ids]
         return schema.SavedFaults(
             stopped=tuple(name for name, part in self.parts.items() if part.stopped),
             restarting=(*failing, *retried),
@@ -235,7 +245,12 @@ class WorldReader:
             latencies_ns=tuple(
                 (a, b, ns) for (a, b), ns in world.links.overrides.items() if a <= b
             ),
-            etcd_links=tuple((one.name, *link) for one in members for link in one.noise.items()),
+            etcd_links=tuple(
+                (one.name, *link)
+                for one in members
+                for link in one.noise.items()
+                if link[0] in self.member.ids
+            ),
             etcd_clock_rates={
                 one.name: one.clock_rate for one in members if one.clock_rate != 1000
             },
@@ -286,9 +301,6 @@ class WorldReader:
             for load in generator.loads.values():
                 if load.is_running and callable(load.spec.rps):
                     yield f"the rate function of the load {load.name}; it keeps its current rate"
-        members = sorted(one.name for one in self._list(Member))
-        if sorted(self.member.raft.members) != members and not self._list(Systemd):
-            yield "the changes to etcd's membership"
         if isinstance(self.parts.get(SHARED), ImportedNodes) and self._list(Kubelet):
             yield "the logs of containers on imported nodes, and their files outside volumes"
         pods = {

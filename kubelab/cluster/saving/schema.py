@@ -40,7 +40,7 @@ class SavedOptions(NamedTuple):
 
 
 class SavedMember(NamedTuple):
-    """An etcd member of a kubeadm cluster. One that has never started has no `name`."""
+    """An etcd member. It has a `name` only if it has run in a static pod."""
 
     component: str
     id: int

@@ -262,13 +262,20 @@ def _apply_filters(view: View, **values: str) -> None:
             view.use(field.name, values[field.name])
 
 
+def _has_members(view: View) -> bool:
+    """Check that there is an etcd to act on. A recording has only the names of its components."""
+    return view.cluster.world.components.get("etcd-1") is not None
+
+
 def list_controls(view: View, frame: dict[str, Any]) -> list[Control]:
+    if not _has_members(view):
+        return list_filters(frame, view.options)
     return Laboratory(view, frame).list_controls()
 
 
 def list_selection_controls(
     view: View, kind: str, name: str, standard: list[Control]
 ) -> list[Control]:
-    if kind == "key":
+    if kind == "key" and _has_members(view):
         return Laboratory(view, view.frame).list_selected_key_controls()
     return [] if name == USER_CLIENT else standard

@@ -60,6 +60,9 @@ def select_stops(cluster: ClusterLike, by: str, options: dict[str, Any]) -> Call
         if event.id in journal.by_event:
             keys = [key for entry in journal.by_event[event.id] for key in entry.keys]
             return not keys or any(is_visible(key, options) for key in keys)
+        if event.verb in ("relay", "hang_up"):
+            watch = journal.find_command_watch(event.id)
+            return watch is not None and watch.event == event.id
         if event.verb not in NOTIFICATIONS:
             return False
         if is_expired_watch(event):

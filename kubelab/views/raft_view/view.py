@@ -17,9 +17,9 @@ from kubelab.views import sweeps
 from kubelab.views.core import by_chapter
 from kubelab.views.core.arguments import Misuse
 from kubelab.views.core.controls.control import Control
-from kubelab.views.core.controls.objects import HEAL
 from kubelab.views.core.cursor import STEP, Cursor
 from kubelab.views.core.evidence import Fact, cite, cite_fields, cite_state, compute, constant
+from kubelab.views.core.facts import HEAL
 from kubelab.views.core.kind import Side
 from kubelab.views.core.palette import get_actor
 from kubelab.views.core.past import inspect_at

@@ -187,11 +187,14 @@ def get_cpu_queue(container: Container, neighbors: Iterable[Container], now: flo
     """Return a container's queue, with its share of the CPU brought up to date."""
     if container.queue is None:
         container.queue = CpuQueue(now)
+    sampled = container.queue.samples[-1]
     container.queue.record_sample(now)
     cores = available_cores(container, neighbors, now)
     # Busy loops in the same container compete with its requests, thread by thread.
     threads = resource_usage.busy_threads(container)
     container.queue.resize(now, max(cores - threads, cores / (1 + threads)))
+    if container.queue.samples[-1] is not sampled:
+        container.update_meters(neighbors, now)
     return container.queue
 
 

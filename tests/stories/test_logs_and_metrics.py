@@ -214,6 +214,16 @@ def test_cpu_time_is_the_integral_of_usage(c):
     assert total(page, "container_cpu_cfs_throttled_periods_total", pod="burst") == 200
 
 
+@pytest.mark.parametrize(("rps", "is_throttled"), [(2, False), (500, True)])
+def test_requests_beyond_a_cpu_limit_count_as_throttling(c, rps, is_throttled):
+    c.kubectl("set resources deployment web --limits=cpu=20m")
+    c.settle()
+    c.load.start("http://web", rps=rps)
+    c.run(20)
+    page = read_node(c, "cadvisor")
+    assert (total(page, "container_cpu_cfs_throttled_periods_total") > 100) == is_throttled
+
+
 def test_top_agrees_with_the_kubelet(c):
     run_pod(c, "busy", "while true; do :; done", cpu="500m")
     c.load.start("http://web", rps=100)

@@ -5,10 +5,11 @@ Upstream: a containerd container with its task and shim.
 
 from __future__ import annotations
 
+from collections.abc import Iterable
 from typing import Any
 
 from kubelab.runtime.cpu import CpuQueue
-from kubelab.runtime.cpu_meter import CpuMeter
+from kubelab.runtime.cpu_meter import CpuMeter, update_meters
 from kubelab.runtime.cri.api import (
     CREATED,
     RUNNING,
@@ -84,6 +85,10 @@ class Container:
                 lines = [*process.lines, *format_entries(events)]
                 process.lines = AppendOnlyLog(sorted(lines, key=lambda line: line[0]))
         return process.lines
+
+    def update_meters(self, neighbors: Iterable[Container], now: float) -> None:
+        """Account for the latest sample of the CPU queue."""
+        update_meters(self, neighbors, now)
 
     def drop_clients(self) -> None:
         """Drop all sessions and pending calls because the daemon has stopped."""

@@ -289,6 +289,11 @@ class ControlPlane(StatefulHostedProgram):
         )
         if has_peers and not joins:
             # In a multi-member cluster, each member catches up from the others.
+            if text and component.kept:
+                process.log(
+                    "kubelab: restoring a cluster of several members is not simulated, "
+                    "so this member keeps its previous data"
+                )
             return
         fresh = type(component)(name, members=(name,), joining=joins)
         if text:

@@ -12,14 +12,14 @@ from kubelab.etcdctl import printers
 from kubelab.etcdctl.commands import VERSION
 from kubelab.etcdctl.host import ERROR, CommandFailed
 from kubelab.kubeadm.processes import DATABASE
-from kubelab.runtime.shell.options import Options, Syntax
+from kubelab.runtime.shell.options import NotSimulated, Options, Syntax
 from kubelab.runtime.shell.shell import Script
 from kubelab.runtime.shell.textcommands import resolve_path
 
 STATUS = Syntax("write-out|w=", style="pflag")
 RESTORE = STATUS.extend(
-    "data-dir= bump-revision= mark-compacted",
-    harmless="name= initial-cluster= initial-cluster-token= initial-advertise-peer-urls=",
+    "data-dir= initial-cluster= bump-revision= mark-compacted",
+    harmless="name= initial-cluster-token= initial-advertise-peer-urls=",
 )
 SUBCOMMANDS = {"snapshot status": STATUS, "snapshot restore": RESTORE, "version": STATUS}
 
@@ -71,6 +71,9 @@ def _show_status(script: Script, options: Options, body: str) -> None:
 
 
 def _restore(script: Script, options: Options, body: str) -> None:
+    if "," in options.get("initial-cluster", ""):
+        advice = "Try it on a cluster with one control plane node"
+        raise NotSimulated("restoring a cluster of several members", advice)
     bump = options.get_number("bump-revision", 0)
     if not 0 <= bump < 2**62:
         raise CommandFailed(f'invalid argument "{bump}" for "--bump-revision" flag', ERROR)

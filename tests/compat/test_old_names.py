@@ -40,7 +40,7 @@ def test_every_released_name_still_resolves():
 
 def test_the_table_is_frozen():
     sizes = len(table.MOVED), len(table.SPLIT), sum(map(len, table.RENAMED.values()))
-    assert sizes == (475, 49, 5696), "keep every alias, and add one only for a public name"
+    assert sizes == (475, 49, 5702), "keep every alias, and add one only for a public name"
 
 
 def test_an_old_path_gives_the_current_module_and_not_a_copy():

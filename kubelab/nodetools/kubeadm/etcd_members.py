@@ -53,8 +53,8 @@ def _connect(setup: Setup) -> Connection:
 
     endpoints = run_once(setup.run, lambda: setup.run.poll_until(find_endpoints, 60))
     files = ("ca.crt", "healthcheck-client.crt", "healthcheck-client.key")
-    texts = (setup.read(f"{manifests.PKI}/etcd/{file}") or "" for file in files)
-    return Connection(NodeHost(setup.run), endpoints, Credentials(*texts))
+    ca, cert, key = (setup.read(f"{manifests.PKI}/etcd/{file}") or "" for file in files)
+    return Connection(NodeHost(setup.run), endpoints, Credentials(ca, cert, key))
 
 
 def _call(etcd: Connection, method: str, doing: str = "", **fields: object) -> Message:

@@ -8,7 +8,7 @@ from dataclasses import replace
 from kubelab.views.architecture_view.frame import Frame
 from kubelab.views.architecture_view.layout import MAX_DETAILED_NODES
 from kubelab.views.core.controls import additions, objects
-from kubelab.views.core.controls.control import Control, join_command, make_menu
+from kubelab.views.core.controls.control import Control, join_command
 from kubelab.views.core.controls.traffic import list_running_loads
 from kubelab.views.core.descriptions import describe_component
 from kubelab.views.core.view import View

@@ -27,7 +27,7 @@ from kubelab.views.core.palette import get_actor, get_label
 from kubelab.views.core.stand_ins import get_stand_in_names
 from kubelab.views.core.words import get_natural_sort_key
 from kubelab.views.core.workload_colors import get_workload_colors
-from kubelab.views.outages import Outages, list_faults_until, list_stopped_components  # noqa: F401
+from kubelab.views.outages import Outages
 
 # The view never stops at heartbeats, Events or reads.
 NOISE = ("/registry/leases/", "/registry/events/", "compact_rev_key", "/registry/masterleases/")

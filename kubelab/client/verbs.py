@@ -16,7 +16,7 @@ USAGE = {
     "stop_node": "NODE",
     "start_node": "NODE",
     "shutdown_node": "NODE",
-    "add_node": "[LIKE]",
+    "add_node": "[LIKE] [cpu=AMOUNT] [memory=AMOUNT]",
     "add_node_group": "NAME MIN MAX",
     "partition": "NAME... [from NAME...]",
     "heal": "",
@@ -76,6 +76,13 @@ def _parse_number(text: str) -> float | str:
         return text
 
 
+def _parse_node_options(words: Sequence[str]) -> dict[str, str]:
+    options = dict(word.split("=", 1) if "=" in word else ["like", word] for word in words)
+    if len(options) < len(words) or options.keys() - {"like", "cpu", "memory"}:
+        raise ValueError(f"usage: add_node {USAGE['add_node']}")
+    return options
+
+
 def run_verb(cluster: Any, verb: str, words: Sequence[str], stdin: str = "") -> None:
     """Run a verb on a cluster or a standalone etcd. Raises ValueError for a bad argument."""
     usage = (USAGE | TIME_USAGE)[verb]
@@ -99,7 +106,7 @@ def _dispatch(cluster: Any, verb: str, words: Sequence[str], stdin: str) -> None
         case "write_file":
             cluster.write_file(*words, stdin)
         case "add_node":
-            cluster.add_nodes(like="".join(words))
+            cluster.add_nodes(**_parse_node_options(words))
         case "add_node_group":
             cluster.add_node_group(words[0], *map(_parse_number, words[1:]))
         case "private_registry":

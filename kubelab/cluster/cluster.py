@@ -590,24 +590,34 @@ class Cluster(InspectionMixin):
         body: Obj = self._call("DELETE", self._get_object_path(kind, name, namespace), options)
         return body
 
-    def add_nodes(self, count: int = 1, *, like: str = "") -> tuple[str, ...]:
+    def add_nodes(
+        self,
+        count: int = 1,
+        *,
+        like: str = "",
+        cpu: str | float | None = None,
+        memory: str | int | None = None,
+    ) -> tuple[str, ...]:
         """Add nodes, which join the cluster as the simulation advances.
 
         Args:
             count: The number of nodes.
             like: The name of the node to copy. The default is the first worker node.
+            cpu: The CPU capacity, if it should differ from that of the copied node.
+            memory: The memory capacity, if it should differ from that of the copied node.
 
         Returns:
             The names of the new nodes.
 
         Raises:
             ApiError: The node named by `like` does not exist.
+            ValueError: `cpu` or `memory` is not a positive quantity.
 
         Example:
             >>> c.add_nodes(2)
             ('node-4', 'node-5')
         """
-        return provisioning.add_nodes(self, count, like)
+        return provisioning.add_nodes(self, count, like, cpu=cpu, memory=memory)
 
     def join_node(self, manifest: Mapping[str, Any]) -> None:
         """Add a machine that registers itself as the given Node."""

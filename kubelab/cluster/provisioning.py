@@ -9,8 +9,8 @@ from __future__ import annotations
 from collections.abc import Iterable, Mapping
 from typing import TYPE_CHECKING, Any
 
-from kubelab.api import names
-from kubelab.api.objects import Obj, labels_of, name_of
+from kubelab.api import names, quantity
+from kubelab.api.objects import Obj, labels_of, name_of, with_
 from kubelab.api.rest import MERGE_PATCH
 from kubelab.cluster import nodes
 from kubelab.cluster.nodes import CONTROL_PLANE_ROLE
@@ -28,7 +28,14 @@ def _list_worker_nodes(known: Mapping[str, Obj]) -> list[Obj]:
     return [node for node in known.values() if CONTROL_PLANE_ROLE not in labels_of(node)]
 
 
-def add_nodes(cluster: Cluster, count: int, like: str) -> tuple[str, ...]:
+def add_nodes(
+    cluster: Cluster,
+    count: int,
+    like: str,
+    *,
+    cpu: str | float | None = None,
+    memory: str | int | None = None,
+) -> tuple[str, ...]:
     """Add machines that register themselves as nodes."""
     arguments.check_integer(count, "count", 1, MAX_NODES)
     moment = cluster.moment()
@@ -38,6 +45,9 @@ def add_nodes(cluster: Cluster, count: int, like: str) -> tuple[str, ...]:
             "the cluster has no node to copy; call c.settle() to let its nodes register"
         )
     model = moment.get("Node", like) if like else [*_list_worker_nodes(known), *known.values()][0]
+    for resource, amount in (("cpu", cpu), ("memory", memory)):
+        if amount is not None:
+            model = _resize_node(model, resource, amount)
     added = []
     for _ in range(count):
         node = nodes.clone_node(model, known)
@@ -45,6 +55,20 @@ def add_nodes(cluster: Cluster, count: int, like: str) -> tuple[str, ...]:
         added.append(name_of(node))
         cluster.act("you", "join", *nodes.next_machine(cluster.world, node, known.values()))
     return tuple(added)
+
+
+def _resize_node(node: Obj, resource: str, amount: str | float) -> Obj:
+    try:
+        size = str(quantity.canonicalize(str(amount)))
+    except ValueError:
+        size = "0"
+    if quantity.milli_value(size) <= 0:
+        raise ValueError(
+            f"{resource} must be a positive quantity such as 8 or 16Gi, got {amount!r}"
+        )
+    for field in ("capacity", "allocatable"):
+        node = with_(node, ("status", field, resource), size)
+    return node
 
 
 def join_node(cluster: Cluster, manifest: Mapping[str, Any]) -> None:

@@ -174,6 +174,15 @@ def build_add_menu(view: View) -> Control:
         ),
         Control("add-node", "Node", run="add_node"),
         make_form(
+            "add-sized-node",
+            "Node of another size…",
+            lambda cpu, memory: join_command(
+                "add_node", f"cpu={cpu.strip()}", f"memory={memory.strip()}"
+            ),
+            make_field("cpu", "CPU", 8, 54),
+            make_field("memory", "Memory", "16Gi"),
+        ),
+        make_form(
             "add-node-group",
             "Autoscaled node group…",
             lambda name, most: join_command("add_node_group", name, 0, most),

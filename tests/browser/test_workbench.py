@@ -150,3 +150,10 @@ def test_dragging_over_a_slow_link_builds_no_backlog(stage):
     assert bench.command == "set_rate 60 web" and len(c.trace) == size
     bench.drag("rps")
     assert "60 requests per second" in repr(c.load)
+
+
+def test_look_up_uses_a_name_that_was_typed_without_enter(stage):
+    view = views.dns(Cluster()).use("scene-namespaces")
+    bench = Bench(stage.show(view, "bench").root)
+    bench.find("name").fill("example.com")
+    assert "example.com" in bench.wait().press("Look up").sentence

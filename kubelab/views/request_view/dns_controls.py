@@ -183,7 +183,9 @@ class DnsControls:
                 Control("reset", "Reset", apply=lambda view, _: view.end_preview()),
             ]
         else:
-            top.append(Control("look-up", "Look up", run=self._look_up(), then=self._show))
+            top.append(
+                Control("look-up", "Look up", run=self._look_up(), then=self._show, submits="name")
+            )
             below += [
                 Control("service", "Service", "menu", fields=self._list_service_changes()),
                 Control("policy", "NetworkPolicy", "menu", fields=self._list_policies()),
@@ -390,6 +392,7 @@ class DnsControls:
         )
         service = self._find_service()
         return (
+            *(self._offer_request(service) if service else ()),
             *(self._list_edits(service) if service else ()),
             self._with_lookup(
                 form("new-service", "A new Service…", fields=(wanted,)),
@@ -400,6 +403,24 @@ class DnsControls:
                 lambda name, target: create("externalname", f"--external-name={target}", name),
             ),
         )
+
+    def _offer_request(self, service: Obj) -> list[Control]:
+        """Offer a request that needs no lookup, to tell a DNS failure from a broken Service."""
+        address = get(service, "spec", "clusterIP", default="")
+        port = get(service, "spec", "ports", 0, "port")
+        if not port or not is_address(address):
+            return []
+        host = f"[{address}]" if ":" in address else address
+        curl = join_command("curl", "-sSI", "-m", 3, f"http://{host}:{port}/")
+        return [
+            Control(
+                "request-ip",
+                f"Request {name_of(service)} by its ClusterIP",
+                run=f"{format_kubectl(self.namespace, 'exec', name_of(self.pod))} -- {curl}",
+                keeps_failure=True,
+                shows_output=True,
+            )
+        ]
 
     def _list_edits(self, service: Obj) -> list[Control]:
         name, spec, kubectl = (

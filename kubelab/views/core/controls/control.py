@@ -20,7 +20,7 @@ Commands = str | Sequence[str]
 Value = str | Mapping[str, str]
 T = TypeVar("T")
 
-_SENT_FIELDS = ("text", "options", "width", "title", "style", "previews")
+_SENT_FIELDS = ("text", "options", "width", "title", "style", "previews", "submits")
 
 
 class Refused(Misuse):
@@ -46,6 +46,8 @@ class Control:
         then: Moves the view afterward. It also receives the earlier length of the trace.
         keeps_failure: Whether a command that fails is a result to look at, and is not rolled back.
         previews: Whether a range runs its commands on a fork while it is dragged.
+        submits: The name of a text field. If the user has edited it, this button submits that
+            field instead, as Enter would.
         place: The row: `bar`, `top`, `selection` or `header`.
         at: The key of a piece and an offset, to place the control on the picture instead. A
             negative x aligns it with the right edge of the piece.
@@ -74,6 +76,7 @@ class Control:
     previews: bool = False
     place: str = "bar"
     at: tuple[str, float, float] | None = None
+    submits: str = ""
 
     def list_fields(self) -> Sequence[Control]:
         return self.fields() if callable(self.fields) else self.fields

@@ -60,7 +60,14 @@ function setOptions(list, options = []) {
 }
 
 function buildButton(get, host) {
-  const node = button("", () => (get().type === "form" ? host.open(get()) : host.use(get(), "")));
+  const node = button("", () => {
+    const { type, submits } = get();
+    const field = submits && node.parentNode.querySelector(`[data-input="${submits}"]`);
+    if (type === "form") host.open(get());
+    else if (field && field.value !== field.dataset.applied)
+      host.use({ name: submits }, field.value);
+    else host.use(get(), "");
+  });
   function update({ label, title }) {
     if (node.textContent !== label) node.textContent = label;
     if (label.length < 2 && title) node.setAttribute("aria-label", title);
@@ -94,6 +101,7 @@ function buildText(get, host) {
   if (!isArea) entered(field, host.submit ?? commit);
   function update({ value, options }) {
     if (!isEdited || document.activeElement !== field) field.value = value ?? "";
+    if (!isArea) field.dataset.applied = value ?? "";
     if (options) field.setAttribute("list", list.id);
     setOptions(list, options);
   }

@@ -4,11 +4,13 @@ import gc
 import importlib
 import pkgutil
 
-from kubelab.playground import session, worker
+from kubelab.playground import session
+from kubelab.views.dashboard_view.tabs import TABS
 from website import later
 
 later.install()
-for name in ("kubectl", "terminal", "standins", "runtime.shell", "runtime.programs"):
+PACKAGES = "kubectl etcdctl terminal standins runtime.shell runtime.programs scheduler.whatif"
+for name in PACKAGES.split():
     package = importlib.import_module(f"kubelab.{name}")
     for module in pkgutil.walk_packages(package.__path__, f"{package.__name__}."):
         importlib.import_module(module.name)
@@ -29,8 +31,10 @@ trial.on_tick(5)
 trial.on_preview()
 trial.on_validate(trial.examples["web.yaml"])
 trial.on_complete("k get po")
-for scene in worker.SCENES.values():
-    scene(trial.cluster).state()
+trial.journal.run(["load http://web/ 5", "skip 2", "etcdctl put a b", "add_node", "settle"])
+bench = trial.cluster.show().select("Deployment", "default/web")
+for tab in TABS:
+    bench.select("tab", tab).innermost.state()
 session.start(trial.empty)
-del trial
+del trial, bench
 gc.collect()

@@ -18,6 +18,7 @@ NAVIGATION = {
     "play/": "Playground",
     "play/#practice": "Practice",
     "course/lab/index.html?path=00-tour.ipynb": "Course",
+    "course/lab/index.html?path=sandbox.ipynb": "Sandbox",
     "views/": "Views",
     "manual/": "Manual",
 }

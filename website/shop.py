@@ -10,7 +10,7 @@ from datetime import datetime
 from typing import Any, NamedTuple
 
 import kubelab
-from kubelab import Cluster
+from kubelab import Cluster, views
 from kubelab.api.objects import Obj, get, name_of
 from kubelab.api.status_conditions import get_condition
 from kubelab.controllers.nodelifecycle.node_lifecycle_controller import (
@@ -18,6 +18,7 @@ from kubelab.controllers.nodelifecycle.node_lifecycle_controller import (
     MONITOR_PERIOD_SECONDS,
 )
 from kubelab.playground import worker
+from kubelab.views.core.controls.journal import get_journal
 from kubelab.views.core.words import join_names
 from kubelab.views.outages import list_stopped_components
 
@@ -42,6 +43,11 @@ class Phase(NamedTuple):
 
 class FrontPage(worker.Page):
     """Handles the requests of the front page."""
+
+    def on_open(self, width: float = 0) -> dict[str, Any]:
+        """Open the map."""
+        get_journal(self.cluster).has_command_line = False
+        return self.display(views.architecture(self.cluster), width)
 
     def on_tick(self, seconds: float = 0) -> dict[str, Any]:
         """Let some real seconds pass, and describe the shop."""

@@ -1,8 +1,8 @@
-"""Replay playground links of version 1, which have no `version` field.
+"""Replay playground links of version 1, and the `view` actions of version 2.
 
-Such a link starts from the example Deployment or from a practice task, and lists `acts`. Each act
-begins with a moment: the number of events so far, and the simulated time. Event numbers change from
-one release to the next, so only the time is used.
+A link of version 1 has no `version` field. It starts from the example Deployment or from a practice
+task, and lists `acts`. Each act begins with a moment: the number of events so far, and the
+simulated time. Event numbers change from one release to the next, so only the time is used.
 """
 
 from __future__ import annotations
@@ -11,6 +11,7 @@ from contextlib import suppress
 from typing import Any
 
 from kubelab import views
+from kubelab.api.objects import get
 from kubelab.cluster import Cluster
 from kubelab.kubectl import commands
 from kubelab.kubectl.cmd import edit
@@ -19,6 +20,8 @@ from kubelab.practice.runner import substitute_commands
 from kubelab.practice.session import COMMANDS, PracticeSession
 from kubelab.sim.kernel import EPOCH_NS, SECOND
 from kubelab.views.core import actions
+from kubelab.views.core import widget as live
+from kubelab.views.core.view import View
 
 MAX_SECONDS = 7 * 86_400
 
@@ -96,5 +99,42 @@ def _command_view(cluster: Cluster, scene: str, about: str, content: dict[str, A
     elif scene == "scheduler":
         view = views.scheduler(cluster, about or worker.first_pod(cluster))
     else:
-        view = worker.SCENES[scene](cluster)
-    worker.send_command(view, content)
+        view = SCENES[scene](cluster)
+    send_command(view, content)
+
+
+def send_command(view: View, content: dict[str, Any]) -> None:
+    """Let a view that is not displayed handle a command."""
+    if content.get("command") == "stroke":
+        # A line across the picture used to take effect directly, also in a task.
+        content = {"command": "do", "what": "cut", "text": " ".join(map(str, content["line"]))}
+    hidden = view.live = live.LiveView(view, worker.Widget())
+    hidden.received(hidden.widget, content, [])
+    hidden.close()
+
+
+def open_dns_view(cluster: Any) -> View:
+    """Return a view in which a running pod looks up a Service, preferably the visitor's own."""
+    moment = cluster.moment()
+    pods = [p["metadata"] for p in moment.list("Pod") if get(p, "status", "phase") == "Running"]
+    services = [service["metadata"] for service in moment.list("Service")]
+    if not pods or not services:
+        return views.dns(cluster)
+    client = min(pods, key=lambda one: (one["namespace"] != "default", one["name"] != "client"))
+    target = min(
+        services, key=lambda one: (one["namespace"] != "default", one["name"] == "kubernetes")
+    )
+    suffix = "" if target["namespace"] == client["namespace"] else f".{target['namespace']}"
+    return views.dns(
+        cluster, target["name"] + suffix, pod=f"{client['namespace']}/{client['name']}"
+    )
+
+
+# The view behind each tab that the playground used to have.
+SCENES: dict[str, Any] = {
+    "map": lambda c: views.architecture(c),
+    "cluster": lambda c: views.cluster(c, by="decision"),
+    "scheduler": lambda c: views.scheduler(c),
+    "etcd": lambda c: views.etcd(c, "/registry/pods/", by="decision"),
+    "dns": open_dns_view,
+}

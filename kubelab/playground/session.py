@@ -2,15 +2,16 @@
 
 Every action of the visitor is logged with the time of the terminal session. The simulation is
 deterministic, so a link only needs that log to rebuild the cluster, the files and the scrollback.
-A link of version 2 has these fields:
+A link has these fields:
 
-    version   2
+    version   3
     start     {"nodes", "seed"}, or {"item"} for a practice task. If the visitor continued from a
               link of version 1, it also has that link's `acts` and `end`.
-    actions   [[nanoseconds, kind, *arguments], ...], with the kinds of `Playground._perform`
+    actions   [[nanoseconds, kind, *arguments], ...], with the kinds of `Playground._perform` and
+              `RecordingJournal.repeat`
     end       The time at which the link was made.
     last      The time, target and verb of the last event, to detect a replay that differs.
-    view      The open view and its position.
+    view      The workbench's tab (`scene`) and its position.
 """
 
 from __future__ import annotations
@@ -20,31 +21,37 @@ from functools import partial
 from pathlib import Path
 from typing import Any, cast
 
+from kubelab import views
 from kubelab.cluster import Cluster
 from kubelab.kubectl import commands
 from kubelab.playground import old_links, places, practice, worker
 from kubelab.playground.old_links import MAX_SECONDS, LinkRefusedError
+from kubelab.playground.recording import RecordingJournal, get_plain_options
 from kubelab.practice import scripts, selftest
 from kubelab.practice.items import QUESTION
 from kubelab.practice.packs import resolve_location
 from kubelab.practice.session import COMMANDS, PracticeSession
 from kubelab.practice.stage import Stage
+from kubelab.practice.task_terminal import restrict_to_learner
 from kubelab.runtime.custom.store import SHOP_MANIFEST
 from kubelab.runtime.pyapp import compiler
 from kubelab.sim.history import EventLimitReached
 from kubelab.sim.kernel import EPOCH_NS, SECOND
 from kubelab.terminal.session import TerminalSession
 from kubelab.views.core import widget as live
+from kubelab.views.core.controls.journal import get_journal
 from kubelab.views.core.cursor import Cursor
+from kubelab.views.core.view import View
+from kubelab.views.dashboard_view.tabs import MAP, TABS
 
-# Version 3 added the `skip` action and more fields of the cursor, so version 2 needs no conversion.
+# Version 3 only added kinds of action and fields of the cursor, so version 2 needs no conversion.
 LINK_VERSION = 3
 # Limits on what a shared link can request.
 MAX_NODES, MAX_ACTIONS, MAX_EVENTS = 100, 2000, 300_000
 # The most simulated time that one command can skip. A day takes a browser several seconds.
 MAX_SKIP_SECONDS = 86_400
-# The view commands that modify the cluster.
-MUTATING_COMMANDS = ("do", "use", "stroke")
+# A task allows its views these verbs, which only repeat what Ask and Send do.
+PROBING_VERBS = ("resolve", "send_requests")
 # The actions that are methods of the terminal session.
 TERMINAL_ACTIONS = ("feed", "interrupt", "end_input", "close_editor", "write_file", "resize")
 # The terminal has its own `ssh`.
@@ -89,11 +96,12 @@ class Playground(worker.Page):
             cluster = (
                 self.empty.fork() if start == DEFAULT_START else worker.create_cluster(nodes, seed)
             )
+        self.start, self.session, self.cluster = start, session, cluster
+        self._attach_journal()
         if "acts" in start:
             cluster.history.end = MAX_EVENTS
             old_links.replay(cluster, session, start["acts"], start["end"])
             cluster.history.end = float("inf")
-        self.start, self.session, self.cluster = start, session, cluster
         self.stage: Stage | None = None
         self.actions: list[list[Any]] = []
         self.results: Iterator[dict[str, Any]] = iter(())
@@ -103,9 +111,20 @@ class Playground(worker.Page):
             for name, text in self.examples.items():
                 self.terminal.write_file(f"{HOME}examples/{name}", text)
         else:
+            restrict_to_learner(self.terminal)
             for word in PRACTICE_COMMANDS:
                 self.terminal.commands[word] = partial(self._run_practice_command, word)
         self._follow_cluster()
+
+    def _attach_journal(self) -> None:
+        journal = get_journal(self.cluster)
+        if not isinstance(journal, RecordingJournal):
+            journal = RecordingJournal(self.cluster, lambda: self.terminal)
+            journal.session.commands["skip"] = self._skip_time
+            if self.session is not None:
+                restrict_to_learner(journal.session, PROBING_VERBS)
+            journal.install()
+        self.journal = journal
 
     def _skip_time(self, arguments: list[str], stdin: str) -> tuple[str, int]:
         try:
@@ -135,6 +154,7 @@ class Playground(worker.Page):
                     self.terminal.write_file(HOME + name, text)
             self.stage = stage
         self.cluster = self.terminal.cluster
+        self._attach_journal()
         if stage:
             stage.runner.cluster = self.cluster
 
@@ -149,7 +169,7 @@ class Playground(worker.Page):
             "prompt": update.prompt,
             "editor": editor and {"path": editor.path, "text": editor.text},
             "page": page and _describe_page(page),
-            "stale_view": self.live is None or self.live.view.cluster is not self.cluster,
+            "stale_view": self.live is None or self.live.root.cluster is not self.cluster,
             "seconds": (self.cluster.world.now - EPOCH_NS) // SECOND,
             "task": self.session and practice.describe(self.session),
             "blocked_python": self.blocked_python,
@@ -166,15 +186,9 @@ class Playground(worker.Page):
             result = old_links.run_practice_command(self.session, *map(str, arguments))
         elif kind == "view":
             scene, options, content = arguments
-            worker.send_command(worker.SCENES[scene](self.cluster).change(**options), content)
-        elif kind == "step":
-            self._step_to(*map(int, arguments))
-        elif kind == "skip" and arguments[0] in ("lapse", "skip_heartbeats"):
-            self.cluster.history.inject("clock", arguments[0], *map(int, arguments[1:]))
-        elif kind == "rewind":
-            self.cluster.rewind(int(arguments[0]))
+            old_links.send_command(old_links.SCENES[scene](self.cluster).change(**options), content)
         else:
-            raise LinkRefusedError(f"this version does not support the action {kind!r}")
+            self.journal.repeat(kind, *arguments)
         self._follow_cluster()
         return result
 
@@ -182,53 +196,21 @@ class Playground(worker.Page):
         """Perform and log one of the visitor's actions."""
         time = self.terminal.elapsed_ns
         result = self._perform(kind, *arguments)
-        self._log(time, kind, *arguments)
+        self.actions.append([time, kind, *arguments])
         return result
 
-    def _log(self, time: int, kind: str, *arguments: Any) -> None:
-        self.actions.append([time, kind, *arguments])
-
-    def _get_moment(self) -> tuple[int, int]:
-        return len(self.cluster.trace), self.cluster.world.now - EPOCH_NS
-
-    def _step_to(self, events: int, time: int) -> None:
-        """Repeat the steps of a view, which can stop between two simultaneous events."""
-        if time > MAX_SECONDS * SECOND:
-            raise LinkRefusedError("a link can cover at most a week of simulated time")
-        world = self.cluster.world
-        while len(self.cluster.trace) < events and 0 < (world.next_time() or 0) <= EPOCH_NS + time:
-            self.cluster.step(1)
-        if (world.next_time() or 0) > EPOCH_NS + time:
-            world.now = max(world.now, EPOCH_NS + time)
-
     def command_view(self, widget: worker.Widget, content: dict[str, Any]) -> None:
-        """Pass a command to a view, and log what it did to the cluster."""
-        history, time = self.cluster.history, self.terminal.elapsed_ns
-        before, inputs = self._get_moment(), len(history.inputs)
+        """Pass a command to the workbench, and log what it did to the cluster."""
+        assert self.live is not None
+        time, before = self.terminal.elapsed_ns, self.journal.get_moment()
+        self.journal.start_recording()
         super().command_view(widget, content)
-        if len(self.cluster.trace) < before[0]:
-            self._log(time, "rewind", len(self.cluster.trace))
-            return
-        added = self.cluster.history.inputs[inputs:]
-        if all(entry.target == "clock" for entry in added):
-            # Step skips heartbeats while it crosses a long wait.
-            for entry in added:
-                self._log(time, "step", entry.position, entry.now - EPOCH_NS)
-                self._log(time, "skip", entry.verb, *map(str, entry.args))
-        else:
-            # Step and Play add other inputs only when they trigger the view's own action.
-            is_mutating = content.get("command") in MUTATING_COMMANDS
-            command = content if is_mutating else {"command": "act"}
-            self._log(time, "view", self.scene, self._get_view_options(), command)
-        if self._get_moment() != before:
-            if self.actions and self.actions[-1][1:] == ["step", *before]:
+        actions = self.journal.finish_recording(self.live.view.owner)
+        if actions and actions[0][0] == "step" and self.actions:
+            if self.actions[-1][1:] == ["step", *before]:
                 # Play advances several times a second, which would soon fill the link.
                 time = self.actions.pop()[0]
-            self._log(time, "step", *self._get_moment())
-
-    def _get_view_options(self) -> dict[str, Any]:
-        options = self.live.view.options if self.live else {}
-        return {name: value for name, value in options.items() if isinstance(value, (str, int))}
+        self.actions += [[time, *action] for action in actions]
 
     def on_tick(self, seconds: float = 0) -> dict[str, Any]:
         """Let simulated time pass."""
@@ -328,10 +310,10 @@ class Playground(worker.Page):
         if self.session is not None and practice.PACKS in Path(self.start["item"]).parents:
             state["pack"] = self.session.entry.pack.title
         if self.live is not None:
-            view = self.live.view
+            view = self.live.root.inner or self.live.root
             state["view"] = {
-                "scene": self.scene,
-                "options": self._get_view_options(),
+                "scene": self.live.root.describe_tabs()["tab"],
+                "options": get_plain_options(view),
                 "by": view.by,
                 # JavaScript would round the time if it were a number.
                 "cursor": [*view.cursor[:-1], str(view.cursor.ns)],
@@ -382,7 +364,8 @@ class Playground(worker.Page):
         self._start(start)
         for time, kind, *arguments in actions:
             self._advance_to(time)
-            self._act(kind, *arguments)
+            self._perform(kind, *arguments)
+        self.actions = list(actions)
         self._advance_to(end)
         self.cluster.history.end = float("inf")
 
@@ -392,17 +375,16 @@ class Playground(worker.Page):
             self.terminal.advance_to(time)
             self._follow_cluster()
 
-    def on_open(self, name: str, width: float = 0) -> dict[str, Any]:
-        """Open a view. The first one after a link has been restored opens at the link's step."""
-        view = worker.SCENES[name](self.cluster)
-        view.width = width or view.width
+    def on_open(self, name: str = MAP, width: float = 0) -> dict[str, Any]:
+        """Open the workbench at a tab and, if a link has just been restored, at the link's step."""
+        tab = name if name in TABS else MAP
         position, self.position = self.position, None
         if position is not None:
             try:
-                _move_view(view, position)
+                return self.display(_open_at(self.cluster, tab, position), width)
             except (ValueError, TypeError, LookupError, AttributeError):
-                view = worker.SCENES[name](self.cluster).select("", "").now()
-        return self.display(name, view)
+                views.dashboard(self.cluster).select("", "").now()
+        return self.display(views.dashboard(self.cluster).select("tab", tab), width)
 
     def compile_app_source(self, source: Any, path: str) -> Any:
         """Compile a file of a Python app, unless it may come from a link that is not trusted."""
@@ -428,17 +410,24 @@ def _migrate(link: dict[str, Any]) -> dict[str, Any]:
     }
 
 
-def _move_view(view: Any, position: dict[str, Any]) -> None:
-    view.change(**position["options"]).climb(position["by"])
+def _open_at(cluster: Cluster, tab: str, position: dict[str, Any]) -> View:
+    bench = views.dashboard(cluster)
+    if position["selection"]:
+        kind, name = map(str, position["selection"])
+        bench.desk.selection = kind, name
+    view = bench.select("tab", tab).innermost
+    # The map stands in for a tab that no longer exists.
+    if position["scene"] == tab:
+        view.change(**position["options"])
+    view.climb(position["by"])
     cursor = Cursor(*map(int, position["cursor"]))
     view.jump(cursor.event)
     view.cursor = cursor
     if not position["past"]:
         # Step may have run the cluster slightly ahead of the picture.
         view.ahead, view.desk.event = (cursor.event, len(view.cluster.trace)), None
-    if position["selection"]:
-        view.desk.selection = tuple(map(str, position["selection"]))
     view.state()
+    return bench
 
 
 def _describe_page(page: Any) -> dict[str, Any]:

@@ -10,8 +10,6 @@ from __future__ import annotations
 import json
 from typing import Any
 
-from kubelab import views
-from kubelab.api.objects import get
 from kubelab.cluster import Cluster
 from kubelab.views.core import widget as live
 from kubelab.views.core.view import View
@@ -97,33 +95,6 @@ def first_pod(cluster: Any) -> str:
     return pod(cluster, "web-").removeprefix("default/")
 
 
-def open_dns_view(cluster: Any) -> View:
-    """Return a view in which a running pod looks up a Service, preferably the visitor's own."""
-    moment = cluster.moment()
-    pods = [p["metadata"] for p in moment.list("Pod") if get(p, "status", "phase") == "Running"]
-    services = [service["metadata"] for service in moment.list("Service")]
-    if not pods or not services:
-        return views.dns(cluster)
-    client = min(pods, key=lambda one: (one["namespace"] != "default", one["name"] != "client"))
-    target = min(
-        services, key=lambda one: (one["namespace"] != "default", one["name"] == "kubernetes")
-    )
-    suffix = "" if target["namespace"] == client["namespace"] else f".{target['namespace']}"
-    return views.dns(
-        cluster, target["name"] + suffix, pod=f"{client['namespace']}/{client['name']}"
-    )
-
-
-# The view for each tab.
-SCENES: dict[str, Any] = {
-    "map": lambda c: views.architecture(c),
-    "cluster": lambda c: views.cluster(c, by="decision"),
-    "scheduler": lambda c: views.scheduler(c),
-    "etcd": lambda c: views.etcd(c, "/registry/pods/", by="decision"),
-    "dns": open_dns_view,
-}
-
-
 def _ignore_command(*_: object) -> None:
     pass
 
@@ -141,9 +112,7 @@ class Widget:
         self.callback = callback
 
     def send(self, content: dict[str, Any]) -> None:
-        """Queue a message for the page. A message about a fork includes its initial state."""
-        if "fork" in content:
-            content = content | {"whole": page.widgets[content["fork"]].whole}
+        """Queue a message for the page."""
         page.outbox.append({"to": self.model_id, "content": content})
 
     def close(self) -> None:
@@ -160,7 +129,6 @@ class Page:
         self.widgets: dict[str, Widget] = {}
         self.outbox: list[dict[str, Any]] = []
         self.live: live.LiveView | None = None
-        self.scene = "map"
 
     def handle(self, message: dict[str, Any]) -> list[dict[str, Any]]:
         """Handle one message from the page and return the resulting messages."""
@@ -179,17 +147,11 @@ class Page:
         """Pass a command from the page to a view."""
         widget.callback(widget, content, [])
 
-    def on_open(self, name: str, width: float = 0) -> dict[str, Any]:
+    def display(self, view: View, width: float) -> dict[str, Any]:
         """Replace the open view, and return the new one's ID and first picture."""
-        view: View = SCENES[name](self.cluster)
-        view.width = width or view.width
-        return self.display(name, view)
-
-    def display(self, name: str, view: View) -> dict[str, Any]:
-        """Make a view the open one."""
         if self.live is not None:
             self.live.close()
-        self.scene = name
+        view.resize(width or view.width)
         self.live = view.live = live.LiveView(view, Widget())
         return {"id": self.live.widget.model_id, "whole": self.live.widget.whole}
 
@@ -207,10 +169,3 @@ page = Page(None)
 def take(text: str) -> str:
     """Handle one message from the page and return the resulting messages, both as JSON."""
     return json.dumps(page.handle(json.loads(text)))
-
-
-def send_command(view: View, content: dict[str, Any]) -> None:
-    """Let a view that is not displayed handle a command."""
-    hidden = view.live = live.LiveView(view, Widget())
-    hidden.received(hidden.widget, content, [])
-    hidden.close()

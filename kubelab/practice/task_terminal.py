@@ -30,6 +30,13 @@ MAX_SCREEN_LENGTH = 50_000
 SESSION_COMMANDS = ("task", "check", "hint", "next", "back", "again", "solution", "score", "story")
 
 
+def restrict_to_learner(session: TerminalSession, also_allowed: tuple[str, ...] = ()) -> None:
+    """Disable the commands that a learner may not use in a task."""
+    verbs = [verb for verb in scripts.VERBS if verb not in (*ACTS, *also_allowed)]
+    session.disable_commands(verbs, "is only for pack authors")
+    session.disable_commands(("etcdctl", "etcdutl"), "runs on a node, after `ssh NODE`")
+
+
 class TaskTerminal:
     """A terminal on the current task's cluster, with the task's files and commands.
 
@@ -46,10 +53,9 @@ class TaskTerminal:
         self.session = TerminalSession(self.runner.cluster)
         self.session.copy_files(practice.stage.read_handouts())
         self.session.commands.update(self._build_commands())
-        self.session.disable_commands(scripts.VERBS, "is only for pack authors")
+        restrict_to_learner(self.session)
         # A built image can run Python, which replaying a hand-in must never do.
         self.session.disable_commands(STAND_INS, "is not available in a task")
-        self.session.disable_commands(("etcdctl", "etcdutl"), "runs on a node, after `ssh NODE`")
         self.screen = self.reply = ""
         self.page: Page | None = None
         self.requests: list[str] = []

@@ -346,6 +346,15 @@ class TerminalSession:
             finally:
                 self._last_seen = (len(computer.cluster.trace), computer.elapsed_ns)
 
+    @contextmanager
+    def expect_rewind(self) -> Iterator[None]:
+        """Stop the commands at once if the block rewinds the cluster, and keep the elapsed time."""
+        before = len(self.cluster.trace), self.elapsed_ns
+        yield
+        self._last_seen = before
+        with self._use_cluster():
+            pass
+
     def _stop_commands(self, reason: str) -> None:
         process = self._computer.process
         if process.jobs or not self._computer.shell.paused:

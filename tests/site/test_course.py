@@ -7,6 +7,7 @@ from typing import Any
 import pytest
 
 from kubelab.learn import work_file
+from tests.browser.bench import Bench
 from tests.browser.lab import POLL_MS
 from tests.site.conftest import built
 from tests.tidy import ROOT
@@ -37,9 +38,28 @@ VIEW = ".jp-OutputArea-output .kl[data-focus]"
 GUESS = "from kubelab.learn import predict, report; predict('00.b', 'b'); print(report().plain())"
 
 
-def test_a_notebook_runs_and_keeps_what_was_done(visit: Any, site: Any, fetched: Any) -> None:
+@pytest.fixture(scope="module", autouse=True)
+def course(site, fetched):
+    if not (site / "some/where/course").exists():
+        fetched(built, site / "some/where", "course")
+
+
+def test_the_site_links_to_a_working_sandbox(visit):
+    visitor = visit(reduced_motion="reduce")
+    page = visitor.page
+    front = visit(java_script_enabled=False).page
+    front.goto(visitor.served)
+    address = front.get_by_role("link", name="Sandbox", exact=True).get_attribute("href")
+    page.goto(visitor.served + address, wait_until="commit")
+    page.wait_for_function(READY, arg="sandbox.ipynb", polling=POLL_MS)
+    page.click(".jp-Notebook .jp-CodeCell .cm-content")
+    page.keyboard.press("Control+Enter")
+    Bench(page.locator(VIEW)).wait().use("add-node")
+    assert "node-4" in page.evaluate(ASK, "print(c.machines)")
+
+
+def test_a_notebook_runs_and_keeps_what_was_done(visit: Any, site: Any) -> None:
     """The first view steps, and the prediction and still images survive an offline reload."""
-    fetched(built, site / "some/where", "course")
     for path in (ROOT / "notebooks").glob("**/[0-9a-z]*.ipynb"):
         name = path.relative_to(ROOT / "notebooks")
         assert (
@@ -70,10 +90,7 @@ def test_a_notebook_runs_and_keeps_what_was_done(visit: Any, site: Any, fetched:
     assert page.locator("text=Loading widget").count() == 0
 
 
-def test_work_moves_to_another_browser(visit: Any, site: Any, fetched: Any) -> None:
-    if not (site / "some/where/course").exists():
-        fetched(built, site / "some/where", "course")
-
+def test_work_moves_to_another_browser(visit: Any) -> None:
     def show_buttons(code: str) -> Any:
         visitor = visit(reduced_motion="reduce")
         page = visitor.page
@@ -100,9 +117,8 @@ def test_work_moves_to_another_browser(visit: Any, site: Any, fetched: Any) -> N
     assert "write_text('mine')" in page.evaluate(OPEN, "00-tour.restored.ipynb")
 
 
-def test_an_old_address_opens_the_renamed_lesson(visit: Any, site: Any, fetched: Any) -> None:
+def test_an_old_address_opens_the_renamed_lesson(visit: Any) -> None:
     """Its figures load, and a cell from an old copy still finds its manifest."""
-    fetched(built, site / "some/where", "course")
     visitor = visit(reduced_motion="reduce")
     page = visitor.page
     address = "course/lab/index.html?path=07-which-nodes-can-take-it.ipynb"

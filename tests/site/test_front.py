@@ -8,6 +8,7 @@ from urllib.parse import urlsplit
 
 import pytest
 
+from tests.browser.bench import Bench
 from tests.site.conftest import BELOW, LAPTOP, Files, find_outside_window
 
 pytestmark = [pytest.mark.browser, pytest.mark.native, pytest.mark.slow]
@@ -59,6 +60,10 @@ def test_requests_fail_and_recover_on_the_first_screen(visit, site):
     page.get_by_role("switch", name="node-2").click()
     page.wait_for_selector("[data-phase=healthy]")
     page.wait_for_selector("#view .kl[data-mode=now]")
+
+    bench = Bench(page.locator("#view .kl"))
+    assert bench.select("Node", "node-1").press("Cordon").command.startswith("kubectl cordon")
+    assert not bench.error
 
     page.set_viewport_size({"width": 360, "height": 640})
     page.wait_for_function("document.documentElement.scrollWidth === 360")

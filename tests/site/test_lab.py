@@ -7,15 +7,17 @@ import json
 import re
 import shutil
 import zlib
-from base64 import b64encode, urlsafe_b64decode
+from base64 import b64decode, b64encode, urlsafe_b64decode
 from pathlib import Path
 
 import pytest
 
+from kubelab import Cluster
 from kubelab.playground import practice, worker
 from kubelab.playground import session as playground
 from kubelab.practice import progress
 from kubelab.runtime.pyapp import compiler
+from kubelab.views.dashboard_view.tabs import TABS
 from website import shop
 
 # The playground of release b8b38ae made these links in Chromium.
@@ -107,6 +109,23 @@ class Browser:
         """Send a command to a view, and return the header of its new picture."""
         messages = self.post(to=view["id"], content={"command": command, **values})
         return messages[-1]["content"]["update"]["head"]
+
+    def reply(self, command, **values):
+        """Send a command to the workbench, and return its whole reply."""
+        content = {"command": command, **values}
+        return self.post(to=self.page.live.widget.model_id, content=content)[-1]["content"]
+
+    def use(self, name, value=""):
+        """Use a control, and return its error, if any."""
+        return self.reply("control", name=name, value=value).get("refusal", {}).get("text", "")
+
+    def share(self):
+        """Open this page's link in another browser, which must arrive at the same events."""
+        other, link = Browser(), self.ask("state")
+        assert other.ask("restore", link=link).get("differs") is False
+        assert other.events == self.events
+        assert other.ask("state")["actions"] == link["actions"]
+        return other
 
     def check(self):
         count = len(self.ask("tick")["task"]["checks"])
@@ -216,7 +235,8 @@ def test_a_link_opens_at_the_same_step(ending):
     for text in ("a", "ab", "abc"):
         browser.send("write_file", "draft", text)
     assert browser.ask("preview")["page"]["status"] == 200
-    browser.command(view, "do", what="stop_node", name="node-2")
+    browser.command(view, "control", name="power-node-2", value="")
+    assert browser.page.journal.last_command == "stop_node node-2"
     screen += browser.run("skip 7; k get pods; k scale deployment web --replicas=5")
     head = [browser.command(view, command) for command in ending][-1]
     state = browser.ask("state")
@@ -234,12 +254,103 @@ def test_a_link_opens_at_the_same_step(ending):
     assert other.run("cat note draft").endswith("日本語-🚀\nabc\n")
 
 
+def test_a_link_repeats_controls_and_undo():
+    browser = Browser()
+    browser.ask("open")
+    browser.run("k apply -f examples/web.yaml; sleep 9")
+    browser.send("feed", "k get deployment web -w")
+    browser.ask("tick", seconds=1)
+    browser.reply("select", kind="Deployment", name="default/web")
+    assert not browser.use("selected-replicas", "4")
+    assert "already exists" in browser.use("add-deployment", {"name": "web"})
+    assert "4/4" in browser.ask("tick", seconds=9)["output"]
+    events = browser.events
+    assert not browser.use("power-node-2")
+    browser.ask("tick", seconds=3)
+    browser.send("write_file", "note", "kept")
+    browser.reply("undo")
+    assert browser.events == events
+    assert "was rewound" in browser.ask("tick", seconds=1)["output"]
+    assert browser.run("cat note").endswith("kept\n")
+    # In the present, a rewind only takes the clock back to the last event.
+    browser.reply("rewind")
+    assert not browser.use("selected-replicas", "5")
+    other = browser.share()
+    other.ask("open")
+    other.reply("undo")
+    other.reply("undo")
+    assert "3/3" in other.run("k get deployment web")
+    other.share()
+
+
+def test_a_link_repeats_the_laboratories_but_no_what_if():
+    browser = Browser()
+    browser.ask("open")
+    for tab, scene in (("scheduler", "uneven"), ("etcd", "history"), ("dns", "outside")):
+        browser.reply("select", kind="tab", name=tab)
+        assert not browser.use(f"scene-{scene}")
+        browser.ask("tick", seconds=0.3)
+    browser.reply("act")
+    head = browser.reply("step")["update"]["head"]
+    link = browser.ask("state")
+    browser.reply("fork")
+    assert not browser.use("coredns", "0")
+    assert not browser.ask("tick")["stale_view"]
+    assert browser.ask("state") == link
+    restored = browser.share().ask("open", name=link["view"]["scene"])["whole"]["head"]
+    assert (restored["tab"], restored["sentence"]) == ("dns", head["sentence"])
+
+
+def test_a_task_decides_which_verbs_are_allowed():
+    browser = Browser()
+    browser.ask("reset", item="cka/node-port")
+    browser.run("again")
+    browser.ask("open")
+    events, link = browser.events, browser.ask("state")
+    assert "only for pack authors" in browser.use("power-node-1")
+    assert (browser.events, browser.ask("state")["actions"]) == (events, link["actions"])
+    assert "only for pack authors" in browser.run("stop_node node-1")
+    assert "ssh NODE" in browser.run("etcdctl del --prefix /")
+    assert not browser.use("add-deployment", {"name": "mine"})
+    assert "mine" in browser.share().run("k get deployments")
+    link["actions"].append([link["end"], "control", ["add_node"], False])
+    browser.ask("restore", link=link)
+    assert browser.events == events
+    browser.ask("reset")
+    browser.ask("open")
+    assert not browser.use("power-node-1")
+
+
+def test_save_downloads_the_cluster_with_the_visitors_files():
+    browser = Browser()
+    browser.ask("open")
+    browser.run("echo kept > note; k create configmap mine; cd /tmp")
+    download = browser.reply("control", name="save", value={"file": "a"})["download"]
+    Path(download["name"]).write_bytes(b64decode(download["data"]))
+    output = Cluster.open("a.kubelab").terminal("cat note; k get cm mine -o name")
+    assert output == "kept\nconfigmap/mine\n"
+
+
+def test_a_link_of_version_2_opens():
+    """Release 9db6b6d made it, with buttons of its DNS and Objects tabs."""
+    link = json.loads(Path(__file__).with_name("link_9db6b6d.json").read_text("utf-8"))
+    browser = Browser()
+    assert "service/web created" in browser.ask("restore", link=link)["output"]
+    assert browser.ask("open", name=link["view"]["scene"])["whole"]["head"]["tab"] == "map"
+    assert any(target.startswith("resolver/") for _, target, _ in browser.events)
+    assert re.search("node-2 +NotReady", browser.run("k get nodes"))
+    assert not browser.use("power-node-2", "true")
+    browser.share()
+
+
 def test_a_link_follows_a_replaced_cluster():
     browser = Browser()
     browser.ask("open", name="map")
     browser.run("minikube start")
     assert browser.ask("tick")["stale_view"]
     browser.run("k create deployment a --image=nginx; sleep 5")
+    browser.ask("open")
+    assert not browser.use("add-deployment", {"name": "b"})
     other = Browser()
     assert not other.ask("restore", link=browser.ask("state"))["differs"]
     assert other.events == browser.events
@@ -317,6 +428,9 @@ def test_an_old_link_repeats_edits_and_faults():
         {"end": None},
         {"actions": [[0, "run", "ls"]]},
         {"actions": [[0, "feed"]]},
+        {"actions": [[0, "control", "ls", False]]},
+        {"actions": [[0, "control", [5], False]]},
+        {"actions": [[0, "probe", "map", {}]]},
         {"actions": [[0, "practice", "__init__", ""]]},
         {"actions": [[0, "step", 10**9, 10**30]]},
         {"actions": [[0, "interrupt"]] * 2001},
@@ -475,7 +589,7 @@ def test_no_pack_leaves_its_folder():
 
 def test_every_view_opens_on_an_empty_cluster():
     browser = Browser()
-    for name in worker.SCENES:
+    for name in TABS:
         assert "error" not in browser.ask("open", name=name, width=860)
     assert "did you mean" in browser.ask("reset", item="cka/drian")["error"]
     assert "node-1" in browser.run("kubectl get nodes")

@@ -130,7 +130,7 @@ def test_an_image_is_built_deployed_and_shown_without_a_server(visit):
     # only one request, so wait until the NodePort works.
     retry = "until curl -sf $(minikube service mine --url); do sleep 1; done; echo up-$((6 * 7))"
     enter(page, retry, "up-42")
-    page.click("[data-tab=preview]")
+    page.click("[data-pane=preview]")
     assert page.frame_locator("#page").locator("h1").inner_text() == "My own page"
     assert page.get_attribute("#page", "sandbox") == ""
 
@@ -151,7 +151,7 @@ def test_a_flask_app_runs_and_a_link_to_it_asks_first(visit):
 def test_the_terminal_the_editor_and_a_link_to_a_past_step(visit):
     page = visit(viewport=LAPTOP, reduced_motion="reduce").live("play/")
     enter(page, "k get nodes -o jsonpath='{.items[*].metadata.name}'", f"node-3\n{PROMPT}")
-    page.click("[data-tab=editor]")
+    page.click("[data-pane=editor]")
     page.click("#apply")
     wait_for_text(page, "service/web created")
     page.click("#terminal")
@@ -176,11 +176,11 @@ def test_the_terminal_the_editor_and_a_link_to_a_past_step(visit):
     page.click("#cancel")
     wait_for_text(page, "Edit cancelled")
 
-    page.click("[data-tab=editor]")
+    page.click("[data-pane=editor]")
     page.wait_for_selector("#editor >> text=Deployment")
     replace_in_editor(page, f"kind: Pod\nname: {EVIL}\n")
     page.wait_for_selector(".cm-lint-marker-error")
-    page.click("[data-tab=map]")
+    page.click("[data-pane=view]")
     for _ in range(3):
         page.click('[aria-label="Back"]')
         page.wait_for_selector(f"{VIEW}:not([aria-busy])[data-mode=past]")
@@ -189,7 +189,7 @@ def test_the_terminal_the_editor_and_a_link_to_a_past_step(visit):
     other = visit(viewport=LAPTOP, reduced_motion="reduce").live("play/" + copy_link(page))
     assert (other.get_attribute(VIEW, "data-focus"), other.inner_text(".kl-sentence")) == step
     wait_for_text(other, "Edit cancelled")
-    other.click("[data-tab=editor]")
+    other.click("[data-pane=editor]")
     other.wait_for_selector("#editor >> text=onerror")
     assert other.title() == "Playground · kubelab"
     assert other.locator("#editor img").count() == 0
@@ -197,7 +197,7 @@ def test_the_terminal_the_editor_and_a_link_to_a_past_step(visit):
 
 def test_links_from_b8b38ae_open(visit):
     page = visit(reduced_motion="reduce").live("play/" + OLD_LINKS["deployment"])
-    assert page.get_attribute(VIEW, "data-view") == "scheduler"
+    assert page.inner_text(".kl-tabs [aria-pressed=true]") == "Scheduler"
     enter(page, "k get deployment web; grep -c web manifest.yaml", "5/5")
     wait_for_text(page, "\n4\n")
     page.evaluate("hash => { location.hash = hash; }", OLD_LINKS["task"])

@@ -18,6 +18,7 @@ const STEPPING = [
   "chapter",
   "zoom",
   "replay",
+  "finish",
 ];
 
 export class Clock {

@@ -56,10 +56,7 @@ export class Cluster {
     else if ("answer" in data) {
       this.asked.get(data.answer)(data.value);
       this.asked.delete(data.answer);
-    } else {
-      if (data.content.fork) this.model(data.content.fork, data.content.whole);
-      this.models[data.to]?.heard?.(data.content);
-    }
+    } else this.models[data.to]?.heard?.(data.content);
   }
 
   async post(message) {
@@ -85,15 +82,11 @@ export class Cluster {
         this.heard = null;
       },
       send: (content) => this.post({ to: id, content }),
-      widget_manager: {
-        get_model: async (other) => this.models[other],
-        create_view: async (model) => ({ el: renderView(model).el }),
-      },
     });
   }
 
-  async open(name, more) {
-    const { id, whole, error } = await this.ask("open", { name, ...more });
+  async open(values) {
+    const { id, whole, error } = await this.ask("open", values);
     if (error) throw new Error(error);
     return this.model(id, whole);
   }

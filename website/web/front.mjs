@@ -110,7 +110,7 @@ const clock = new Clock(
 async function goLive() {
   await cluster.ready;
   const status = await cluster.ask("tick");
-  const model = await cluster.open("map", { width: byId("view").clientWidth });
+  const model = await cluster.open({ width: byId("view").clientWidth });
   delete byId("view").dataset.recorded;
   showView(model, (command) => clock.onViewCommand(command));
   document.documentElement.dataset.kubelab = "live";

@@ -1,4 +1,4 @@
-// Short guides below the view. Clicking a step types its command into the terminal.
+// Short guides below the terminal. Clicking a step types its command into the terminal.
 import { button, byId, element } from "./dom.mjs";
 
 const GUIDES = {

@@ -1,4 +1,4 @@
-// The playground: a terminal next to a view, an editor or a preview, all on one simulated cluster.
+// The playground: a terminal next to the workbench, an editor or a preview, all on one cluster.
 import { Catalog } from "./catalog.mjs";
 import { Clock, showClock } from "./clock.mjs";
 import { Cluster, renderView } from "./cluster.mjs";
@@ -23,10 +23,13 @@ const WELCOME = `Everything here is simulated in your browser.
 Try kubectl (or k), docker, minikube, vi and curl.
 Tab completes, and help lists the commands.
 `;
-const tabs = [...document.querySelectorAll("[data-tab]")];
+// These tabs show a running cluster. The others examine one moment, so their controls pause time.
+const RUNNING_TABS = ["map", "traffic"];
+const panes = [...document.querySelectorAll("[data-pane]")];
 
-let tab = "map";
-let scene = "map";
+let pane = "view";
+// The tab at which the next workbench opens.
+let firstTab = "map";
 let view = null;
 // The practice task, or the pack of the exam.
 let practiced = "";
@@ -59,7 +62,7 @@ const editor = new Editor({
   send,
   apply(path) {
     terminal.run(`kubectl apply -f ~/${/^[\w./-]+$/.test(path) ? path : quote(path)}`);
-    selectTab(scene);
+    showPane("view");
   },
 });
 const packs = new Packs(cluster);
@@ -96,62 +99,65 @@ async function show(update, isCommand = false) {
   if (hasFinished) panel.scheduleChecks();
   if (update.editor && !editor.request) showEditorRequest(update.editor);
   else if (!update.editor && editor.request) closeEditorRequest();
-  else if (hasFinished && tab === "editor" && !editor.request) editor.open();
+  else if (hasFinished && pane === "editor" && !editor.request) editor.open();
   if (update.page) {
-    showTab("preview");
+    showPane("preview");
     showPage(update.page);
   }
-  if (update.stale_view) await openView(scene);
+  if (update.stale_view) await openWorkbench();
 }
 
-// Tabs.
+// Panes.
 
-function showTab(name) {
-  tab = name;
-  for (const each of tabs) each.ariaPressed = each.dataset.tab === name;
-  const isView = !["editor", "preview"].includes(name);
-  byId("view-pane").hidden = !isView;
-  byId("editor-pane").hidden = name !== "editor";
-  byId("preview-pane").hidden = name !== "preview";
+function showPane(name) {
+  pane = name;
+  for (const each of panes) {
+    each.ariaPressed = each.dataset.pane === name;
+    byId(`${each.dataset.pane}-pane`).hidden = each.dataset.pane !== name;
+  }
 }
 
-async function selectTab(name) {
-  showTab(name);
+async function selectPane(name) {
+  showPane(name);
   if (name === "preview") await preview(byId("address").value);
-  else if (name !== "editor") await (name === scene || openView(name));
-  else if (!editor.request) await editor.open();
+  else if (name === "editor" && !editor.request) await editor.open();
 }
 
 const fitWidth = (width) => (width >= SCALED_PX ? Math.max(width, UNSTACKED_PX) : width);
 
-async function openView(name) {
-  scene = name;
+function onViewCommand(message) {
+  const { command, phase, width } = message;
+  if (width) message.width = fitWidth(width);
+  if (["here", "away", "fit"].includes(command)) return;
+  const tab = view?.el.querySelector("[data-tab][aria-pressed=true]")?.dataset.tab;
+  if (command === "control" && !RUNNING_TABS.includes(tab)) clock.set(false);
+  clock.onViewCommand(message);
+  if (phase) return;
+  if (["control", "undo", "stroke", "rewind"].includes(command)) panel.scheduleChecks();
+  // The command has not been sent yet. Afterward, the time and the terminal may have changed.
+  if (!clock.running) queueMicrotask(async () => show(await cluster.ask("tick")));
+}
+
+async function openWorkbench() {
   try {
-    const model = await cluster.open(name, { width: fitWidth(byId("view").clientWidth) });
-    if (scene !== name) return;
-    const next = renderView(model, (command) => {
-      if (command.width) command.width = fitWidth(command.width);
-      if (command.command === "do") panel.scheduleChecks();
-      clock.onViewCommand(command);
-    });
+    const model = await cluster.open({ name: firstTab, width: fitWidth(byId("view").clientWidth) });
+    const next = renderView(model, onViewCommand);
     view?.close();
     view = next;
     byId("view").replaceChildren(next.el);
     showClock(byId("clock"), clock.running);
   } catch (error) {
-    say(`This view has nothing to show: ${error.message}`);
-    if (name === "map") return;
-    if (tab === name) showTab("map");
-    await openView("map");
+    say(`The workbench cannot be opened: ${error.message}`);
+    firstTab = "map";
   }
 }
 
-let tabBeforeEditor = "map";
+let paneBeforeEditor = "view";
 
 function showEditorRequest(request) {
-  tabBeforeEditor = tab;
+  paneBeforeEditor = pane;
   editor.follow(request);
-  showTab("editor");
+  showPane("editor");
   editor.view.focus();
 }
 
@@ -159,7 +165,7 @@ function closeEditorRequest() {
   editor.follow(null);
   // Let the editor load its file again.
   editor.display("", "");
-  selectTab(tabBeforeEditor);
+  selectPane(paneBeforeEditor);
   terminal.focus();
 }
 
@@ -182,7 +188,7 @@ function showPage(page) {
 
 // Sessions.
 
-async function beginSession(update, name, wanted = "map") {
+async function beginSession(update, name, tab = "map") {
   practiced = name;
   byId("catalog").close();
   terminal.clear();
@@ -193,8 +199,8 @@ async function beginSession(update, name, wanted = "map") {
   editor.path = "";
   showPage(null);
   showGuides(runGuideStep);
-  scene = tabs.some((each) => each.dataset.tab === wanted) ? wanted : "map";
-  showTab(scene);
+  firstTab = String(tab);
+  showPane("view");
   await show(update);
 }
 
@@ -236,7 +242,12 @@ function runGuideStep(command) {
 
 async function describeSession() {
   await editor.save();
-  return { ...(await cluster.ask("state")), tab, file: editor.path, url: byId("address").value };
+  return {
+    ...(await cluster.ask("state")),
+    tab: pane,
+    file: editor.path,
+    url: byId("address").value,
+  };
 }
 
 async function share() {
@@ -276,13 +287,12 @@ async function restore(link, trusted = false) {
   }
   // Time stands still, so that the page stays at the step at which the link was made.
   clock.set(false);
-  // The link names the tab to show, even if one of its commands opened the preview.
+  // The link names the pane to show, even if one of its commands opened the preview.
   update.page = null;
-  const wanted = link.view?.scene ?? link.scene;
-  await beginSession(update, item, ["editor", "preview"].includes(wanted) ? "map" : wanted);
+  await beginSession(update, item, link.view?.scene ?? link.scene);
   editor.path = String(link.file ?? "manifest.yaml");
   byId("address").value = String(link.url ?? "");
-  if (["editor", "preview"].includes(link.tab)) await selectTab(link.tab);
+  if (["editor", "preview"].includes(link.tab)) await selectPane(link.tab);
   say(
     update.differs
       ? "Replayed, but this release may differ in detail."
@@ -302,7 +312,7 @@ async function followFragment() {
 }
 
 editor.onClose = closeEditorRequest;
-for (const each of tabs) each.onclick = () => selectTab(each.dataset.tab);
+for (const each of panes) each.onclick = () => selectPane(each.dataset.pane);
 byId("clock").onclick = () => clock.set(!clock.running);
 byId("share").onclick = share;
 byId("reset").onclick = () => confirm("Delete this cluster and its files?") && start("");

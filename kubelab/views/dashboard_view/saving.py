@@ -33,7 +33,7 @@ def _save(view: View, file: str, replaces: str = "") -> None:
         raise Refused(f"Enter a file name, such as week3{SUFFIX}.")
     if journal.downloads:
         with TemporaryDirectory() as folder:
-            report = view.cluster.save(Path(folder, f"cluster{SUFFIX}"))
+            report = journal.save_cluster(Path(folder, f"cluster{SUFFIX}"))
             data = b64encode(report.path.read_bytes()).decode()
         view.outermost.live.reply["download"] = {"name": name, "data": data}
     elif Path(name).expanduser().exists() and not replaces and name != journal.saved_as:

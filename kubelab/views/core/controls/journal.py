@@ -10,6 +10,8 @@ import shlex
 from collections import deque
 from collections.abc import Callable, Iterator, Sequence
 from contextlib import contextmanager
+from contextvars import ContextVar
+from pathlib import Path
 from typing import Any, NamedTuple
 
 from kubelab.api.clusterlike import ClusterLike
@@ -24,6 +26,9 @@ MAX_SCREEN_LENGTH = 30_000
 # What a command line can send, named after the methods of the terminal session.
 KEYBOARD_INPUTS = ("feed", "interrupt", "end_input", "close_editor")
 SERVED = "Real clients may already have seen the result, so this cluster cannot go back."
+# Set for a page that must not reach the host's files. Every cluster that it uses, including forks,
+# gets a separate journal, with a session from this function.
+OPEN_REMOTE_TERMINAL: ContextVar[Callable[[ClusterLike], object]] = ContextVar("open_terminal")
 
 
 class Entry(NamedTuple):
@@ -77,6 +82,14 @@ class Journal:
     def get_session(self) -> Any:
         """Return the terminal session, or None for a standalone etcd."""
         return self.session or getattr(self.cluster, "terminal_session", None)
+
+    def install(self) -> None:
+        """Make this the journal that the cluster's views use."""
+        vars(self.cluster)["_journal"] = self
+
+    def save_cluster(self, path: Path) -> Any:
+        """Write the file that Save downloads, and return the report of `Cluster.save`."""
+        return self.cluster.save(path)
 
     def mark_start(self) -> None:
         """Remember the time and the number of inputs at which a view was opened."""
@@ -241,10 +254,15 @@ class Journal:
 
 def get_journal(cluster: ClusterLike) -> Journal:
     """Return a cluster's journal, creating it on first use."""
+    open_terminal = OPEN_REMOTE_TERMINAL.get(None)
+    key = "_remote_journal" if open_terminal else "_journal"
     # The checkpoints refer to the cluster, so the journal has to be collected together with it.
-    if "_journal" not in vars(cluster):
-        vars(cluster)["_journal"] = Journal(cluster)
-    journal: Journal = vars(cluster)["_journal"]
+    journal: Journal | None = vars(cluster).get(key)
+    if journal is None:
+        journal = Journal(cluster)
+        if open_terminal and journal.has_command_line:
+            journal.session, journal.downloads = open_terminal(cluster), True
+        vars(cluster)[key] = journal
     return journal
 
 

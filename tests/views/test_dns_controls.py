@@ -5,6 +5,7 @@ from functools import cache
 import pytest
 
 from kubelab import Cluster, views
+from kubelab.views.core.controls.journal import get_journal
 from tests.views.test_scheduler import drawn_text
 
 
@@ -95,3 +96,10 @@ def test_long_names_are_shown_in_full(view, width):
     for host in (name, *(f"kv-{n}.kv-headless" for n in range(3))):
         assert f"{host}.default.svc.cluster.local." in text
     assert "x" * 63 in drawn_text(view.use("name", "x" * 63), "query/1").replace(" ", "")
+
+
+def test_a_cluster_ip_answers_without_coredns(view):
+    journal = get_journal(view.use("coredns", "0").cluster)
+    assert "--replicas=0" in journal.last_command
+    view.use("request-ip")
+    assert "200 OK" in journal.last_output

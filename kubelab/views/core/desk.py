@@ -9,6 +9,7 @@ from __future__ import annotations
 import weakref
 from collections.abc import Callable, Iterator
 from contextlib import AbstractContextManager, nullcontext
+from contextvars import ContextVar
 from typing import TYPE_CHECKING, Any
 
 from kubelab.api.clusterlike import ClusterLike
@@ -21,6 +22,8 @@ if TYPE_CHECKING:
     from kubelab.views.core.view import View
 
 _DESKS: weakref.WeakKeyDictionary[Any, Desk] = weakref.WeakKeyDictionary()
+# Set for a page outside the notebook, whose views move independently of all others.
+PRIVATE_DESKS: ContextVar[weakref.WeakKeyDictionary[Any, Desk]] = ContextVar("desks")
 
 
 class Desk:
@@ -39,6 +42,8 @@ class Desk:
         self.indexes: dict[str, Index] = {}
         # The stories that were shown most recently, by their first event.
         self.stories: dict[int, Story] = {}
+        # The length of the trace before each action in a view, which begins a story of its own.
+        self.action_starts: list[int] = []
         # The length of the trace when Step last found a chapter, and the furthest position shown.
         self.frontier: tuple[int, Position] = -1, (0, 0, 0)
         # Views in panels next to the notebook. This list is what keeps them alive.
@@ -94,10 +99,11 @@ class Desk:
 
 def get_desk(cluster: ClusterLike) -> Desk:
     """Return a cluster's desk, creating it on first use."""
-    desk = _DESKS.get(cluster)
+    desks = PRIVATE_DESKS.get(_DESKS)
+    desk = desks.get(cluster)
     if desk is None:
-        taken = [other.number for other in _DESKS.values()]
-        desk = _DESKS[cluster] = Desk(max(taken, default=0) + 1)
+        taken = [other.number for other in desks.values()]
+        desk = desks[cluster] = Desk(max(taken, default=0) + 1)
     return desk
 
 

@@ -47,7 +47,9 @@ HEARTBEAT = Timer(
     "Until its grace period ends, the node still counts as Ready.",
 )
 LEASE = Timer("Lease", "for the previous leader's Lease to expire", "Only the leader may act.")
-RENEWAL = Timer("Renewal", "for a renewal of its Lease to succeed", "Without one, it must stop.")
+RENEWAL = Timer(
+    "Renewal", "for a renewal of its Lease to succeed", "Without a renewal, it must stop."
+)
 DEADLINE = Timer("Deadline", "for the rollout's progress deadline", recurs=True)
 REQUEUE = Timer("Requeue", "before it reconciles again", recurs=True)
 MIN_READY = Timer("minReadySeconds", "for new pods to stay Ready (minReadySeconds)")

@@ -7,6 +7,7 @@ that fork's state back into the same `Cluster` object.
 from __future__ import annotations
 
 import shlex
+from bisect import bisect_left
 from collections import deque
 from collections.abc import Callable, Iterator, Sequence
 from contextlib import contextmanager
@@ -109,8 +110,11 @@ class Journal:
                 "The terminal now uses another cluster. Switch back with "
                 "`kubectl config use-context`, and try again."
             )
-        label = next((one for one in commands if one != "settle"), "settle")
-        with self._record_action(label, restore_view):
+        # Waiting is worth showing only if the action does nothing else.
+        shown = [one for one in commands if one.partition(" ")[0] not in verbs.TIME_USAGE]
+        shown, outputs = shown or list(commands), []
+        line = "\n".join(shown)
+        with self._record_action(line, restore_view):
             for command in commands:
                 output, status = self.perform("run", command)
                 if status:
@@ -118,6 +122,9 @@ class Journal:
                     if keeps_failure:
                         return error
                     raise Refused(error)
+                if output and command in shown:
+                    outputs.append(output)
+            self.last_command, self.last_output = line, "\n".join(outputs)
         return ""
 
     def type(self, kind: str, text: str | None) -> None:
@@ -185,6 +192,8 @@ class Journal:
         except (ValueError, TypeError) as error:
             self.undo_refusal = f"Undo is not available, because {error}."
             self.checkpoints.clear()
+        self._forget_later_starts()
+        get_desk(cluster).action_starts.append(len(cluster.trace))
         try:
             yield
         except BaseException:
@@ -197,6 +206,10 @@ class Journal:
             self.checkpoints.extend([checkpoint] if checkpoint else [])
         finally:
             self.on_change()
+
+    def _forget_later_starts(self) -> None:
+        starts = get_desk(self.cluster).action_starts
+        del starts[bisect_left(starts, len(self.cluster.trace)) :]
 
     def _get_refusal(self) -> str:
         return self.undo_refusal or (SERVED if self.cluster.history.is_served else "")
@@ -217,6 +230,7 @@ class Journal:
             if event.id <= len(trace) and trace[event.id - 1] == event:
                 break
             self.entries.pop()
+            self._forget_later_starts()
         while self.checkpoints and self.checkpoints[-1].entries >= len(self.entries):
             self.checkpoints.pop()
 
@@ -247,6 +261,7 @@ class Journal:
             vars(self.get_session()).update(vars(checkpoint.session))
         del self.entries[checkpoint.entries :]
         self.prompt, self.editor = "$ ", None
+        self._forget_later_starts()
         get_desk(self.cluster).forget_trace()
         if checkpoint.restore_view is not None:
             checkpoint.restore_view()

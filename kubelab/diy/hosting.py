@@ -158,8 +158,8 @@ def start_process(component: Component) -> None:
     """Start a component that `stop_process` has stopped."""
     world, name = component.world, component.name
     if isinstance(component, Candidate) and component.leading:
-        component.stopped, component.starting, component.leading = False, True, False
-        world.push(world.now + HANDOVER_NS, name, name, "start", (), component.incarnation)
+        component.leading = False
+        world.begin(name, HANDOVER_NS)
     else:
         world.begin(name)
 

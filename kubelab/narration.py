@@ -98,6 +98,7 @@ FAULTS: Table = {
     },
     "kill": {"": "You kill container {container} in pod {pod}."},
     "fill": {"full": "You fill the disk on {node_of}.", "": "You free up disk space on {node_of}."},
+    "expire": {"": "You replace the {certificate} certificate on {node} with an expired one."},
     "take_pids": {
         "gone": "You use up all process IDs on {node_of}.",
         "": "You free up process IDs on {node_of}.",

@@ -124,6 +124,7 @@ WAITING: Outcomes = {
     "forwarded": "{who} forwards {whose} {call} to the leader, {forwarded}.",
     "no_leader": "{who} holds {whose} {call} because there is no leader.",
     "waits": "{who} requests the current commit index before it serves {whose} {call}.",
+    "sole_member": "{who} appends {whose} {call} to its log as entry {index}.",
     "appended": "{who} appends {whose} {call} to its log as entry {index} and replicates it.",
 }
 

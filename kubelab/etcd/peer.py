@@ -364,6 +364,8 @@ class Peer(PendingCalls):
         if raft.role == LEADER:
             raft.propose(entry)
             self.note(index=raft.log.last_index, term=raft.term)
+            if raft.alone:
+                self.note(sole_member=True)
         elif raft.leader:
             raft.queue_message(kinds.FORWARD, raft.leader, entries=(LogEntry(0, 0, entry),))
             self.note(forwarded=raft.leader)

@@ -5,6 +5,7 @@ from __future__ import annotations
 from datetime import datetime, timedelta
 from typing import NamedTuple
 
+from kubelab.api import x509
 from kubelab.kubeadm import certificates, packages
 from kubelab.kubeadm.manifests import KUBERNETES_DIR, PKI, ControlPlaneNode
 from kubelab.runtime.filesystem.disk import Disk
@@ -30,6 +31,21 @@ class ExpiredCertificate(NamedTuple):
     path: str
     text: str
     program: str
+
+
+def is_expired(name: str, disk: Disk, now: datetime) -> bool:
+    """Check whether a disk has an expired copy of one of the certificates in `NAMES`."""
+    try:
+        if name == "kubelet":
+            text = disk.text(certificates.KUBELET_CLIENT_CERT)
+        elif name in certificates.USERS:
+            kubeconfig = disk.text(f"{KUBERNETES_DIR}/{name}.conf")
+            text = certificates.extract_client_certificate(kubeconfig or "")
+        else:
+            text = disk.text(f"{PKI}/{name}.crt")
+        return x509.parse_certificate(text or "").ends < now
+    except ValueError:
+        return False
 
 
 def create_expired(

@@ -14,9 +14,7 @@ FAULTS: Table = {
         "": "You partition the network into {parts:part}.",
     },
     "heal": {"": "You heal the network, so all components can reach each other again."},
-    "slow": {
-        "": "You slow down the link between {between} so that each message takes {seconds} s."
-    },
+    "slow": {"": "You change the link between {between} so that each message takes {seconds} s."},
     "spoil": {"": "You make the network drop {share}% of the messages from {sender} to {to}."},
     "clock": {"": "You change the speed of the clock on {member}."},
     "slow_disk": {

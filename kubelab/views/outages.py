@@ -117,6 +117,8 @@ class Outages:
         if f"kernel/{node}" in self.stopped:
             return (state, word) if state == "leaving" else ("unknown", "node is off")
         is_blind = f"kubelet/{node}" in self.stopped or f"runtime/{node}" in self.stopped
+        # A control plane that is down cannot store the status of its own static pods.
+        is_blind |= pod.endswith(f"-{node}") and not self.can_write(f"kubelet/{node}")
         if not (is_blind or self.is_cut_off(node)):
             return state, word
         if self._running is None:

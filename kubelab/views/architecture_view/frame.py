@@ -46,7 +46,10 @@ def _get_event_topic(event: Event) -> str:
     detail = event.detail
     if "change" in detail and steps.is_write(event):
         return "write"
-    if "leads" in detail or ("role" in detail and event.target.startswith("etcd")):
+    is_election = "leads" in detail or (
+        "leader" in detail and detail.get("act") in ("lead", "stop leading")
+    )
+    if is_election or ("role" in detail and event.target.startswith("etcd")):
         return f"role/{event.target}"
     return "request" if is_finished_request(event) else ""
 
@@ -311,10 +314,9 @@ def _list_components(cluster: ClusterLike, index: Index, moment: int) -> dict[st
         elif name.startswith(CONTROL_PLANE) and get_role(name) in CONTROL_PLANE:
             leader = None
             if number := index.find_last(f"role/{name}", moment):
-                fact = cite(
-                    cluster.trace[number - 1], "role" if get_role(name) == "etcd" else "leads"
-                )
-                is_deposed = cluster.trace[number - 1].detail.get("act") == "stop leading"
-                leader = fact if fact["value"] in ("leader", True) and not is_deposed else None
+                event = cluster.trace[number - 1]
+                field = "act" if event.detail.get("act") in ("lead", "stop leading") else "leads"
+                fact = cite(event, "role" if get_role(name) == "etcd" else field)
+                leader = fact if fact["value"] in ("leader", "lead", True) else None
             groups[get_role(name)].append({"name": name, "leader": leader})
     return groups

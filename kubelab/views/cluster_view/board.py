@@ -36,7 +36,15 @@ MAX_DETAILED_NODES = 4
 # The bottom edge of the row of controllers.
 TOP_ROW = 60
 # The labels of faults, which are marked with a cross.
-FAULT_LABELS = ("power off", "stop", "cut off", "fill the disk")
+FAULT_LABELS = (
+    "power off",
+    "stop",
+    "cut off",
+    "fill the disk",
+    "shut down",
+    "use up PIDs",
+    "expire certificate",
+)
 # The gap between cards in the stacked layout. Arrows to the far row pass through it.
 ARROW_GAP = 18
 

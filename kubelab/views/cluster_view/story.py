@@ -269,9 +269,13 @@ def list_fault_targets(event: Event) -> list[list[str]]:
     if event.target != "faults" or detail.get("pod"):
         return []
     if detail.get("node"):
-        return [[f"actor/kubelet/{detail['node']}", "power on" if begins else "power off"]]
+        captions = {"begin": "power on", "halt": "power off", "expire": "expire certificate"}
+        caption = captions.get(event.verb, event.verb.replace("_", " "))
+        return [[f"actor/kubelet/{detail['node']}", caption]]
     if detail.get("runtime"):
         caption = "fill the disk" if detail.get("full") else "free the disk"
+        if event.verb == "take_pids":
+            caption = "use up PIDs" if detail.get("gone") else "free PIDs"
         return [[f"actor/{detail['runtime']}", caption]]
     groups = sorted(detail.get("groups") or (), key=len)
     cut = [name for name in (groups[0] if groups else ()) if name.startswith("kubelet/")]

@@ -120,7 +120,8 @@ def _draw_active_controller(
         body += draw_text(
             width - 14, 20, clip_text(queue, room, 12), size=12, anchor="end", fill=ink
         )
-    body += draw_text(16, 50, clip_text(row["key"], width - 32, 13), size=13, fill="muted")
+    subject = f"Earlier: {row['key']}" if row.get("is_old") else row["key"]
+    body += draw_text(16, 50, clip_text(subject, width - 32, 13), size=13, fill="muted")
     body += _draw_comparison(row, width, narrow)
     length = data["queue_lengths"].get(row["name"])
     picture.put(

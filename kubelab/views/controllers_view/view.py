@@ -13,7 +13,7 @@ from typing import Any
 from kubelab.api.clusterlike import ClusterLike
 from kubelab.api.objects import get
 from kubelab.controllers.narration import ACTORS, IDLE
-from kubelab.sim.kernel import Event
+from kubelab.sim.kernel import SECOND, Event
 from kubelab.views.controllers_view import lanes, loops
 from kubelab.views.controllers_view.loops import (
     MANAGER,
@@ -158,6 +158,8 @@ def build_frame(cluster: ClusterLike, cursor: Cursor, options: dict[str, Any]) -
     stopped = MANAGER in down
     for row in chosen:
         row["stopped"] = row.pop("process") in down
+        if trace[cursor.event - 1].ns - trace[row["event"] - 1].ns > SECOND // 2:
+            row["is_old"] = True
     chosen.sort(key=lambda row: order.index(row["name"]) if row["name"] in order else len(order))
     queues = {} if stopped else loops.read_queue_causes(cluster, cursor.event)
     return {
@@ -295,7 +297,8 @@ def _find_mismatches(moment: Any) -> list[dict[str, Any]]:
     pods: dict[str, list[str]] = {}
     for pod in moment.list("Pod"):
         metadata = pod["metadata"]
-        if metadata.get("deletionTimestamp"):
+        has_ended = get(pod, "status", "phase") in ("Failed", "Succeeded")
+        if has_ended or metadata.get("deletionTimestamp"):
             continue
         for owner in metadata.get("ownerReferences") or ():
             if owner.get("controller"):

@@ -12,6 +12,7 @@ from kubelab.api.clusterlike import ClusterLike
 from kubelab.controllers.narration import ACTORS
 from kubelab.controllers.narrator import format_controller_subject
 from kubelab.sim import templates
+from kubelab.sim.kernel import Event
 from kubelab.views.core.cursor import Cursor, get_time_ns
 from kubelab.views.core.decisions import describe_action, is_decision, is_user_action
 from kubelab.views.core.fonts import clip_text
@@ -176,11 +177,17 @@ def build_breadcrumbs(cluster: ClusterLike, focus: int) -> list[dict[str, Any]]:
     return links + [_build_breadcrumb(event) for event in out[CRUMBS_FIRST:][-CRUMBS_LAST:]]
 
 
+def _label_verb(event: Event) -> str:
+    if event.detail.get("refused") is True and event.actor != event.target:
+        return "misses a message"
+    return VERB_LABELS.get(event.verb) or event.verb.replace("_", " ")
+
+
 def summarize_event(event: Any) -> tuple[str, str]:
     """Return an event's actor and a summary of its action in two or three words."""
     verb, about = describe_action(event)
     if verb == event.verb.replace("_", " ") and event.verb in VERB_LABELS:
-        verb, about = VERB_LABELS[event.verb], ""
+        verb, about = _label_verb(event), ""
     words = f"{verb} {about}".strip()
     who = ACTORS.get(str(event.detail.get("controller")), "") or get_label(get_handler(event))
     who = event.detail.get("stand_in") or who
@@ -221,7 +228,7 @@ def _describe_link(cluster: ClusterLike, event: Any) -> dict[str, Any]:
         "event": event.id,
         "actor": get_actor(get_handler(event)),
         "who": event.detail.get("stand_in") or get_label(get_handler(event)),
-        "verb": VERB_LABELS.get(event.verb) or event.verb.replace("_", " "),
+        "verb": _label_verb(event),
         "clock": format_elapsed(event.ns - cluster.trace[0].ns),
         "text": cluster.tell(event),
     }

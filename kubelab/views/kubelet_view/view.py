@@ -140,9 +140,15 @@ def build_frame(cluster: ClusterLike, cursor: Cursor, options: dict[str, Any]) -
     if pod is None:
         now = cluster.trace[cursor.event - 1].ns if cursor.event else 0
         rows = lives.read_progress(moment, now, cursor.event)
+        latest = cluster.trace[cursor.event - 1].detail if cursor.event else {}
+        report = latest.get("status")
+        is_ready = isinstance(report, dict) and "Ready" in report.get("true", ())
         for row in rows:
             row["tone"] = colors.get_tone("Pod", row["name"])
             state, word = outages.correct_pod(row["name"], row["node"], row["state"], row["word"])
+            if is_ready and latest.get("pod") == row["name"] and state == row["state"] == "failed":
+                # The kubelet's report has yet to reach the API server.
+                state, word = "unreported", f"ready, API says {word}"
             if word != row["word"]:
                 row |= {"state": state, "word": word, "stuck": 0, "done": False}
         rows.sort(key=lambda row: row["done"])

@@ -20,6 +20,7 @@ from kubelab.sim.kernel import Event
 from kubelab.views import sweeps
 from kubelab.views.core.arguments import Misuse, parse_pod_name, require_one_of, require_string
 from kubelab.views.core.causes import format_elapsed
+from kubelab.views.core.chapters.milestones import iter_causes
 from kubelab.views.core.controls.control import Control, join_command
 from kubelab.views.core.cursor import Cursor
 from kubelab.views.core.desk import index_of
@@ -342,6 +343,11 @@ def _find_responses(cluster: ClusterLike, event: int, host: str) -> dict[str, li
     responses: dict[str, list[Fact]] = {}
     index = index_of(cluster, "answers", _get_responding_host)
     for number in islice(index.iter_backward(host, event), MAX_RESPONSES):
+        # A load traces only a few sample requests, whose number would be misleading.
+        if "load" in cluster.world.components:
+            causes = iter_causes(cluster.trace, cluster.trace[number - 1])
+            if any(one.actor == "load" for one in causes):
+                continue
         fact = cite(cluster.trace[number - 1], "answered_by")
         responses.setdefault(fact["value"], []).append(fact)
     return responses

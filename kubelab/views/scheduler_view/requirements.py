@@ -17,6 +17,7 @@ from kubelab.views.core.facts import find_object
 HOSTNAME = "kubernetes.io/hostname"
 OPERATORS = {"In": "=", "NotIn": "≠", "Gt": ">", "Lt": "<"}
 # Admission adds these tolerations to every pod.
+SPREAD_KINDS = ("ReplicaSet", "ReplicationController", "StatefulSet")
 DEFAULT_TOLERATIONS = ("node.kubernetes.io/not-ready", "node.kubernetes.io/unreachable")
 
 
@@ -75,11 +76,15 @@ class Requirements:
         """Return whether the pod seeks or avoids another pod. By default, replicas are spread."""
         if self.pod is None or namespace_of(other) != self.pod.namespace:
             return False
+        # Affinity still counts a terminating pod, but spreading does not.
+        has_affinity = len(self.peer_selectors) > len(self.pod.constraints)
+        if other["metadata"].get("deletionTimestamp") and not has_affinity:
+            return False
         if self.peer_selectors:
             labels = other["metadata"].get("labels") or {}
             return any(selector_matches(selector, labels) for selector in self.peer_selectors)
         owner = controller_of(self.pod.obj)
-        return owner is not None and owner["kind"] != "Job" and owner == controller_of(other)
+        return owner is not None and owner["kind"] in SPREAD_KINDS and owner == controller_of(other)
 
 
 def read_requirements(moment: Any, obj: Obj | None, event: int) -> Requirements:

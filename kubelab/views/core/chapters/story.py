@@ -50,6 +50,9 @@ class Story:
         self.newest: Event | None = None
         is_booted = getattr(cluster, "followed", False) or not len(trace)
         self.reader = MilestoneReader(0 if is_booted else trace[0].ns + BOOT_NS)
+        if "etcd-2" in cluster.world.components and trace.begins + 1 < start <= len(trace):
+            # A member that catches up applies the writes of earlier stories once more.
+            self.reader.revision = cluster.at(event=start - 1).revision
         self.waves: list[Wave] = []
         self.is_latest = True
         # The action, until a milestone has told what it did.
@@ -235,7 +238,10 @@ class _StartFilter:
         if event.actor != "you" or not is_action(event):
             return ""
         last, self.last = self.last, event
-        if last is None:
+        # A story tells its actions first, which would put a change before an earlier response.
+        if last is None or (
+            last.verb in ("curl", "resolve") and not event.target.startswith("tools/")
+        ):
             return "start"
         is_retry = all(one.detail.get("path", "").endswith("/eviction") for one in (last, event))
         return (

@@ -8,14 +8,16 @@ from typing import NamedTuple
 from kubelab.api.clusterlike import ClusterLike, SnapshotLike
 from kubelab.api.objects import Obj, get, name_of, namespace_of
 from kubelab.api.podstatus import PodSummary, is_true
-from kubelab.sim.kernel import Event
+from kubelab.sim.kernel import Event, World, to_datetime
 from kubelab.sim.templates import format_subject
 from kubelab.views.core.chapters import transitions
 from kubelab.views.core.chapters.milestones import get_workload, is_well_formed
 from kubelab.views.core.chapters.titles import shorten_note, to_lower
 from kubelab.views.core.desk import index_of
 from kubelab.views.core.facts import get_replica_failure
+from kubelab.views.core.past import inspect_at
 from kubelab.views.core.words import join_names, plural
+from kubelab.views.outages import list_stopped_components, list_unstarted_components
 
 MAX_PROBLEMS = 2
 PARTITIONED = "the network is partitioned"
@@ -49,18 +51,24 @@ class Summary(NamedTuple):
 
 def summarize(cluster: ClusterLike, event: int) -> Summary:
     """Summarize the state just after an event."""
-    stopped = _list_stopped(cluster, event)
+    snapshot = cluster.at(event=event)
+    stopped = sorted(
+        list_stopped_components(cluster, event) - list_unstarted_components(cluster, event)
+    )
     off = [name.partition("/")[2] for name in stopped if name.startswith("kernel/")]
     down = [one for one in stopped if one.partition("/")[2] not in off]
     # A CoreDNS server that went down with its node is reported as a pod.
-    down = [one for one in down if not (off and one.startswith("coredns/"))]
+    down = [
+        one
+        for one in down
+        if not one.startswith("coredns/") or (not off and _has_running_pod(snapshot, one))
+    ]
     faults = [*_state(off, "powered off"), *_state(down, "stopped", "component")]
     members = [name for name in cluster.world.components if name.startswith("etcd-")]
     if len(members) > 1 and 2 * sum(name in stopped for name in members) >= len(members):
         faults[-1] = _attach(f"{faults[-1]}, so etcd has no quorum", "component", members[0])
     if _is_partitioned(cluster, event):
         faults.append(PARTITIONED)
-    snapshot = cluster.at(event=event)
     if "apiserver-1" not in cluster.world.components:
         return Summary(f"etcd is at revision {snapshot.revision}", [], faults)
     nodes, pods = _list(snapshot, "Node"), _list(snapshot, "Pod")
@@ -72,6 +80,12 @@ def summarize(cluster: ClusterLike, event: int) -> Summary:
     for pressure in transitions.PRESSURES:
         affected = [name_of(node) for node in nodes if is_true(node.get("status"), pressure)]
         faults += _state(affected, f"under {pressure}")
+    if "runtime/control-plane" in cluster.world.components:
+        if index_of(cluster, "fault topics", _get_fault_topic).find_last("expire", event):
+            for node, name in inspect_at(cluster, event, _list_expired_certificates):
+                faults.append(
+                    _attach(f"the {name} certificate on {node} has expired", "Node", node)
+                )
     jobs = _list(snapshot, "Job")
     complete = {
         get(job, "metadata", "uid") for job in jobs if is_true(job.get("status"), "Complete")
@@ -99,6 +113,9 @@ def summarize(cluster: ClusterLike, event: int) -> Summary:
         if is_true(job.get("status"), "Failed")
     ]
     problems += [*_iter_pod_problems(snapshot, pods, unready), *_iter_other_problems(snapshot)]
+    if not problems and event >= len(cluster.trace):
+        if failing := sum(_is_in_liveness_loop(cluster.world, pod) for pod in own):
+            problems.append(f"the liveness probe keeps failing in {plural(failing, 'pod')}")
     return Summary(counts if nodes else "the cluster has no nodes yet", problems, faults)
 
 
@@ -124,23 +141,45 @@ def _state(names: list[str], state: str, kind: str = "Node") -> list[str]:
     return [_attach(f"{join_names(labels)} {'are' if names[1:] else 'is'} {state}", kind, names[0])]
 
 
-def _list_stopped(cluster: ClusterLike, event: int) -> list[str]:
-    stopped: dict[str, bool] = {}
-    numbers = getattr(cluster.world.components.get("faults"), "stops_and_starts", None)
-    if numbers is None:
-        numbers = index_of(cluster, "fault topics", _get_fault_topic).list_until("other", event)
-    for number in numbers:
-        if number <= event:
-            detail = cluster.trace[number - 1].detail
-            stopped |= dict.fromkeys(detail.get("stopped") or (), True)
-            stopped |= dict.fromkeys(detail.get("started") or (), False)
-    return [name for name, is_stopped in stopped.items() if is_stopped]
+def _is_in_liveness_loop(world: World, pod: Obj) -> bool:
+    """Check for a pod that is Ready only between the restarts that its liveness probe causes."""
+    for status in transitions.list_container_statuses(pod):
+        if status.get("restartCount", 0) > 1:
+            kubelet = dict(world.components.peek_items()).get(
+                f"kubelet/{get(pod, 'spec', 'nodeName')}"
+            )
+            probes = getattr(getattr(kubelet, "prober", None), "probes", {})
+            probe = probes.get((pod["metadata"].get("uid"), status["name"], "liveness"))
+            if probe and probe.last == "failure":
+                return True
+    return False
+
+
+def _has_running_pod(snapshot: SnapshotLike, component: str) -> bool:
+    return any(
+        name_of(pod) == component.partition("/")[2] and get(pod, "status", "phase") == "Running"
+        for pod in _list(snapshot, "Pod")
+    )
+
+
+def _list_expired_certificates(world: World) -> list[tuple[str, str]]:
+    """Return the node and the name of each expired certificate."""
+    # Imported lazily, because only kubeadm clusters need it.
+    from kubelab.kubeadm import expiry
+
+    return [
+        (component.partition("/")[2], name)
+        for component, runtime in world.components.peek_items()
+        if component.startswith("runtime/") and (disk := getattr(runtime, "disk", None))
+        for name in expiry.NAMES
+        if expiry.is_expired(name, disk, to_datetime(world.now))
+    ]
 
 
 def _get_fault_topic(event: Event) -> str:
     if event.target != "faults":
         return ""
-    return "links" if event.verb in ("partition", "heal") else "other"
+    return "links" if event.verb in ("partition", "heal") else event.verb
 
 
 def _is_partitioned(cluster: ClusterLike, event: int) -> bool:
@@ -175,7 +214,7 @@ def _iter_pod_problems(
         )
         if status == "Running":
             status = "not Ready"
-        elif status not in ("Pending", "Terminating", "Evicted"):
+        elif status not in ("Pending", "Terminating", "Terminated", "Evicted"):
             status = f"in {status}"
         why = (
             shorten_note(_explain_pod(snapshot, group[0], unready)) if index < MAX_PROBLEMS else ""

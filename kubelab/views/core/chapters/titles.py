@@ -16,7 +16,7 @@ COMMON_NOUNS = {
     "Node": "node",
     "Key": "key",
 }
-SENTENCE_STARTS = ("You ", "The ", "A ", "No ", "Pod ", "Key ")
+SENTENCE_STARTS = ("You ", "The ", "A ", "No ", "Pod ", "Key ", "At least ")
 
 
 def write_title(milestones: Sequence[Milestone]) -> str:
@@ -73,7 +73,11 @@ def write_repeat_title(milestones: Sequence[Milestone], known: Container[object]
 
 def join_clauses(clauses: Sequence[str]) -> str:
     text = "; ".join([*clauses[:1], *map(to_lower, clauses[1:])])
-    return text[0].upper() + text[1:] if text.startswith(("pod ", "key ", "the ")) else text
+    return (
+        text[0].upper() + text[1:]
+        if text.startswith(("pod ", "key ", "the ", "at least "))
+        else text
+    )
 
 
 def to_lower(text: str) -> str:
@@ -103,6 +107,9 @@ def _name_subjects(group: list[Milestone], more: str = "") -> str:
     if len(names) == 1 and (not group[0].group or is_ordinal):
         return f"{noun.split()[-1]} {names[0]}"
     counted = plural(len(names), more + noun)
+    if group[0].transition.label == "Blocked":
+        # One failed read can hold up several pods on a node, but the trace names only one.
+        counted = f"at least {counted}"
     if any(one.group for one in group):
         owners = list(dict.fromkeys(one.group or one.name for one in group))
         whose = join_names(owners) if len(owners) <= 3 else plural(len(owners), "workload")
@@ -131,4 +138,8 @@ def _write_clause(group: list[Milestone], who: str) -> str:
         "notes": join_names(distinct, 3 if len(distinct[0]) < 30 else 1 if who else 2),
         "total": plural(sum(int(note) for note in notes if note.isdecimal()), "ready endpoint"),
     }
-    return group[0].transition.text.format_map(words)
+    text = group[0].transition.text
+    if distinct[1:] and len({one.group or one.name for one in group}) > 1:
+        # "a and b are scheduled to x and y" would read as if a went to x.
+        text = text.replace("scheduled to", "scheduled across")
+    return text.format_map(words)

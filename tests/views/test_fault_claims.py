@@ -1,0 +1,167 @@
+"""What the views say about faults, in cases where the obvious reading of the trace is wrong."""
+
+import pytest
+
+from kubelab import views
+from kubelab.views.cluster_view.story import list_fault_targets
+from kubelab.views.core.causes import summarize_event
+from kubelab.views.core.chapters.summary import summarize
+from kubelab.views.scheduler_view.requirements import read_requirements
+from tests.views.stories import STORIES
+from tests.views.test_fault_matrix import build_cluster, inject
+
+
+def break_cluster(calls, seconds=0, kind="default"):
+    c = build_cluster(kind).fork()
+    inject(c, calls)
+    c.run(seconds)
+    return c
+
+
+def find_last(c, matches):
+    return next(event for event in reversed(c.trace) if matches(event))
+
+
+def list_faults(c):
+    return summarize(c, len(c.trace)).faults
+
+
+def list_titles(c):
+    return [chapter.title for chapter in views.architecture(c).chapters]
+
+
+@pytest.mark.parametrize(
+    ("call", "label"),
+    [
+        ("expire apiserver", "expire certificate"),
+        ("shutdown_node node-1", "shut down"),
+        ("take_pids node-1", "use up PIDs"),
+        ("free_pids node-1", "free PIDs"),
+    ],
+)
+def test_a_fault_is_labeled_as_what_it_is(call, label):
+    c = break_cluster(call, kind="kubeadm")
+    event = find_last(c, lambda one: one.target == "faults")
+    assert list_fault_targets(event)[0][1] == label
+    assert c.tell(event) != "You inject a fault."
+
+
+def test_an_expired_certificate_is_a_fault_until_it_is_renewed():
+    c = break_cluster("expire apiserver", 1, "kubeadm")
+    broken = len(c.trace)
+    c.shell("control-plane", "kubeadm certs renew apiserver")
+    c.run(1)
+    assert not list_faults(c)
+    assert summarize(c, broken).faults == ["the apiserver certificate on control-plane has expired"]
+
+
+def test_pods_that_a_shutdown_ended_are_neither_faults_nor_replicas():
+    c = break_cluster("shutdown_node node-2", 35)
+    c.faults.start_node("node-2")
+    c.run(5)
+    assert not list_faults(c)
+    assert "Replica mismatches" not in views.controllers(c).state()["picture"].svg()
+    c.faults.stop("coredns")
+    assert "CoreDNS" in list_faults(c)[0]
+
+
+def test_a_kubelet_that_fails_to_start_is_still_stopped():
+    c = break_cluster("stop kubelet/node-1; stop runtime/node-1; start kubelet/node-1", 1)
+    assert "kubelet on node-1" in list_faults(c)[0]
+
+
+def test_a_member_that_catches_up_does_not_retell_old_writes():
+    c = break_cluster("partition etcd-3", 5, "ha")
+    c.kubectl("scale deployment shop --replicas=3")
+    c.run(3)
+    c.faults.heal()
+    c.run(3)
+    assert "shop" not in " ".join(list_titles(c))
+
+
+def test_a_response_is_not_told_after_a_later_fault():
+    assert "curl" not in " ".join(list_titles(break_cluster("stop_node node-2", 1)))
+
+
+def test_a_leader_is_marked_as_soon_as_it_has_the_lease():
+    c = break_cluster("", kind="ha")
+    event = find_last(c, lambda one: one.detail.get("act") == "lead")
+    pieces = views.architecture(c).jump(event.id).state()["picture"].pieces
+    assert event.target in [piece.name for piece in pieces if piece.state == "leader"]
+
+
+def test_a_stopped_component_gets_no_requests():
+    c = break_cluster("stop apiserver-1", 3)
+    assert summarize_event(find_last(c, lambda one: one.verb == "request"))[1] == "misses a message"
+
+
+def test_a_single_member_does_not_replicate():
+    c = break_cluster("slow_disk etcd-1 0.2", 3)
+    event = find_last(c, lambda one: one.verb == "txn")
+    assert c.tell(event).endswith(f"as entry {event.detail['index']}.")
+
+
+def test_blocked_pods_are_not_undercounted():
+    c = break_cluster("")
+    STORIES["missing Secret"][0](c, 3)
+    c.run(1)
+    assert "At least 2 pods cannot start" in " ".join(list_titles(c))
+
+
+def test_a_recovered_pod_is_not_drawn_as_failed_while_its_report_travels():
+    c = break_cluster("kill_container web POD", 3)
+    event = find_last(c, lambda one: one.detail.get("call") == "start_container")
+    assert views.kubelet(c).jump(event.id).frame["pods"][0]["word"] == "ready, API says Error"
+
+
+def test_peers_are_only_the_pods_that_spreading_counts():
+    c = build_cluster("kubeadm")
+    daemon = next(pod for pod in c.moment().list("Pod") if "kube-proxy" in pod["metadata"]["name"])
+    assert not read_requirements(c.moment(), daemon, 0).is_peer(daemon)
+    replica = c.list("Pod", selector="app=shop")[0]
+    is_peer = read_requirements(c.moment(), replica, 0).is_peer
+    assert is_peer(replica)
+    assert not is_peer({"metadata": {**replica["metadata"], "deletionTimestamp": "now"}})
+
+
+def test_a_faster_link_is_not_called_slower():
+    c = break_cluster("set_latency apiserver-1 etcd-1 0.0001")
+    assert list_titles(c)[0].startswith("You change the link")
+
+
+def test_the_pod_of_a_stopped_etcd_is_not_drawn_as_running():
+    pods = views.kubelet(break_cluster("stop etcd-1", 5, "kubeadm")).frame["pods"]
+    assert {pod["name"]: pod["word"] for pod in pods if not pod["done"]} == {
+        "kube-system/etcd-control-plane": "not running, API says Running"
+    }
+
+
+def test_a_liveness_loop_is_not_done_between_restarts():
+    c = break_cluster("")
+    STORIES["liveness"][0](c, 3)
+    c.run(70)
+    assert summarize(c, len(c.trace)).problems == ["the liveness probe keeps failing in 3 pods"]
+
+
+def test_an_old_reconciliation_is_marked():
+    view = views.controllers(break_cluster(""))
+    assert "Earlier: " in view.state()["picture"].svg()
+    assert "Earlier: " not in view.back().state()["picture"].svg()
+
+
+def test_workloads_are_not_paired_with_nodes():
+    c = break_cluster("")
+    c.kubectl("run one --image=nginx")
+    c.kubectl("run two --image=nginx")
+    c.run(1)
+    assert "scheduled across node-1 and node-2" in " ".join(list_titles(c))
+
+
+def test_old_results_and_samples_of_a_load_are_not_presented_as_current_totals():
+    c = break_cluster("")
+    c.load.start("http://web/", 2)
+    c.run(12.5)
+    assert "ago" in views.load(c).state()["head"]["sentence"]["why"]
+    assert (
+        "answered 1×" in views.traffic(c, "client", "http://web/").step(3).state()["picture"].svg()
+    )

@@ -9,6 +9,7 @@ from base64 import b64decode
 import pytest
 
 from kubelab import Cluster, views
+from kubelab.views.core.chapters.story import get_story
 from kubelab.views.core.controls import dispatch
 from kubelab.views.core.controls.control import iter_controls
 from kubelab.views.core.controls.journal import get_journal
@@ -315,9 +316,66 @@ def test_the_widget_has_observable_traits(c):
         ("stop_node nope", "there is no node 'nope'"),
         ("load http://web/ fast", "rps must be"),
         ("add_node nope", "not found"),
+        ("add_node cpu=lots", "cpu must be a positive quantity"),
+        ("add_node memory=0", "memory must be a positive quantity"),
+        ("add_node gpu=1", "usage: add_node"),
+        ("add_node node-1 node-2", "usage: add_node"),
         ("skip soon", "is not a duration"),
     ],
 )
 def test_a_verb_explains_a_bad_argument(c, line, error):
     output = c.terminal(line)
     assert output.status == 1 and error in output
+
+
+def test_the_command_line_shows_what_a_scene_did_without_its_waits():
+    page = Page(Cluster().show())
+    page.use("scene-web")
+    console = page.head["console"]
+    assert console["command"].startswith("kubectl create")
+    assert console["command"].endswith("kubectl expose deployment web --port=80")
+    assert console["output"] == "service/web exposed"
+    page.use("skip-10s")
+    assert page.head["console"]["command"] == "skip 10s"
+
+
+def test_each_action_has_its_own_story_even_after_undo(c, page):
+    page.select(*WEB)
+    starts = []
+    for action in (("selected-replicas", "4"), ("add-node", ""), ("selected-replicas", "5")):
+        size = len(c.trace)
+        assert page.use(*action) == ""
+        starts.append(get_story(c, len(c.trace)).start)
+        assert starts[-1] > size
+    page.ask("undo")
+    assert get_story(c, len(c.trace)).start == starts[1]
+
+
+def test_the_commands_of_one_action_share_a_story(c):
+    journal = get_journal(c)
+    commands = [f"kubectl create configmap {name}" for name in "ab"]
+    for command in commands:
+        journal.run([command])
+    journal.undo()
+    journal.undo()
+    journal.run(commands)
+    assert get_story(c, len(c.trace)).start <= journal.entries[0].last_event.id
+
+
+@pytest.mark.parametrize(
+    ("fault", "outcome"), [("fill_disk", "disk-pressure"), ("stop_node", "unreachable")]
+)
+def test_end_waits_for_a_fault_just_before_the_last_action(c, page, fault, outcome):
+    page.select(*NODE)
+    assert page.use(f"selected-{fault}") == page.use("add-configmap") == ""
+    while page.ask("finish")["update"]["head"]["searching"]:
+        pass
+    assert outcome in str(c.get("node/node-2")["spec"])
+
+
+def test_a_larger_node_takes_a_pod_that_fits_nowhere_else(c, page):
+    page.use("add-deployment", {"name": "big", "replicas": "1", "cpu": "6"})
+    assert page.use("add-sized-node") == ""
+    c.run(30)
+    assert c.get("deployment/big")["status"]["readyReplicas"] == 1
+    assert c.get("node/node-4")["status"]["allocatable"]["memory"] == "16Gi"

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from bisect import bisect_right
+from bisect import bisect_left, bisect_right
 
 from kubelab.api.clusterlike import ClusterLike
 from kubelab.sim.kernel import SECOND, Event
@@ -179,8 +179,7 @@ class Story:
             is_new = wait.until_ns >= patience and wait.timer not in self.outline.timers
             return self._build_pause(trace, wait) if is_new else None
         is_early = world.now < patience and idle.is_disturbed(world)
-        action = trace[self.start - 1]
-        is_early |= action.target == "faults" and world.now < action.ns + FAULT_DETECTION_NS
+        is_early |= _has_recent_fault(cluster)
         if is_early or idle.has_work_before(world, world.now + waits.BRIEF_NS + 1):
             return None
         summary = summarize(cluster, self.seen)
@@ -208,10 +207,26 @@ def find_event_at(trace: Trace, ns: int, earliest: int) -> int:
     )
 
 
+def _list_starts(cluster: ClusterLike) -> list[int]:
+    start_filter = _StartFilter(get_desk(cluster).action_starts)
+    return index_of(cluster, "stories", start_filter).ids.get("start", [])
+
+
+def _has_recent_fault(cluster: ClusterLike) -> bool:
+    """Check whether any story began with a fault that may not have been noticed yet."""
+    for start in reversed(_list_starts(cluster)):
+        action = cluster.trace[start - 1]
+        if cluster.world.now >= action.ns + FAULT_DETECTION_NS:
+            break
+        if action.target == "faults":
+            return True
+    return False
+
+
 def get_story(cluster: ClusterLike, event: int) -> Story:
     """Return the up-to-date story that an event belongs to."""
     trace, stories = cluster.trace, get_desk(cluster).stories
-    starts = index_of(cluster, "stories", _StartFilter()).ids.get("start", [])
+    starts = _list_starts(cluster)
     at = bisect_right(starts, event)
     start = starts[at - 1] if at else trace.begins + 1
     story = stories.pop(start, None)
@@ -228,7 +243,8 @@ def get_story(cluster: ClusterLike, event: int) -> Story:
 class _StartFilter:
     """Recognizes the actions that begin a story, given all events in order."""
 
-    def __init__(self) -> None:
+    def __init__(self, action_starts: list[int]) -> None:
+        self.action_starts = action_starts
         self.last: Event | None = None
 
     def __call__(self, event: Event) -> str:
@@ -242,6 +258,8 @@ class _StartFilter:
         if last is None or (
             last.verb in ("curl", "resolve") and not event.target.startswith("tools/")
         ):
+            return "start"
+        if bisect_left(self.action_starts, last.id) < bisect_left(self.action_starts, event.id):
             return "start"
         is_retry = all(one.detail.get("path", "").endswith("/eviction") for one in (last, event))
         return (

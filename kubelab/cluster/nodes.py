@@ -249,6 +249,8 @@ def _install_kubeadm(world: World, machine: Runtime, joined: bool) -> None:
 
     machine.disk.ensure_volume(static_pods.DIRECTORY)
     machine.disk.ensure_volume(config.DIRECTORY)
+    for directory in packages.EMPTY_DIRECTORIES:
+        machine.disk.make_directory(directory)
     files = packages.build_package_files()
     if load_balancer.is_manual(world):
         files["/etc/hosts"] = (

@@ -4,7 +4,7 @@ Each node's resolv.conf points to the DNS server at 192.0.2.53. It resolves `exa
 `www.example.com` to the web server at 192.0.2.80, and returns NXDOMAIN for every other name.
 
 These names and addresses are reserved for documentation (RFC 5737, RFC 3849 and RFC 2606), so they
-never refer to real hosts.
+never refer to real hosts. The same DNS server also stands in for the usual public resolvers.
 """
 
 from __future__ import annotations
@@ -12,6 +12,7 @@ from __future__ import annotations
 from typing import Any
 
 from kubelab.dns import narration, wire
+from kubelab.network.fabric import FABRIC
 from kubelab.network.kernel import Kernel
 from kubelab.network.payloads import HttpRequest, HttpResponse, ResourceRecord
 from kubelab.sim.kernel import Component, Event, World
@@ -19,6 +20,7 @@ from kubelab.sim.kernel import Component, Event, World
 MACHINE = "kernel/internet"
 NAME = "internet"
 SERVER = "192.0.2.53"
+PUBLIC_RESOLVERS = ("1.0.0.1", "1.1.1.1", "8.8.4.4", "8.8.8.8", "9.9.9.9")
 WEB = "192.0.2.80"
 WEB_IPV6 = "2001:db8::80"
 TTL = 300
@@ -52,6 +54,9 @@ class Internet(Component):
         kernel = self._get_kernel()
         kernel.configure(SERVER)
         kernel.add_address(WEB)
+        # These routes never change, so they need no announcements in the trace.
+        kernel.own.update(dict.fromkeys(PUBLIC_RESOLVERS))
+        self.world.components[FABRIC].hosts.update(dict.fromkeys(PUBLIC_RESOLVERS, MACHINE))
         for protocol in ("UDP", "TCP"):
             kernel.close(SERVER, protocol, 53)
             kernel.listen(SERVER, protocol, 53, self.name, "dns")

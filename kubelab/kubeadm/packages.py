@@ -37,6 +37,14 @@ DEPENDENCY_PACKAGES = {
     "kubernetes-cni": ("1.8.0-1.1", "Binaries required to provision networking"),
 }
 PROGRAMS = ("kubeadm", "kubectl", "kubelet", "containerd", "crictl")
+EMPTY_DIRECTORIES = (
+    "/etc/apt/keyrings",
+    "/etc/containerd",
+    "/etc/modprobe.d",
+    "/etc/modules-load.d",
+    "/etc/sysctl.d",
+    "/usr/share/keyrings",
+)
 
 CONFIG, INSTANCE = "/var/lib/kubelet/config.yaml", "/var/lib/kubelet/instance-config.yaml"
 FLAGS = "/var/lib/kubelet/kubeadm-flags.env"
@@ -138,6 +146,7 @@ def build_package_files(release: str = VERSION) -> dict[str, str]:
         SOURCES: f"deb [signed-by={KEYRING}] {REPOSITORY.format(minor)} /\n",
         UNIT: SERVICE,
         DROP_IN: DROP_IN_CONTENTS,
+        "/etc/fstab": "/dev/sda1 / ext4 defaults 0 1\n",
         "/etc/default/kubelet": "KUBELET_EXTRA_ARGS=\n",
         "/etc/crictl.yaml": f"runtime-endpoint: {objects.RUNTIME}\n",
     }

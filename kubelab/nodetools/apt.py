@@ -31,6 +31,12 @@ BUILDING_TREE = (
 )
 HELD_ERROR = "E: Held packages were changed and -y was used without --allow-change-held-packages."
 DOWNGRADE_ERROR = "E: Packages were downgraded and -y was used without --allow-downgrades."
+# Installation guides ask for these packages, whose programs every node has or does not need.
+PREREQUISITES = (
+    "apt-transport-https ca-certificates conntrack containerd curl dnsutils etcd-client gnupg gpg "
+    "iproute2 ipset iptables ipvsadm jq nftables openssl socat wget"
+)
+VERSION_ADVICE = f"Use the installed packages, or Kubernetes {' or '.join(RELEASES)}."
 APT = Syntax(
     "allow-change-held-packages allow-downgrades",
     harmless="y|yes|assume-yes q|quiet no-install-recommends only-upgrade",
@@ -46,14 +52,22 @@ def _save_installed(script: Any, installed: dict[str, Package]) -> None:
 
 
 def _get_configured_repositories(script: Any) -> list[str]:
-    """Return the minor versions whose repositories are configured."""
-    rows = (script.files.text(SOURCES) or "").splitlines()
-    return [
-        match[1]
-        for row in rows
-        if not row.lstrip().startswith("#")
-        if (match := re.search(r"/core:/stable:/v([\d.]+)/deb", row))
-    ]
+    """Return the minor versions whose repositories are configured, and report other sources."""
+    files, minors = script.process.runtime.disk.read_files(SOURCES.rpartition("/")[0]), []
+    text = "\n".join(files[path] for path in sorted(files) if path.endswith(".list"))
+    for url in re.findall(r"^[^#\n]*?(https?://\S+)", text, re.MULTILINE):
+        match = re.search(r"/core:/stable:/v([\d.]+)/deb", url)
+        if match and not _is_too_old(match[1]):
+            minors.append(match[1])
+        else:
+            script.error(NotSimulated(f"the repository {url}", VERSION_ADVICE).describe("apt"))
+    return minors
+
+
+def _is_too_old(version: str) -> bool:
+    """Check whether a version precedes all simulated releases."""
+    minor = _get_version_key(version)[:2]
+    return len(minor) == 2 and minor < min(map(_get_version_key, RELEASES))
 
 
 def _get_downloaded_repositories(script: Any) -> list[str]:
@@ -126,11 +140,16 @@ def _install_packages(script: Any, names: list[str], options: Options) -> int:
     available = _get_available_versions(script)
     script.write(BUILDING_TREE)
     for name, _, wanted in (word.partition("=") for word in names):
+        if name in PREREQUISITES.split():
+            script.error(f"kubelab: skipped {name}, which needs no installation on this node")
+            continue
         if name not in installed:
             raise NotSimulated(f"the package {name}", verdict="unknown or not simulated")
-        if name not in KUBERNETES_PACKAGES:
+        if name not in KUBERNETES_PACKAGES or not (wanted or available):
             script.write(f"{name} is already the newest version ({installed[name]['Version']}).\n")
             continue
+        if _is_too_old(wanted):
+            raise NotSimulated(f"{name} {wanted}", VERSION_ADVICE)
         fits = [row for row in available if fnmatch.fnmatchcase(row[0], wanted or "*")]
         if not fits:
             script.error(f"E: Version '{wanted}' for '{name}' was not found")

@@ -23,11 +23,16 @@ from kubelab.nodetools import (
 from kubelab.nodetools.kubeadm import command as kubeadm
 from kubelab.runtime.host_shell import Command
 from kubelab.runtime.shell import commands, processes
-from kubelab.runtime.shell.options import Syntax
+from kubelab.runtime.shell.options import NotSimulated, Syntax
 
 ASSIGNMENT = re.compile(r"[A-Za-z_]\w*=")
 SUDO = Syntax(harmless="u|user= g|group= E preserve-env=? H i|login s|shell n k v", stops_after=1)
 PAGER = Syntax("N|LINE-NUMBERS", harmless="R r S F X i e E c")
+# The programs that a real node usually has, but that kubelab refuses.
+REFUSED_PROGRAMS = (
+    "add-apt-repository apt-key containerd ctr gpg hostnamectl lsb_release lsblk lscpu modinfo "
+    "resolvectl runc service swapon tcpdump timedatectl ufw"
+)
 
 
 def sudo(script: Any, args: list[str]) -> Any:
@@ -56,7 +61,13 @@ def do_nothing(script: Any, args: list[str]) -> int:
     return 0
 
 
+def refuse_program(script: object, args: list[str]) -> int:
+    what = f"this program, including `{args[0]}`," if args else "this program"
+    raise NotSimulated(what, "The node is already set up to run Kubernetes.")
+
+
 COMMANDS: dict[str, Command] = {
+    **dict.fromkeys(REFUSED_PROGRAMS.split(), refuse_program),
     **apt.COMMANDS,
     "systemctl": systemd.systemctl,
     "journalctl": systemd.journalctl,

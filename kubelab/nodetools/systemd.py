@@ -8,6 +8,7 @@ Upstream: systemd, with the units from the kubelet and containerd packages.
 from __future__ import annotations
 
 import re
+from bisect import bisect_right
 from typing import Any
 
 from kubelab.narration import describe_event
@@ -25,6 +26,8 @@ UNITS = {
     "kubelet": ("kubelet: The Kubernetes Node Agent", "https://kubernetes.io/docs/", 812),
     "containerd": ("containerd container runtime", "https://containerd.io", 640),
 }
+# The other services of an ordinary server. Unlike a unit for etcd, they would really exist.
+SYSTEM_UNITS = ("systemd-", "apparmor", "cron", "dbus", "networking", "ssh", "ufw")
 # How many events are searched for the last start or stop of a unit.
 MAX_JOURNAL_EVENTS = 200_000
 MAX_JOURNAL_LINES = logbook.MAX_ENTRIES
@@ -82,6 +85,8 @@ def _apply_verb(script: Script, verb: str, units: list[str], *, now: bool) -> in
     status = 0
     for unit in units:
         name = get_unit_component(script, unit)
+        if unit.startswith(SYSTEM_UNITS):
+            raise NotSimulated(f"the unit {unit}", f"A node runs only {' and '.join(UNITS)}.")
         if not name:
             full = unit if "." in unit else f"{unit}.service"
             if verb == "status":
@@ -229,9 +234,12 @@ def read_journal(script: Any, unit: str, since_ns: int = 0) -> list[str]:
     """Return a unit's journal lines, oldest first."""
     runtime, systemd = script.process.runtime, get_systemd(script) if unit == "kubelet" else None
     name, pid, trace = get_unit_component(script, unit), UNITS[unit][2], runtime.world.trace
-    pid = systemd.process if systemd is not None else pid
+    last_pid, journal = (systemd.process, systemd.journal) if systemd is not None else (pid, ())
+    starts = [ns for ns, _, text in journal if text.startswith("Started ")]
     entries: list[tuple[int, str]] = []
     for event in runtime.world.logbook.read(trace, name):
+        # Each later start has taken the next process ID.
+        pid = last_pid - (len(starts) - bisect_right(starts, event.ns))
         component: Any = runtime.world.components.get(name)
         message = format_connection_error_line(event, component, pid) if systemd is not None else ""
         message = message or describe_event(event, component)

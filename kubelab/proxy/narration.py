@@ -45,6 +45,8 @@ CONFIG_CHANGE = {
     "before": "{who} restarts in {mode} mode because its configuration changed.",
     "ignored": "{who} ignores {ignored} in its configuration, which kubelab does not simulate.",
 }
+# A list, unlike a watch event, also delivers the configuration at startup.
+CONFIG_LISTED = {**CONFIG_CHANGE, "before": "{who} loads its configuration and uses {mode} mode."}
 
 POLICIES: Table = {
     "start": {"": "{who} starts and lists all NetworkPolicies."},
@@ -69,7 +71,8 @@ def tell(event: Event) -> str:
         name, endpoints = next(iter(changed.items()))
         count_before, now = len(endpoints["before"]), len(endpoints["after"])
         values |= {"name": name, "before": count_before, "after": now, "empty": not now}
-    configured = {event.verb: CONFIG_CHANGE} if event.verb != "sync" else {}
+    sentences = CONFIG_LISTED if event.verb == "response" else CONFIG_CHANGE
+    configured = {event.verb: sentences} if event.verb != "sync" else {}
     return (
         from_table(configured, event, **values)
         or from_table(KUBE_PROXY, event, **values)

@@ -50,6 +50,13 @@ class HostProcess(Process):
 
     def lookup(self) -> Obj:
         conf, names = super().lookup(), hosts.parse(self.runtime.disk.text("/etc/hosts") or "")
+        parts = self.runtime.world.components
+        if f"systemd/{self.runtime.node}" in parts:
+            # The machines of a kubeadm cluster know each other by the names that ssh accepts.
+            for name, _ in parts.peek_items():
+                role, _, node = name.partition("/")
+                if role == "systemd" and (address := parts[f"kernel/{node}"].node_ip):
+                    names.setdefault(node, address)
         entries = [{"ip": ip, "hostnames": [name]} for name, ip in names.items()]
         return merge_fields(conf, hosts=[*entries, *conf["hosts"]])
 

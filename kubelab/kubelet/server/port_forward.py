@@ -18,6 +18,7 @@ from typing import Any, NamedTuple
 from kubelab.api.objects import Obj
 from kubelab.kubelet.server.server import KubeletServer
 from kubelab.network import httpwire, jupyter_proxy
+from kubelab.network.kernel import LOOPBACK
 from kubelab.network.payloads import HttpRequest, HttpResponse, RequestOutcome
 
 # The connection is closed if a request grows larger than this.
@@ -102,7 +103,13 @@ class PortForwarder(KubeletServer):
         forward = self.forwards[connection.session]
         token = ("forward", "", key)
         # Connect from inside the pod, so that none of the node's rules apply.
-        self.kernel.open(forward.ip, forward.ip, connection.port, "TCP", payload, self.name, token)
+        address = forward.ip
+        if self.kernel.is_own(address) and self.kernel.find_listener(
+            LOOPBACK, "TCP", connection.port
+        ):
+            # A pod on the host network shares the node's localhost.
+            address = LOOPBACK
+        self.kernel.open(forward.ip, address, connection.port, "TCP", payload, self.name, token)
 
     def forwarded_input(self, session: str, data: Any, end: bool, channel: int) -> None:
         """Buffer input for one of a session's connections."""

@@ -99,7 +99,7 @@ def load_file(run: ProgramRun, options: Options) -> ConfigFile:
             run.script.error(f"[config] WARNING: Ignored configuration document with Kind={kind}")
     if not fields:
         raise build_exit_error(
-            "no InitConfiguration or ClusterConfiguration kind was found in the YAML file"
+            "no InitConfiguration or ClusterConfiguration kind was found in the configuration file"
         )
     defaults = objects.build_cluster_configuration(describe_machine(run))
     defaults |= {"localAPIEndpoint": {}, "nodeRegistration": {"imagePullPolicy": "IfNotPresent"}}

@@ -124,7 +124,8 @@ def wait_for_kubelet(setup: Setup) -> None:
     if not run.poll_until(lambda: run.call_once(lambda: setup.systemd.running), KUBELET_SECONDS):
         setup.print(UNHEALTHY_MESSAGE)
         raise build_exit_error(
-            f"the HTTP call equal to 'curl -sSL {KUBELET_URL}' returned error: "
+            "failed while waiting for the kubelet to start: "
+            f"The HTTP call equal to 'curl -sSL {KUBELET_URL}' returned error: "
             f'Get "{KUBELET_URL}": dial tcp 127.0.0.1:10248: connect: connection refused'
         )
     setup.print(f"[kubelet-check] The kubelet is healthy after {(run.now - began) / 1e6}ms")
@@ -145,7 +146,7 @@ def wait_for_components(setup: Setup) -> None:
         if not run.poll_until(partial(_is_serving, run, url), CONTROL_PLANE_SECONDS):
             setup.print(
                 f"{prefix} {program} is not healthy after 4m0s",
-                "Find its container with 'crictl ps -a', and read its log with 'crictl logs'.",
+                "kubelab: find its container with 'crictl ps -a', and then run 'crictl logs'",
             )
             raise build_exit_error(
                 f"failed while waiting for the control plane to start: {program} check failed at "

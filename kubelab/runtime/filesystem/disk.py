@@ -157,6 +157,12 @@ class Disk:
         files, key = self.locate_path(normalize_path(path))
         files[key] = text
 
+    def make_directory(self, path: str) -> None:
+        """Create a directory unless it exists."""
+        if not self.is_directory(path):
+            files, key = self.locate_path(normalize_path(path))
+            files[f"{key}/"] = ""
+
     def replace(self, host_path: str, files: dict[str, str], now_ns: int) -> None:
         """Replace all files of a volume atomically. Containers that mount it see the new files."""
         volume, path = self.ensure_volume(host_path), normalize_path(host_path)

@@ -29,6 +29,8 @@ if TYPE_CHECKING:
 
 
 MAX_REDIRECTS = 50
+# Names that may exist on the real internet. Endings such as `.dev` are more often namespaces.
+PUBLIC_NAME = re.compile(r"(?!(.*\.)?example\.).+\.(com|org|net|io|edu|gov|sh|cn|de|uk)\.")
 # Like BusyBox, wget accepts a number of tries but makes only one.
 WGET = Syntax(
     "q|quiet S|server-response O|output-document= P|directory-prefix= U|user-agent= spider "
@@ -177,8 +179,24 @@ def curl(script: Script, args: list[str]) -> Any:
     return _send_request(script, "curl", url, *words, more=more)
 
 
+def _report_public_name(script: Script, result: object) -> None:
+    """Say so if a name is missing only because the internet is simulated."""
+    lookup = result.resolution if isinstance(result, Exchange) else result
+    # BusyBox's nslookup asks for both address types, but one notice is enough.
+    if not isinstance(lookup, Resolution) or lookup.answers or lookup.type == "AAAA":
+        return
+    for step in lookup.steps:
+        if step.rcode == "NXDOMAIN" and PUBLIC_NAME.fullmatch(step.name.lower()):
+            script.error(
+                f"kubelab: {step.name.rstrip('.')} is not simulated. "
+                "The only site on the simulated internet is example.com."
+            )
+            return
+
+
 def on_network_result(script: Script, result: Any) -> Any:
     """Handle the network result that a command is waiting for. Return its exit code or WAIT."""
+    _report_public_name(script, result)
     if script.again:
         script.pending = ()
         script.heard.append(result)
@@ -193,6 +211,9 @@ def on_network_result(script: Script, result: Any) -> Any:
         return clients.on_connect_result(script, result)
     if tool == "nc":
         return finish_nc(script, result, _get_remote_address(result, words[0]), *words)
+    if result.error.startswith("kubelab: "):
+        script.error(result.error)
+        return 1
     if tool == "wget":
         return _finish_wget(script, result, *words)
     return _finish_curl(script, result, *words)

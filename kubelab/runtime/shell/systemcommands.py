@@ -293,7 +293,7 @@ def sysctl(script: Script, args: list[str]) -> int:
         value = value or (files.text(path) or parameters.get(name, "")).strip()
         if not value and not equals:
             if "e" not in options:
-                script.error(f"sysctl: error: '{path}' is an unknown key")
+                script.error(f"kubelab: sysctl: the key {name} is unknown or not simulated")
                 status = 1
         elif not (equals and "q" in options):
             script.write(f"{value}\n" if "n" in options else f"{name} = {value}\n")

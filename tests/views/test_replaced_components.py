@@ -10,6 +10,6 @@ def test_a_replaced_leader_is_not_shown_as_stopped():
     c.replace("scheduler", diy.get_lab("scheduler").solution)
     c.run(5)
     assert list_stopped_components(c, len(c.trace)) == set()
-    c.stop("scheduler")
+    c.faults.stop("scheduler")
     c.run(1)
     assert list_stopped_components(c, len(c.trace)) == {"scheduler"}

@@ -253,6 +253,7 @@ def test_streams_work_against_a_served_cluster(
 ) -> None:
     (tmp_path / "f").write_text("text\n")
     with cluster.serve(speed=10) as server:
+        capsys.readouterr()  # Discard the notice about the clock.
         more = ["--kubeconfig", str(server.kubeconfig)]
 
         def ask(*words: str) -> tuple[int, str, str]:

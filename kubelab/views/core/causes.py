@@ -15,6 +15,7 @@ from kubelab.sim import templates
 from kubelab.sim.kernel import Event
 from kubelab.views.core.cursor import Cursor, get_time_ns
 from kubelab.views.core.decisions import describe_action, is_decision, is_user_action
+from kubelab.views.core.desk import get_desk
 from kubelab.views.core.fonts import clip_text
 from kubelab.views.core.palette import get_actor, get_label
 
@@ -209,7 +210,14 @@ def describe_causes(cluster: ClusterLike, focus: int) -> list[dict[str, Any]]:
     way = trace.get_causal_chain(focus)
     folded = len(way) - MAX_CHAIN_LINKS + 1 if len(way) > MAX_CHAIN_LINKS else 0
     last = way[5 + folded :]
-    links = [_describe_link(cluster, trace[number - 1]) for number in (*way[:5], *last)]
+    desk = get_desk(cluster)
+    previous, desk.causes = desk.causes, {}
+    for number in (*way[:5], *last):
+        event, known = trace[number - 1], previous.get(number)
+        desk.causes[number] = (
+            known if known and known[0] is event else (event, _describe_link(cluster, event))
+        )
+    links = [link for _, link in desk.causes.values()]
     if folded:
         gap = {
             "event": 0,

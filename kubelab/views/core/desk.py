@@ -40,6 +40,8 @@ class Desk:
         self.since: int | None = None
         # Event indexes by name. Each is built by the first view that needs it.
         self.indexes: dict[str, Index] = {}
+        # The last chain of causes with its descriptions, most of which the next step shares.
+        self.causes: dict[int, tuple[Event, dict[str, object]]] = {}
         # The stories that were shown most recently, by their first event.
         self.stories: dict[int, Story] = {}
         # The length of the trace before each action in a view, which begins a story of its own.

@@ -95,7 +95,8 @@ class Grid:
 
     def is_current(self, column: dict[str, Any]) -> bool:
         """Return whether a column is the one that the step is about."""
-        return all(column[name] == self.current[name] for name in ("event", "revision"))
+        current = self.current
+        return (column["event"], column["revision"]) == (current["event"], current["revision"])
 
     def get_x_before(self, revision: int) -> float:
         """Return the boundary between the writes before a revision and the rest."""

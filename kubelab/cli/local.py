@@ -1,4 +1,4 @@
-"""The command lines of `kubelab start`, `status`, `stop`, `delete` and `service`.
+"""The command lines of `kubelab start`, `status`, `stop`, `delete`, `service` and `dashboard`.
 
 The commands themselves run in the background process; see `background/commands.py`.
 """
@@ -8,7 +8,7 @@ from __future__ import annotations
 import argparse
 from typing import Any
 
-FLAGS = ("nodes", "kubeadm", "addons", "all", "namespace", "cluster", "url", "https")
+FLAGS = ("nodes", "kubeadm", "addons", "all", "namespace", "cluster", "url", "https", "port")
 NAME_HELP = "a cluster as `kubelab status` lists it"
 
 
@@ -43,8 +43,12 @@ def add_commands(commands: Any) -> None:
     service.add_argument(
         "-n", "--namespace", help="the namespace (default: that of the current context)"
     )
-    service.add_argument("--cluster", help=f"{NAME_HELP} (default: the current context)")
-    for parser in (start, status, stop, delete, service):
+    dashboard = commands.add_parser("dashboard", help="open the workbench for a running cluster")
+    dashboard.add_argument("--url", action="store_true", help="only print the URL")
+    dashboard.add_argument("--port", help="the port on 127.0.0.1 (default: a free port)")
+    for parser in (service, dashboard):
+        parser.add_argument("--cluster", help=f"{NAME_HELP} (default: the current context)")
+    for parser in (start, status, stop, delete, service, dashboard):
         parser.set_defaults(run=_run)
 
 

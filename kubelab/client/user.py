@@ -41,6 +41,7 @@ class UserClient(Client):
         """Send a request on behalf of the user."""
         self.note(method=request.method, path=request.path)
         _note_target(self, request)
+        _note_invocation(self, request)
         if watch:
             self.streams[token] = []
         self.user, self.groups, self.uid = request.user, request.groups, request.uid
@@ -312,6 +313,7 @@ def _summarize_chunk(piece: Obj) -> dict[str, Any]:
     return {} if data is None else {"bytes": len(data)}
 
 
+HELM = "Helm"
 # Descriptions of requests to the streaming and proxy subresources.
 SUBRESOURCE_DESCRIPTIONS = {
     "exec": "an exec session that runs `{command}` in {where}",
@@ -320,6 +322,14 @@ SUBRESOURCE_DESCRIPTIONS = {
     "log": "the logs of {where}",
     "proxy": "a response from {where} through the API server's proxy",
 }
+
+
+def _note_invocation(you: UserClient, request: Request) -> None:
+    """Record which run of a real tool sends a write, so that the views tell it as one story."""
+    is_helm = str(request.headers.get("User-Agent")).startswith(f"{HELM}/")
+    invocation = HELM if is_helm else request.headers.get("Kubectl-Session")
+    if invocation and request.method != "GET":
+        you.note(invocation=invocation)
 
 
 def _note_target(you: UserClient, request: Request) -> None:

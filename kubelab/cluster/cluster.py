@@ -1209,15 +1209,16 @@ class Cluster(InspectionMixin):
             'https://127.0.0.1:...'
             >>> server.stop()
         """
+        from kubelab.cluster.dashboard import create_dashboard
         from kubelab.serve import serve
-        from kubelab.standins.sockets import SERVICE_PATH, ServiceEndpoint
+        from kubelab.standins.sockets import ServedWorkstation
 
         arguments.check_integer(port, "port", 0, 65535)
 
         server = serve(self, port, **options)
         self.history.is_served = True
         server.cleanups.callback(setattr, self.history, "is_served", False)
-        server.services[SERVICE_PATH] = ServiceEndpoint(server)
+        ServedWorkstation(server, create_dashboard(server, server.context)).add_endpoints()
         return server
 
     def diagnose(self, what: str, namespace: str = "") -> Answer:

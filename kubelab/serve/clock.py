@@ -35,7 +35,7 @@ MAX_GAP_SECONDS = 40
 WAKE_SECONDS = 10
 # A cluster that is further ahead than this does not slow down: the wall clock was set back.
 MAX_LEAD_SECONDS = 600
-# The number of events that a served cluster keeps. Only a notebook can rewind or view them.
+# The number of events that a served cluster keeps. Only a notebook can rewind to them.
 KEEP_EVENTS, KEEP_EVENTS_IN_NOTEBOOK = 10_000, 500_000
 
 

@@ -24,7 +24,7 @@ def find_foreign_header(headers: Message, bound_host: str, *, tls: bool) -> str 
         return f"X-ProxyContextPath: {prefix}"
     hosts = headers.get_all("Host", [])
     for host in hosts:
-        if not _is_own_host(host, bound_host, tls):
+        if not is_own_host(host, bound_host, tls):
             return f"Host: {host}"
     for origin in headers.get_all("Origin", []):
         authority = origin.partition("://")[2].rstrip("/")
@@ -35,7 +35,7 @@ def find_foreign_header(headers: Message, bound_host: str, *, tls: bool) -> str 
     return None if site in ("none", "same-origin") else f"Sec-Fetch-Site: {site}"
 
 
-def _is_own_host(authority: str, bound_host: str, tls: bool) -> bool:
+def is_own_host(authority: str, bound_host: str, tls: bool) -> bool:
     try:
         name = urlsplit(f"//{authority}").hostname or ""
     except ValueError:

@@ -71,7 +71,7 @@ class StreamingResponse:
         if self.frames is not None:
             asked = handler.headers.get("Sec-WebSocket-Protocol", "").split(",")[0].strip()
             self.base64 = asked.startswith("base64.")
-            _accept_websocket(handler, asked)
+            accept_websocket(handler, asked)
         else:
             handler.send_response(200)
             handler.send_header("Content-Type", media)
@@ -243,7 +243,7 @@ def _switch_protocols(handler: Any, upgrade: str) -> None:
     handler.send_header("Connection", "Upgrade")
 
 
-def _accept_websocket(handler: Any, protocol: str) -> None:
+def accept_websocket(handler: Any, protocol: str) -> None:
     """Send the headers that accept a WebSocket upgrade."""
     _switch_protocols(handler, "websocket")
     key = accept_token(handler.headers.get("Sec-WebSocket-Key", ""))
@@ -262,7 +262,7 @@ def _negotiate_websocket(handler: Any, ports: bool) -> Wire | None:
     if not chosen and any(asked):
         handler.send_error(403)
         return None
-    _accept_websocket(handler, chosen)
+    accept_websocket(handler, chosen)
     return (
         SpdyWire(chosen, ports=True, tunnelled=True)
         if chosen == TUNNEL

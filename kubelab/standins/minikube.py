@@ -15,6 +15,7 @@ from kubelab.kubelet.node.node_status import VERSION
 from kubelab.network import podclient
 from kubelab.standins import minikube_addons, minikube_images, nodes, provisioning, services
 from kubelab.standins.component_settings import ComponentSettings, copy_kubelet_flags
+from kubelab.standins.dashboard import announce_url, start_dashboard
 from kubelab.standins.invocation import CommandError, OpenNodeShell, OpenUrl, RunKubectl
 from kubelab.standins.jupyter_urls import note_browser_urls
 from kubelab.standins.local_cluster import CONTROL_PLANE_ROLE, LocalCluster
@@ -390,16 +391,14 @@ def open_tunnel(session: Session) -> None:
     session.note("the tunnel stays open in the background, so it needs no terminal of its own.")
 
 
-@TOOL.command("dashboard", "url", ignored="port=")
+@TOOL.command("dashboard", "url port=")
 def open_dashboard(session: Session) -> None:
-    """Open kubelab's overview of the cluster, which replaces the Kubernetes Dashboard."""
-    url = session.workstation.open_dashboard(require_running(session))
-    advice = "This is a read-only overview instead." if url else "Use kubelab's views instead."
+    """Open kubelab's workbench, which replaces the Kubernetes Dashboard."""
+    url = start_dashboard(session, require_running(session))
+    advice = "This is kubelab's workbench instead." if url else "Use kubelab's views instead."
     session.note(f"the Kubernetes Dashboard is not simulated. {advice}")
     if url:
-        session.print(url)
-        session.handoff = None if session.is_on("url") else OpenUrl(url)
-        note_browser_urls(session, url)
+        announce_url(session, url)
 
 
 @TOOL.command("ssh", "node|n= native-ssh", flags_end_after=1)

@@ -1,4 +1,4 @@
-"""Routes on real sockets, and `minikube service` for a cluster that `Cluster.serve` runs.
+"""Routes on real sockets, and the minikube commands for a cluster that `Cluster.serve` runs.
 
 Only processes that have sockets import this module.
 """
@@ -8,19 +8,22 @@ from __future__ import annotations
 import json
 import threading
 from contextlib import AbstractContextManager
+from functools import partial
 from pathlib import Path
 
 from kubelab.api.objects import freeze
 from kubelab.api.rest import Response
 from kubelab.network.payloads import Exchange, HttpRequest
+from kubelab.serve.dashboard import DashboardServer
 from kubelab.serve.gateway import Gateway
 from kubelab.serve.server import Server
 from kubelab.standins import minikube
 from kubelab.standins.invocation import Invocation
+from kubelab.standins.local_cluster import LocalCluster
 from kubelab.standins.ports import PortTable
 from kubelab.standins.workstation import KUBELAB, Workstation
 
-SERVICE_PATH = "/kubelab/service"
+COMMAND_PATHS = {"service": "/kubelab/service", "dashboard": "/kubelab/dashboard"}
 
 
 class SocketPortTable(PortTable):
@@ -50,32 +53,39 @@ class _NoFiles:
         raise PermissionError(path)
 
 
-class ServiceEndpoint:
-    """Runs `minikube service` for a server's administrator. The first call opens the ports."""
+class ServedWorkstation(Workstation):
+    """Runs minikube commands for a server's administrator. Ports are opened on first use."""
 
-    def __init__(self, server: Server) -> None:
-        self._server = server
-        self._workstation = Workstation(type(server.cluster), server.cluster)
+    def __init__(self, server: Server, dashboard: DashboardServer) -> None:
+        super().__init__(type(server.cluster), server.cluster)
+        self._server, self._dashboard = server, dashboard
         self._lock = threading.Lock()
 
-    def __call__(self, body: bytes) -> Response:
+    def add_endpoints(self) -> None:
+        for command, path in COMMAND_PATHS.items():
+            self._server.services[path] = partial(self._run_command, command)
+
+    def open_dashboard(self, local: LocalCluster, port: int = 0, hub_prefix: str = "") -> str:
+        return self._dashboard.listen(port, hub_prefix)
+
+    def _run_command(self, command: str, body: bytes) -> Response:
         try:
             request = json.loads(body)
-            argv = ("minikube", "service", *map(str, request["args"]))
+            argv = ("minikube", command, *map(str, request["args"]))
             env = {name: str(value) for name, value in dict(request["env"]).items()}
         except (ValueError, LookupError, TypeError) as error:
             return Response(400, body=freeze({"kind": "Status", "message": str(error)}))
         with self._lock:
-            if not isinstance(self._workstation.ports, SocketPortTable):
+            if not isinstance(self.ports, SocketPortTable):
                 gateway = Gateway(self._forward)
                 self._server.cleanups.callback(gateway.stop)
-                self._workstation.ports = SocketPortTable(gateway)
-            self._workstation.clusters[KUBELAB].cluster = self._server.cluster
-            result = minikube.TOOL.run(self._workstation, Invocation(argv, _NoFiles(), env))
+                self.ports = SocketPortTable(gateway)
+            self.clusters[KUBELAB].cluster = self._server.cluster
+            result = minikube.TOOL.run(self, Invocation(argv, _NoFiles(), env))
         url = result.handoff[0] if result.handoff else ""
         return Response(200, body=freeze({**result._asdict(), "handoff": url}))
 
     def _forward(self, port: int, payload: HttpRequest | str) -> Exchange | None:
         with self._lock:
-            destination = self._workstation.resolve("localhost", port)
+            destination = self.resolve("localhost", port)
         return destination.send(payload) if destination else None

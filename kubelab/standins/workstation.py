@@ -226,8 +226,8 @@ class Workstation:
         """Wait until a condition is true, or return False after `timeout` seconds."""
         return cluster.run_until(lambda _: condition(), timeout)
 
-    def open_dashboard(self, local: LocalCluster) -> str:
-        """Return the URL of a page that shows a cluster's objects, or "" if there is none."""
+    def open_dashboard(self, local: LocalCluster, port: int = 0, hub_prefix: str = "") -> str:
+        """Return the URL of a cluster's workbench, or "" if there is none."""
         return ""
 
     def get_kubeconfig(self, local: LocalCluster) -> str:

@@ -187,7 +187,7 @@ def test_the_lab_sheet_in_the_manual_runs_without_the_real_programs(home, tmp_pa
     (sheet,) = [block["code"] for block in BLOCK.finditer(page) if "docker build" in block["code"]]
     more = """
     curl -fsSk https://menu.example
-    curl -fsS "$(minikube dashboard --url)" | grep -c menu
+    curl -fsS "$(minikube dashboard --url)" | sed -n '/<noscript>/,/<.noscript>/p' | grep -c menu
     minikube ssh
     hostname
     exit

@@ -157,7 +157,8 @@ def test_an_app_works_in_a_browser_behind_the_real_proxy(jupyter, chromium, tmp_
     c.kubectl("run app --image=app:1 --port=80 --expose")
     with c.serve() as server, sync_playwright() as play:
         hub = {"JUPYTERHUB_SERVICE_PREFIX": "/user/ada/", "JUPYTERHUB_PUBLIC_URL": f"{jupyter}/"}
-        url = served.open_service(Record(server.endpoint), ["app"], hub).stderr.split()[-1]
+        result = served.run_minikube(Record(server.endpoint), "service", ["app"], hub)
+        url = result.stderr.split()[-1]
         page = play.chromium.launch(executable_path=chromium, args=FLAGS).new_page()
         page.set_default_timeout(120_000)
         page.goto(f"{url}?token={TOKEN}", referer=f"{jupyter}/lab?token={TOKEN}")

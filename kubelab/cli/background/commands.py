@@ -1,4 +1,4 @@
-"""`kubelab start`, `status`, `stop`, `delete` and `service`, as the background process runs them.
+"""`kubelab start`, `status`, `stop` and the related commands, as the background process runs them.
 
 `kubelab.cli.local` parses their command lines first and provides their help.
 """
@@ -9,7 +9,7 @@ from kubelab.cli.background import client, served
 from kubelab.cli.background.workstation import HostWorkstation
 from kubelab.client.kubeconfig import loader
 from kubelab.client.kubeconfig.registry import read_current_context
-from kubelab.standins import OpenUrl, provisioning, services
+from kubelab.standins import OpenUrl, dashboard, provisioning, services
 from kubelab.standins.images import Docker
 from kubelab.standins.invocation import CommandError
 from kubelab.standins.jupyter_urls import note_browser_urls
@@ -195,7 +195,7 @@ def open_service(session: Session) -> None:
     namespace = session.get_flag("namespace") or namespace or "default"
     if record := workstation.registry.list_served().get(name):
         flags = ["--url", f"--namespace={namespace}", f"--https={session.is_on('https')}"]
-        result = served.open_service(record, [*flags, "--", session.args[0]], {})
+        result = served.run_minikube(record, "service", [*flags, "--", session.args[0]], {})
         session.stderr.append(result.stderr)
         session.status, urls = result.status, result.stdout.split()
     else:
@@ -206,12 +206,31 @@ def open_service(session: Session) -> None:
     note_browser_urls(session, *urls)
 
 
-def _open_local_service(session: Session, name: str, namespace: str) -> list[str]:
+@TOOL.command("dashboard", "cluster= port= url")
+def open_dashboard(session: Session) -> None:
+    name, _ = _find_selected_cluster(session)
+    if record := _get_workstation(session).registry.list_served().get(name):
+        flags = ["--url", f"--port={dashboard.get_port(session)}"]
+        result = served.run_minikube(record, "dashboard", flags, session.invocation.env)
+        if result.status:
+            raise CommandError(result.stderr.strip())
+        url = result.stdout.strip()
+    else:
+        url = dashboard.start_dashboard(session, _require_running(session, name))
+    dashboard.announce_url(session, url)
+
+
+def _require_running(session: Session, name: str) -> LocalCluster:
     local = _require_cluster(session, name) if name else None
     if local is None or not local.is_running:
         raise CommandError(
             f"error: the cluster is not running; run `kubelab start{f' {name}' if name else ''}`"
         )
+    return local
+
+
+def _open_local_service(session: Session, name: str, namespace: str) -> list[str]:
+    local = _require_running(session, name)
     entries = services.open_service(session, local, namespace, session.args[0])
     return [f"{'https' if session.is_on('https') else 'http'}://{one.address}" for one in entries]
 

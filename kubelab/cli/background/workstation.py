@@ -14,14 +14,15 @@ from datetime import timedelta
 from kubelab import storage
 from kubelab.api import yamltext
 from kubelab.cli.background.home import Home
-from kubelab.cli.background.overview import Overview
 from kubelab.cli.background.state import PrivateState, StateFolder
 from kubelab.client.kubeconfig import contexts, loader
 from kubelab.client.kubeconfig.registry import SERVED_NAME, Registry
 from kubelab.client.user import UserClient
 from kubelab.cluster.cluster import Cluster
+from kubelab.cluster.dashboard import create_dashboard
 from kubelab.network.payloads import Exchange, HttpRequest
 from kubelab.serve import clock
+from kubelab.serve.dashboard import DashboardServer
 from kubelab.serve.gateway import Gateway
 from kubelab.serve.server import LOOPBACK, Server
 from kubelab.standins import Workstation
@@ -62,7 +63,7 @@ class HostWorkstation(Workstation):
         self.notices: list[str] = []
         self.servers: dict[str, Server] = {}
         self.state = StateFolder(home, self)
-        self._overviews: dict[int, Overview] = {}
+        self._dashboards: dict[str, DashboardServer] = {}
         self._ports_lock = threading.RLock()
         self._curl_config = ""
         # A port that is reserved but not listening, so that connections to it are refused.
@@ -145,6 +146,8 @@ class HostWorkstation(Workstation):
             return
         try:
             server = self.servers[local.context] = self._start_server(local)
+            local.cluster.history.is_served = True
+            self._dashboards[local.context] = create_dashboard(server, local.context)
             self.registry.register(local.context, server.endpoint)
             self.point_kubectl_at(local.context)
         except BaseException:
@@ -188,17 +191,10 @@ class HostWorkstation(Workstation):
         # Otherwise, the next command removes the contexts and announces which one is current.
         if not self.is_unattended:
             self.registry.release(local.context)
-        for port, overview in list(self._overviews.items()):
-            if overview.local is local:
-                self.gateway.close(port)
-                del self._overviews[port]
+        self._dashboards.pop(local.context, None)
 
-    def open_dashboard(self, local: LocalCluster) -> str:
-        port = next((port for port, one in self._overviews.items() if one.local is local), 0)
-        if not port:
-            port = self.gateway.listen(0)
-            self._overviews[port] = Overview(local)
-        return f"http://{LOOPBACK}:{port}{self._overviews[port].path}"
+    def open_dashboard(self, local: LocalCluster, port: int = 0, hub_prefix: str = "") -> str:
+        return self._dashboards[local.context].listen(port, hub_prefix)
 
     def get_kubeconfig(self, local: LocalCluster) -> str:
         entries = contexts.build_entries(local.context, self.servers[local.context].endpoint)
@@ -252,8 +248,6 @@ class HostWorkstation(Workstation):
 
     def _forward(self, port: int, payload: HttpRequest | str) -> Exchange | None:
         """Send what arrived on a loopback port into its cluster, and wait in real time."""
-        if (overview := self._overviews.get(port)) and isinstance(payload, HttpRequest):
-            return Exchange(0, "", None, (), "", overview.respond(payload))
         destination = self.ports.find_destination(port)
         token = destination.begin_request(payload) if destination else None
         if destination is None or token is None:

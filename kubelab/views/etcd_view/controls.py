@@ -221,7 +221,8 @@ class Laboratory:
 
         def read(view: View, value: str) -> None:
             chosen = min(max(parse_count(value, "the revision", MAX_NUMBER), first), writes[-1])
-            view.options = {**view.options, "read": Read(self.key, chosen, view.cursor.event)}
+            position = Read(self.key, chosen, view.cursor.event, view.cursor.focus)
+            view.options = {**view.options, "read": position}
 
         hint = join_command("etcdctl", "get", self.key, f"--rev={revision}")
         slider = Control("read", "Read at", "range", revision, str(revision), hint=hint, apply=read)

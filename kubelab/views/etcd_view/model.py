@@ -179,7 +179,8 @@ def build_frame(cluster: ClusterLike, cursor: Cursor, options: dict[str, Any]) -
         data["notification"] = [cite(focus, "actor"), cite(focus, "target")]
         if is_expired_watch(focus):
             expired, data["expiry"] = focus.id, describe_expiry(cluster, focus.id)
-    if (read := options.get("read")) and read.event == cursor.event:
+    if (read := options.get("read")) and read.is_shown(cluster, cursor):
+        data["explains"] = True
         data["read"] = describe_read(cluster, read, moment.revision, data["compacted"])
     tracked = columns if current is None or entry in entries else [current, *columns]
     revision = current["revision"] if current and current["verb"] == "write" else 0

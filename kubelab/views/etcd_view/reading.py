@@ -6,15 +6,23 @@ from typing import NamedTuple, TypedDict
 
 from kubelab.api.clusterlike import ClusterLike
 from kubelab.views.core.changes import diff_fields, read_key_at
+from kubelab.views.core.cursor import Cursor
 from kubelab.views.core.evidence import Fact, cite_key, constant
 
 
 class Read(NamedTuple):
-    """The slider's position. It applies only while the view stays at `event`."""
+    """The slider's position. It applies only while the view stays where it is."""
 
     key: str
     revision: int
     event: int
+    focus: int
+
+    def is_shown(self, cluster: ClusterLike, cursor: Cursor) -> bool:
+        # The present of a served cluster moves on by itself, so only another step ends the read.
+        return (
+            cursor.focus == self.focus if cluster.history.is_served else cursor.event == self.event
+        )
 
 
 class Field(TypedDict):
@@ -35,7 +43,7 @@ def describe_read(
     cluster: ClusterLike, read: Read, latest: int, compacted: Fact | None
 ) -> ReadResult:
     """Describe a key at a revision. The fields that have changed since then come first."""
-    key, revision, _ = read
+    key, revision = read.key, read.revision
     facts, fields = [constant(key), constant(revision)], []
     is_compacted = compacted is not None and revision < compacted["value"]
     if compacted is not None and is_compacted:

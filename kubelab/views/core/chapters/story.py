@@ -10,6 +10,7 @@ from kubelab.sim.trace import Trace
 from kubelab.views.core import idle
 from kubelab.views.core.chapters import waits
 from kubelab.views.core.chapters.chapter import ENDING, Chapter
+from kubelab.views.core.chapters.invocations import is_same_invocation
 from kubelab.views.core.chapters.milestones import (
     BOOT_NS,
     Milestone,
@@ -261,6 +262,8 @@ class _StartFilter:
             return "start"
         if bisect_left(self.action_starts, last.id) < bisect_left(self.action_starts, event.id):
             return "start"
+        if is_same_invocation(last, event):
+            return ""
         is_retry = all(one.detail.get("path", "").endswith("/eviction") for one in (last, event))
         return (
             "start"

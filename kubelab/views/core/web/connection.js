@@ -19,7 +19,10 @@ export function openConnection(model, { onMessage, onBusy, onLost }) {
   };
   const onSilence = () => {
     stopWaiting();
-    onLost("The kernel is not responding. Wait for it to finish, or run the cell again.");
+    onLost(
+      model.silence ??
+        "The kernel is not responding. Wait for it to finish, or run the cell again.",
+    );
   };
   // If the page exposes the kernel's status, report a lost kernel without waiting for a click.
   const kernel = model.widget_manager?.kernel;

@@ -45,6 +45,21 @@ export function buildSections({ root, parts, send }) {
   );
 }
 
+// A running cluster is redrawn every second, which must not disturb a section that is being read.
+function refill(box, data, build) {
+  const key = JSON.stringify(data);
+  if (key === box.filledWith) return;
+  box.filledWith = key;
+  const listSummaries = (state) => [...box.querySelectorAll(`details${state} > summary`)];
+  const opened = listSummaries("[open]").map((one) => one.textContent);
+  const offsets = [...box.querySelectorAll("aside, pre")].map((one) => one.scrollTop);
+  const isSameItem = data?.title && data.title === box.querySelector("h4")?.textContent;
+  put(box, ...(data ? build() : []));
+  if (!isSameItem) return;
+  for (const one of listSummaries("")) one.parentNode.open = opened.includes(one.textContent);
+  for (const [at, one] of box.querySelectorAll("aside, pre").entries()) one.scrollTop = offsets[at];
+}
+
 // `asked` is true if the user has just clicked an item in this view.
 export function showSections({ root, parts, open, send, toggle, sizing }, head, asked) {
   const { large, scale } = sizing;
@@ -71,22 +86,18 @@ export function showSections({ root, parts, open, send, toggle, sizing }, head, 
   showSentence(parts.sentence, head);
   if (parts.alert.textContent !== head.alert) parts.alert.textContent = head.alert;
   put(parts.help, ...(open.help ? [...legend(head), ...help()] : []));
-  put(
-    parts.why,
-    ...(open.why
-      ? [chain(send, head.crumbs), reasons(send, head.chain), ...effects(send, head.followed)]
-      : []),
-  );
+  refill(parts.why, open.why && [head.crumbs, head.chain, head.followed], () => [
+    chain(send, head.crumbs),
+    reasons(send, head.chain),
+    ...effects(send, head.followed),
+  ]);
   put(parts.passed, ...(open.why ? passed(send, head, () => toggle("passed"), open.passed) : []));
   // Where a click brings up controls, the details would cover the experiment, so they wait.
   const hasBar = Boolean(head.controls?.selection);
   if (asked) open.details ||= !(hasBar && (head.is_map || head.tabs));
   open.details &&= Boolean(head.selected);
-  put(
-    parts.tables,
-    ...(open.table
-      ? head.tables.flatMap((t) => [make("h4", { text: t.caption }), table(t.columns, t.rows)])
-      : []),
+  refill(parts.tables, open.table && head.tables, () =>
+    head.tables.flatMap((t) => [make("h4", { text: t.caption }), table(t.columns, t.rows)]),
   );
   for (const [name, tool] of [
     ["details", parts.controls.title],
@@ -99,7 +110,9 @@ export function showSections({ root, parts, open, send, toggle, sizing }, head, 
   }
   parts.tools.projector.setAttribute("aria-pressed", String(large()));
   const close = () => (hasBar ? toggle("details") : send({ command: "select", kind: "" }));
-  put(parts.facts, ...(head.selected ? [facts(send, head.selected, close)] : []));
+  refill(parts.facts, head.selected && { ...head.selected, hasBar }, () => [
+    facts(send, head.selected, close),
+  ]);
   parts.facts.hidden = !open.details;
   sizing.limitHeight();
   placePanel(root, parts);

@@ -1,0 +1,83 @@
+// The page of `kubelab dashboard`: the views' front end, with a WebSocket in place of a kernel.
+
+import { render } from "../core/web/view.js";
+
+const RECONNECT_MS = 3000;
+const CLICK_MS = 500;
+const CONNECTED =
+  "Commands from kubectl and Helm appear here. Looking back does not stop the cluster.";
+const DISCONNECTED =
+  "Not connected. If the cluster has stopped, start it and run “kubelab dashboard” again.";
+
+// A pushed update waits during a click, because it could replace the button under the pointer.
+function deliverMessages(socket, el, listener) {
+  const queue = [];
+  let timer = null;
+  const flush = () => {
+    clearTimeout(timer);
+    timer = null;
+    while (queue.length) listener(queue.shift());
+  };
+  el.onpointerdown = () => {
+    clearTimeout(timer);
+    timer = setTimeout(flush, CLICK_MS);
+  };
+  socket.onmessage = ({ data }) => {
+    queue.push(JSON.parse(data));
+    if (!timer || !queue.at(-1).pushed) flush();
+  };
+}
+
+function mountWorkbench(socket, el) {
+  const model = {
+    silence: "The cluster is still busy with the last command.",
+    get: () => null,
+    on: (_, listener) => deliverMessages(socket, el, listener),
+    off() {
+      socket.onmessage = null;
+    },
+    send(message) {
+      if (socket.readyState === WebSocket.OPEN) socket.send(JSON.stringify(message));
+    },
+  };
+  const controller = new AbortController();
+  const { signal } = controller;
+  const remove = render({ model, el, signal });
+  // A hidden tab gets no updates, so it costs the cluster nothing.
+  const reportVisibility = () => model.send({ command: document.hidden ? "away" : "here" });
+  document.addEventListener("visibilitychange", reportVisibility, { signal });
+  if (document.hidden) reportVisibility();
+  return () => {
+    controller.abort();
+    remove();
+  };
+}
+
+// The last picture stays until a new connection replaces it.
+function connectToCluster(removePrevious) {
+  const [status, main] = document.querySelectorAll("#status, main");
+  const socket = new WebSocket(location.origin.replace("http", "ws") + location.pathname);
+  let remove = removePrevious;
+  socket.onopen = () => {
+    remove?.();
+    main.inert = false;
+    status.textContent = CONNECTED;
+    remove = mountWorkbench(socket, main);
+  };
+  socket.onclose = () => {
+    main.inert = true;
+    if (status.textContent !== DISCONNECTED) status.textContent = DISCONNECTED;
+    setTimeout(connectToCluster, RECONNECT_MS, remove);
+  };
+}
+
+function followColorScheme() {
+  const dark = matchMedia("(prefers-color-scheme: dark)");
+  dark.onchange = () => {
+    document.body.dataset.jpThemeLight = String(!dark.matches);
+  };
+  dark.onchange();
+}
+
+followColorScheme();
+connectToCluster();

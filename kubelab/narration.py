@@ -187,7 +187,7 @@ def describe_event(event: Event, handler: Component | None = None) -> str:
     """
     who, by = format_subject(event.target), describe_component(event.actor)
     if event.detail.get("refused") is True and event.actor != event.target:
-        return f"{who} misses a message from {by} because it is stopped."
+        return f"{who} is stopped, so it misses a message from {by}."
     if "stand_in" in event.detail:
         return _describe_stand_in_event(event)
     if event.target == "you/etcd":

@@ -87,6 +87,13 @@ class PodSummary:
         if self.word == "Completed" and running:
             self.word = "Running" if is_true(self.status, "Ready") else "NotReady"
 
+    @property
+    def label(self) -> str:
+        """The status for views. Unlike kubectl's, it never calls an evicted pod Completed."""
+        if self.word == "Completed" and self.status.get("phase") == "Failed":
+            return str(self.status.get("reason") or "Failed")
+        return str(self.word or "Pending")
+
 
 def _get_termination_reason(terminated: Obj) -> str:
     if terminated.get("reason"):

@@ -9,6 +9,7 @@ from kubelab.sim.templates import Table, default_sentence, describe_component
 from kubelab.sim.templates import tell as from_table
 
 REQUEST = {
+    "error": "{who} never gets {request}, because the client rejects its certificate.",
     "waits": "{who} delays {request} to {action}: {waits:…}.",
     "message": "{who} rejects {request} to {action}: {message:…}.",
     "binds": "{who} validates the binding of {object} to {binds} and writes it to etcd.",
@@ -44,6 +45,8 @@ API_SERVER: Table = {
         "read": "{who} receives the data that {client} requested from etcd and sends the response.",
         "leased": "{who} obtains a new etcd lease, which makes Events expire after an hour.",
         "won": "{who} wins the race among the API servers to run the next etcd compaction.",
+        "lost": "{who} hears that {lost} cannot serve requests, so it will try another member.",
+        "abandoned": "{who} ignores etcd's reply to a call that it has already given up on.",
         "": "{who} receives a response from etcd.",
     },
     "watch_response": {
@@ -149,6 +152,7 @@ def _derive_values(event: Event) -> dict[str, Any]:
         "request": request or f"a request from {by}",
         "deleted_unseen": bool(detail.get("deleted")) and not detail.get("told"),
         "writes": writes,
+        "abandoned": not detail,
         "yours": writes and by == "you",
         "denied": "message" in detail,
         "path_only": "verb" not in detail,

@@ -245,7 +245,11 @@ def describe_hollow_nodes_event(event: Event) -> str:
     """Describe an event that the shared component for hollow nodes handled."""
     detail = event.detail
     values = {"runs": detail.get("phase") == "Running", "who": "The kubelets"}
-    return from_table(SHARED, event, **values) or narration.describe_client_event(event)
+    sentence = from_table(SHARED, event, **values)
+    if not sentence and (node := str(detail.get("path")).partition("/kube-node-lease/leases/")[2]):
+        # A heartbeat belongs to its own kubelet, although one component simulates them all.
+        event = event._replace(target=f"kubelet/{node}")
+    return sentence or narration.describe_client_event(event)
 
 
 def _derive_values(event: Event) -> dict[str, Any]:

@@ -29,7 +29,7 @@ GENERATOR: Table = {
             "The {title} completed {requests:request} in one second, with a median latency of "
             "{median} ms."
         ),
-        "": "The {title} completed no requests in the last second.",
+        "": "The {title} completed no requests this second: none was due, or all still wait.",
     },
     "advance": {"": "The {title} moves its next request toward a Python app."},
     "responded": {

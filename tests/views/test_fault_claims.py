@@ -6,6 +6,7 @@ from kubelab import views
 from kubelab.views.cluster_view.story import list_fault_targets
 from kubelab.views.core.causes import summarize_event
 from kubelab.views.core.chapters.summary import summarize
+from kubelab.views.load_view.markers import get_marker_text
 from kubelab.views.scheduler_view.requirements import read_requirements
 from tests.views.stories import STORIES
 from tests.views.test_fault_matrix import build_cluster, inject
@@ -165,3 +166,103 @@ def test_old_results_and_samples_of_a_load_are_not_presented_as_current_totals()
     assert (
         "answered 1×" in views.traffic(c, "client", "http://web/").step(3).state()["picture"].svg()
     )
+
+
+def test_old_actions_in_small_rows_are_marked():
+    c = break_cluster("")
+    c.kubectl("scale deployment shop --replicas=3")
+    c.run(0.1)
+    picture = views.controllers(c).state()["picture"]
+    assert "earlier: " in picture.piece("loop/endpointslice").body
+    assert "earlier: " not in picture.piece("loop/deployment").body
+
+
+def test_a_toleration_does_not_hold_up_the_replacement_of_ended_pods():
+    c = break_cluster("shutdown_node node-2", 40)
+    assert c.get("deployment/shop")["status"]["readyReplicas"] == 2
+    assert "reported as ended" in views.architecture(c).state()["head"]["sentence"]["text"]
+
+
+def test_evicted_pods_are_counted_and_not_called_completed():
+    c = break_cluster("fill_disk node-2", 40)
+    assert "1 other failed pod is" in summarize(c, len(c.trace)).counts
+    for make in (views.cluster, views.owners, views.kubelet):
+        svg = make(c).state()["picture"].svg()
+        assert "Evicted" in svg
+        assert "Completed" not in svg
+    assert views.kubelet(c, "web").frame["reports"][-1]["text"] == "Failed"
+
+
+def test_a_missed_request_is_labeled_and_says_who_is_stopped():
+    c = break_cluster("stop apiserver-1", 3)
+    event = find_last(c, lambda one: one.verb == "request")
+    assert c.tell(event).startswith("The API server is stopped, so")
+    assert "not delivered" in views.architecture(c).jump(event.id).state()["picture"].svg()
+
+
+def test_replies_without_a_quorum_do_not_sound_like_successes():
+    c = break_cluster("stop etcd-2; stop etcd-3", 5, "ha")
+    start = len(c.trace)
+    c.run(20)
+    told = " ".join(c.tell(event) for event in c.trace[start:] if event.verb == "answered")
+    assert "given up on" in told
+    assert "receives a response from etcd" not in told
+
+
+def test_the_owners_view_does_not_draw_a_dead_pod_as_running():
+    c = break_cluster("stop kubelet/node-2; kill_container web web", 1)
+    picture = views.owners(c).state()["picture"]
+    assert picture.piece("own/Pod/default/web").state == "failed"
+    assert picture.piece("own/Pod/default/client").state == "ready"
+
+
+def test_overlapping_steps_are_neither_added_up_nor_silently_hidden():
+    c = break_cluster("")
+    c.kubectl("scale deployment shop --replicas=5")
+    c.run(0.2)
+    batch = find_last(c, lambda one: one.detail.get("act") == "create 2")
+    assert summarize_event(batch)[1] == "create 2 remaining"
+    first = find_last(c, lambda one: one.detail.get("act") == "create 3")
+    assert "later steps" in views.cluster(c).jump(first.id).state()["head"]["sentence"]["why"]
+
+
+def test_a_heartbeat_in_a_large_cluster_belongs_to_its_kubelet():
+    c = break_cluster("stop runtime/node-39", 30, "large")
+    event = find_last(c, lambda one: one.target == "kubelets" and "leases/" in str(one.detail))
+    assert c.tell(event).startswith("The kubelet on node-")
+
+
+def test_a_failed_handshake_is_not_a_response():
+    c = break_cluster("expire apiserver", 3, "kubeadm")
+    event = find_last(c, lambda one: one.verb == "request" and one.actor == "scheduler")
+    assert "rejects its certificate" in c.tell(event)
+
+
+def test_a_quiet_second_and_a_repair_do_not_look_like_outages():
+    c = break_cluster("stop scheduler; start scheduler")
+    assert get_marker_text(find_last(c, lambda one: one.target == "faults")) == "restart"
+    c.load.start("http://web/", 0.5)
+    c.run(10)
+    assert "none was due" in c.tell(find_last(c, lambda one: one.detail.get("requests") == 0))
+
+
+def test_powering_on_neither_kills_pods_nor_reports_them():
+    c = break_cluster("stop_node control-plane", 5, "kubeadm")
+    c.faults.start_node("control-plane")
+    c.run(5)
+    assert "found dead" in " ".join(list_titles(c))
+    start = find_last(c, lambda one: (one.target, one.verb) == ("kubelet/control-plane", "start"))
+    assert summarize_event(start)[1] == "starts"
+
+
+def test_a_stopped_coredns_is_neither_running_nor_a_usable_endpoint():
+    c = break_cluster("stop coredns", 30)
+    pods = [pod for node in views.cluster(c).frame["nodes"] for pod in node["pods"]]
+    assert {pod["word"] for pod in pods if "coredns" in pod["name"]} == {"stopped"}
+    write = find_last(c, lambda one: one.verb == "txn" and "endpointslices" in str(one.detail))
+    assert "none ready" in views.architecture(c).jump(write.id).state()["picture"].svg()
+
+
+def test_the_timeline_gives_the_age_of_an_old_decision():
+    view = views.timeline(break_cluster("stop scheduler", 10))
+    assert "ago" in view.state()["head"]["sentence"]["why"]

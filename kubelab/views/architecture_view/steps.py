@@ -251,6 +251,7 @@ def describe_hop(trace: Trace, event: Event) -> Hop:
         "watch": event.verb in ("watched", "watch_response"),
         "failed": (event.verb == "response" and (event.detail.get("code") or 0) >= 400)
         or event.detail.get("verdict") in ("dropped", "rejected")
+        or event.detail.get("refused") is True
         or bool(event.detail.get("error")),
     }
 
@@ -259,6 +260,8 @@ def _get_message_label(event: Event) -> tuple[str, tuple[str, ...]]:
     """Return a message's label, and the fields of the event that it quotes."""
     detail, verb = event.detail, event.verb
     kind = str(detail.get("kind") or "").lower()
+    if detail.get("refused") is True:
+        return "not delivered", ()
     if verb == "watched":
         name = f" {kind}/{detail['name']}" if detail.get("name") else ""
         return f"watch: {detail.get('type', 'event')}{name}", ("name",)
@@ -267,7 +270,7 @@ def _get_message_label(event: Event) -> tuple[str, tuple[str, ...]]:
         return f"watch{revision}", ("revision",)
     if verb == "request":
         target = "/".join(filter(None, (kind, detail.get("subresource"))))
-        return f"{detail.get('verb') or detail.get('method')} {target}".strip(), ()
+        return f"{detail.get('verb') or detail.get('method', verb)} {target}".strip(), ()
     if verb == "response":
         return f"{detail.get('code', '')} {detail.get('reason', 'response')}".strip(), ("code",)
     if verb == "txn":

@@ -283,6 +283,9 @@ def summarize_object(obj: Obj) -> tuple[str, list[Fact]]:
         return str(address["value"] or "").replace("None", "headless"), [address]
     if kind == "EndpointSlice":
         count = compute("length", cite_object(obj, "endpoints"))
+        unready = [get(row, "conditions", "ready") is False for row in obj.get("endpoints") or ()]
+        if unready and all(unready):
+            return "none ready", []
         return plural(count["value"], "endpoint"), [count]
     if kind == "DaemonSet":
         wanted = cite_object(obj, "status", "desiredNumberScheduled")

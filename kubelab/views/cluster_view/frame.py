@@ -151,7 +151,7 @@ def _read_nodes(cluster: ClusterLike, moment: Any, event: int) -> dict[str, Any]
         if f"coredns/{row['short']}" in down and f"kubelet/{row['node']}" not in down
     ]
     for row in servers:
-        row["state"] = "stopped"
+        row["state"] = row["word"] = "stopped"
     pods_by_node: dict[str, list[dict[str, Any]]] = {}
     for row in drawn:
         pods_by_node.setdefault(row["node"], []).append(row)
@@ -400,7 +400,7 @@ def build_pod_row(pod: Any) -> dict[str, Any]:
 def _build_row(pod: Any) -> dict[str, Any]:
     metadata = pod["metadata"]
     tally = PodSummary(pod)
-    state, word = _get_state(pod, tally.word or "Pending")
+    state, word = _get_state(pod, tally.label)
     owner = next((ref.get("name") for ref in metadata.get("ownerReferences") or ()), "")
     return {
         "name": f"{metadata.get('namespace', '')}/{metadata['name']}",
@@ -418,7 +418,7 @@ _row = memoize_by_identity(_build_row, VIEW_CACHE_LIMIT)
 
 
 def get_pod_state(pod: Any) -> tuple[str, str]:
-    """Return a pod's state for drawing, and the status that `kubectl get pods` prints."""
+    """Return a pod's state for drawing, and its status in one word."""
     row = _row(pod)
     return row["state"], row["word"]
 

@@ -356,7 +356,7 @@ def get_full_name(obj: Any) -> str:
 
 
 def _get_status(pod: Any) -> str:
-    word = PodSummary(pod).word or "Pending"
+    word = PodSummary(pod).label
     return UNREADY if word == "Running" and not is_true(pod.get("status"), "Ready") else word
 
 

@@ -94,6 +94,8 @@ def describe_frame(data: dict[str, Any]) -> Words:
         else "The same happens on"
     )
     why = f"{how} {join_names(same)}." if same else ""
+    if not why and any(data["read_at"]):
+        why = "Other changes made meanwhile appear in later steps."
     return Words(alt=alt, why=why, tables=tuple(table for table in tables if table.rows))
 
 

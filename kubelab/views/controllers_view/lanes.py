@@ -239,6 +239,8 @@ def _draw_row(picture: Picture, row: dict[str, Any], top: float, second: float) 
     does = row["does"] or "nothing to do"
     if row["sum"] and row["act"]:
         does = f"{row['sum'].rpartition(' = ')[0]}: {does}"
+    if row.get("is_old"):
+        does = f"earlier: {does}"
     if narrow:
         body += draw_text(26, 34, clip_text(does, width - 34, 12), size=12)
     else:

@@ -123,7 +123,7 @@ def describe_action(event: Event) -> tuple[str, str]:
     if role in ("controller-manager", "operator") and detail.get("act"):
         # The only thing that the taint eviction controller plans is an eviction.
         return str(detail["act"]), _get_counted_noun(event)
-    if role == "kubelet" and detail.get("status"):
+    if role == "kubelet" and detail.get("status") and event.verb != "start":
         return f"reports {detail['status'].get('phase', '')}".rstrip(), pod
     if role == "kube-proxy" and event.verb == "sync":
         return "writes rules", ""
@@ -146,4 +146,7 @@ def _get_counted_noun(event: Event) -> str:
     if len(words) != 2 or not words[1].isdigit():
         return ""
     noun = COUNTED_NOUNS.get(str(event.detail.get("controller")), "")
+    if noun == "pod" and words[0] == "create" and "desired" not in event.detail:
+        # A later batch is part of the number that the reconciliation has already announced.
+        return "remaining"
     return noun + "s" if noun and words[1] != "1" else noun

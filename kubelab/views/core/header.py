@@ -90,7 +90,7 @@ def describe_step(view: View, words: Words, *, is_preview: bool = False) -> dict
     description = causes.describe_event(view.cluster, view.cursor.focus, words.sentence)
     if words.actor:
         description |= {"actor": words.actor, "who": words.who}
-    can_be_old = view.kind.stages or view.kind.name == "load"
+    can_be_old = view.kind.stages or view.kind.name in ("load", "timeline")
     age = headline.describe_age(view) if can_be_old and not is_preview else ""
     return {**description, "why": " ".join(filter(None, (description["why"], words.why, age)))}
 

@@ -264,6 +264,8 @@ class PodLifecycle:
         self.phase = str(status.get("phase", ""))
         summary = "Ready" if "Ready" in (status.get("true") or ()) else self.phase
         reasons = [*(status.get("waiting") or {}).values(), *(status.get("ended") or {}).values()]
+        if self.phase == "Failed":
+            reasons = [reason for reason in reasons if reason != "Completed"]
         self.reports.append({"event": event.id, "text": reasons[0] if reasons else summary})
         if "Ready" in (status.get("true") or ()):
             self._complete_stage("ready", event)

@@ -52,7 +52,7 @@ def get_marker_text(event: Event) -> str:
     parts = [component.partition("/") for component in components]
     nodes = sorted({place for role, _, place in parts if role in NODE_ROLES})
     if len(nodes) != 1:
-        return "fault"
+        return {"begin": "restart", "heal": "heal"}.get(event.verb, "fault")
     return f"{'restart' if event.verb.startswith('begin') else 'fault'} on {nodes.pop()}"
 
 

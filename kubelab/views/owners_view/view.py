@@ -12,7 +12,7 @@ from difflib import SequenceMatcher
 from functools import lru_cache
 from typing import Any, NamedTuple
 
-from kubelab.api.clusterlike import ClusterLike
+from kubelab.api.clusterlike import ClusterLike, SnapshotLike
 from kubelab.api.objects import get
 from kubelab.sim.kernel import Event
 from kubelab.sim.templates import format_subject
@@ -29,6 +29,7 @@ from kubelab.views.core.stand_ins import get_stand_in_names
 from kubelab.views.core.view import Kind, View
 from kubelab.views.core.words import Table, Words, get_natural_sort_key, plural
 from kubelab.views.core.workload_colors import WorkloadColors, get_workload_colors
+from kubelab.views.outages import Outages
 from kubelab.views.owners_view import tree, trial
 
 OWNER_KINDS = (
@@ -140,6 +141,7 @@ def build_frame(cluster: ClusterLike, cursor: Cursor, options: dict[str, Any]) -
         previous = _read_objects(step.before, options, selected, None, step.write.event - 1)
     for objects in filter(None, (seen, previous)):
         _add_tones([*objects["trees"], *objects["services"]], get_workload_colors(cluster))
+        _mark_dead_pods(objects["trees"], moment, Outages(cluster, cursor.event))
     return {
         "revision": moment.revision,
         "focus": cursor.focus,
@@ -156,6 +158,17 @@ def _add_tones(rows: list[dict[str, Any]], colors: WorkloadColors) -> None:
     for row in rows:
         row["tone"] = colors.get_tone(row.get("kind", "Service"), row["name"])
         _add_tones(row.get("children", []), colors)
+
+
+def _mark_dead_pods(rows: list[dict[str, Any]], moment: SnapshotLike, outages: Outages) -> None:
+    """Correct the pods that are stored as Running only because nothing can report otherwise."""
+    for row in rows if outages.stopped or outages.groups else ():
+        if row["kind"] == "Pod" and row["word"] == "Running":
+            node = get(find_object(moment, "Pod", row["name"]), "spec", "nodeName", default="")
+            state, word = outages.correct_pod(row["name"], node, row["state"], row["word"])
+            if state != "unreported":
+                row["state"], row["word"] = state, word
+        _mark_dead_pods(row["children"], moment, outages)
 
 
 class Step(NamedTuple):

@@ -104,9 +104,9 @@ def summarize(cluster: ClusterLike, event: int) -> Summary:
     elif not own and not leftovers:
         counts += ", and there are no application pods"
     if leftovers:
-        counts += (
-            f"; {plural(leftovers, 'failed pod')} {'are' if leftovers > 1 else 'is'} still listed"
-        )
+        has_failed = any(get(pod, "status", "phase") == "Failed" for pod in pods)
+        listed = plural(leftovers, "other failed pod" if has_failed else "failed pod")
+        counts += f"; {listed} {'are' if leftovers > 1 else 'is'} still listed"
     problems: list[str] = [
         _attach(f"Job {name_of(job)} has failed", "Job", job)
         for job in jobs
@@ -196,13 +196,7 @@ def _iter_pod_problems(
     for pod in pods:
         is_fine = is_true(pod.get("status"), "Ready") or get(pod, "status", "phase") == "Succeeded"
         if not is_fine or get(pod, "metadata", "deletionTimestamp"):
-            is_system, status = (
-                namespace_of(pod) == "kube-system",
-                PodSummary(pod).word or "Pending",
-            )
-            # kubectl shows an evicted pod as Completed if its containers exited cleanly.
-            if status == "Completed" and get(pod, "status", "phase") == "Failed":
-                status = get(pod, "status", "reason") or "Failed"
+            is_system, status = namespace_of(pod) == "kube-system", PodSummary(pod).label
             groups.setdefault((is_system, get_workload(pod) or name_of(pod), status), []).append(
                 pod
             )

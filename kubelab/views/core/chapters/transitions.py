@@ -165,6 +165,9 @@ def _iter_container_transitions(old: Obj, new: Obj) -> Iterator[Transition]:
         if ended and ended != ended_before:
             if ended.get("exitCode") or status in (get(new, "status", "containerStatuses") or ()):
                 text = "{who} exit{s} with {notes}"
+                if ended.get("reason") == "Unknown":
+                    # The container died with its node, and the kubelet only finds out now.
+                    text = "{who} {is} found dead, with {notes}"
                 yield Transition("Exit", text, describe_exit(ended), "containers")
             else:
                 text = "The init container {notes} finishes in {who}"

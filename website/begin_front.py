@@ -4,10 +4,20 @@ It leaves the demo shop running. The libraries have already been compiled by `co
 """
 
 import gc
+import importlib
+import sys
+from types import ModuleType
 
-from kubelab import views
-from kubelab.playground import worker
-from website import later, shop
+# This page runs no programs written for earlier releases, so it can do without their many names.
+table = sys.modules["kubelab._compat.table"] = ModuleType("table")
+vars(table).update(MOVED={}, RENAMED={}, SPLIT={})
+
+from kubelab import views  # noqa: E402
+from kubelab.playground import worker  # noqa: E402
+from website import later, shop  # noqa: E402
+
+for command in ("cordon", "delete", "scale"):
+    importlib.import_module(f"kubelab.kubectl.cmd.{command}")
 
 later.install()
 shop.start()

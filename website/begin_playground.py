@@ -3,6 +3,8 @@
 import gc
 import importlib
 import pkgutil
+from pathlib import Path
+from tempfile import TemporaryDirectory
 
 from kubelab.playground import session
 from kubelab.views.dashboard_view.tabs import TABS
@@ -35,6 +37,10 @@ trial.journal.run(["load http://web/ 5", "skip 2", "etcdctl put a b", "add_node"
 bench = trial.cluster.show().select("Deployment", "default/web")
 for tab in TABS:
     bench.select("tab", tab).innermost.state()
+bench.select("tab", "etcd").use("scene-history").use("race", {}).innermost.state()
+bench.select("tab", "dns").use("scene-outside").use("ndots", "2").innermost.state()
+with TemporaryDirectory() as folder:
+    trial.journal.save_cluster(Path(folder, "trial.kubelab"))
 session.start(trial.empty)
 del trial, bench
 gc.collect()

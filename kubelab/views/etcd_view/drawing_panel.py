@@ -104,7 +104,7 @@ def _add_sections(box: PanelBuilder, data: dict[str, Any]) -> None:
     if data["expiry"]:
         _add_expired_watch(box, data["expiry"])
     elif current is None:
-        words = "Nothing has been written here yet. Put a key, or choose a scene."
+        words = "Nothing has been written here yet. Press Step, put a key or choose a scene."
         box.add_text("idle", words, [], fill="muted")
         return
     elif current["verb"] == "compact":
@@ -422,7 +422,7 @@ def _name_chip(name: str, count: int) -> str:
     """Name a component briefly, because up to three names share the width of the panel."""
     role = name.partition("/")[0]
     if role == "kubelets":
-        return "shared cache"
+        return "kubelab relay"
     if role == "controller-manager":
         return "controllers" if count > 2 else "controller manager"
     if count > 2 and role.startswith(("apiserver", "etcd")):

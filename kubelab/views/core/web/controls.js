@@ -52,6 +52,7 @@ export function createControls({ root, send, toggle }, svg, connection) {
   };
   const syncs = Object.entries(rows).map(([place, row]) => [place, syncControls(row, host)]);
   const layer = svg.appendChild(document.createElementNS(SVG, "g"));
+  layer.dataset.layer = "controls";
   const syncPlaced = syncControls(layer, host, buildPlacedControl);
   const title = button("", () => toggle("details"), { class: "kl-subject" });
   const deselect = button("×", () => send({ command: "select", kind: "" }), {

@@ -86,6 +86,9 @@ class Members:
             yield Control(f"{verb}-{name}", label, run=join_command(verb, name))
         names = sorted(self.parts.keys() & self.ids, key=lambda name: (name != self.leader, name))
         if names[1:]:
+            if self.leader:
+                command = self._isolate(self.leader)
+                yield Control("isolate-leader", "Isolate the leader", run=command)
             choice = make_choice("member", "Member", *names)
             yield make_form("isolate", "Isolate a member…", self._isolate, choice)
             latency = make_field("ms", "Milliseconds each way", 100, 60)

@@ -379,3 +379,40 @@ def test_a_larger_node_takes_a_pod_that_fits_nowhere_else(c, page):
     c.run(30)
     assert c.get("deployment/big")["status"]["readyReplicas"] == 1
     assert c.get("node/node-4")["status"]["allocatable"]["memory"] == "16Gi"
+
+
+@pytest.mark.parametrize("name", ["web", "shop", "autoscaled"])
+def test_a_scene_ends_on_a_summary(name):
+    page = Page(Cluster().show())
+    assert page.use(f"scene-{name}") == ""
+    assert page.head["summary"] and "3 of 3 nodes" in page.head["sentence"]["text"]
+
+
+@pytest.mark.parametrize("tab", ["map", "owners"])
+def test_a_deleted_pod_is_selected_until_it_is_gone(c, page, tab):
+    pod = "default/" + c.moment().list("Pod", "default")[0]["metadata"]["name"]
+    page.select("Pod", pod)
+    page.use("selected-delete")
+    assert page.head["selected"]["name"] == pod
+    page.select("tab", tab)
+    page.live.view.run(40)
+    if tab != "map":
+        page.select("tab", "map")
+    assert page.live.view.desk.selection is None
+    page.ask("undo")
+    assert page.head["selected"]["name"] == pod
+
+
+def test_the_request_tab_asks_for_a_url_and_sends_it_from_a_running_pod(page):
+    page.select("tab", "request")
+    assert "Enter a URL" in page.head["sentence"]["text"]
+    page.use("url", "http://web/")
+    assert "Press Step to send it" in page.head["sentence"]["text"]
+    assert page.live.view.step().settle().frame["end"] == "answer 200"
+
+
+def test_isolating_the_leader_elects_another(c, page):
+    page.select("tab", "etcd")
+    assert page.use("members-3") == page.use("isolate-leader") == ""
+    leaders = [n for n in (1, 2, 3) if c.world.components[f"etcd-{n}"].is_leader]
+    assert leaders in ([2], [3])

@@ -76,6 +76,7 @@ class Desk:
                 view.beside(mover)
                 if view.game is not None:
                     view.game.begin(view)
+        mover.deselect_deleted()
         self.refresh()
 
     def forget_trace(self) -> None:

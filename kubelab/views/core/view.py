@@ -20,6 +20,7 @@ from kubelab.views.core.controls.control import Control, Refused, Value
 from kubelab.views.core.controls.journal import get_journal, run_command
 from kubelab.views.core.cursor import CHAPTER, STATE, STEP, Cursor, get_time_ns
 from kubelab.views.core.desk import get_desk, lock_of
+from kubelab.views.core.facts import find_object
 from kubelab.views.core.kind import (
     BY_CHAPTER,
     DETAIL_LEVELS,
@@ -72,6 +73,7 @@ class View(Navigation, Nesting, PublicApi):
         "get_cursor_at_stop",
         "go_to_chapter",
         "guess",
+        "deselect_deleted",
         "has_acted",
         "is_between_steps",
         "is_past",
@@ -250,6 +252,17 @@ class View(Navigation, Nesting, PublicApi):
             if not picked:
                 self.desk.refresh()
         return self
+
+    def deselect_deleted(self) -> None:
+        """Clear the selection once its object has left the map in which the user is working.
+
+        A Terminating pod stays selected, so that it can still be explained or force deleted.
+        """
+        kind, name = self.desk.selection or ("", "")
+        if kind[:1].isupper() and self.kind.related and self.has_acted and self.is_present:
+            events = {self.cursor.event, len(self.cluster.trace)}
+            if not any(find_object(self.cluster.at(event=one), kind, name) for one in events):
+                self.desk.selection = None
 
     def pin(self, pinned: bool | None = None) -> View:
         """Keep this view at its current moment while the other views move.

@@ -51,9 +51,19 @@ def open_tab(cluster: ClusterLike, tab: str, cursor: Cursor) -> View:
         "scheduler": partial(views.scheduler, by=BY_CHAPTER),
         "dns": partial(views.dns, by=BY_CHAPTER),
         "traffic": views.load,
-        "request": views.traffic,
+        "request": partial(_open_request, selected=name if kind == "Pod" else ""),
         "kubelet": partial(views.kubelet, pod=name if kind == "Pod" else None),
     }
     view = (openers.get(tab) or getattr(views, tab))(cluster)
     narrowed = answers.choose_tab_view(cluster, tab, cursor)
     return view.change(**narrowed[1]) if narrowed else view
+
+
+def _open_request(cluster: ClusterLike, selected: str) -> View:
+    """Open the traffic view with a client that is running, if there is one."""
+    from kubelab.views.request_view.dns_controls import list_clients
+
+    clients = list_clients(cluster.moment().list("Pod"))
+    apps = (key for key in clients if not key.startswith("kube-system/"))
+    running = (key for key in (selected, "default/client", *apps) if key in clients)
+    return views.traffic(cluster, next(running, "client"))

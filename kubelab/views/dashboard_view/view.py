@@ -89,6 +89,7 @@ class Workbench(View):
             if view.cursor.event != previous.cursor.event or not view.is_tab:
                 view.beside(previous)
         self.tab, view.is_tab, view.alert = tab, True, ""
+        view.deselect_deleted()
         if view.inner is not None and not view.inner.is_preview:
             view.show_inside(None)
         self.show_inside(None if view is self else view)

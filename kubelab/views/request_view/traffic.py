@@ -376,7 +376,8 @@ def describe_frame(data: dict[str, Any]) -> Words:
     pod, url = data["pod"], data["url"] or "anything"
     if not data["sent"]:
         alt = f"{pod} has not requested {url} yet."
-        return Words(alt=alt, sentence=f"{alt} Press Step to send it.")
+        hint = "Press Step to send it." if data["url"] else "Enter a URL below, then press Step."
+        return Words(alt=alt, sentence=f"{alt} {hint}")
     alt = f"Request from {pod} to {url}: {plural(len(data['hops']), 'hop')} so far."
     if data["end"]:
         alt += f" Result: {data['scene']['result'].rstrip('.')}."

@@ -22,6 +22,7 @@ from kubelab.views.core.controls.control import (
 )
 from kubelab.views.core.controls.dispatch import show_action
 from kubelab.views.core.controls.objects import get_snapshot
+from kubelab.views.core.cursor import STATE
 
 if TYPE_CHECKING:
     from kubelab.views.core.view import View
@@ -198,6 +199,13 @@ def build_add_menu(view: View) -> Control:
     )
 
 
+def _show_scene(view: View, start: int) -> None:
+    """Show the state that a scene has set up, instead of its last step."""
+    view.cursor = view.cursor._replace(shows=STATE, ns=view.cluster.world.now)
+    view.desk.on_view_moved(view)
+    _select_newest("Deployment", view, start)
+
+
 @cache
 def list_scenes() -> list[Control]:
     """Return a button for each prepared scene."""
@@ -224,8 +232,7 @@ def list_scenes() -> list[Control]:
             "settle",
         ],
     }
-    then = partial(_select_newest, "Deployment")
     return [
-        Control(f"scene-{name}", label, run=["settle", *commands], then=then)
+        Control(f"scene-{name}", label, run=["settle", *commands], then=_show_scene)
         for (name, label), commands in scenes.items()
     ]

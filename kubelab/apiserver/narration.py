@@ -143,6 +143,8 @@ def _derive_values(event: Event) -> dict[str, Any]:
     """Derive the extra conditions and placeholder values that the templates need."""
     detail = event.detail
     by = describe_component(str(detail.get("again") or event.actor))
+    if event.actor == "kubelets" and detail.get("kind") in ("Lease", "Node") and detail.get("name"):
+        by = describe_component(f"kubelet/{detail['name']}")
     code = detail.get("code")
     writes = bool(detail.get("stores") and detail.get("gates"))
     own = event.target in (event.actor if "again" not in detail else None, detail.get("again"))

@@ -55,7 +55,7 @@ CLIENT: Table = {
         ),
         "": "{who} has no more Events to write for a client that asked for them.",
     },
-    "reconnect": {"": "{who} reconnects to the API server."},
+    "reconnect": {"": "{who} tries to reconnect to the API server."},
 }
 
 # Templates for a custom controller that the user wrote.

@@ -230,6 +230,9 @@ def test_a_heartbeat_in_a_large_cluster_belongs_to_its_kubelet():
     c = break_cluster("stop runtime/node-39", 30, "large")
     event = find_last(c, lambda one: one.target == "kubelets" and "leases/" in str(one.detail))
     assert c.tell(event).startswith("The kubelet on node-")
+    request = find_last(c, lambda one: (one.actor, one.verb) == ("kubelets", "request"))
+    assert "from the kubelet on node-" in c.tell(request)
+    assert "shared cache" not in views.etcd(c).state()["picture"].svg()
 
 
 def test_a_failed_handshake_is_not_a_response():
@@ -266,3 +269,59 @@ def test_a_stopped_coredns_is_neither_running_nor_a_usable_endpoint():
 def test_the_timeline_gives_the_age_of_an_old_decision():
     view = views.timeline(break_cluster("stop scheduler", 10))
     assert "ago" in view.state()["head"]["sentence"]["why"]
+
+
+def test_retries_are_told_as_attempts():
+    c = break_cluster("")
+    c.kubectl("create quota small --hard=pods=4")
+    c.kubectl("scale deployment shop --replicas=5")
+    c.run(30)
+    event = find_last(c, lambda one: one.detail.get("act") == "create 3")
+    sentence = views.cluster(c).jump(event.id).state()["head"]["sentence"]
+    assert "tries again to create 3 pods" in sentence["text"]
+    early = [one for one in c.trace if one.detail.get("act") == "create 3"][5]
+    strip = views.cluster(c).jump(early.id).state()["head"]["chapters"]
+    assert "exceeded quota" in strip["items"][strip["at"]][1]
+    c = break_cluster("stop apiserver-1", 3)
+    assert "tries to reconnect" in c.tell(find_last(c, lambda one: one.verb == "reconnect"))
+
+
+def test_a_load_is_attributed_neither_to_a_pod_nor_to_kubelets():
+    c = break_cluster("")
+    start = len(c.trace)
+    c.load.start("http://web/", 2)
+    c.run(12)
+    assert "kubelets" not in views.timeline(c).state()["picture"].svg()
+    end = len(c.trace)
+    assert not [one for one in views.dns(c, "web").stops.ids if start < one <= end]
+
+
+def test_a_failed_pod_is_not_drawn_as_running_while_its_report_travels():
+    c = break_cluster("fill_disk node-2", 20)
+    event = find_last(c, lambda one: one.detail.get("call") == "stop_pod_sandbox")
+    words = {pod["name"]: pod["word"] for pod in views.kubelet(c).jump(event.id).frame["pods"]}
+    assert words[event.detail["pod"]] == "Failed, API says Running"
+
+
+def test_earlier_writes_are_not_drawn_as_effects_of_a_fault():
+    c = break_cluster("set_latency apiserver-1 etcd-1 0.2")
+    c.kubectl("scale deployment shop --replicas=3")
+    c.run(10)
+    c.faults.stop("scheduler")
+    event = find_last(c, lambda one: one.target == "faults")
+    assert not views.cluster(c).jump(event.id).frame["sent"]
+
+
+def test_a_rejection_says_that_the_listed_endpoints_are_not_ready():
+    view = views.traffic(break_cluster("stop_node node-2", 60), "client", "http://web/")
+    assert "No endpoint is ready." in view.step(4).state()["picture"].svg()
+
+
+def test_a_pod_that_has_been_given_a_node_is_not_in_the_queue():
+    c = break_cluster("")
+    c.kubectl("scale deployment shop --replicas=5")
+    c.run(1)
+    last = find_last(c, lambda one: one.verb == "schedule_one")
+    assert sum(not pod["spec"].get("nodeName") for pod in c.at(event=last.id).list("Pod")) > 1
+    waiting = views.scheduler(c).jump(last.id).frame["waiting"]
+    assert [row["name"] for row in waiting] == [last.detail["pod"]]

@@ -71,6 +71,9 @@ def get_writes_of_step(cluster: ClusterLike, cursor: Cursor) -> tuple[list[story
     """Return the writes that first appear in a step, and the IDs of those its decision caused."""
     focus, told = cursor.focus, cursor.told
     start = min(told or cursor.since, cursor.since)
+    if cluster.trace[focus - 1].target == "faults":
+        # Writes that no earlier step has drawn would look like the fault's effects.
+        start = max(start, focus - 1)
     is_told, was_visible = (
         _make_visibility_filter(cluster, focus),
         _make_visibility_filter(cluster, told),

@@ -16,6 +16,7 @@ from kubelab.sim.kernel import Event
 from kubelab.views.core.cursor import Cursor, get_time_ns
 from kubelab.views.core.decisions import describe_action, is_decision, is_user_action
 from kubelab.views.core.desk import get_desk
+from kubelab.views.core.facts import find_object, get_replica_failure
 from kubelab.views.core.fonts import clip_text
 from kubelab.views.core.palette import get_actor, get_label
 
@@ -96,6 +97,10 @@ def describe_event(cluster: ClusterLike, focus: int, sentence: str = "") -> dict
         return {"actor": "you", "who": "", "text": text, **split_sentence(text)}
     event = cluster.trace[focus - 1]
     text = sentence or cluster.tell(event)
+    if event.detail.get("controller") == "replicaset" and " creates " in text:
+        owner = find_object(cluster.at(event=focus), "ReplicaSet", str(event.detail.get("key")))
+        if owner and get_replica_failure(owner):
+            text = text.replace(" creates ", " tries again to create ", 1)
     who = find_subject(event, text)
     return {
         "actor": get_actor(get_handler(event)),

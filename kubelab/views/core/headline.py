@@ -78,12 +78,20 @@ def build_strip(view: View) -> dict[str, object]:
     """Return the chapters for the page, and the view's progress through the current one."""
     chapters, index = by_chapter.locate(view)
     cursor, progress, note = view.cursor, 1.0, ""
+    if (
+        0 < index < len(chapters)
+        and chapters[index].kind == WAIT
+        and (wait := chapters[index].wait)
+    ):
+        # The quick retries before a long back-off are not part of it.
+        if get_time_ns(view.cluster.trace, cursor) < wait.since_ns:
+            index -= 1
     for chapter in chapters[index : index + 1]:
         if chapter.kind == WAIT and chapter.wait:
             passed_ns = get_time_ns(view.cluster.trace, cursor) - chapter.wait.since_ns
             progress = passed_ns / (chapter.wait.until_ns - chapter.wait.since_ns)
         elif cursor.shows == STEP and (steps := _count_steps(view, chapter, chapter.end)) > 1:
-            done = _count_steps(view, chapter, cursor.focus)
+            done = min(_count_steps(view, chapter, cursor.focus), steps)
             progress, note = done / steps, f"{done}/{steps}"
     return {
         "items": [[one.label, one.title, one.kind, one.start] for one in chapters],

@@ -122,7 +122,7 @@ _LABELS = {
     "metrics-server": "metrics-server",
     "prometheus-adapter": "prometheus-adapter",
     "cluster-autoscaler": "Cluster autoscaler",
-    "kubelets": "Kubelets' shared cache",
+    "kubelets": "Kubelets (grouped)",
 }
 
 _VARIABLE = re.compile(r"var\(--kl-([a-z-]+)\)")

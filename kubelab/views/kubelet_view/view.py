@@ -143,12 +143,15 @@ def build_frame(cluster: ClusterLike, cursor: Cursor, options: dict[str, Any]) -
         latest = cluster.trace[cursor.event - 1].detail if cursor.event else {}
         report = latest.get("status")
         is_ready = isinstance(report, dict) and "Ready" in report.get("true", ())
+        has_failed = isinstance(report, dict) and report.get("phase") == "Failed"
         for row in rows:
             row["tone"] = colors.get_tone("Pod", row["name"])
             state, word = outages.correct_pod(row["name"], row["node"], row["state"], row["word"])
             if is_ready and latest.get("pod") == row["name"] and state == row["state"] == "failed":
                 # The kubelet's report has yet to reach the API server.
                 state, word = "unreported", f"ready, API says {word}"
+            elif has_failed and latest.get("pod") == row["name"] and word == "Running":
+                state, word = "failed", "Failed, API says Running"
             if word != row["word"]:
                 row |= {"state": state, "word": word, "stuck": 0, "done": False}
         rows.sort(key=lambda row: row["done"])

@@ -100,6 +100,9 @@ class LookupStepFilter:
         options = self.options
         if options.get("name") is None:
             return True
+        if event.cause and self.trace[event.cause - 1].actor == "load":
+            if not find_client(self.trace, event):
+                return False
         client = find_client(self.trace, event)
         return event.detail.get("name") == options["name"] and client in (options["pod"], "")
 

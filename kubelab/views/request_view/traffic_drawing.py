@@ -173,6 +173,8 @@ def _add_rules(picture: Picture, scene: Scene, box: Box) -> None:
         )
         remark = "" if endpoints or scene["picked"] else "The Service has no endpoints."
         if rejection:
+            if endpoints and not any(row["ready"] for row in endpoints):
+                remark = "No endpoint is ready."
             remark = f"{remark} The rule {rejection['says']}.".strip()
             endpoints = []
     elif scene["address"]:

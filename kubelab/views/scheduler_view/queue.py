@@ -20,6 +20,8 @@ from kubelab.views.outages import Outages
 
 # The number of events to search for pods that were requeued.
 LOOK_BACK = 5_000
+# The number of events to search for decisions whose bindings are still on their way.
+BINDING_EVENTS = 100
 STATES = {
     "active": "waiting for its turn",
     "backoff": "backing off before the next attempt",
@@ -56,6 +58,13 @@ def list_pending_pods(trace: Any, event: int, moment: Any, shown: str) -> list[d
         if claim:
             state = "unclaimed"
         rows.append({"name": key_of(pod), "state": state, "gate": ", ".join(gates), "claim": claim})
+    if any(row["name"] != shown for row in rows):
+        # A pod leaves the queue when it gets a node, which is before its binding is stored.
+        recent = (trace[index] for index in range(max(event - BINDING_EVENTS, 0), event))
+        nodes = {
+            e.detail.get("pod"): e.detail.get("node") for e in recent if e.verb == "schedule_one"
+        }
+        rows = [row for row in rows if row["name"] == shown or not nodes.get(row["name"])]
     unschedulable = [row for row in rows if row["state"] == "unschedulable"]
     requeued = _find_requeued(trace, event) if unschedulable else set()
     for row in unschedulable:

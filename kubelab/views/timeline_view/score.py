@@ -70,8 +70,11 @@ def draw(data: dict[str, Any], width: float) -> Picture:
             picture.put(f"hint/{at}", 8, 16 + 22 * at, width - 8, 22, body)
         return picture
     axis = _build_axis(data, width)
+    # Packets share the kubelets' row, but no kubelet forwards them.
+    has_packets = any(mark.get("in_kernel") for mark in axis.marks)
+    names = NAMES | {"kubelet": "nodes"} if has_packets else NAMES
     for lane in axis.lanes:
-        body = draw_disc(8, 0, lane) + draw_text(20, 4, NAMES[lane], size=13)
+        body = draw_disc(8, 0, lane) + draw_text(20, 4, names[lane], size=13)
         body += draw_line(LEFT - 8, 0, width, 0, stroke="rule", width=1)
         picture.put(f"lane/{lane}", 0, axis.get_row_y(lane), width, 8, body, layer=GROUND)
     _draw_captions(picture, data, axis)

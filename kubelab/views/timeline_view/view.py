@@ -252,6 +252,7 @@ def _describe_mark(event: Event, start: int, focus: int) -> dict[str, Any]:
         "here": event.id == focus,
         "time": cite(event, "ns"),
         "facts": cite_fields(event, "act"),
+        **({"in_kernel": True} if event.target.startswith("kernel/") else {}),
     }
 
 

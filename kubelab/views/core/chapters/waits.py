@@ -70,7 +70,7 @@ TIMERS = {
     "taint-eviction": Timer(
         "Toleration",
         "for the pods' toleration of the taint to expire",
-        "Until then, a pod there is replaced only if it is reported as ended or is deleted.",
+        "Until then, a replica is replaced only if it is reported as ended or is deleted.",
     ),
     "cronjob": SCHEDULE,
     "job": Timer("Job timer", "for the Job's back-off or deadline"),

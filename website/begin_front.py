@@ -25,7 +25,7 @@ shop.start()
 # Go through a node failure once, so that its lazy imports and data files are in the snapshot.
 trial = worker.page.cluster.fork()
 views.architecture(trial).select("Node", "node-2").back(5).state()
-views.architecture(trial).now().use("power-node-2", False)
+views.architecture(trial).now().use("power-node-2", "")
 trial.run(60)
 shop.describe(trial)
 trial.faults.start_node("node-2")

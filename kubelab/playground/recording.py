@@ -93,7 +93,7 @@ class RecordingJournal(Journal):
                     self.run(commands, keeps_failure=keeps_failure)
                 case ("undo",):
                     self.undo(force=True)
-                case "probe", name, options:
+                case "probe", name, dict(options):
                     with suppress(ApiError, ValueError):
                         PROBES[name](self.cluster, options)
                 case "step", events, time:

@@ -45,7 +45,7 @@ def test_requests_fail_and_recover_on_the_first_screen(visit, site):
     page.wait_for_selector(HEALTHY_FLOW, state="attached")
     assert page.locator(FAILED_FLOW).count() == 0
 
-    page.get_by_role("switch", name="node-2").click()
+    page.get_by_role("switch", name="node-2", exact=True).click()
     page.wait_for_selector("[data-phase=eviction]")
     page.wait_for_selector(FAILED_FLOW, state="attached")
     assert page.inner_text("#rate") == "100% failing"
@@ -57,7 +57,7 @@ def test_requests_fail_and_recover_on_the_first_screen(visit, site):
     page.click('[aria-label="Back"]')
     page.wait_for_selector("#view .kl[data-mode=past]")
     assert page.inner_text("#clock") == "Paused"
-    page.get_by_role("switch", name="node-2").click()
+    page.get_by_role("switch", name="node-2", exact=True).click()
     page.wait_for_selector("[data-phase=healthy]")
     page.wait_for_selector("#view .kl[data-mode=now]")
 

@@ -9,6 +9,7 @@ real kubectl computes some ages from the wall clock, so the built-in one is give
 from __future__ import annotations
 
 import os
+import re
 import shlex
 import subprocess
 from collections.abc import Iterator, Mapping
@@ -26,6 +27,8 @@ from kubelab.kubectl.commands import execute
 SPEED = 30
 # The simulated time between two commands.
 PAUSE_SECONDS = 1
+TIMEOUT_SECONDS = 120
+TIMESTAMP = re.compile(r"\d{4}-\d\d-\d\dT\d\d:\d\d:\d\dZ")
 
 
 class Said(NamedTuple):
@@ -109,7 +112,7 @@ class Pair:
             text=True,
             check=False,
             env=self.env,
-            timeout=120,
+            timeout=TIMEOUT_SECONDS,
             cwd=self.folder,
             input=stdin,
         )
@@ -153,6 +156,10 @@ def _plain(value: Any, key: str = "") -> Any:
         }
     if isinstance(value, (list, tuple)):
         return [_plain(item) for item in value]
+    if isinstance(value, str) and TIMESTAMP.fullmatch(value):
+        # The two programs read the wall clock one after the other, so it can tick in between.
+        age = datetime.now(timezone.utc) - datetime.strptime(value, "%Y-%m-%dT%H:%M:%S%z")
+        return "<now>" if 0 <= age.total_seconds() < TIMEOUT_SECONDS else value
     return value
 
 

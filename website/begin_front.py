@@ -4,7 +4,6 @@ It leaves the demo shop running. The libraries have already been compiled by `co
 """
 
 import gc
-import importlib
 import sys
 from types import ModuleType
 
@@ -15,9 +14,6 @@ vars(table).update(MOVED={}, RENAMED={}, SPLIT={})
 from kubelab import views  # noqa: E402
 from kubelab.playground import worker  # noqa: E402
 from website import later, shop  # noqa: E402
-
-for command in ("cordon", "delete", "scale"):
-    importlib.import_module(f"kubelab.kubectl.cmd.{command}")
 
 later.install()
 shop.start()
@@ -31,5 +27,7 @@ shop.describe(trial)
 trial.faults.start_node("node-2")
 trial.run(5)
 views.architecture(trial).state()
+for command in ("cordon node-1", "scale deployment api --replicas=1", "delete pod -l app=api"):
+    trial.terminal(f"kubectl {command}", pause=0)
 del trial
 gc.collect()

@@ -64,6 +64,9 @@ def test_requests_fail_and_recover_on_the_first_screen(visit, site):
     bench = Bench(page.locator("#view .kl"))
     assert bench.select("Node", "node-1").press("Cordon").command.startswith("kubectl cordon")
     assert not bench.error
+    visitor.context.set_offline(False)
+    assert not bench.use("add-deployment", name="extra", replicas=0).error
+    assert any(url.endswith("data.zip") for url in visitor.asked)
 
     page.set_viewport_size({"width": 360, "height": 640})
     page.wait_for_function("document.documentElement.scrollWidth === 360")

@@ -69,7 +69,7 @@ EVIL = "<img src=x onerror=\"document.title='ran'\">"
 
 
 SCREEN = (
-    "[...document.querySelectorAll('.kt-output, .kt-line > .kt-prompt')]"
+    "[...document.querySelectorAll('#terminal :is(.kt-output, .kt-line > .kt-prompt)')]"
     ".map(part => part.textContent).join('')"
 )
 PROMPT = "learner@kubelab:~$"
@@ -81,7 +81,8 @@ def wait_for_text(page, text):
 
 
 def enter(page, command, expected=None):
-    page.click("#terminal")
+    # A click on the line that is being edited would move the caret.
+    page.click("#terminal", position={"x": 5, "y": 5})
     page.keyboard.type(f"{command}\n")
     if expected:
         wait_for_text(page, expected)

@@ -9,19 +9,24 @@ const isPlayground = self.name === "playground";
 const SNAPSHOT = isPlayground ? "playground.zst" : "cluster.zst";
 const PACKAGES = { extractDir: "/lib/python3.14/site-packages" };
 
-// The first picture needs no data files, so they are unpacked just after it.
+// The playground unpacks the data files just after its first picture. The front page downloads
+// them for its first control.
 let unpackData = null;
-const isForFirstPicture = ({ what, with: values }) =>
-  !what || what === "open" || values.kind === "resize";
+const needsData = ({ what, with: values, content }) =>
+  content?.command === "control" ||
+  (isPlayground && what && what !== "open" && values.kind !== "resize");
 
 async function quick() {
   const data = isPlayground ? bytes("data.zip") : null;
   const python = await restored(await unpacked(SNAPSHOT), { stdLibURL: EMPTY });
   const later = python.pyimport("website.later");
-  if (data) {
-    python.FS.writeFile("/tmp/data.zip", await data);
-    unpackData = () => later.unpack("/tmp/data.zip");
-  }
+  if (data) python.FS.writeFile("/tmp/data.zip", await data);
+  unpackData = () => {
+    // Without an address, all files have already been downloaded.
+    if (!later.home) return;
+    if (!data) python.FS.writeFile("/tmp/data.zip", later.download("data.zip").toJs());
+    later.unpack("/tmp/data.zip");
+  };
   later.home = new URL("./", import.meta.url).href;
   return python;
 }
@@ -47,9 +52,13 @@ self.onmessage = ({ data }) => {
   else waiting.push(data);
 };
 const answer = (message) => {
-  if (unpackData && !isForFirstPicture(message)) {
-    unpackData();
-    unpackData = null;
+  if (unpackData && needsData(message)) {
+    try {
+      unpackData();
+      unpackData = null;
+    } catch (error) {
+      console.warn("Could not load the data files, which some commands need.", error);
+    }
   }
   for (const each of JSON.parse(take(JSON.stringify(message)))) postMessage(each);
 };

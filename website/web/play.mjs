@@ -31,6 +31,8 @@ let pane = "view";
 // The tab at which the next workbench opens.
 let firstTab = "map";
 let view = null;
+// Several updates can report the same stale view, and a second workbench would lose a link's step.
+let opening = null;
 // The practice task, or the pack of the exam.
 let practiced = "";
 // A link that is waiting for the visitor to open its practice pack.
@@ -104,7 +106,7 @@ async function show(update, isCommand = false) {
     showPane("preview");
     showPage(update.page);
   }
-  if (update.stale_view) await openWorkbench();
+  if (update.stale_view) await (opening ??= openWorkbench());
 }
 
 // Panes.
@@ -150,6 +152,7 @@ async function openWorkbench() {
     say(`The workbench cannot be opened: ${error.message}`);
     firstTab = "map";
   }
+  opening = null;
 }
 
 let paneBeforeEditor = "view";
@@ -275,7 +278,11 @@ async function restore(link, trusted = false) {
   say("Replaying the link…");
   const item = String(link.start?.item ?? link.item ?? "");
   if (link.pack) await packs.ready(item);
+  const wasRunning = clock.running;
+  // Time stands still, so that the page stays at the step at which the link was made.
+  clock.set(false);
   const update = await cluster.ask("restore", { link, trusted });
+  if (update.error || update.needs) clock.set(wasRunning);
   if (update.error) throw new Error(update.error);
   if (update.needs) {
     pendingLink = link;
@@ -285,8 +292,6 @@ async function restore(link, trusted = false) {
     catalog.open();
     return;
   }
-  // Time stands still, so that the page stays at the step at which the link was made.
-  clock.set(false);
   // The link names the pane to show, even if one of its commands opened the preview.
   update.page = null;
   await beginSession(update, item, link.view?.scene ?? link.scene);

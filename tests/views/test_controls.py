@@ -416,3 +416,45 @@ def test_isolating_the_leader_elects_another(c, page):
     assert page.use("members-3") == page.use("isolate-leader") == ""
     leaders = [n for n in (1, 2, 3) if c.world.components[f"etcd-{n}"].is_leader]
     assert leaders in ([2], [3])
+
+
+def read_rows(c, kind):
+    rows = views.architecture(c).frame["objects"]
+    return {row["title"]: row["status"] for row in rows if row["kind"] == kind}
+
+
+def test_a_changed_configmap_reaches_a_container_only_after_a_restart(c, page):
+    assert page.use("add-configured-app") == page.use("selected-data", {"value": "red"}) == ""
+    c.settle()
+    pod = c.moment().list("Pod", "default", "app=app")[0]["metadata"]["name"]
+    page.select("Pod", f"default/{pod}")
+    assert page.use("selected-env") == ""
+    assert "COLOR=blue" in get_journal(c).last_output
+    assert page.use("selected-kill") == page.use("skip-1m") == page.use("selected-env") == ""
+    assert "COLOR=red" in get_journal(c).last_output
+    assert read_rows(c, "Pod")[pod] == "ready, 1 restart"
+    assert list(read_rows(c, "ConfigMap")) == ["app"]
+
+
+def test_deleting_a_namespace_deletes_its_app(c, page):
+    assert page.use("add-namespace") == page.use("add-namespace") == ""
+    assert page.use("selected-delete") == ""
+    assert read_rows(c, "Namespace") == {"team": "Active", "team2": "Terminating"}
+    c.run(60)
+    assert set(read_rows(c, "Deployment")) == {"web", "team", "coredns"}
+
+
+def test_the_map_shows_the_status_of_jobs_and_claims(c, page):
+    assert page.use("add-job") == page.use("add-job", {"result": "fails", "seconds": "1"}) == ""
+    assert read_rows(c, "Job")["batch"] == "0 of 1 done"
+    assert page.use("add-statefulset", {"replicas": "1"}) == ""
+    c.run(90)
+    assert read_rows(c, "Job") == {"batch": "Complete", "batch2": "Failed"}
+    assert read_rows(c, "PersistentVolumeClaim") == {"data-db-0": "Bound"}
+
+
+def test_an_unchanged_form_says_so_until_the_next_action(page):
+    page.select(*NODE)
+    assert page.use("selected-labels") == ""
+    assert "Nothing was changed" in page.head["alert"]
+    assert page.use("selected-labels", {"labels": "disk=ssd"}) == page.head["alert"] == ""

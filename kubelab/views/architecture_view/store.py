@@ -1,4 +1,4 @@
-"""The objects that the map shows inside etcd: workloads, Services and the subject of a step."""
+"""The objects that the map shows inside etcd: workloads, what they use and a step's subject."""
 
 from __future__ import annotations
 
@@ -8,6 +8,7 @@ from typing import TypedDict
 
 from kubelab.api.clusterlike import ClusterLike, SnapshotLike
 from kubelab.api.objects import Obj, get
+from kubelab.api.status_conditions import get_condition
 from kubelab.sim.kernel import Event
 from kubelab.sim.trace import Trace
 from kubelab.sim.tree import VIEW_CACHE_LIMIT, memoize_by_identity
@@ -25,6 +26,8 @@ MAX_CHILDREN = 30
 MAX_UNFOLDED = 6
 # Pods are listed separately, because the nodes need them too.
 KINDS = ("Deployment", "StatefulSet", "DaemonSet", "CronJob", "Job", "ReplicaSet", "Service")
+# These come after the workloads, and those that every cluster has are left out.
+SUPPORTING_KINDS = ("Namespace", "ConfigMap", "PersistentVolumeClaim", "ResourceQuota")
 KINDS_BY_CONTROLLER = {kind.lower(): kind for kind in KINDS} | {
     "endpointslice": "Service",
     "endpoints": "Service",
@@ -144,11 +147,13 @@ class ObjectTree:
             key=lambda one: (
                 one not in lineage,
                 _is_system_object(one),
+                one[0] in SUPPORTING_KINDS,
                 one[0] == "Service",
                 get_natural_sort_key(one[2]),
             ),
         )
-        is_small = sum(not _is_system_object(one) for one in self.objects) <= MAX_UNFOLDED
+        main = (one for one in self.objects if one[0] not in SUPPORTING_KINDS)
+        is_small = sum(not _is_system_object(one) for one in main) <= MAX_UNFOLDED
         rows: list[Row] = []
         for root in roots:
             if root in wanted or (is_small and not _is_system_object(root)):
@@ -194,7 +199,16 @@ class ObjectTree:
 
 def _collect_objects(snapshot: SnapshotLike, pods: list[Obj]) -> dict[Identity, Obj]:
     objects = {get_identity(obj): obj for kind in KINDS for obj in snapshot.list(kind)}
+    supporting = (obj for kind in SUPPORTING_KINDS for obj in snapshot.list(kind))
+    objects |= {get_identity(obj): obj for obj in supporting if not _is_built_in(obj)}
     return objects | {get_identity(pod): pod for pod in pods}
+
+
+def _is_built_in(obj: Obj) -> bool:
+    kind, namespace, name = get_identity(obj)
+    if kind == "Namespace":
+        return name == "default" or name.startswith("kube-")
+    return namespace.startswith("kube-") or name == "kube-root-ca.crt"
 
 
 def _is_system_object(identity: Identity) -> bool:
@@ -247,6 +261,12 @@ def _build_row(obj: Obj) -> Row:
     status, facts = summarize_object(obj)
     if kind == "Pod":
         is_ready = get_pod_state(obj)[0] in ("ready", "stopped")
+        restarts = _count_restarts(obj)
+        if restarts["value"]:
+            status = f"{status.removeprefix('Running, ')}, {plural(restarts['value'], 'restart')}"
+            facts.append(restarts)
+    elif kind in ("Job", "PersistentVolumeClaim"):
+        is_ready = status not in ("Failed", "Pending", "Lost")
     else:
         is_ready = len(facts) < 2 or facts[0]["value"] == facts[1]["value"]
         is_ready = is_ready and not get(obj, "status", "unavailableReplicas")
@@ -259,7 +279,27 @@ def _build_row(obj: Obj) -> Row:
     }
 
 
+def _count_restarts(pod: Obj) -> Fact:
+    counts = (
+        cite_object(pod, "status", field, index, "restartCount")
+        for field in ("initContainerStatuses", "containerStatuses")
+        for index in range(len(get(pod, "status", field) or ()))
+    )
+    return compute("sum", *(count for count in counts if isinstance(count["value"], int)))
+
+
 _get_row = memoize_by_identity(_build_row, VIEW_CACHE_LIMIT)
+
+
+def _summarize_job(job: Obj) -> tuple[str, list[Fact]]:
+    for condition in ("Complete", "Failed", "Suspended"):
+        if get_condition(job, condition).get("status") == "True":
+            return condition, [cite_object(job, "status", "conditions")]
+    done = compute("or zero", cite_object(job, "status", "succeeded"))
+    wanted = cite_object(job, "spec", "completions")
+    if wanted["value"] is None:
+        return f"{done['value']} done", [done]
+    return f"{done['value']} of {wanted['value']} done", [done, wanted]
 
 
 def summarize_object(obj: Obj) -> tuple[str, list[Fact]]:
@@ -281,6 +321,13 @@ def summarize_object(obj: Obj) -> tuple[str, list[Fact]]:
         field = "externalName" if get(obj, "spec", "externalName") else "clusterIP"
         address = cite_object(obj, "spec", field)
         return str(address["value"] or "").replace("None", "headless"), [address]
+    if kind == "Job":
+        return _summarize_job(obj)
+    if kind in ("Namespace", "PersistentVolumeClaim"):
+        if get(obj, "metadata", "deletionTimestamp"):
+            return "Terminating", [cite_object(obj, "metadata", "deletionTimestamp")]
+        phase = cite_object(obj, "status", "phase")
+        return str(phase["value"] or kind), [phase]
     if kind == "EndpointSlice":
         count = compute("length", cite_object(obj, "endpoints"))
         unready = [get(row, "conditions", "ready") is False for row in obj.get("endpoints") or ()]

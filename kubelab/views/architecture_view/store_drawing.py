@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from functools import lru_cache
 from operator import itemgetter
 from typing import NamedTuple
@@ -146,7 +147,10 @@ def _draw_row(row: RowLook, w: float) -> str:
         x = 49
     if measure_text(row.title, 11, True) + measure_text(status, 11) > w - x - 10:
         status = status.removesuffix(" ready") if " of " in status else status
-    status_width = min(measure_text(status, 11), (w - x) * 0.58)
+    max_width = (w - x) * 0.58
+    if measure_text(status, 11) > max_width:
+        status = re.sub(r", ([\d,]+) restarts?$", " \N{MULTIPLICATION SIGN}\\1", status)
+    status_width = min(measure_text(status, 11), max_width)
     room = w - x - status_width - 9
     title = nodes.format_pod_title(row.title, room) if row.kind == "Pod" else row.title
     bold = row.kind != "Service" and (lit or not row.depth)

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Callable
+from dataclasses import replace
 from functools import cache, partial
 from itertools import count
 from typing import TYPE_CHECKING
@@ -40,12 +41,14 @@ def _create(what: str, name: str, *flags: str) -> str:
     return join_command("kubectl", "create", *what.split(), parse_word(name, "the name"), *flags)
 
 
-def _build_workload(kind: str, name: str, image: str, replicas: str = "", cpu: str = "") -> str:
+def _build_workload(
+    kind: str, name: str, image: str, replicas: str = "", cpu: str = "", **fields: object
+) -> str:
     name = name.strip()
-    if kind == "Deployment" and not cpu.strip():
+    if kind == "Deployment" and not cpu.strip() and not fields:
         flags = f"--image={image.strip()}", f"--replicas={parse_count(replicas, 'replicas')}"
         return _create("deployment", name, *flags)
-    container: dict[str, object] = {"name": name, "image": image.strip()}
+    container: dict[str, object] = {"name": name, "image": image.strip(), **fields}
     if cpu.strip():
         container["resources"] = {"requests": {"cpu": cpu.strip()}}
     spec: dict[str, object] = {
@@ -75,11 +78,25 @@ def _build_job(name: str, completions: str, seconds: str, result: str) -> str:
     return apply_manifest({**header, "spec": spec}, "create")
 
 
+def _build_configured_app(name: str, data: str) -> list[str]:
+    env_from = [{"configMapRef": {"name": name.strip()}}]
+    return [
+        _create("configmap", name, f"--from-literal={data}"),
+        _build_workload("Deployment", name, IMAGE, "2", envFrom=env_from),
+        "settle",
+    ]
+
+
+def _build_namespace(name: str) -> list[str]:
+    flags = f"--image={IMAGE}", "--replicas=2", f"--namespace={name.strip()}"
+    return [_create("namespace", name), _create("deployment", name, *flags), "settle"]
+
+
 def _select_newest(kind: str, view: View, start: int) -> None:
     before = {one["metadata"]["uid"] for one in view.cluster.at(event=start).list(kind)}
     for obj in view.cluster.moment().list(kind):
         if obj["metadata"]["uid"] not in before and namespace_of(obj) != "kube-system":
-            view.desk.selection = kind, f"{namespace_of(obj)}/{name_of(obj)}"
+            view.desk.selection = kind, f"{namespace_of(obj)}/{name_of(obj)}".lstrip("/")
     view.desk.refresh()
 
 
@@ -89,7 +106,8 @@ def _build_form(
     """Build a form that suggests an unused name, and selects the object that it has created."""
 
     def list_fields() -> list[Control]:
-        taken = set(map(name_of, get_snapshot(view).list(kind, "default")))
+        namespace = None if kind == "Namespace" else "default"
+        taken = set(map(name_of, get_snapshot(view).list(kind, namespace)))
         names = (f"{stem}{number if number > 1 else ''}" for number in count(1))
         name = next(name for name in names if name not in taken)
         return [make_field("name", "Name", name, 76), *fields]
@@ -118,6 +136,9 @@ def build_app_form(view: View) -> Control:
 def build_add_menu(view: View) -> Control:
     """Return the menu of everything that can be added to a cluster."""
     form, image = partial(_build_form, view), make_field("image", "Image", IMAGE, 140)
+    data = make_field("data", "key=value", "COLOR=blue", 200)
+    configured = form("ConfigMap", "ConfigMap with an app…", "app", _build_configured_app, data)
+    namespace = form("Namespace", "Namespace with an app…", "team", _build_namespace)
     return make_menu(
         "add",
         "+ Add",
@@ -164,8 +185,10 @@ def build_add_menu(view: View) -> Control:
             "ConfigMap…",
             "settings",
             lambda name, data: _create("configmap", name, f"--from-literal={data}"),
-            make_field("data", "key=value", "COLOR=blue", 200),
+            data,
         ),
+        replace(configured, name="add-configured-app", then=partial(_show_scene, kind="ConfigMap")),
+        replace(namespace, then=partial(_show_scene, kind="Namespace")),
         form(
             "ResourceQuota",
             "Quota…",
@@ -199,11 +222,11 @@ def build_add_menu(view: View) -> Control:
     )
 
 
-def _show_scene(view: View, start: int) -> None:
+def _show_scene(view: View, start: int, kind: str = "Deployment") -> None:
     """Show the state that a scene has set up, instead of its last step."""
     view.cursor = view.cursor._replace(shows=STATE, ns=view.cluster.world.now)
     view.desk.on_view_moved(view)
-    _select_newest("Deployment", view, start)
+    _select_newest(kind, view, start)
 
 
 @cache

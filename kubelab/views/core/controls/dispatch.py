@@ -123,6 +123,8 @@ def run_control(view: View, control: Control, value: Value, where: str) -> tuple
     view.end_preview()
     view = choose_target(view, where)
     if not commands:
+        if control.type == "form":
+            view.alert = "Nothing was changed, because these values are already set."
         return view, ""
     start, view.has_acted = len(view.cluster.trace), True
     error = get_journal(view.cluster).run(

@@ -123,6 +123,8 @@ def _list_object_controls(
         main = list(_iter_pod_controls(snapshot, target))
         logs = join_command("kubectl", "logs", target.name, *target.scope, "--tail=50")
         more.append(Control("logs", "Logs", run=logs, shows_output=True))
+        env = join_command("kubectl", "exec", target.name, *target.scope, "--", "env")
+        more.append(Control("env", "Environment variables", run=env, shows_output=True))
         more.append(_build_delete(target, "force", "Force delete", "--force", "--grace-period=0"))
     elif target.kind == "Service":
         main = list(_iter_service_controls(cluster, target))
@@ -131,6 +133,8 @@ def _list_object_controls(
         more.append(
             _build_delete(target, "orphan", "Delete, but keep its pods", "--cascade=orphan")
         )
+    elif target.kind == "ConfigMap":
+        return [_build_data_form(target), _build_label_form(target), *more, delete]
     else:
         return [_build_label_form(target), *more, delete]
     return [*main, make_menu("more", "More", *more), delete]
@@ -160,6 +164,19 @@ def _build_label_form(target: Target) -> Control:
         "Labels…",
         lambda labels: target.set_labels(parse_labels(labels), shown),
         make_field("labels", "key=value", format_labels(shown), 400),
+    )
+
+
+def _build_data_form(config: Target) -> Control:
+    data = config.obj.get("data") or {}
+    # A text field would drop the line breaks of a file, so only a single line is suggested.
+    first = next((key for key in data if "\n" not in str(data[key])), "")
+    return make_form(
+        "data",
+        "Set a value…",
+        lambda key, value: config.patch({key.strip(): value}, "data"),
+        make_field("key", "Key", first, 120),
+        make_field("value", "Value", data.get(first), 200),
     )
 
 

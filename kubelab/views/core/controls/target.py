@@ -35,8 +35,8 @@ class Target(NamedTuple):
         subject = self.kind.lower(), self.name
         return join_command("kubectl", *verb.split(), *subject, *self.scope, *words)
 
-    def patch(self, spec: Mapping[str, object]) -> str:
-        return self.kubectl("patch", "-p", json.dumps({"spec": spec}, separators=(",", ":")))
+    def patch(self, changes: Mapping[str, object], field: str = "spec") -> str:
+        return self.kubectl("patch", "-p", json.dumps({field: changes}, separators=(",", ":")))
 
     def set_labels(self, labels: Mapping[str, str], shown: Mapping[str, str]) -> list[str]:
         """Return the command, if any, that turns the labels that were `shown` into new ones."""

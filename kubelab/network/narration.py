@@ -74,10 +74,10 @@ API_SERVER_PORT: Table = {
         "": "The API server relays a response to the client.",
     },
     "received": {
-        "path": "The API server receives a request from a program in a pod: {method} {path}.",
+        "path": "The API server receives a request over the network: {method} {path}.",
         "": "The API server rejects a connection because it does not use TLS.",
     },
-    "response": {"": "The API server returns {code} to a program in a pod."},
+    "response": {"": "The API server returns {code} to the client."},
 }
 
 
@@ -94,6 +94,8 @@ def tell(event: Event) -> str:
     values["next"] = (
         describe_component(to) if to.startswith("kernel/") else to.removeprefix("default/")
     )
+    if to.startswith("door/"):
+        values["next"] = "the API server's port"
     if to == "internet":
         values["next"] = "a server on the internet"
     values["outside"] = event.target == "kernel/internet"

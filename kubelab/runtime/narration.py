@@ -152,7 +152,7 @@ PROGRAMS: Table = {
     "resolve": {"": "A program {where} looks up the {type} records for {name}."},
     "resolved": {
         "error": "{program} fails because it could not resolve {name}.",
-        "connects": ("{program} resolves {name} to {connects} and connects on port {port}."),
+        "connects": ("{program} resolves {name} to {connects} and tries port {port}."),
         "no_ipv6": "{program} learns that {name} exists but has no IPv6 address.",
         "missing_type": "{program} learns that {name} exists but has no {missing_type} record.",
         "unanswered": "{program} fails to resolve {name} because no DNS server replied.",

@@ -42,7 +42,7 @@ ROLE_NAMES = {
     "controller-manager": "the controller manager",
     "scheduler": "the scheduler",
     "kubelet": "the kubelet on",
-    "kubelets": "the kubelets' shared cache",
+    "kubelets": "the group of kubelets",
     "runtime": "the container runtime on",
     "resolver": "the DNS resolver on",
     "tools": "a program on",

@@ -136,7 +136,7 @@ STORIES = {
     ),
     "etcd stops": (
         lambda c, n: c.faults.stop("etcd-1"),
-        "You stop|lose the leader Lease|is stopped",
+        "You stop|lose their leader Leases|is stopped",
     ),
     "scheduler returns": (restart_scheduler, "You start|Lease to expire|acquires|scheduled|Done"),
     "namespace": (

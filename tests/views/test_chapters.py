@@ -102,7 +102,7 @@ def test_a_chapter_shows_what_its_title_says_and_opens_into_steps():
         ("power cut", 13.5, "No heartbeat", "NotReady"),
         ("power cut", 172, "Toleration", "evicted"),
         ("scheduler returns", 5, "Lease", "acquires"),
-        ("etcd stops", 6, "Renewal", "lose the leader Lease"),
+        ("etcd stops", 6, "Renewal", "lose their leader Leases"),
         ("namespace", 20, "Grace period", "removed"),
     ],
 )

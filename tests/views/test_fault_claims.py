@@ -3,10 +3,11 @@
 import pytest
 
 from kubelab import views
+from kubelab.views.architecture_view.steps import get_api_stages
 from kubelab.views.cluster_view.story import list_fault_targets
 from kubelab.views.core.causes import summarize_event
 from kubelab.views.core.chapters.summary import summarize
-from kubelab.views.load_view.markers import get_marker_text
+from kubelab.views.load_view.markers import get_marker_text, get_marker_tone
 from kubelab.views.scheduler_view.requirements import read_requirements
 from tests.views.stories import STORIES
 from tests.views.test_fault_matrix import build_cluster, inject
@@ -325,3 +326,156 @@ def test_a_pod_that_has_been_given_a_node_is_not_in_the_queue():
     assert sum(not pod["spec"].get("nodeName") for pod in c.at(event=last.id).list("Pod")) > 1
     waiting = views.scheduler(c).jump(last.id).frame["waiting"]
     assert [row["name"] for row in waiting] == [last.detail["pod"]]
+
+
+def read_sentence(view):
+    return view.state()["head"]["sentence"]["text"]
+
+
+def test_the_first_creation_under_a_quota_is_an_attempt():
+    c = break_cluster("")
+    c.kubectl("create quota small --hard=pods=4")
+    c.kubectl("scale deployment shop --replicas=5")
+    c.run(1)
+    first = next(one for one in c.trace if one.detail.get("act") == "create 3")
+    assert "tries to create 3 pods" in read_sentence(views.cluster(c).jump(first.id))
+
+
+def test_sentences_do_not_present_simulator_parts_as_parts_of_kubernetes():
+    c = build_cluster("large")
+    events = [one for one in c.trace if "kubelets" in (one.actor, one.target)]
+    assert events
+    assert not any("shared cache" in c.tell(one) for one in events)
+    c = build_cluster("kubeadm")
+    packet = find_last(c, lambda one: str(one.detail.get("to")).startswith("door/"))
+    assert "to the API server's port" in c.tell(packet)
+
+
+@pytest.mark.parametrize(
+    ("call", "text"),
+    [
+        ("fill_disk node-1", "fault on node-1"),
+        ("free_disk node-1", "repair on node-1"),
+        ("free_pids node-1", "repair on node-1"),
+        ("slow_disk etcd-1 0", "repair"),
+        ("set_clock etcd-1 1", "repair"),
+        ("set_latency apiserver-1 etcd-1 0.001", "latency set"),
+    ],
+)
+def test_a_repair_is_not_marked_as_a_fault(call, text):
+    event = find_last(break_cluster(call), lambda one: one.target == "faults")
+    assert get_marker_text(event) == text
+    assert (get_marker_tone(event) == "alarm") == text.startswith("fault")
+
+
+def test_a_cluster_in_a_liveness_loop_is_not_called_settled():
+    c = break_cluster("")
+    STORIES["liveness"][0](c, 3)
+    c.run(70)
+    assert "no further step" in views.dns(c, "web", by="message").step(9).alert
+
+
+@pytest.mark.parametrize(
+    ("kind", "calls"), [("ha", "stop scheduler"), ("default", "stop scheduler; start scheduler")]
+)
+def test_a_scheduler_without_the_lease_is_not_about_to_take_a_pod(kind, calls):
+    c = break_cluster(calls, kind=kind)
+    c.kubectl("run late --image=nginx")
+    c.run(2)
+    assert "acquires the leader Lease" in read_sentence(views.scheduler(c, "late"))
+    c.run(20)
+    c.kubectl("run later --image=nginx")
+    assert not views.scheduler(c, "later").frame.get("obstacle")
+
+
+def test_components_do_not_share_a_leader_lease():
+    assert "lose their leader Leases" in str(list_titles(break_cluster("stop etcd-1", 20)))
+
+
+def test_an_old_write_is_not_presented_as_the_effect_of_a_fault():
+    view = views.etcd(break_cluster("stop metrics-server", 3), by="chapter").back()
+    assert "an earlier one" in read_sentence(view)
+
+
+def test_a_failed_connection_is_not_labelled_as_a_reply():
+    c = break_cluster("stop_node node-2")
+    c.curl("client", "http://web/")
+    event = find_last(c, lambda one: one.verb == "answered" and one.target.startswith("tools/"))
+    assert summarize_event(event)[1] == "gets an error"
+
+
+def test_a_stopped_runtime_makes_no_sandbox():
+    c = break_cluster("stop runtime/node-1; stop runtime/node-2")
+    c.kubectl("run late --image=nginx")
+    c.run(1)
+    event = find_last(c, lambda one: one.verb == "run_pod_sandbox")
+    assert summarize_event(event)[1] == "misses a message"
+
+
+def test_a_probe_of_the_api_server_does_not_come_from_a_pod():
+    c = build_cluster("kubeadm")
+    probe = find_last(c, lambda one: one.target.startswith("door/") and one.verb == "received")
+    assert "a request over the network" in c.tell(probe)
+
+
+def test_an_exit_that_a_returning_kubelet_reports_is_not_told_as_new():
+    c = break_cluster("stop kubelet/node-2; kill_container web web", 60)
+    c.faults.start("kubelet/node-2")
+    c.run(3)
+    assert "web is found dead" in str(list_titles(c))
+
+
+def test_a_pod_has_not_been_terminating_since_it_became_unready():
+    c = break_cluster("stop_node node-2", 70)
+    c.kubectl("delete pod web --wait=false")
+    svg = views.kubelet(c).state()["picture"].svg()
+    assert "Terminating" in svg
+    assert "Terminating for" not in svg
+
+
+def test_the_routine_errors_of_a_restarted_api_server_are_not_a_chapter():
+    c = break_cluster("stop apiserver-1; start apiserver-1", 3)
+    assert any(one.detail.get("code") == 422 for one in c.trace)
+    assert "from the API server fails" not in str(list_titles(c))
+
+
+def test_the_cleanup_after_a_shutdown_is_not_an_eviction():
+    titles = str(list_titles(break_cluster("shutdown_node node-2", 22, "kubeadm")))
+    assert "kube-proxy" in titles
+    assert "evicted" not in titles
+
+
+def test_a_breadcrumb_does_not_name_a_repair_after_its_fault():
+    event = find_last(break_cluster("free_disk node-1"), lambda one: one.target == "faults")
+    assert summarize_event(event)[1] == "repair"
+
+
+def test_curl_is_not_said_to_connect_before_it_has():
+    c = break_cluster("stop_node node-2", 60)
+    c.curl("client", "http://web/")
+    assert "tries port 80" in c.tell(find_last(c, lambda one: "connects" in one.detail))
+
+
+def test_grouped_kubelets_write_their_own_status():
+    c = build_cluster("large")
+    write = find_last(c, lambda one: one.detail.get("compared") == "/registry/minions/node-28")
+    assert ">kubelets<" in views.etcd(c.fork()).jump(write.id).state()["picture"].svg()
+
+
+def test_a_lower_latency_is_not_called_slow():
+    c = break_cluster("set_latency apiserver-1 etcd-1 0.001")
+    assert summarize_event(find_last(c, lambda one: one.target == "faults"))[1] == "set latency"
+
+
+def test_a_binding_does_not_bypass_admission_and_validation():
+    c = build_cluster("default")
+    request = find_last(c, lambda one: "binds" in one.detail)
+    _, stages = get_api_stages(c.trace, request, [request])
+    assert stages["admission"] == stages["validation"] == "passed"
+
+
+def test_a_watcher_whose_pod_has_ended_is_not_merely_behind():
+    c = break_cluster("shutdown_node node-2", 28)
+    write = find_last(c, lambda one: "endpointslices/" in str(one.detail.get("compared")))
+    rows = views.etcd(c).jump(write.id).frame["readers"]
+    assert any(row["stopped"] for row in rows if row["label"].startswith("CoreDNS"))

@@ -218,7 +218,10 @@ def get_api_stages(trace: Trace, event: Event, messages: list[Event]) -> tuple[s
         server = server or cause.target
         gates = set(cause.detail.get("gates") or ())
         passed |= gates & {"validation"}
-        if gates - {"authorization", "validation", "binding", "nothing to change"}:
+        if "binding" in gates:
+            # This one stage covers both the admission and the validation of a binding.
+            passed.add("validation")
+        if gates - {"authorization", "validation", "nothing to change"}:
             passed.add("admission")
         if cause.verb == "request":
             authorized = bool(cause.detail.get("authorized_by"))

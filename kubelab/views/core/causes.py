@@ -6,6 +6,7 @@ the actor, its color and the time.
 
 from __future__ import annotations
 
+import re
 from typing import Any
 
 from kubelab.api.clusterlike import ClusterLike
@@ -101,6 +102,11 @@ def describe_event(cluster: ClusterLike, focus: int, sentence: str = "") -> dict
         owner = find_object(cluster.at(event=focus), "ReplicaSet", str(event.detail.get("key")))
         if owner and get_replica_failure(owner):
             text = text.replace(" creates ", " tries again to create ", 1)
+    if "controller" in event.detail and " creates " in text and "pod" in text:
+        namespace = str(event.detail.get("key")).partition("/")[0]
+        if cluster.at(event=focus).list("ResourceQuota", namespace):
+            # Admission has yet to decide whether the pods fit the quota.
+            text = re.sub(r" creates (?=([\d,]+ )?pod)", " tries to create ", text, count=1)
     who = find_subject(event, text)
     return {
         "actor": get_actor(get_handler(event)),
@@ -186,6 +192,8 @@ def build_breadcrumbs(cluster: ClusterLike, focus: int) -> list[dict[str, Any]]:
 def _label_verb(event: Event) -> str:
     if event.detail.get("refused") is True and event.actor != event.target:
         return "misses a message"
+    if event.verb == "answered" and event.detail.get("error"):
+        return "gets an error"
     return VERB_LABELS.get(event.verb) or event.verb.replace("_", " ")
 
 

@@ -100,6 +100,8 @@ def describe_action(event: Event) -> tuple[str, str]:
     """Return an event's verb and object, such as `("picks", "node-3")`. The object can be empty."""
     detail, role = event.detail, event.target.partition("/")[0]
     pod = str(detail.get("pod", "")).rpartition("/")[2]
+    if detail.get("refused") is True and event.actor != event.target:
+        return "misses a message", ""
     if is_refusal(event):
         return "refuses", str(detail.get("kind") or "")
     if "stand_in" in detail and is_decision(event):
@@ -118,7 +120,9 @@ def describe_action(event: Event) -> tuple[str, str]:
         return "finds nothing to do", ""
     if role == "faults":
         parts = detail.get("stopped") or detail.get("started") or ()
-        word = {"halt": "stop", "begin": "start"}.get(event.verb, event.verb)
+        word = {"halt": "stop", "begin": "start", "slow": "set latency"}.get(event.verb, event.verb)
+        if False in (detail.get("full"), detail.get("gone")) or detail.get("fsync_ms") == "":
+            word = "repair"
         return word.replace("_", " "), str(detail.get("node") or next(iter(parts), ""))
     if role in ("controller-manager", "operator") and detail.get("act"):
         # The only thing that the taint eviction controller plans is an eviction.

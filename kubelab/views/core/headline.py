@@ -39,6 +39,8 @@ def describe_moment(view: View) -> dict[str, str]:
     if chapter is not None and view.cursor.shows == CHAPTER:
         what, steps = chapter.title, _count_steps(view, chapter, chapter.end)
         why = f"This chapter has {plural(steps, 'step')} in this view." if steps else ""
+        if not steps and view.kind.name == "etcd" and describe_age(view):
+            why = "The write in the picture is an earlier one."
     elif chapter is not None and chapter.kind == ENDING and chapter.end == view.cursor.event:
         what, why = chapter.title, f"{wait.describe(now_ns)}." if wait else chapter.why
         if chapter.label == "Done":

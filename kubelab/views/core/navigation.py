@@ -12,6 +12,7 @@ from typing import Any, TypeVar
 from kubelab.sim.kernel import SECOND
 from kubelab.views.core import by_chapter, idle, search
 from kubelab.views.core.arguments import Misuse, require_integer
+from kubelab.views.core.chapters.summary import has_restarting_pods
 from kubelab.views.core.cursor import MAX_SCANNED_EVENTS, STATE, STEP, Cursor, Stops
 from kubelab.views.core.decisions import is_direct_etcd_write, is_user_action
 from kubelab.views.core.desk import Desk, lock_of
@@ -346,6 +347,8 @@ class Navigation:
         action = self.kind.action
         remedy = f"Press {action[0]} again." if action else "Press Back for earlier steps."
         settled = f"The cluster has settled, and only periodic timers remain. {remedy}"
+        if has_restarting_pods(self.cluster):
+            settled = f"This view has no further step for now. {remedy}"
         if passed_ns < SECOND:
             return settled
         return f"{passed_ns / SECOND:.0f} s passed without another step. {settled}"

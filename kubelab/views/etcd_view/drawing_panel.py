@@ -422,7 +422,7 @@ def _name_chip(name: str, count: int) -> str:
     """Name a component briefly, because up to three names share the width of the panel."""
     role = name.partition("/")[0]
     if role == "kubelets":
-        return "kubelab relay"
+        return "kubelets"
     if role == "controller-manager":
         return "controllers" if count > 2 else "controller manager"
     if count > 2 and role.startswith(("apiserver", "etcd")):

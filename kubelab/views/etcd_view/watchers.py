@@ -13,6 +13,7 @@ from functools import lru_cache
 from typing import Any
 
 from kubelab.api.clusterlike import ClusterLike
+from kubelab.api.objects import get
 from kubelab.api.selectors import (
     FieldSelector,
     LabelSelector,
@@ -22,6 +23,7 @@ from kubelab.api.selectors import (
 )
 from kubelab.views.core.changes import read_key_at
 from kubelab.views.core.evidence import Fact, cite, compute
+from kubelab.views.core.facts import find_object
 from kubelab.views.core.palette import get_actor, get_label
 from kubelab.views.etcd_view.journal import (
     TOO_OLD,
@@ -161,6 +163,13 @@ def _track_watchers(
                 watcher.event = max(watcher.event, notified or opened)
                 if expired > notified:
                     watcher.expired = expired
+    for name, watcher in watchers.items():
+        if name.startswith("coredns/") and watcher.missed:
+            # A CoreDNS server also stops without a fault, when its pod ends.
+            pod = find_object(
+                cluster.at(event=event), "Pod", name.replace("coredns", "kube-system", 1)
+            )
+            watcher.is_stopped |= get(pod, "status", "phase") not in ("Pending", "Running")
     if command := journal.find_command_watch(event):
         # This row stays while the watch is paused, to show what it is missing.
         revisions = {

@@ -73,7 +73,8 @@ def _cite_age(pod: Any, now: Fact) -> list[Fact]:
             since = cite_object(
                 pod, "status", "conditions", index, "lastTransitionTime", kind="Pod"
             )
-    if not since["value"]:
+    # The age of a pod's readiness does not tell how long it has been Terminating.
+    if not since["value"] or get(pod, "metadata", "deletionTimestamp"):
         return []
     seconds = compute("age", since, now)
     return [seconds, compute("whole quotient", seconds, constant(60))]

@@ -8,6 +8,16 @@ from kubelab.views.core.palette import get_actor
 # When markers are too close together, the one whose label comes first here is drawn.
 PRIORITY = ("fault", "rate", "HPA", "nodes", "probe", "rollout", "node lost", "exit", "endpoints")
 NODE_FAULTS = {"halt": "{} off", "begin": "{} on", "shut_down": "{} shuts down"}
+# The values with which a fault's own verb undoes it.
+HEALTHY = {"full": False, "gone": False, "fsync_ms": "", "rate": 1000}
+INTERVENTIONS = {
+    "begin": "restart",
+    "begin_again": "restart",
+    "heal": "heal",
+    "slow": "latency set",
+    "spoil": "link changed",
+    "add_member": "new member",
+}
 # The components whose names end with the name of their node.
 NODE_ROLES = ("kernel", "runtime", "kubelet", "kube-proxy", "kube-network-policies")
 
@@ -51,12 +61,20 @@ def get_marker_text(event: Event) -> str:
     components += [detail[field] for field in ("runtime", "again") if field in detail]
     parts = [component.partition("/") for component in components]
     nodes = sorted({place for role, _, place in parts if role in NODE_ROLES})
-    if len(nodes) != 1:
-        return {"begin": "restart", "heal": "heal"}.get(event.verb, "fault")
-    return f"{'restart' if event.verb.startswith('begin') else 'fault'} on {nodes.pop()}"
+    word = _name_intervention(event)
+    return f"{word} on {nodes[0]}" if len(nodes) == 1 else word
+
+
+def _name_intervention(event: Event) -> str:
+    """Return the word for a call to `Cluster.faults`, which need not break anything."""
+    if any(event.detail.get(field) == value for field, value in HEALTHY.items()):
+        return "repair"
+    return INTERVENTIONS.get(event.verb, "fault")
 
 
 def get_marker_tone(event: Event) -> str:
     """Return the color of an event's marker: red for failures, and otherwise the actor's."""
+    if event.target == "faults" and _name_intervention(event) != "fault":
+        return "you"
     is_failure = get_marker_label(event) in ("fault", "node lost", "probe")
     return "alarm" if is_failure else get_actor(event.target)

@@ -15,7 +15,9 @@ from kubelab.api import devices
 from kubelab.api.clusterlike import ClusterLike
 from kubelab.api.objects import Obj, get, key_of, name_of, namespace_of
 from kubelab.scheduler.scheduler import Scheduler
+from kubelab.sim.kernel import Event
 from kubelab.views.core.arguments import format_missing_pod
+from kubelab.views.core.desk import index_of
 from kubelab.views.outages import Outages
 
 # The number of events to search for pods that were requeued.
@@ -102,7 +104,21 @@ def find_obstacle(cluster: ClusterLike, event: int, pod: Obj) -> str:
         return "The scheduler cannot reach an API server, so it cannot bind the pod."
     if not any(map(outages.can_write, running)):
         return "The API server cannot write to etcd, so the scheduler cannot bind the pod."
-    return ""
+    index = index_of(cluster, "scheduler terms", _get_term_topic)
+    for part in schedulers:
+        if part.name in running and outages.can_write(part.name):
+            last = index.find_last(part.name, event) if part.elects else None
+            if not last or cluster.trace[last - 1].detail.get("act") == "lead":
+                return ""
+    return "The pod stays Pending until a working scheduler acquires the leader Lease."
+
+
+def _get_term_topic(event: Event) -> str:
+    """Return the name of a scheduler that starts, or that gains or loses the leadership."""
+    if not event.target.startswith("scheduler"):
+        return ""
+    is_change = event.verb == "start" or event.detail.get("act") in ("lead", "stop leading")
+    return event.target if is_change else ""
 
 
 def _find_requeued(trace: Any, until: int) -> set[str]:

@@ -279,4 +279,7 @@ def _is_refusal(response: Event) -> bool:
     code = response.detail.get("code") or 0
     if response.target == "you":
         return code >= 400 and response.detail.get("method") != "GET"
+    if response.actor == response.target:
+        # A restarted API server tries to create its built-in objects, which already exist.
+        return False
     return code in REJECTION_CODES and "/events" not in response.detail.get("path", "")

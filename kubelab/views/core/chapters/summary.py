@@ -119,6 +119,15 @@ def summarize(cluster: ClusterLike, event: int) -> Summary:
     return Summary(counts if nodes else "the cluster has no nodes yet", problems, faults)
 
 
+def has_restarting_pods(cluster: ClusterLike) -> bool:
+    """Check whether a quiet cluster may only be between two restarts of a container."""
+    return "apiserver-1" in cluster.world.components and any(
+        _is_in_liveness_loop(cluster.world, pod, restarts=0)
+        or any(status.get("restartCount") for status in transitions.list_container_statuses(pod))
+        for pod in _list(cluster.at(event=len(cluster.trace)), "Pod")
+    )
+
+
 def _list(snapshot: SnapshotLike, kind: str) -> list[Obj]:
     return list(filter(is_well_formed, snapshot.list(kind)))
 
@@ -141,10 +150,10 @@ def _state(names: list[str], state: str, kind: str = "Node") -> list[str]:
     return [_attach(f"{join_names(labels)} {'are' if names[1:] else 'is'} {state}", kind, names[0])]
 
 
-def _is_in_liveness_loop(world: World, pod: Obj) -> bool:
+def _is_in_liveness_loop(world: World, pod: Obj, restarts: int = 2) -> bool:
     """Check for a pod that is Ready only between the restarts that its liveness probe causes."""
     for status in transitions.list_container_statuses(pod):
-        if status.get("restartCount", 0) > 1:
+        if status.get("restartCount", 0) >= restarts:
             kubelet = dict(world.components.peek_items()).get(
                 f"kubelet/{get(pod, 'spec', 'nodeName')}"
             )

@@ -139,6 +139,9 @@ def _write_clause(group: list[Milestone], who: str) -> str:
         "total": plural(sum(int(note) for note in notes if note.isdecimal()), "ready endpoint"),
     }
     text = group[0].transition.text
+    if is_plural:
+        # Each kind of component elects its leader with a Lease of its own.
+        text = text.replace("the leader Lease", "their leader Leases")
     if distinct[1:] and len({one.group or one.name for one in group}) > 1:
         # "a and b are scheduled to x and y" would read as if a went to x.
         text = text.replace("scheduled to", "scheduled across")

@@ -82,6 +82,9 @@ def iter_transitions(kind: str, old: Obj | None, new: Obj | None) -> Iterator[Tr
     elif _is_deleting(new):
         if not _is_deleting(old):
             reason = str(get_condition(new, "DisruptionTarget").get("reason", ""))
+            if reason == "TerminationByKubelet":
+                # The kubelet ended the pod earlier, and this deletion only cleans up.
+                reason = ""
             verb = "preempted" if "Preempt" in reason else "evicted" if reason else "terminating"
             yield Transition(verb.title(), f"{{who}} {{is}} {verb}", topic=topic)
     elif _has_changed(old, new, "metadata", "ownerReferences"):
@@ -156,6 +159,9 @@ def _iter_pod_transitions(old: Obj, new: Obj) -> Iterator[Transition]:
 
 def _iter_container_transitions(old: Obj, new: Obj) -> Iterator[Transition]:
     earlier = {status.get("name"): status for status in list_container_statuses(old)}
+    # The node controller clears only Ready when a kubelet falls silent.
+    stored = old.get("status")
+    was_silent = is_true(stored, "ContainersReady") and not is_true(stored, "Ready")
     for status in list_container_statuses(new):
         before = earlier.get(status.get("name")) or Obj()
         ended, ended_before = (
@@ -165,8 +171,8 @@ def _iter_container_transitions(old: Obj, new: Obj) -> Iterator[Transition]:
         if ended and ended != ended_before:
             if ended.get("exitCode") or status in (get(new, "status", "containerStatuses") or ()):
                 text = "{who} exit{s} with {notes}"
-                if ended.get("reason") == "Unknown":
-                    # The container died with its node, and the kubelet only finds out now.
+                if ended.get("reason") == "Unknown" or was_silent:
+                    # The container died while its kubelet was away, so the report is late.
                     text = "{who} {is} found dead, with {notes}"
                 yield Transition("Exit", text, describe_exit(ended), "containers")
             else:

@@ -479,3 +479,15 @@ def test_a_watcher_whose_pod_has_ended_is_not_merely_behind():
     write = find_last(c, lambda one: "endpointslices/" in str(one.detail.get("compared")))
     rows = views.etcd(c).jump(write.id).frame["readers"]
     assert any(row["stopped"] for row in rows if row["label"].startswith("CoreDNS"))
+
+
+@pytest.mark.parametrize(("kind", "state"), [("ha", "ready"), ("default", "stopped")])
+def test_controllers_are_not_drawn_as_stopped_after_a_failover(kind, state):
+    picture = views.cluster(break_cluster("stop controller-manager", 20, kind)).state()["picture"]
+    chips = [one for one in picture.pieces if one.key.startswith("actor/controller/")]
+    assert {one.state for one in chips} == {state}
+
+
+def test_a_stopped_api_server_is_not_said_to_be_notifying():
+    view = views.etcd(break_cluster("stop apiserver-1", 3))
+    assert "WHO WAS NOTIFIED" in view.state()["picture"].svg()

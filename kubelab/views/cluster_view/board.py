@@ -313,7 +313,7 @@ def _draw_actors(picture: Picture, form: Layout, data: dict[str, Any]) -> None:
     h, y = (28.0, 0.0) if form.narrow else (24.0, 15.0)
     boxes = []
     for name, x in zip(places, spread, strict=True):
-        part = "controller-manager" if name.startswith("controller/") else name
+        part = data.get("manager", "controller-manager") if name.startswith("controller/") else name
         is_stopped = part in down
         body = draw_chip(
             full[name], get_tone(name), acts=name in active, h=h, size=size, stopped=is_stopped

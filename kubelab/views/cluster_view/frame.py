@@ -162,11 +162,15 @@ def _read_nodes(cluster: ClusterLike, moment: Any, event: int) -> dict[str, Any]
     ]
     rows.sort(key=lambda row: get_natural_sort_key(row["name"]))
     known = {row["name"] for row in rows}
+    # The controllers move to another replica when the first controller manager stops.
+    names = cluster.world.components if "controller-manager" in down else ()
+    standby = next((n for n in names if n.startswith("controller-manager-") and n not in down), "")
     return {
         "nodes": rows,
         "tray": [row for row in drawn if row["node"] not in known],
         "servers": [f"coredns/{row['short']}" for row in servers],
         "down": sorted(down),
+        **({"manager": standby} if standby else {}),
         "read_at": {"": event, **getattr(moment, "held_at", {})},
         "revision_fact": cite_revision(event, moment.revision),
     }

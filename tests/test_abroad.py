@@ -87,6 +87,7 @@ def test_startup_errors_print_one_line_and_exit_with_1(text, words, tmp_path, ca
     if text is not None:
         with Cluster(0, dns=False).serve(kubeconfig=config):
             pass
+        capsys.readouterr()  # Discard the notice about the clock.
     file = tmp_path / "mine.py"
     file.write_text(text or "")
     assert main(["operator", str(file), "--kubeconfig", str(config)]) == 1

@@ -45,7 +45,7 @@ def position(lab):
         page.reload()
         page.wait_for_function(READY)
         last = step(lab, page)
-        page.locator(".kt-screen").get_by_label("Command line").fill(TYPED)
+        page.locator(".jp-Cell").nth(1).get_by_label("Command line").fill(TYPED)
         page.keyboard.press("Enter")
         page.locator(".kubelab-still", has_text=PRINTED).wait_for(state="attached")
         assert page.locator(".kubelab-still:visible").count() == 0
@@ -81,7 +81,7 @@ def test_reopened_notebook(lab, position, is_trusted):
         check_stills(page, position)
         lab.trouble.clear()
         lab.run_all(page)
-        page.locator(".kt-screen").get_by_label("Command line").wait_for()
+        page.locator(".jp-Cell").nth(1).get_by_label("Command line").wait_for()
         step(lab, page)
         assert page.locator(".kubelab-still:visible").count() == 0
 

@@ -54,6 +54,7 @@ def test_simulation_error_is_reported_and_the_clock_continues(cluster, monkeypat
     kubelet = cluster.world.components["kubelet/node-1"]
     monkeypatch.setattr(type(kubelet), "broken", lambda self: {}["x"], raising=False)
     with cluster.serve(http=True, speed=20) as server:
+        capsys.readouterr()  # Discard the notice about event ages.
         assert health(server.url) == (200, "ok")
         with cluster.lock:
             cluster.world.inject("kubelet/node-1", "broken", ())

@@ -206,7 +206,8 @@ def test_a_new_pod_is_measured_after_ten_seconds() -> None:
     (item,) = cluster.request("GET", f"{METRICS}/namespaces/default/pods").body["items"]
     assert item["containers"] == [{"name": "web", "usage": {"cpu": "90m", "memory": "10Mi"}}]
     (node,) = cluster.request("GET", f"{METRICS}/nodes").body["items"]
-    assert node["usage"] == {"cpu": "90m", "memory": "10Mi"}
+    # The node itself adds 20m and 200Mi, as in the kubelet's metrics.
+    assert node["usage"] == {"cpu": "110m", "memory": "210Mi"}
 
 
 def test_metrics_api_is_unavailable_while_metrics_server_is_stopped() -> None:

@@ -186,7 +186,7 @@ HARNESS = """
 const box = document.getElementById("view");
 const markup = svg => {
   const copy = svg.cloneNode(true);
-  for (const group of copy.querySelectorAll("[data-travels], [data-layer=controls]")) group.remove();
+  for (const one of copy.querySelectorAll("[data-travels], [data-layer=controls]")) one.remove();
   return copy.innerHTML.replace(/ tabindex="-?\\d"/g, "");
 };
 

@@ -142,7 +142,8 @@ def test_a_notebook_is_told_when_its_own_kubectl_switches(config, capsys, monkey
     assert "is now prod. It was kubelab." in capsys.readouterr().err
     monkeypatch.setenv("KUBECONFIG", server.kubeconfig)
     serve().stop()
-    assert capsys.readouterr().err == ""
+    (notice,) = capsys.readouterr().err.splitlines()
+    assert "clock reads" in notice
 
 
 def test_a_server_that_cannot_switch_the_context_fails(config, registry, monkeypatch):

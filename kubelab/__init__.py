@@ -30,7 +30,7 @@ if TYPE_CHECKING:
     from kubelab.runtime.custom.store import SHOP_MANIFEST as DEMO_SHOP
 
 # This is the only place that defines the version. A release is tagged `v` followed by it.
-__version__ = "0.1.0"
+__version__ = "0.2.0"
 __all__ = ["DEMO_SHOP", "ApiError", "Cluster", "KubectlError", "editable", "load_ipython_extension"]
 
 # These are imported on first use, so that `import kubelab` is fast.

@@ -186,6 +186,12 @@ class APIServer(CacherMixin, WebhookMixin):
         pending.asked, pending.received_ns = self.world.current, self.now
         self.pending[self.last_token] = pending
         pending.warnings += unsimulated.get_deprecation_warnings(route.kind)
+        if (
+            route.kind.kind == "CSINode"
+            and route.verb in ("get", "list")
+            and not request.user.startswith("system:")
+        ):
+            pending.warnings.append(unsimulated.NO_CSI_NODES)
         if not aggregation.proxy_request(self, pending):
             self._process_request(pending)
 

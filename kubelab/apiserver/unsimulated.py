@@ -25,8 +25,8 @@ VOLUMES = (
     "hostPath",
     "persistentVolumeClaim",
     "ephemeral",
-    "image",
 )
+NO_CSI_NODES = "kubelab does not simulate CSI drivers, so its kubelets create no CSINode objects"
 POD_FIELDS = {
     "hostPID": "process and IPC namespaces are not modeled",
     "hostIPC": "process and IPC namespaces are not modeled",
@@ -108,7 +108,9 @@ def _iter_unsimulated_fields(spec: Obj, path: str) -> Iterator[str]:
             yield f"{path}.{field}: {reason}"
     for index, volume in enumerate(spec.get("volumes") or NOTHING):
         for source in volume:
-            if source != "name" and source not in VOLUMES:
+            if source == "image":
+                yield f"{path}.volumes[{index}].image: the image is pulled, but the volume is empty"
+            elif source != "name" and source not in VOLUMES:
                 yield f"{path}.volumes[{index}].{source}: the pod will wait for this volume"
     yield from _iter_localhost_profiles(spec, path)
     for field in ("initContainers", "containers"):

@@ -44,11 +44,13 @@ from kubelab.kubelet.server import node_ports
 from kubelab.kubelet.server.port_forward import PortForwarder
 from kubelab.kubelet.server.server import LogStream
 from kubelab.kubelet.static_pods import StaticPods, is_mirror
+from kubelab.kubelet.usage import measure_machine
 from kubelab.kubelet.volume.volume_manager import RESYNC_SECONDS
 from kubelab.network.kernel import Kernel
 from kubelab.network.resolvconf import CLUSTER_DNS
 from kubelab.runtime.cri.api import DEADLINE_EXCEEDED, CallResult
 from kubelab.runtime.cri.runtime_service import Runtime
+from kubelab.runtime.filesystem.disk import MachineResources
 from kubelab.sim.kernel import SECOND, Event, RoutineTimer
 
 
@@ -224,6 +226,10 @@ class Kubelet(PortForwarder):
         from kubelab.kubelet import cgroups
 
         return cgroups.read_files(self, container_id, path)
+
+    def measure_machine(self) -> MachineResources:
+        """Return the node's size and usage, even while the kubelet is stopped."""
+        return measure_machine(self)
 
     def received(self, port: int, flow_id: int, payload: object) -> None:
         """Respond to a request on one of the kubelet's ports."""

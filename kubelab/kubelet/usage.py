@@ -21,10 +21,12 @@ from kubelab.runtime import cpu as cpu_model
 from kubelab.runtime import cpu_meter, resource_usage
 from kubelab.runtime.cri.api import CpuConfig
 from kubelab.runtime.cri.container import Container
+from kubelab.runtime.filesystem.disk import MachineResources
 from kubelab.runtime.resource_usage import to_cores
 from kubelab.sim.kernel import SECOND
 
 if TYPE_CHECKING:
+    from kubelab.kubelet.kubelet import Kubelet
     from kubelab.kubelet.pod.pod_worker import PodWorker
     from kubelab.runtime.cri.runtime_service import Runtime
 
@@ -132,6 +134,26 @@ def get_node_cpu_seconds(runtime: Runtime) -> float:
     meters = (cpu_meter.read_meter(one, runtime.seconds) for one in runtime.containers.values())
     system = resource_usage.SYSTEM_CPU / NANO * uptime
     return system + runtime.ended_cpu_seconds + sum(times.used for times in meters)
+
+
+def measure_machine(kubelet: Kubelet) -> MachineResources:
+    """Return a node's capacity, the memory that is in use and the disk space of its images."""
+    declared = get(kubelet.manifest, "status", default=EMPTY)
+    capacity = {
+        **node_status.CAPACITY,
+        **(declared.get("capacity") or declared.get("allocatable") or EMPTY),
+    }
+    cores, memory, disk = (
+        quantity.to_whole_units(capacity[name]) for name in ("cpu", "memory", "ephemeral-storage")
+    )
+    pods = {worker.uid: worker.pod for worker in kubelet.workers.values()}
+    used = resource_usage.SYSTEM_BYTES + sum(
+        get_memory_bytes(pods.get(container.sandbox.config.uid, EMPTY), container)
+        for container in kubelet.runtime.containers.values()
+        if container.running and container.sandbox.config.uid
+    )
+    stored = sum(image.size_bytes for image in kubelet.runtime.images.images.values())
+    return MachineResources(cores, memory, disk, min(used, memory), min(stored, disk))
 
 
 def get_pod_usage(

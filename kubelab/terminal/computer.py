@@ -145,7 +145,7 @@ class TerminalProcess(Process):
         super().__init__(cast(Any, computer), "terminal", sandbox, config, ("bash",))
         self.computer = computer
         self.last_number = 1000
-        self.files.is_privileged, self.files.user_name = True, USER
+        self.files.is_privileged = True
         self.files.quota = (MAX_FILES, MAX_FILE_BYTES)
         self.files.own["/etc/passwd"] += f"{USER}:x:{UID}:{UID}::{HOME}:/bin/bash\n"
         self.files.own["/etc/group"] += f"{USER}:x:{UID}:\n"

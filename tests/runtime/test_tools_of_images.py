@@ -100,7 +100,7 @@ def test_processes_and_who_runs_them() -> None:
         "ps",
     ]
     assert {line[1] for line in lines[1:-1]} == {"1000"}
-    assert " ".join(lines[-1]) == "uid=1000 gid=3000 groups=3000,2000"
+    assert " ".join(lines[-1]) == "uid=1000 gid=3000 groups=2000,3000"
 
 
 def test_disks_and_mounts() -> None:

@@ -4,6 +4,8 @@ import json
 
 import pytest
 
+from kubelab import Cluster
+
 
 def start_pod(c, image, volumes=(), **container):
     spec = {"containers": [{"name": "app", "image": image, **container}], "volumes": volumes}
@@ -108,3 +110,99 @@ def test_wget_sends_its_own_user_agent(c):
     address = c.terminal("k get pod app -o jsonpath={.status.podIP}")
     assert "User-Agent: Wget\n" in c.terminal(f"k exec box -- wget -qO- {address}")
     assert "Wget" not in c.terminal(f"k exec box -- wget -U mine -qO- {address}")
+
+
+AGNHOST = "registry.k8s.io/e2e-test-images/agnhost:2.53"
+
+
+@pytest.mark.parametrize(("policy", "groups"), [("Merge", [1000, 50000]), ("Strict", [1000])])
+def test_only_the_merge_policy_adds_the_groups_of_the_image(c, policy, groups):
+    spec = {"securityContext": {"runAsUser": 1000, "supplementalGroupsPolicy": policy}}
+    c.terminal(f"k run app --image={AGNHOST} --overrides='{json.dumps({'spec': spec})}'; sleep 5")
+    assert c.terminal("k exec app -- id -G").split() == [str(group) for group in groups]
+    status = json.loads(c.terminal("k get pod app -o json"))["status"]["containerStatuses"][0]
+    assert status["user"]["linux"]["supplementalGroups"] == groups
+
+
+def test_a_built_image_keeps_the_groups_of_its_user(c):
+    dockerfile = "FROM debian\nRUN groupadd -g 77 ops && useradd -u 1200 -G ops kim\nUSER kim\n"
+    script = """
+        docker build -t own:1 .
+        k run app --image=own:1 -- sleep 600; sleep 5
+        k exec -it app -- bash
+        id
+        exit
+    """
+    output = c.terminal(script, files={"Dockerfile": dockerfile}, echo=True)
+    assert "kim@app:/$ id\nuid=1200(kim) gid=1200(kim) groups=1200(kim),77(ops)\n" in output
+
+
+def test_a_node_reports_its_own_size_and_mounts():
+    size = {"cpu": "16", "memory": "2Gi", "ephemeral-storage": "20Gi", "pods": "110"}
+    node = {"apiVersion": "v1", "kind": "Node", "metadata": {"name": "big"}}
+    c = Cluster(nodes=[{**node, "status": {"capacity": size}}])
+    c.terminal("k run box --image=busybox -- sleep 600; sleep 60")
+    assert c.terminal("k exec box -- nproc") == "16\n"
+    total, used = c.terminal("ssh big free -m").splitlines()[1].split()[1:3]
+    assert (total, f"{used}Mi") == ("2048", c.terminal("k top node --no-headers").split()[3])
+    rows = [line.split() for line in c.terminal("ssh big df -h").splitlines()[1:]]
+    assert [row[-1] for row in rows] == ["/", "/dev", "/dev/shm"]
+    assert rows[0][:2] == ["/dev/sda1", "20.0G"]
+    assert "not simulated" in c.terminal("free")
+
+
+def test_a_pod_can_mount_the_machine_id_of_its_node(c):
+    volumes = [{"name": "id", "hostPath": {"path": "/etc/machine-id", "type": "File"}}]
+    start_pod(c, "nginx", volumes, volumeMounts=[{"name": "id", "mountPath": "/id"}])
+    node = c.terminal("k get pod app -o jsonpath={.spec.nodeName}")
+    reported = c.terminal(f"k get node {node} -o jsonpath={{.status.nodeInfo.machineID}}")
+    assert c.terminal("k exec app -- cat /id") == f"{reported}\n"
+
+
+def test_a_debugging_pod_has_the_name_and_the_missing_files_of_its_node(c):
+    script = "k debug node/node-1 -it --image=ubuntu\nps\ncat /host/var/log/syslog\nexit"
+    output = c.terminal(script, echo=True)
+    assert "root@node-1:/# ps" in output
+    assert "0:00 bash\n" in output
+    assert "may have /host/var/log/syslog, but it is not simulated" in output
+
+
+@pytest.mark.parametrize("nodes", [1, 41])
+def test_an_advertised_resource_is_allocatable_until_it_is_removed(nodes):
+    c = Cluster(nodes=nodes)
+    node = c.terminal("k get nodes -o name").split()[0]
+
+    def advertise(amount):
+        patch = json.dumps({"status": {"capacity": {"example.com/fan": amount}}})
+        c.terminal(f"k patch {node} --subresource=status -p '{patch}'")
+        return json.loads(c.terminal(f"k get {node} -o json"))["status"]["allocatable"]
+
+    assert advertise("2")["example.com/fan"] == "2"
+    assert start_pod(c, "nginx", resources={"limits": {"example.com/fan": "2"}}).status == 0
+    assert "example.com/fan" not in advertise(None)
+
+
+def test_an_image_volume_accepts_a_sub_path_and_says_that_it_is_empty(c):
+    volumes = [{"name": "data", "image": {"reference": "alpine"}}]
+    mounts = [{"name": "data", "mountPath": "/data", "subPath": "etc"}]
+    output = start_pod(c, "nginx", volumes, volumeMounts=mounts)
+    assert output.status == 0
+    assert "spec.volumes[0].image: the image is pulled, but the volume is empty" in output
+
+
+def test_the_missing_csi_nodes_are_explained(c):
+    assert "kubelets create no CSINode objects" in c.terminal("k get csinodes")
+
+
+@pytest.mark.parametrize(
+    ("name", "is_public"),
+    [("unam.mx", True), ("art.museum", True), ("www.go.dev", True), ("web.qa", False)],
+)
+def test_a_public_name_is_reported_as_not_simulated(c, name, is_public):
+    assert (f"{name} is not simulated" in c.terminal(f"k exec box -- wget {name}")) == is_public
+
+
+def test_ps_lists_a_single_command_instead_of_its_shell(c):
+    start_pod(c, "busybox", command=["sh", "-c", "sleep 600"])
+    assert c.terminal("k exec app -- ps -o args=").splitlines() == ["sleep 600", "ps -o args="]
+    assert "worker processes of nginx are not simulated" in c.terminal("k exec deploy/web -- ps")

@@ -261,11 +261,6 @@ def _validate_mount_options(
 ) -> Errors:
     """Validate a mount's options. Like upstream, most errors use the path of the whole list."""
     sub_path, pattern = mount.get("subPath") or "", mount.get("subPathExpr") or ""
-    if (volumes.get(mount.get("name") or "") or EMPTY).get("image") is not None:
-        for key in ("subPath", "subPathExpr"):
-            if mount.get(key):
-                message = "not allowed in image volume sources"
-                yield invalid_value(f"{path}.{key}", mount[key], message)
     yield from iter_invalid_errors(
         f"{field}.subPath", sub_path, formats.check_descending_path(sub_path)
     )

@@ -267,6 +267,13 @@ class HollowNodes(OnDemandNodes):
         if name_of(new) in self.played and any(row["status"] == "Unknown" for row in rows):
             # The node was marked unreachable, so report its status at the next check.
             self.changed[name_of(new)] = None
+        if (name := name_of(new)) in self.played and (
+            extended := node_status.compute_extended_allocatable(self.manifests[name], old, new)
+        ):
+            body = {"status": {"allocatable": extended}}
+            self.patch(
+                "v1/Node", "", name, body, "status", reply="on_node_reported", context=(name,)
+            )
 
     # Pods.
 

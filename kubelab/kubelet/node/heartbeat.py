@@ -201,6 +201,13 @@ class NodeReporter:
             for worker in self.kubelet.workers.values():
                 if worker.mounting.pending:
                     self.kubelet.after(0, "wake", worker.uid, "a volume was attached")
+        if new is not None and (
+            extended := node_status.compute_extended_allocatable(kubelet.manifest, old, new)
+        ):
+            body = {"status": {"allocatable": extended}}
+            kubelet.patch(
+                "v1/Node", "", kubelet.node_name, body, "status", reply="node.on_status_patched"
+            )
         if new is not None and not (self.pod_cidr or is_manual(kubelet.world)):
             cidr = get(new, "spec", "podCIDR", default="")
             if cidr:

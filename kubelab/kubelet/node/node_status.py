@@ -16,7 +16,7 @@ from typing import Any, NamedTuple
 from kubelab.api.objects import EMPTY, NOTHING, Obj, freeze, get, merge_fields, name_of
 from kubelab.kubelet.config import DEFAULTS, compute_allocatable
 from kubelab.runtime.cri.api import ImageStatus
-from kubelab.runtime.filesystem.disk import KERNEL_VERSION, OS_IMAGE
+from kubelab.runtime.filesystem.disk import KERNEL_VERSION, OS_IMAGE, get_machine_digest
 
 VERSION = "v1.36.2"
 PORT = 10250
@@ -134,7 +134,7 @@ def build_status(node: Obj, before: Obj, seen: ObservedState, timestamp: str) ->
         capacity, allocatable = (
             {**rows, "pods": str(max_pods)} for rows in (capacity, allocatable)
         )
-    digest = hashlib.sha256(name_of(node).encode()).hexdigest()
+    digest = get_machine_digest(name_of(node))
     old = get(before, "conditions", default=NOTHING)
     return freeze(  # type: ignore[no-any-return]
         {
@@ -167,6 +167,22 @@ def build_status(node: Obj, before: Obj, seen: ObservedState, timestamp: str) ->
             },
         }
     )
+
+
+def compute_extended_allocatable(manifest: Obj, old: Obj | None, new: Obj) -> dict[str, str | None]:
+    """Return the changes to `allocatable` for the extended resources that a client advertises.
+
+    A resource that the client has removed from the node's capacity maps to None.
+    """
+    capacity, allocatable = (
+        get(new, "status", field, default=EMPTY) for field in ("capacity", "allocatable")
+    )
+    declared = get(manifest, "status", "capacity", default=EMPTY)
+    return {
+        name: capacity.get(name)
+        for name in (*capacity, *get(old, "status", "capacity", default=EMPTY))
+        if "/" in name and name not in declared and capacity.get(name) != allocatable.get(name)
+    }
 
 
 def _format_uuid(digits: str) -> str:

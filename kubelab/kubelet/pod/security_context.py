@@ -15,6 +15,8 @@ from kubelab.api.objects import EMPTY, NOTHING, Arr, Obj, get, name_of, namespac
 from kubelab.kubelet.pod.env import ConfigError
 from kubelab.runtime import images
 from kubelab.runtime.cri.api import ImageStatus
+from kubelab.runtime.custom import accounts
+from kubelab.runtime.process import build_image_files
 
 
 def get_effective_value(pod: Obj, container: Obj, field: str) -> Any:
@@ -70,9 +72,24 @@ def get_container_user(pod: Obj, container: Obj, image: ImageStatus | None = Non
         uid, gid = image.custom.uid, image.custom.gid if gid is None else gid
     elif uid is None and (uid := images.get_default_user(container["image"])):
         gid = uid if gid is None else gid
-    uid, gid = uid or 0, gid or 0
     pod_context = get(pod, "spec", "securityContext", default=EMPTY)
+    passwd, group = _read_accounts(container["image"], image) if uid else ("", "")
+    if gid is None and (account := accounts.find_account(passwd, uid)):
+        gid = account[0]
+    uid, gid = uid or 0, gid or 0
     groups = [gid, *get(pod_context, "supplementalGroups", default=NOTHING)]
     if "fsGroup" in pod_context:
         groups.append(pod_context["fsGroup"])
+    if group and pod_context.get("supplementalGroupsPolicy") != "Strict":
+        groups += accounts.list_group_ids(passwd, group, uid)
     return Obj(uid=uid, gid=gid, supplementalGroups=Arr(dict.fromkeys(groups)))
+
+
+def _read_accounts(name: str, image: ImageStatus | None) -> tuple[str, str]:
+    """Return the /etc/passwd and /etc/group of an image."""
+    custom = image.custom if image else None
+    try:
+        files = build_image_files(images.parse(custom.base if custom else name), custom)
+    except images.InvalidName:
+        return "", ""
+    return files.get(accounts.PASSWD, ""), files.get(accounts.GROUP, "")

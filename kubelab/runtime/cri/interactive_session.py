@@ -71,10 +71,16 @@ class InteractiveSession(ExecSession):
     def _format_prompt(self) -> str:
         if self.buffer.lines:
             return "> "
-        where = self.script.directory
-        if not self.process.system.gnu or self.script.shell == "ash":
-            return f"{where} # "
-        return f"root@{self.process.pod_name}:{where}# " if self.script.shell == "bash" else "# "
+        process, where = self.process, self.script.directory
+        uid = process.config.user[0]
+        sign = "$" if uid else "#"
+        if not process.system.gnu or self.script.shell == "ash":
+            return f"{where} {sign} "
+        if self.script.shell != "bash":
+            return f"{sign} "
+        name = process.files.get_owner_name(uid)
+        host = (process.sandbox.config.hostname or process.pod_name).partition(".")[0]
+        return f"{'I have no name!' if name.isdecimal() else name}@{host}:{where}{sign} "
 
     def feed_input(self, text: str, end: bool) -> None:
         """Add input, and close stdin if `end` is true."""

@@ -19,8 +19,8 @@ PASSWD, GROUP = "/etc/passwd", "/etc/group"
 # The users that common base images define. Each has a group with the same name and ID.
 BASE_USERS = {"nginx": 101, "www-data": 33, "daemon": 1, "node": 1000, "nonroot": 65532}
 USERADD = Syntax(
-    "uid|u= gid|g= home|d|home-dir= shell|s= system|r m|create-home no-create-home|M",
-    harmless="c|comment= p|password= l|no-log-init U|user-group o|non-unique G|groups=",
+    "uid|u= gid|g= home|d|home-dir= shell|s= system|r m|create-home no-create-home|M groups|G=",
+    harmless="c|comment= p|password= l|no-log-init U|user-group o|non-unique",
 )
 ADDUSER = Syntax(
     "uid|u= gid|G|ingroup= home|h= shell|s= system|S no-create-home|H",
@@ -38,6 +38,24 @@ def find_account(passwd: str, uid: int) -> tuple[int, str] | None:
     """Return the primary group and the home directory of a user, if it has an entry."""
     match = re.search(rf"^[^:\n]+:[^:]*:{uid}:(\d{{1,10}}):[^:]*:([^:]*):", passwd, re.M)
     return (int(match[1]), match[2]) if match else None
+
+
+def list_group_ids(passwd: str, group: str, uid: int) -> list[int]:
+    """Return the IDs of the groups that list a user as a member."""
+    names = [name for name, id_ in parse_ids(passwd).items() if id_ == uid]
+    rows = re.findall(r"^[^:\n]+:[^:\n]*:(\d{1,10}):(.+)", group, re.M)
+    return [int(gid) for gid, members in rows if names and names[0] in members.split(",")]
+
+
+def _add_member(script: Script, user: str, group: str) -> None:
+    """Add a user to a group that is given by its name or ID."""
+    rows = [line.split(":") for line in (script.files.text(GROUP) or "").splitlines()]
+    row = next((row for row in rows if len(row) == 4 and group in (row[0], row[2])), None)
+    if row is None:
+        script.error(f"kubelab: {user} is not added to {group}: the group is not simulated")
+        return
+    row[3] = f"{row[3]},{user}".lstrip(",")
+    script.files.write(GROUP, "".join(":".join(row) + "\n" for row in rows))
 
 
 def _choose_id(command: str, options: Options, taken: dict[str, int]) -> int:
@@ -79,6 +97,8 @@ def add_user(command: str, script: Script, args: list[str]) -> int:
         files.write(GROUP, f"{group}:x:{gid}:\n", append=True)
     entry = f"{name}:x:{uid}:{gid}::{home}:{options.get('shell', '/bin/sh')}\n"
     files.write(PASSWD, entry, append=True)
+    for other in options.get_list("groups"):
+        _add_member(script, name, other)
     has_home = "m" in options if command == "useradd" else "no-create-home" not in options
     if has_home and not files.is_directory(home):
         files.make_directory(home)

@@ -160,6 +160,15 @@ OWN_FILES["bitnami/nginx"] = {
     + _UNPRIVILEGED_SITE.replace(DOCUMENT_ROOTS["nginx"], "/app")
     + "}\n",
 }
+# The lines that an image adds to /etc/passwd and to /etc/group.
+ACCOUNTS = {
+    "agnhost": (
+        "user-defined-in-image:x:1000:1000::/home/user-defined-in-image:/bin/sh\n",
+        "user-defined-in-image:x:1000:\ngroup-defined-in-image:x:50000:user-defined-in-image\n",
+    ),
+    "nginx": ("nginx:x:101:101:nginx user:/nonexistent:/bin/false\n", "nginx:x:101:\n"),
+}
+ACCOUNTS["nginx-unprivileged"] = ACCOUNTS["nginx"]
 WORKING_DIRECTORIES = {"redis": "/data", "httpd": "/usr/local/apache2"}
 
 
@@ -246,10 +255,12 @@ def copy_files(reference: ImageReference) -> dict[str, str]:
 def _build_files(system: BaseSystem, name: str) -> dict[str, str]:
     entries = {f"/{name}/": "" for name in system.directories}
     shell = "/bin/bash" if system.gnu else "/bin/sh"
+    users, groups = ACCOUNTS.get(name, ("", ""))
     entries["/etc/passwd"] = (
-        f"root:x:0:0:root:/root:{shell}\nnobody:x:65534:65534:nobody:/nonexistent:/bin/false\n"
+        f"root:x:0:0:root:/root:{shell}\n"
+        f"nobody:x:65534:65534:nobody:/nonexistent:/bin/false\n{users}"
     )
-    entries["/etc/group"] = f"root:x:0:\n{'nogroup' if system.gnu else 'nobody'}:x:65534:\n"
+    entries["/etc/group"] = f"root:x:0:\n{'nogroup' if system.gnu else 'nobody'}:x:65534:\n{groups}"
     if system is not BUSYBOX:
         entries["/etc/os-release"] = (
             f'PRETTY_NAME="{system.name} {system.version}"\nNAME="{system.name}"\n'

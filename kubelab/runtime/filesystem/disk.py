@@ -10,7 +10,7 @@ for atomic updates.
 from __future__ import annotations
 
 import hashlib
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, NamedTuple
 
 from kubelab.network import resolvconf
 from kubelab.network.fabric import FABRIC, Fabric
@@ -33,6 +33,21 @@ NODE_DIRECTORIES = (
 # The operating system, as reported in the Node's status and in /etc/os-release.
 OS_IMAGE = "Kubelab Linux 1.0"
 KERNEL_VERSION = "6.12.0-kubelab"
+
+
+class MachineResources(NamedTuple):
+    """The size of a machine and how much of it is in use. The defaults are a default node's."""
+
+    cores: int = 4
+    memory_bytes: int = 8 << 30
+    disk_bytes: int = 100 << 30
+    used_memory_bytes: int = 0
+    used_disk_bytes: int = 0
+
+
+def get_machine_digest(node: str) -> str:
+    """Return the digits from which a node's IDs are derived. The first 32 are its machine ID."""
+    return hashlib.sha256(node.encode()).hexdigest()
 
 
 def normalize_path(path: str, directory: str = "/") -> str:
@@ -65,6 +80,7 @@ class Disk:
         own: dict[str, str] = {f"{name}/": "" for name in NODE_DIRECTORIES}
         own["tmp/"] = own["var/tmp/"] = with_permissions("", modes.STICKY | 0o777)
         own["etc/hostname"] = f"{node}\n"
+        own["etc/machine-id"] = f"{get_machine_digest(node)[:32]}\n"
         own["etc/hosts"] = "127.0.0.1 localhost\n"
         own["etc/resolv.conf"] = resolvconf.render(resolvconf.NODE_CONF)
         own["etc/os-release"] = f'PRETTY_NAME="{OS_IMAGE}"\nID=kubelab\n'
@@ -147,14 +163,22 @@ class Disk:
             if name.rpartition("/")[0] == key and not name.endswith("/")
         }
 
+    def _find_kubelet(self) -> Component | None:
+        if self.runtime is None:
+            return None
+        name = self.runtime.name.replace("runtime", "kubelet", 1)
+        kubelet: Component | None = self.runtime.world.components.get(name)
+        return kubelet
+
     def read_cgroups(self, container_id: str, path: str) -> dict[str, str]:
         """Return the cgroup files around a path, in the layout that the node's kubelet sets up."""
-        if self.runtime is None:
-            return {}
-        kubelet = self.runtime.world.components.get(
-            self.runtime.name.replace("runtime", "kubelet", 1)
-        )
-        return dict(kubelet.read_cgroups(container_id, path)) if kubelet else {}
+        read = getattr(self._find_kubelet(), "read_cgroups", None)
+        return dict(read(container_id, path)) if read else {}
+
+    def measure_machine(self) -> MachineResources:
+        """Return the resources of the machine that has this disk."""
+        measure = getattr(self._find_kubelet(), "measure_machine", MachineResources)
+        return measure()
 
     def write(self, path: str, text: str) -> None:
         """Write a file, keeping its mode and owner unless the text has its own."""

@@ -63,8 +63,6 @@ class FileSystem:
 
     # Whether the user has root's access to every file, although new files belong to the user.
     is_privileged = False
-    # The name of the user and of the user's group, if they have one.
-    user_name = ""
     umask = DEFAULT_UMASK
     # The largest number of entries and of characters in the container's own files, if limited.
     quota: tuple[int, int] | None = None
@@ -257,10 +255,11 @@ class FileSystem:
         user = modes.ROOT if self.is_privileged else self.user
         return modes.has_access(mode, modes.get_owner(entry), user, requested)
 
-    def get_owner_name(self, number: int) -> str:
+    def get_owner_name(self, number: int, *, is_group: bool = False) -> str:
         """Return the name of a user or group, or its number if it has no name."""
-        is_named = self.user_name and number == self.user[0]
-        return self.user_name if is_named else modes.get_owner_name(number)
+        table = self.text("/etc/group" if is_group else "/etc/passwd") or ""
+        match = re.search(rf"^([^:\n]+):[^:\n]*:{number}:", table, re.M)
+        return match[1] if match else modes.get_owner_name(number)
 
     @property
     def _is_restricted(self) -> bool:

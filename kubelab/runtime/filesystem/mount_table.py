@@ -17,6 +17,14 @@ class MountRow(NamedTuple):
     options: str = "rw,relatime"
 
 
+# The mounts of a node or of the terminal's computer.
+MACHINE_MOUNTS = (
+    MountRow("/dev/sda1", "/", "ext4"),
+    MountRow("tmpfs", "/dev", "tmpfs"),
+    MountRow("tmpfs", "/dev/shm", "tmpfs"),
+)
+
+
 def list_mounts(config: ContainerConfig) -> list[MountRow]:
     """Return the root filesystem, the volumes and the mounts that the runtime adds."""
     options = {True: "ro,relatime", False: "rw,relatime"}

@@ -8,10 +8,12 @@ Upstream: the applets of BusyBox, and the essential packages of Debian.
 
 from __future__ import annotations
 
+import posixpath
 import re
 from typing import TYPE_CHECKING
 
 from kubelab.runtime.filesystem import base_images
+from kubelab.runtime.filesystem.disk import with_trailing_slash
 
 if TYPE_CHECKING:
     from kubelab.runtime.images import ImageReference
@@ -44,11 +46,11 @@ TOOLBOXES = ("netshoot", "dnsutils", "jessie-dnsutils", "agnhost")
 # The files that a real kernel provides everywhere, and those that a real node has as well.
 KERNEL_FILES = re.compile(
     r"/sys/(block|class|devices|kernel|module)\b|/proc/(\d+($|/(?!root))|self|sys|net|cpuinfo|"
-    r"meminfo|loadavg|uptime|version|stat|modules|swaps|cgroups|cmdline)"
+    r"meminfo|loadavg|uptime|version|stat|modules|swaps|cgroups|cmdline|mounts)"
 )
 NODE_FILES = re.compile(
-    r"/opt/cni|(/var)?/run/(containerd|netns|systemd)|/var/lib/(containerd|cni)|/var/log/syslog|"
-    r"/etc/containerd/config\.toml|/var/lib/etcd/member/wal|/var/lib/kubelet/pki/kubelet\."
+    r"/opt/cni|(/var)?/run/(containerd|netns|systemd)|/var/lib/(containerd|cni)|"
+    r"/var/log/(syslog|kern\.log)|/etc/containerd/config\.toml|/var/lib/etcd/member/wal|/var/lib/kubelet/pki/kubelet\."
 )
 
 
@@ -76,7 +78,12 @@ def explain_missing_file(process: Process, error: str) -> str:
     is_node = process.files.is_mounted("/")
     if is_node and match[1].startswith("/var/lib/minikube/certs"):
         return f"kubelab: {match[1]} is not simulated. The certificates are in /etc/kubernetes/pki."
-    if KERNEL_FILES.match(match[1]) or (is_node and NODE_FILES.match(match[1])):
+    host_paths = [
+        posixpath.join(mount.host_path, match[1][len(folder) :])
+        for mount in process.config.mounts
+        if match[1].startswith(folder := with_trailing_slash(mount.container_path))
+    ]
+    if KERNEL_FILES.match(match[1]) or any(map(NODE_FILES.match, host_paths)):
         return f"kubelab: a real machine may have {match[1]}, but it is not simulated"
     if not process.unknown or process.custom is not None:
         return ""

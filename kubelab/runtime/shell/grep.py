@@ -68,6 +68,15 @@ def grep(script: Script, args: list[str]) -> Any:
     except re.error as error:
         script.error(f"grep: bad regex '{patterns[0]}': {error}")
         return 2
+    # GNU grep neither reads nor counts if it is obvious that no line can match.
+    is_inverted = "v" in options and not options.has("x", "w")
+    is_hopeless = set(patterns) == {""} and is_inverted if patterns else "v" not in options
+    if (
+        script.process.system.gnu
+        and "L" not in options
+        and (is_hopeless or not options.get_number("m", 1))
+    ):
+        return 1
     is_recursive = "r" in options or "R" in options
     shows_names = len(words) > 1 or "H" in options
     if is_recursive or words:

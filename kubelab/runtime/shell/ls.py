@@ -162,7 +162,7 @@ def _build_row(script: Script, folder: str, name: str, options: Options) -> List
     user, group = (
         (str(uid), str(gid))
         if "n" in options
-        else (files.get_owner_name(uid), files.get_owner_name(gid))
+        else (files.get_owner_name(uid), files.get_owner_name(gid, is_group=True))
     )
     inner = files.names(path) if directory else ()
     links = 2 + sum(files.is_directory(f"{path}/{child}") for child in inner) if directory else 1

@@ -29,10 +29,13 @@ if TYPE_CHECKING:
 
 
 MAX_REDIRECTS = 50
-# Names that may exist on the real internet. Endings such as `.dev` are more often namespaces.
+# Names that may exist on the real internet. Every country has a two-letter ending, but endings
+# such as `.dev` and `.qa` are more often namespaces, unless the name starts with `www`.
 PUBLIC_NAME = re.compile(
-    r"(?!(.*\.)?example\.).+\."
-    r"(com|org|net|io|edu|gov|sh|run|info|xyz|co|me|br|cn|de|fr|in|jp|kr|nl|ru|uk)\."
+    r"(?!(.*\.)?example\.|.*\.(local|svc|internal|test|invalid|localhost)\.$)"
+    r"(www\..+\.[a-z]+|.+\.(?!(db|ns|qa|ci|ui)\.$)([a-z]{2}|com|org|net|edu|gov|mil|int|info|biz|"
+    r"name|pro|aero|asia|coop|mobi|museum|travel|run|xyz|online|site|tech|top|club|cloud|page|"
+    r"link|live|news|wiki|space|website|google|goog))\."
 )
 # Like BusyBox, wget accepts a number of tries but makes only one.
 WGET = Syntax(

@@ -52,7 +52,7 @@ def _change_permissions(
     def describe(mode: int, owner: Owner) -> str:
         if command == "chmod":
             return f"{mode:04o} ({modes.format_mode(mode, '')})"
-        return ":".join(map(files.get_owner_name, owner))
+        return f"{files.get_owner_name(owner[0])}:{files.get_owner_name(owner[1], is_group=True)}"
 
     def change(word: str) -> None:
         start, is_denied = resolve_path(script, word), False
@@ -146,7 +146,7 @@ def stat(script: Script, args: list[str]) -> Status:
             "n": word,
             "N": f"'{word}'",
             "U": files.get_owner_name(uid),
-            "G": files.get_owner_name(gid),
+            "G": files.get_owner_name(gid, is_group=True),
             "s": str(size),
             "F": "directory"
             if files.is_directory(path)

@@ -9,7 +9,7 @@ import re
 from typing import TYPE_CHECKING, NamedTuple
 
 from kubelab.runtime import pid_namespace
-from kubelab.runtime.filesystem import base_images, modes
+from kubelab.runtime.filesystem import base_images
 from kubelab.runtime.process import Process
 from kubelab.runtime.shell import jobs
 from kubelab.runtime.shell.control import SIGNAL_NAMES
@@ -22,6 +22,11 @@ if TYPE_CHECKING:
 
 MISSING_PROCESS = "no process found"
 PAUSE_UID = 65535
+TITLES = {
+    "nginx": "nginx: master process nginx -g daemon off;",
+    "redis": "redis-server *:6379",
+    "pause": "/pause",
+}
 # Like BusyBox, ps always lists every process.
 PS = Syntax("o|format= p|pid= no-headers", harmless="a A e f l u w x")
 PS_HEADERS = {"pid": "PID", "user": "USER", "comm": "COMMAND", "args": "COMMAND", "cmd": "CMD"}
@@ -54,7 +59,7 @@ def _list_processes(script: Script) -> list[tuple[int, str]]:
     rows = [(pid, get_process_title(main) if main else "/pause") for pid, main in mains.items()]
     rows += [(int(key.rpartition("-")[2]), " ".join(job.argv)) for key, job in process.jobs.items()]
     number = max(process.last_number, *mains) + 6
-    if process.foreground and script.key != "main":
+    if process.foreground and script.key != "main" and not _has_replaced_shell(process):
         rows.append((number - 1, " ".join(process.foreground)))
     if script.shell and script.key != "main":
         rows.append((number, " ".join(script.argv)))
@@ -64,13 +69,18 @@ def _list_processes(script: Script) -> list[tuple[int, str]]:
     return [*rows, (number + bool(script.shell), " ".join(script.foreground))]
 
 
+def _has_replaced_shell(process: Process) -> bool:
+    """Check whether the main process is `sh -c` with one command, which takes the shell's PID."""
+    return bool(process.foreground) and process.argv[1:] == ("-c", " ".join(process.foreground))
+
+
 def get_process_title(process: Process) -> str:
     """Return the command line of a container's main process."""
     if process.argv:
-        return " ".join(process.argv)
+        return " ".join(process.foreground if _has_replaced_shell(process) else process.argv)
     name = base_images.get_family(process.image)
-    titles = {"nginx": "nginx: master process nginx -g daemon off;", "redis": "redis-server *:6379"}
-    return titles.get(name, "sh" if process.config.stdin else name)
+    shell = "bash" if name in ("debian", "ubuntu") else "sh"
+    return TITLES.get(name, shell if process.config.stdin else name)
 
 
 class ProcessTable:
@@ -80,7 +90,7 @@ class ProcessTable:
         mains, rows = pid_namespace.list_main_processes(script.process), []
         for at, (pid, line) in enumerate(_list_processes(script)):
             owner = mains.get(pid, script.process)
-            user = modes.get_owner_name(owner.config.user[0] if owner else PAUSE_UID)
+            user = script.files.get_owner_name(owner.config.user[0] if owner else PAUSE_UID)
             rows.append(ProcessRow(pid, user, line, at < len(mains) + len(script.process.jobs)))
         return rows
 
@@ -130,6 +140,8 @@ def ps(script: Script, args: list[str], table: ProcessTable = CONTAINER) -> int:
     if columns:
         lines = [" ".join(row).rstrip() for row in zip(*columns, strict=True)]
     script.write("".join(f"{line}\n" for line in lines["no-headers" in options :] if line))
+    if not pids and any(row.line == TITLES["nginx"] for row in rows):
+        script.error("kubelab: the worker processes of nginx are not simulated")
     return int(not rows)
 
 

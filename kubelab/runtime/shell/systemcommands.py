@@ -3,12 +3,14 @@
 from __future__ import annotations
 
 import posixpath
+from collections.abc import Sequence
 from contextlib import suppress
 from typing import TYPE_CHECKING, Any
 
+from kubelab.runtime.custom import accounts
 from kubelab.runtime.filesystem import tar
 from kubelab.runtime.filesystem.disk import KERNEL_VERSION
-from kubelab.runtime.filesystem.mount_table import list_mounts
+from kubelab.runtime.filesystem.mount_table import MACHINE_MOUNTS, MountRow, list_mounts
 from kubelab.runtime.shell import control
 from kubelab.runtime.shell.inputs import read_lines
 from kubelab.runtime.shell.operands import (
@@ -28,9 +30,9 @@ from kubelab.runtime.shell.ownercommands import parse_owner
 if TYPE_CHECKING:
     from kubelab.runtime.shell.shell import Script
 
-# The size of a node's disk and memory, and the fraction that is typically in use.
-DISK_KB, MEMORY_KB, SHM_KB = 100 * 1024**2, 8 * 1024**2, 64 * 1024
-USED_FRACTION = 0.12
+SHM_KB = 64 * 1024
+# The fraction of a disk that is in use when it counts as full.
+USED_FRACTION = 0.95
 # How long a package manager command takes.
 PACKAGES_SECONDS = 3.0
 # The default kernel parameters, which a pod can override.
@@ -98,30 +100,28 @@ def id_(script: Script, args: list[str]) -> int:
     uid, gid, more = script.process.config.user
     for name in options.operands:
         if (other := parse_owner(script.files, name, name, (uid, gid)))[0] != uid:
-            (uid, gid), more = other, ()
-    groups = list(dict.fromkeys([gid, *sorted(more)]))
+            passwd, group = (
+                script.files.text(path) or "" for path in (accounts.PASSWD, accounts.GROUP)
+            )
+            uid, gid = other
+            more = tuple(accounts.list_group_ids(passwd, group, uid))
+    files, groups = script.files, list(dict.fromkeys([gid, *sorted(more)]))
     if wanted := next((letter for letter in letters if letter in "ugG"), ""):
         rows = {"u": [uid], "g": [gid], "G": groups}[wanted]
-        nameless = [
-            id_number for id_number in rows if script.files.get_owner_name(id_number).isdigit()
-        ]
-        if "n" in letters and nameless:
-            kind = "user" if wanted == "u" else "group"
-            script.error(f"id: unknown {kind} ID {nameless[0]}")
+        names = [files.get_owner_name(number, is_group=wanted != "u") for number in rows]
+        if "n" in letters and (nameless := next(filter(str.isdigit, names), "")):
+            script.error(f"id: unknown {'user' if wanted == 'u' else 'group'} ID {nameless}")
             return 1
-        shown = (
-            script.files.get_owner_name(id_number) if "n" in letters else str(id_number)
-            for id_number in rows
-        )
-        script.write(" ".join(shown) + "\n")
+        script.write(" ".join(names if "n" in letters else map(str, rows)) + "\n")
         return 0
 
-    def named(number: int) -> str:
-        name = script.files.get_owner_name(number)
+    def named(number: int, *, is_group: bool = True) -> str:
+        name = files.get_owner_name(number, is_group=is_group)
         return name if name.isdigit() else f"{number}({name})"
 
-    group_list = ",".join(map(named, groups))
-    script.write(f"uid={named(uid)} gid={named(gid)} groups={group_list}\n")
+    # GNU's id lists the primary group first, and BusyBox's keeps the kernel's order.
+    group_list = ",".join(map(named, groups if script.process.system.gnu else sorted(groups)))
+    script.write(f"uid={named(uid, is_group=False)} gid={named(gid)} groups={group_list}\n")
     return 0
 
 
@@ -158,13 +158,28 @@ def uname(script: Script, args: list[str]) -> int:
 # Disks and memory.
 
 
+def _require_node(script: Script) -> None:
+    if script.process.container_id == "terminal":
+        raise NotSimulated("the usage of this computer", "Run the command in a pod or on a node.")
+
+
+def _list_mounts(script: Script) -> Sequence[MountRow]:
+    process = script.process
+    is_machine = process.container_id in ("host", "terminal")
+    return MACHINE_MOUNTS if is_machine else list_mounts(process.config)
+
+
 def _list_filesystems(script: Script) -> list[tuple[str, int, int, str]]:
     """List the mounted filesystems as (device, size in KB, used KB, mount point)."""
-    used = round(DISK_KB * (0.95 if script.process.runtime.disk.full else USED_FRACTION))
+    disk = script.process.runtime.disk
+    machine = disk.measure_machine()
+    size = machine.disk_bytes // 1024
+    on_disk = size, round(size * USED_FRACTION) if disk.full else machine.used_disk_bytes // 1024
     rows = []
-    for device, path, kind, _ in list_mounts(script.process.config):
-        in_memory = (SHM_KB, 0) if path == "/dev" or device == "shm" else (MEMORY_KB, 12)
-        rows.append((device, *(in_memory if kind == "tmpfs" else (DISK_KB, used)), path))
+    for device, path, kind, _ in _list_mounts(script):
+        is_small = path == "/dev" or device == "shm"
+        in_memory = SHM_KB if is_small else machine.memory_bytes // 1024, 0
+        rows.append((device, *(in_memory if kind == "tmpfs" else on_disk), path))
     return rows
 
 
@@ -174,6 +189,7 @@ def _get_filesystem_type(device: str) -> str:
 
 def df(script: Script, args: list[str]) -> int:
     """Run `df [-h] [PATH…]`."""
+    _require_node(script)
     options, rows, status = DF.parse(args), _list_filesystems(script), 0
     words = [resolve_path(script, word) for word in options.operands]
     if words:
@@ -195,7 +211,7 @@ def df(script: Script, args: list[str]) -> int:
             tar.format_size(n * 1024) if human else str(n // unit)
             for n in (size, used, size - used)
         ]
-        share = f"{-(-100 * used // size)}%"
+        share = f"{-(-100 * used // max(size, 1))}%"
         kind = f"{_get_filesystem_type(device):<8}" * ("T" in options)
         amounts = f"{shown[0]:>10} {shown[1]:>9} {shown[2]:>9}"
         lines.append(f"{device:<20} {kind}{amounts} {share:>4} {mount_point}")
@@ -208,7 +224,7 @@ def mount(script: Script, args: list[str]) -> int:
     options = Syntax("t|types=", harmless="l v").parse(args)
     if options.operands:
         raise NotSimulated("mounting a filesystem", "Add a volume to the pod instead.")
-    for device, path, kind, flags in list_mounts(script.process.config):
+    for device, path, kind, flags in _list_mounts(script):
         if "t" not in options or kind in options.get_list("t"):
             script.write(f"{device} on {path} type {kind} ({flags})\n")
     return 0
@@ -250,9 +266,11 @@ def du(script: Script, args: list[str]) -> Status:
 def free(script: Script, args: list[str]) -> int:
     """Run `free [-m]`, which reports the node's memory."""
     options = FREE.parse(args)
+    _require_node(script)
     unit = 1024 ** "bkmg".index(options.find_last(*"bkmg") or "k")
-    used = round(MEMORY_KB * USED_FRACTION)
-    row = [MEMORY_KB, used, MEMORY_KB - 3 * used, 0, 2 * used, MEMORY_KB - used]
+    machine = script.process.runtime.disk.measure_machine()
+    total, used = machine.memory_bytes // 1024, machine.used_memory_bytes // 1024
+    row = [total, used, total - used, 0, 0, total - used]
     names = ("total", "used", "free", "shared", "buff/cache", "available")
     script.write(" " * 7 + "".join(f"{name:>12}" for name in names) + "\n")
     cells = [tar.format_size(kb * 1024) if "h" in options else kb * 1024 // unit for kb in row]
@@ -275,9 +293,9 @@ def uptime(script: Script, args: list[str]) -> int:
 
 
 def nproc(script: Script, args: list[str]) -> int:
-    """Run `nproc`."""
+    """Run `nproc`, which counts the node's cores whatever the container's CPU limit is."""
     Syntax(harmless="all", max_operands=0).parse(args)
-    script.write("4\n")
+    script.write(f"{script.process.runtime.disk.measure_machine().cores}\n")
     return 0
 
 

@@ -170,6 +170,8 @@ def execute(
         session = Session(cluster, flags, stdin, namespace)
         if flags.on("record"):
             session.warn(RECORD)
+        for flag in filter(flags.has, help.load_help_sections()[name].unsimulated):
+            session.warn(f"kubelab: --{flag} is not simulated, so it has no effect")
         flags.args[:0] = inner.split()
         _load_command(verb)(session, flags.args)
         session.print_deferred_errors()

@@ -7,6 +7,7 @@ The text is in `help.txt`, which has a `[command]` section for each command in `
     kubectl the example
     --flag=default: The explanation. Both the default and the explanation are optional.
     ignored: the flags that the built-in kubectl accepts but does not act on
+    unsimulated: ignored flags that would change the result, so using one prints a notice
 
 A flag inherits what its section leaves out from the parent command and then from `[shared flags]`.
 Without an explicit default, a flag has the zero value of its type.
@@ -54,6 +55,7 @@ class HelpSection:
     explanations: dict[str, str] = field(default_factory=dict)
     defaults: dict[str, str] = field(default_factory=dict)
     ignored: list[str] = field(default_factory=list)
+    unsimulated: list[str] = field(default_factory=list)
 
 
 @cache
@@ -70,6 +72,9 @@ def load_help_sections() -> dict[str, HelpSection]:
             section.examples.append((caption, line))
         elif line.startswith("ignored: "):
             section.ignored += line.split()[1:]
+        elif line.startswith("unsimulated: "):
+            section.ignored += line.split()[1:]
+            section.unsimulated += line.split()[1:]
         elif match := _FLAG_LINE.fullmatch(line):
             name, default, explanation = match.groups()
             if default:

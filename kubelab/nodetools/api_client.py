@@ -73,23 +73,11 @@ def load_kubeconfig(machine: NodeEnvironment, explicit: str = "") -> Kubeconfig:
     """Load and merge a node's kubeconfig files. Raises ConfigError."""
     listed = [path for path in machine.get_variable(loader.KUBECONFIG_ENV_VAR).split(":") if path]
     paths = (explicit,) if explicit else tuple(listed) or (DEFAULT_KUBECONFIG,)
-    data: dict[str, Any] = {"apiVersion": "v1", "kind": "Config", "current-context": ""}
-    data.update({field: [] for field in loader.LIST_FIELDS})
-    origins: dict[tuple[str, str], str] = {}
-    for path in paths:
-        text = machine.read_text(path)
-        if text is None and explicit:
-            raise ConfigError(f"stat {path}: no such file or directory")
-        if not text:
-            continue
-        contents = parse_kubeconfig(text, path)
-        data["current-context"] = data["current-context"] or contents.get("current-context") or ""
-        for field in loader.LIST_FIELDS:
-            for row in contents.get(field) or ():
-                if (field, row["name"]) not in origins:
-                    origins[field, row["name"]] = path
-                    data[field].append(row)
-    return Kubeconfig(data, paths, bool(explicit), origins)
+    texts = {path: machine.read_text(path) for path in paths}
+    if explicit and texts[explicit] is None:
+        raise ConfigError(f"stat {explicit}: no such file or directory")
+    files = {path: parse_kubeconfig(text or "{}", path) for path, text in texts.items()}
+    return loader.merge_contents(files)._replace(explicit=bool(explicit))
 
 
 def parse_kubeconfig(text: str, path: str) -> Any:

@@ -17,6 +17,7 @@ from kubelab.api.clusterlike import ClusterLike
 from kubelab.api.objects import freeze, thaw
 from kubelab.api.rest import Response
 from kubelab.api.users import EXPIRED_CERTIFICATE_USER
+from kubelab.client.kubeconfig import loader, writer
 from kubelab.client.kubeconfig.loader import ConfigError
 from kubelab.client.user import make_request
 from kubelab.kubectl import remote
@@ -113,20 +114,53 @@ class Kubeconfig:
 
     def __init__(self, script: Script, words: Sequence[str]) -> None:
         self.computer, self.files, self.words = get_computer(script), TerminalFiles(script), words
-        path = remote.get_flag_value(words, "--kubeconfig") or self.files.get_variable("KUBECONFIG")
-        self.path = "" if ":" in path or self.files.resolve(path) == DEFAULT_PATH else path
-        if self.path:
-            self.data = _parse_file(self.files.text(self.path) or "", self.path)
-        else:
-            adopt_edits(self.computer)
-            self.data = load_default(self.computer)
+        explicit = remote.get_flag_value(words, "--kubeconfig")
+        paths = [explicit] if explicit else self.files.get_variable("KUBECONFIG").split(":")
+        # The contents of each file, in order of precedence.
+        self.sources = {
+            self.files.resolve(path): self._load(path)
+            for path in [path for path in paths if path] or [DEFAULT_PATH]
+        }
+        first, *others = self.sources.values()
+        self.data = loader.merge_contents(self.sources).data if others else first
+
+    @property
+    def path(self) -> str:
+        """The file for new entries: the first that exists, or else the last one."""
+        paths = list(self.sources)
+        return next((path for path in paths if self.files.text(path) is not None), paths[-1])
+
+    def _load(self, path: str) -> dict[str, Any]:
+        if self.files.resolve(path) != DEFAULT_PATH:
+            return _parse_file(self.files.text(path) or "", path)
+        adopt_edits(self.computer)
+        return load_default(self.computer)
 
     def save(self, config: dict[str, Any]) -> None:
         """Store a changed kubeconfig."""
-        if self.path:
-            self.files.create_file(self.path, output.to_yaml(freeze(config)))
-        else:
-            _store_default(self.computer, config)
+        changed = self._split(config) if len(self.sources) > 1 else {self.path: config}
+        for path, contents in changed.items():
+            if path == DEFAULT_PATH:
+                _store_default(self.computer, contents)
+            else:
+                self.files.create_file(path, output.to_yaml(freeze(contents)))
+
+    def _split(self, config: dict[str, Any]) -> dict[str, dict[str, Any]]:
+        """Apply each change to the file that its entry came from, and return the changed files."""
+        origins = loader.merge_contents(self.sources).origins
+        files = {path: thaw(freeze(contents)) for path, contents in self.sources.items()}
+        for field in LISTS:
+            for name in dict.fromkeys(row["name"] for row in (*self.data[field], *config[field])):
+                target = files[origins.get((field, name), self.path)]
+                if (row := loader.find_entry(config, field, name)) is None:
+                    writer.remove_entry(target, field, name)
+                elif row != loader.find_entry(self.data, field, name):
+                    writer.set_entry(target, field, row)
+        if config["current-context"] != self.data["current-context"]:
+            files[self.path]["current-context"] = config["current-context"]
+        return {
+            path: new for path, new in files.items() if freeze(new) != freeze(self.sources[path])
+        }
 
     def _find_name(self, kind: str) -> str:
         """Return the name of the cluster or user that the flags and the context select."""

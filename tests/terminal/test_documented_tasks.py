@@ -206,3 +206,45 @@ def test_ps_lists_a_single_command_instead_of_its_shell(c):
     start_pod(c, "busybox", command=["sh", "-c", "sleep 600"])
     assert c.terminal("k exec app -- ps -o args=").splitlines() == ["sleep 600", "ps -o args="]
     assert "worker processes of nginx are not simulated" in c.terminal("k exec deploy/web -- ps")
+
+
+def test_create_edits_the_manifest_first(c):
+    script = """
+        k create configmap draft --dry-run=client -o yaml > map.yaml
+        KUBE_EDITOR='sed -i s/draft/final/' k create --edit -f map.yaml
+    """
+    assert c.terminal(script) == "configmap/final created\n"
+
+
+def test_a_flag_that_would_change_the_result_is_not_ignored_silently(c):
+    output = c.terminal("k config set-credentials kim --exec-command=login")
+    assert "--exec-command is not simulated" in output
+
+
+SKELETON = "clusters:\n- {name: lab, cluster: }\nusers:\n- name: kim\ncontexts:\n- name: work\n"
+
+
+def test_config_fills_in_empty_entries_and_hides_only_secrets(c):
+    script = """
+        export KUBECONFIG=mine
+        k config get-contexts
+        k config set-cluster lab --server=https://lab.example
+        k config set-credentials kim --username=kim --password=tulip
+        k config view
+    """
+    output = c.terminal(script, files={"mine": SKELETON})
+    assert "server: https://lab.example" in output
+    assert "password: REDACTED\n    username: kim\n" in output
+
+
+def test_kubeconfig_files_are_merged_and_each_keeps_its_entries(c):
+    script = """
+        export KUBECONFIG=:mine:$HOME/.kube/config
+        k config set-context kubelab --namespace=kube-system
+        k config set-context work --cluster=lab
+    """
+    c.terminal(script, files={"mine": SKELETON})
+    assert c.terminal("k config get-contexts -o name") == "kubelab\nwork\n"
+    assert "coredns" in c.terminal("k get deployments")
+    assert c.terminal("grep -l kube-system mine .kube/config") == ".kube/config\n"
+    assert c.terminal("grep -l 'cluster: lab' mine .kube/config") == "mine\n"

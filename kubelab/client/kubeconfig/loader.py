@@ -10,7 +10,7 @@ Upstream: client-go's tools/clientcmd/loader.go.
 from __future__ import annotations
 
 import os
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
 from typing import Any, NamedTuple
 
 from kubelab.api import manifests
@@ -70,13 +70,15 @@ def load(explicit: str = "") -> Kubeconfig:
 
 def merge(files: Sequence[str]) -> Kubeconfig:
     """Load and merge the given files. Raises ConfigError or OSError."""
+    return merge_contents({file: read(file) if os.path.exists(file) else {} for file in files})
+
+
+def merge_contents(files: Mapping[str, Mapping[str, Any]]) -> Kubeconfig:
+    """Merge the contents of files, given by path. The first file that sets a value wins."""
     data: dict[str, Any] = {"apiVersion": "v1", "kind": "Config", "current-context": ""}
     origins: dict[tuple[str, str], str] = {}
     lists: dict[str, list[Any]] = {field: [] for field in LIST_FIELDS}
-    for file in files:
-        if not os.path.exists(file):
-            continue
-        contents = read(file)
+    for file, contents in files.items():
         data["current-context"] = data["current-context"] or contents.get("current-context") or ""
         for field in LIST_FIELDS:
             for row in contents.get(field) or ():

@@ -9,6 +9,7 @@ Upstream: k8s.io/kubectl/pkg/cmd/config and client-go/tools/clientcmd.
 
 from __future__ import annotations
 
+from collections.abc import Mapping
 from typing import Any
 
 from kubelab.api.objects import freeze, thaw
@@ -36,6 +37,19 @@ FIELDS = {
     "cluster": "cluster",
     "user": "user",
     "namespace": "namespace",
+}
+REQUIRED_FIELDS: dict[str, dict[str, str]] = {
+    "cluster": {"server": ""},
+    "context": {"cluster": "", "user": ""},
+    "user": {},
+}
+# What `view` shows instead of certificates and credentials.
+HIDDEN_FIELDS = {
+    "certificate-authority-data": "DATA+OMITTED",
+    "client-certificate-data": "DATA+OMITTED",
+    "client-key-data": "DATA+OMITTED",
+    "password": "REDACTED",
+    "token": "REDACTED",
 }
 SETTERS = {"set-cluster": ("clusters", "Cluster"), "set-credentials": ("users", "User")}
 
@@ -71,8 +85,17 @@ def _load_config(session: Session) -> Any:
     """Return the current kubeconfig, or a default one for an in-process cluster."""
     kept = getattr(session.cluster, "kubeconfig", None)
     if isinstance(kept, dict):
-        return kept
+        lists = {f"{kind}s": _complete_entries(kept, kind) for kind in REQUIRED_FIELDS}
+        return {"current-context": "", **kept, **lists}
     return build_default_config(server=getattr(session.cluster, "url", "") or SERVER)
+
+
+def _complete_entries(kubeconfig: Mapping[str, Any], kind: str) -> list[dict[str, object]]:
+    """Return the entries of a kind, with empty values for what a handwritten file leaves out."""
+    return [
+        {**row, kind: {**REQUIRED_FIELDS[kind], **(row.get(kind) or {})}}
+        for row in kubeconfig.get(f"{kind}s") or ()
+    ]
 
 
 def build_default_config(name: str = "kubelab", server: str = SERVER) -> dict[str, Any]:
@@ -144,7 +167,7 @@ def _upsert_entry(session: Session, kubeconfig: Any, list_: str, name: str) -> b
     row = _find_entry(kubeconfig, list_, name)
     one, existed = list_.removesuffix("s"), row is not None
     if row is None:
-        row = {"name": name, one: {"cluster": "", "user": ""} if one == "context" else {}}
+        row = {"name": name, one: dict(REQUIRED_FIELDS[one])}
         kubeconfig[list_] = sorted(
             [*(kubeconfig.get(list_) or ()), row], key=lambda entry: entry["name"]
         )
@@ -255,7 +278,6 @@ def _view(session: Session, kubeconfig: Any) -> None:
             lists[name] = [row for row in rows if row["name"] == wanted[name]]
             if not lists[name]:
                 raise make_command_error(f"cannot locate {name.removesuffix('s')} {wanted[name]}")
-    hidden = {"certificate-authority-data": "DATA+OMITTED"}
     shown = {
         "kind": "Config",
         "apiVersion": "v1",
@@ -263,7 +285,7 @@ def _view(session: Session, kubeconfig: Any) -> None:
             {
                 "name": row["name"],
                 "cluster": {
-                    key: value if raw else hidden.get(key, value)
+                    key: value if raw else HIDDEN_FIELDS.get(key, value)
                     for key, value in _order_fields(row["cluster"]).items()
                 },
             }
@@ -274,7 +296,7 @@ def _view(session: Session, kubeconfig: Any) -> None:
             {
                 "name": row["name"],
                 "user": {
-                    key: value if raw else "REDACTED"
+                    key: value if raw else HIDDEN_FIELDS.get(key, value)
                     for key, value in (row.get("user") or {}).items()
                 },
             }

@@ -56,7 +56,16 @@ def edit_last_applied(session: Session, args: list[str]) -> None:
     _edit_objects(session, noted, _save_last_applied)
 
 
-def _edit_objects(session: Session, found: list[tuple[Target, Obj]], store: Any) -> None:
+def edit_before_create(session: Session, target: Target, obj: Obj) -> Obj | None:
+    """Edit an object for `kubectl create --edit`. Return None if the edit is canceled."""
+    edited: list[Obj] = []
+    _edit_objects(session, [(target, obj)], lambda *args: edited.append(args[-1]), is_new=True)
+    return edited[0] if edited else None
+
+
+def _edit_objects(
+    session: Session, found: list[tuple[Target, Obj]], store: Any, *, is_new: bool = False
+) -> None:
     """Edit one object, or several as a List, until the edit is saved or canceled."""
     if session.failed or not found:
         return
@@ -84,7 +93,7 @@ def _edit_objects(session: Session, found: list[tuple[Target, Obj]], store: Any)
         try:
             edited = _parse_edited(text, len(found))
             for (target, _), old, new in zip(found, objects, edited, strict=True):
-                _check_identity(old, new, path)
+                _check_identity(old, new, path, is_new=is_new)
                 if new != old:
                     store(session, target, old, new)
                 else:
@@ -138,9 +147,9 @@ def _parse_edited(text: str, count: int) -> list[Obj]:
     return [output.without_managed_fields(obj) for obj in objects]
 
 
-def _check_identity(old: Obj, new: Obj, path: str) -> None:
-    """Fail if the apiVersion, kind or name was changed."""
-    fields = (("apiVersion",), ("kind",), ("metadata", "name"))
+def _check_identity(old: Obj, new: Obj, path: str, *, is_new: bool) -> None:
+    """Fail if the apiVersion or kind was changed, or the name of an existing object."""
+    fields = [("apiVersion",), ("kind",), *([] if is_new else [("metadata", "name")])]
     if any(get(old, *field) != get(new, *field) for field in fields):
         raise CommandError(
             f'A copy of your changes has been stored to "{path}"\n'

@@ -28,6 +28,7 @@ from kubelab.kubectl.cmd.create.quota import generate_quota
 from kubelab.kubectl.cmd.create.service import SERVICE_TYPES, generate_service
 from kubelab.kubectl.cmd.create.serviceaccount import generate_service_account
 from kubelab.kubectl.cmd.create.token import create_token
+from kubelab.kubectl.cmd.edit import edit_before_create
 from kubelab.kubectl.cmd.kustomize.name_references import compute_content_hash
 from kubelab.kubectl.cmd.replace import send_raw
 from kubelab.kubectl.errors import build_usage_error, make_command_error
@@ -83,6 +84,10 @@ def _create_from_files(session: Session) -> None:
         obj = target.obj
         if target.namespace:
             obj = with_(obj, ("metadata", "namespace"), target.namespace)
+        if session.flags.on("edit"):
+            if (edited := edit_before_create(session, target, obj)) is None:
+                continue
+            obj = edited
         if session.flags.on("save-config"):
             obj = with_last_applied(obj)
         if session.flags.get_string("dry-run") != "client":

@@ -82,7 +82,11 @@ KUBEADM: Table = {
 
 FAULTS: Table = {
     **world.FAULTS,
-    "halt": {"node": "You power off {node}.", "": "You stop {stopped}."},
+    "halt": {
+        "is_planned": "{node} powers off because the time for its graceful shutdown is over.",
+        "node": "You power off {node}.",
+        "": "You stop {stopped}.",
+    },
     "begin": {
         "node": "You power on {node}.",
         "ends": (
@@ -134,7 +138,10 @@ def _describe_fault_event(event: Event) -> str:
     detail: Any = event.detail
     again = describe_component(str(detail.get("again", "")))
     place = str(detail.get("runtime", "")).partition("/")[2]
-    return world.tell(event._replace(detail=detail | {"again": again, "node_of": place}), FAULTS)
+    values: dict[str, str | bool] = {"again": again, "node_of": place}
+    if event.actor == "faults" and detail.get("node"):
+        values["is_planned"] = True
+    return world.tell(event._replace(detail=detail | values), FAULTS)
 
 
 def _describe_metrics_event(event: Event) -> str:

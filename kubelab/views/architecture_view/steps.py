@@ -193,7 +193,7 @@ def get_step_messages(trace: Trace, event: Event) -> list[Event]:
     if event.verb in QUEUED and event.cause:
         cause = trace[event.cause - 1]
         event = cause if event.ns - cause.ns <= SECOND else event
-    if event.actor == event.target:
+    if event.target in (event.actor, "faults"):
         return []
     if event.verb == "watched" and event.cause:
         cause = trace[(_find_original_message(trace, event).cause or event.id) - 1]

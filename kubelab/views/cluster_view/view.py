@@ -66,6 +66,11 @@ def describe_frame(data: dict[str, Any]) -> Words:
     stopped = [part["label"] for part in data["components"] if part["stopped"]]
     if stopped:
         alt += f" Stopped: {join_names(stopped)}."
+    silent = [
+        one["name"] for one in nodes if one["state"] == "ready" and one["parts"][0]["stopped"]
+    ]
+    if silent:
+        alt += f" Reported Ready without a running kubelet: {join_names(silent)}."
     node_rows = tuple(
         (
             node["name"],

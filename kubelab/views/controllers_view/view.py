@@ -277,6 +277,9 @@ def _describe_reconciliation(event: Event) -> dict[str, Any]:
     does = " ".join(describe_action(event)).strip()
     if detail["controller"] == NODE_CONTROLLER and "removed" in detail:
         act = does
+    if detail["controller"] == NODE_CONTROLLER and "taints" in act:
+        # Taints follow the node's conditions and its cordon, and not its heartbeats.
+        desired = current = None
     total, captions = (
         "",
         lanes.COMPARISON_CAPTIONS.get(detail["controller"], ("desired", "current")),
@@ -345,7 +348,8 @@ def _find_mismatches(moment: Any) -> list[dict[str, Any]]:
             desired = int(get(obj, "spec", "replicas", default=1))
             owned = pods.get(metadata.get("uid", ""), [])
             current = len(owned)
-            if desired != current:
+            # An object that is being deleted no longer wants its replicas.
+            if desired != current and not metadata.get("deletionTimestamp"):
                 facts: list[Fact] = [
                     cite_object(obj, "spec", "replicas", kind=kind),
                     compute("count", *(cite_name("Pod", pod) for pod in owned)),

@@ -127,6 +127,8 @@ def describe_action(event: Event) -> tuple[str, str]:
         word = {"halt": "stop", "begin": "start", "slow": "set latency"}.get(event.verb, event.verb)
         if False in (detail.get("full"), detail.get("gone")) or detail.get("fsync_ms") == "":
             word = "repair"
+        elif event.verb == "halt" and event.actor == "faults":
+            word = "shutdown ends on"
         return word.replace("_", " "), str(detail.get("node") or next(iter(parts), ""))
     if role in ("controller-manager", "operator") and detail.get("act"):
         if "removed" in detail and "added" not in detail and "taints" in str(detail["act"]):

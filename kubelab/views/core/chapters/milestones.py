@@ -241,6 +241,9 @@ def _read_other_event(cluster: ClusterLike, event: Event) -> Milestone | None:
         result = Transition("Image pull", "{who} pull{s} {notes}", image, is_minor=True)
     elif verb == "sync" and detail.get("changed") and event.target.startswith("kube-proxy"):
         result = Transition("Rules", "kube-proxy updates its rules", "", NETWORK, True)
+    elif verb == "halt" and event.actor == "faults" and detail.get("node"):
+        kind, name = "Node", detail["node"]
+        result = Transition("Power off", "{who} power{s} off")
     elif verb == "vote_result" and detail.get("role") == "leader":
         note = f"{event.target} is elected as the etcd leader"
         result = Transition("Election", "{note}", note)

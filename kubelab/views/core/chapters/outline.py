@@ -66,8 +66,29 @@ def _order_kinds(milestones: list[Milestone]) -> list[list[Milestone]]:
                 break
             if is_later:
                 place = at
-        ordered.insert(place, kind)
-    return sorted(ordered, key=lambda kind: kind[0].transition.topic != USER)
+        if is_creation and any(_is_replaced(earlier, kind) for earlier in ordered[place:]):
+            # A replacement cannot precede its cause, so what happens to it is told afterward.
+            ordered.append(kind)
+            for earlier in ordered[place:-1]:
+                ordered.append([one for one in earlier if one.name in first])
+                earlier[:] = [one for one in earlier if one.name not in first]
+            ordered = list(filter(None, ordered))
+        else:
+            ordered.insert(place, kind)
+    # The user's actions come first. However, writes that preceded a fault must not seem to defy it.
+    effects = [one.event for one in milestones if one.transition.topic != USER]
+
+    def is_told_first(kind: list[Milestone]) -> bool:
+        is_late_fault = not kind[0].kind and kind[0].event > min(effects, default=kind[0].event)
+        return kind[0].transition.topic == USER and not is_late_fault
+
+    return sorted(ordered, key=lambda kind: not is_told_first(kind))
+
+
+def _is_replaced(ended: list[Milestone], created: list[Milestone]) -> bool:
+    return ended[0].transition.label == "Preempted" and any(
+        one.group == created[0].group and one.event < created[0].event for one in ended
+    )
 
 
 def _drop_retries(milestones: list[Milestone]) -> list[Milestone]:
@@ -81,7 +102,7 @@ def _drop_retries(milestones: list[Milestone]) -> list[Milestone]:
 
 
 def _group_by_topic(milestones: list[Milestone]) -> list[list[Milestone]]:
-    """Group milestones by kind, the user's first, and join neighbors that share a topic."""
+    """Group milestones by kind, and join neighbors that share a topic."""
     groups: list[list[Milestone]] = []
     for kind in _order_kinds(_drop_retries(milestones)):
         topic = kind[0].transition.topic

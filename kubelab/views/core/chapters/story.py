@@ -30,6 +30,7 @@ from kubelab.views.core.chapters.transitions import USER
 from kubelab.views.core.chapters.waits import MIN_WAIT_NS, Wait
 from kubelab.views.core.cursor import MAX_SCANNED_EVENTS
 from kubelab.views.core.desk import get_desk, index_of
+from kubelab.views.outages import Outages
 
 # A chain of the user's actions within this time, such as several kubectl commands, is one story.
 SAME_STORY_NS = 100_000_000
@@ -126,10 +127,18 @@ class Story:
 
     def list_waits(self, cluster: ClusterLike) -> list[Wait]:
         """Return the running timers, each counted from the latest milestone."""
-        return [
-            wait._replace(since_ns=self.quiet_ns)
-            for wait in waits.list_pending_waits(cluster.world)
-        ]
+        pending = waits.list_pending_waits(cluster.world)
+        if any(wait.controller for wait in pending) and idle.is_disturbed(cluster.world):
+            # A controller manager that cannot write will lose its Lease, and its timers with it.
+            outages = Outages(cluster, len(cluster.trace))
+            pending = [
+                wait
+                for wait in pending
+                if not (wait.controller and wait.holder.startswith("controller-manager"))
+                or not outages.members
+                or outages.can_write(wait.holder)
+            ]
+        return [wait._replace(since_ns=self.quiet_ns) for wait in pending]
 
     def find_wait_at(self, cluster: ClusterLike, event: int, ns: int) -> Wait | None:
         """Return the wait that a moment lies in, even if it has no chapter of its own."""

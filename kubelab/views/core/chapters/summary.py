@@ -84,6 +84,7 @@ def summarize(cluster: ClusterLike, event: int) -> Summary:
             faults[-1] = _attach(f"{faults[-1]}, but {others} running", "component", down[0])
     if _is_partitioned(cluster, event):
         faults.append(PARTITIONED)
+    faults += _list_impairments(cluster, event)
     if "apiserver-1" not in cluster.world.components:
         return Summary(f"etcd is at revision {snapshot.revision}", [], faults)
     nodes, pods = _list(snapshot, "Node"), _list(snapshot, "Pod")
@@ -232,10 +233,35 @@ def _is_partitioned(cluster: ClusterLike, event: int) -> bool:
     return bool(number) and cluster.trace[number - 1].verb == "partition"
 
 
+def _list_impairments(cluster: ClusterLike, event: int) -> list[str]:
+    """Name the faults of etcd members that are running: slow disks and unreliable links."""
+    if event >= len(cluster.trace):
+        return _read_impairments(cluster.world)
+    index = index_of(cluster, "fault topics", _get_fault_topic)
+    was_impaired = any(index.find_last(verb, event) for verb in ("slow_disk", "spoil"))
+    return inspect_at(cluster, event, _read_impairments) if was_impaired else []
+
+
+def _read_impairments(world: World) -> list[str]:
+    members = {
+        name: world.components[name] for name in world.components if name.startswith("etcd-")
+    }
+    slow = [name for name, one in members.items() if getattr(one, "fsync_ns", 0)]
+    lossy = [name for name, one in members.items() if getattr(one, "noise", None)]
+    return [
+        _attach(text.format(join_names(names)), "component", names[0])
+        for text, names in (
+            ("the disk is slow on {}", slow),
+            ("messages from {} are unreliable", lossy),
+        )
+        if names
+    ]
+
+
 def _iter_pod_problems(
     snapshot: SnapshotLike, pods: list[Obj], unready: list[str], outages: Outages | None
 ) -> Iterator[str]:
-    groups: dict[tuple[bool, str, str], list[Obj]] = {}
+    groups: dict[tuple[bool, str, str, bool], list[Obj]] = {}
     for pod in pods:
         is_fine = is_true(pod.get("status"), "Ready") or get(pod, "status", "phase") == "Succeeded"
         if not is_fine or get(pod, "metadata", "deletionTimestamp"):
@@ -244,10 +270,12 @@ def _iter_pod_problems(
                 node = get(pod, "spec", "nodeName", default="")
                 if outages.correct_pod(key_of(pod), node, "working", status)[0] == "unreported":
                     status = f"running, but still reported as {status}"
-            groups.setdefault((is_system, get_workload(pod) or name_of(pod), status), []).append(
-                pod
-            )
-    for index, ((_, workload, status), group) in enumerate(sorted(groups.items())):
+            workload = get_workload(pod) or name_of(pod)
+            has_unready_node = get(pod, "spec", "nodeName") in unready
+            groups.setdefault((is_system, workload, status, has_unready_node), []).append(pod)
+    for index, ((_, workload, status, has_unready_node), group) in enumerate(
+        sorted(groups.items())
+    ):
         who = (
             f"{plural(len(group), 'pod')} of {workload}"
             if get_workload(group[0])
@@ -257,17 +285,17 @@ def _iter_pod_problems(
             status = "not Ready"
         elif not status.startswith(("Pending", "Terminating", "Terminated", "Evicted", "running")):
             status = f"in {status}"
-        why = (
-            shorten_note(_explain_pod(snapshot, group[0], unready)) if index < MAX_PROBLEMS else ""
-        )
+        if has_unready_node:
+            nodes = {pod["spec"]["nodeName"] for pod in group}
+            why = _state([name for name in unready if name in nodes], "NotReady")[0]
+        else:
+            why = shorten_note(_explain_pod(snapshot, group[0])) if index < MAX_PROBLEMS else ""
         yield f"{who} {'are' if group[1:] else 'is'} {status}" + (f" ({why})" if why else "")
 
 
-def _explain_pod(snapshot: SnapshotLike, pod: Obj, unready: list[str]) -> str:
+def _explain_pod(snapshot: SnapshotLike, pod: Obj) -> str:
     """Return the recorded reason for a pod's status, or an empty string if there is none."""
     node = get(pod, "spec", "nodeName")
-    if node in unready:
-        return f"{node} is NotReady"
     if get(pod, "metadata", "deletionTimestamp"):
         return _describe_finalizers(pod)
     if not node:
@@ -280,15 +308,17 @@ def _explain_pod(snapshot: SnapshotLike, pod: Obj, unready: list[str]) -> str:
         ended = get(status, "state", "terminated") or get(status, "lastState", "terminated")
         if "Image" in waiting.get("reason", ""):
             return f"{status.get('image')} cannot be pulled"
+        if waiting.get("message") and waiting.get("reason") != "CrashLoopBackOff":
+            return str(waiting["message"])
         if ended and not status.get("ready"):
             text = f"container {status['name']} exited with {transitions.describe_exit(ended)}"
             for event in _list_events(snapshot, pod):
                 for probe in ("liveness", "startup"):
                     if f" {status['name']} failed {probe} probe" in str(event.get("message")):
                         return f"{text}, and has been killed for failing its {probe} probe"
-            return text
-        if waiting.get("message"):
-            return str(waiting["message"])
+            # An earlier exit does not explain why a container that runs now is not ready.
+            if not get(status, "state", "running"):
+                return text
     warnings = [
         str(event.get("message"))
         for event in _list_events(snapshot, pod)

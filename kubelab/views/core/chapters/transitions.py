@@ -175,7 +175,8 @@ def _iter_pod_transitions(old: Obj, new: Obj) -> Iterator[Transition]:
     elif phase != get(old, "status", "phase"):
         ends = [get(one, "state", "terminated") for one in list_container_statuses(new)]
         codes = [f"exit {describe_exit(end)}" for end in ends if end and end.get("exitCode")]
-        reason = get(new, "status", "reason") or "".join(codes[:1]) or "no reason given"
+        reason = get(new, "status", "reason") or "".join(codes[:1])
+        reason = reason or get_condition(new, "DisruptionTarget").get("reason", "no reason given")
         if phase == "Failed":
             yield Transition("Failed", "{who} fail{s} ({notes})", reason)
         else:
@@ -230,12 +231,15 @@ def _iter_node_transitions(old: Obj, new: Obj) -> Iterator[Transition]:
         else:
             text = "{who} report{s} {note}" if now else "{who} no longer report{s} {note}"
             yield Transition(name, text, name, NODE)
-    for text, taints in (
-        ("{who} {is} tainted {notes}", _list_new_taints(old, new)),
-        ("{who} lose{s} the taint {notes}", _list_new_taints(new, old)),
-    ):
-        # The other taints only restate a condition or a cordon.
-        yield from (Transition("Taint", text, one, NODE) for one in taints if "NoExecute" in one)
+    # The other taints only restate a condition or a cordon.
+    added, removed = (
+        [one for one in _list_new_taints(*pair) if "NoExecute" in one]
+        for pair in ((old, new), (new, old))
+    )
+    text = "{who} {is} tainted {notes}" if added else "{who} lose{s} the taint {notes}"
+    if added and removed:
+        text += " instead"
+    yield from (Transition("Taint", text, one, NODE) for one in added or removed)
 
 
 def _iter_other_transitions(kind: str, old: Obj, new: Obj) -> Iterator[Transition]:

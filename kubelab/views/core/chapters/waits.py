@@ -7,13 +7,16 @@ has no trace. One that is over is read from the causes of whatever ended it. Bot
 from __future__ import annotations
 
 from collections.abc import Iterator
+from itertools import takewhile
 from math import ceil
 from typing import Any, NamedTuple
 
 from kubelab.api.clusterlike import ClusterLike
-from kubelab.api.objects import get
+from kubelab.api.objects import Obj, get
+from kubelab.api.podstatus import is_true
 from kubelab.api.status_conditions import get_condition
 from kubelab.client import leaderelection
+from kubelab.controllers import podgc
 from kubelab.controllers.narration import ACTORS
 from kubelab.controllers.narrator import format_controller_subject
 from kubelab.controllers.nodelifecycle.node_lifecycle_controller import (
@@ -25,6 +28,8 @@ from kubelab.kubelet.node import runtime_state
 from kubelab.sim.kernel import SECOND, Event, World
 from kubelab.sim.templates import format_subject
 from kubelab.views.core.chapters.milestones import iter_causes
+from kubelab.views.core.chapters.transitions import PRESSURES
+from kubelab.views.core.facts import find_object
 from kubelab.views.outages import list_stopped_components
 
 # A shorter pause is not worth a chapter.
@@ -66,6 +71,8 @@ STABILIZATION = Timer(
     "before it scales",
     "It checks every 15 s, and scales down only after a stable period.",
 )
+FIRST_CHECK = Timer("Autoscaler", "before it first checks the metrics")
+POD_GC = Timer("Pod GC", "before it deletes the pods that a node has left behind")
 SCHEDULE = Timer("Schedule", "for the next scheduled time", recurs=True)
 EVICTION = Timer(
     "Eviction", "for its next eviction check", "It evicts at most one pod in each check.", True
@@ -80,6 +87,7 @@ RUNTIME = Timer(
     "for the container runtime to respond",
     "After 30 s without a response, its next status report says that the node is NotReady.",
 )
+REPORT = Timer("Status report", "for its next report of the node's status")
 UNNAMED = Timer("Pause", "")
 # The timers by the name of their controller, or else by their verb.
 TIMERS = {
@@ -89,6 +97,7 @@ TIMERS = {
         "for the pods' toleration of the taint to expire",
         "Until then, a replica is replaced only if it is reported as ended or is deleted.",
     ),
+    "pod-garbage-collector": POD_GC,
     "cronjob": SCHEDULE,
     "job": Timer("Job timer", "for the Job's back-off or deadline"),
     "ttl-after-finished": Timer("TTL", "for the finished Job's TTL to expire"),
@@ -103,13 +112,18 @@ TIMERS = {
     "hook_over": HOOK,
     "kill_now": GRACE,
     "end": GRACE,
+    "end_critical": Timer(
+        "Shutdown",
+        "before it terminates any critical pods",
+        "The first part of a graceful shutdown is reserved for regular pods.",
+    ),
     "pulled": Timer("Download", "for an image to download"),
     "program_timer": Timer("Program", "while the container's program runs"),
     "deliver": Timer("Provisioning", "for the cloud to start a node"),
     "scan": Timer("Autoscaler", "before it resizes the cluster"),
     "expire": Timer("Lease TTL", "for a lease to expire"),
 }
-# The Events with which a kubelet clears a pressure condition.
+# The Events with which a kubelet clears a pressure condition, or one that was Unknown.
 RELIEFS = ("NodeHasNoDiskPressure", "NodeHasSufficient")
 # The kinds that must still exist for a controller's timer to have any effect.
 SUBJECTS = {
@@ -175,12 +189,25 @@ def _reports_runtime_down(cluster: ClusterLike, report: Event) -> bool:
     return f"runtime/{report.detail.get('node')}" in list_stopped_components(cluster, report.id)
 
 
+def _had_condition(cluster: ClusterLike, event: Event, node: str, *conditions: str) -> bool:
+    """Check whether any of a node's conditions was stored as True before an event."""
+    stored = find_object(cluster.at(event=event.id - 1), "Node", node)
+    return any(is_true(get(stored, "status"), condition) for condition in conditions)
+
+
+def _get_daemon_set_timer(daemon_set: Obj | None) -> Timer:
+    """Name a DaemonSet's timer. Its controller also backs off before it replaces a failed pod."""
+    return MIN_READY if get(daemon_set, "spec", "minReadySeconds") else RETRY
+
+
 def find_past_wait(cluster: ClusterLike, since_ns: int, ended_by: Event) -> Wait:
     """Find the timer that ended a pause, among the causes of the first milestone after it."""
     trace = cluster.trace
-    for event in iter_causes(trace, ended_by):
-        if event.ns - since_ns < MIN_WAIT_NS // 2:
-            break
+    causes = takewhile(
+        lambda one: one.ns - since_ns >= MIN_WAIT_NS // 2, iter_causes(trace, ended_by)
+    )
+    # In a shutdown, a critical pod's own delay only follows the kubelet's much longer one.
+    for event in sorted(causes, key=lambda one: one.verb != "end_critical"):
         detail, controller = event.detail, str(event.detail.get("controller", ""))
         set_ns = trace[event.cause - 1].ns if event.cause else event.ns
         timer = {"take over": LEASE, "stop leading": RENEWAL}.get(str(detail.get("act")))
@@ -189,7 +216,8 @@ def find_past_wait(cluster: ClusterLike, since_ns: int, ended_by: Event) -> Wait
         elif event.verb == "report_node" and any(
             one in str(detail.get("event")) for one in RELIEFS
         ):
-            timer = PRESSURE
+            had_pressure = _had_condition(cluster, event, str(detail.get("node")), *PRESSURES)
+            timer = PRESSURE if had_pressure else REPORT
         elif event.verb == "report_node" and _reports_runtime_down(cluster, event):
             timer = RUNTIME
         if timer is None and event.actor == event.target and event.ns - set_ns > BRIEF_NS:
@@ -198,10 +226,18 @@ def find_past_wait(cluster: ClusterLike, since_ns: int, ended_by: Event) -> Wait
             setter = trace[(event.cause or 1) - 1].detail
             if controller and ((setter.get("code") or 0) >= 400 or "mistake" in setter):
                 timer = RETRY
+            elif timer is MIN_READY and controller == "daemonset":
+                moment, key = cluster.at(event=event.id), str(detail.get("key"))
+                timer = _get_daemon_set_timer(find_object(moment, "DaemonSet", key))
             if (
                 timer is HEARTBEAT and detail.get("key") != MONITOR_KEY and "current" not in detail
             ) or (name == "expire" and not event.target.startswith("etcd")):
                 timer = None
+            elif timer is HEARTBEAT:
+                act = str(detail.get("act")).removeprefix("mark ").removesuffix(" unreachable")
+                node = act.partition(", ")[0] if act != detail.get("act") else detail.get("key")
+                if node != MONITOR_KEY and not _had_condition(cluster, event, str(node), "Ready"):
+                    timer = HEARTBEAT._replace(why="")
         if timer is not None:
             return Wait(timer, event.target, controller, since_ns, event.ns)
     return Wait(UNNAMED, "", "", since_ns, ended_by.ns)
@@ -233,7 +269,7 @@ def list_pending_waits(world: World) -> list[Wait]:
                     )
                 # The deadlines that a periodic check enforces are not set by any one event.
                 is_polled = (
-                    timer in (HEARTBEAT, LEASE, RENEWAL, STABILIZATION, PRESSURE, RUNTIME)
+                    timer in (HEARTBEAT, LEASE, RENEWAL, STABILIZATION, PRESSURE, RUNTIME, POD_GC)
                     or verb == "scan"
                 )
                 origin = 0 if is_polled else cause or 0
@@ -276,7 +312,11 @@ def _iter_controller_timers(
         yield REQUEUE, due
     elif name == "node-lifecycle":
         for node, seen in controller.seen.items() if key == MONITOR_KEY else ():
-            if node not in controller.unready and _is_silent(world, node, seen, manager.servers):
+            # A heartbeat counts from its arrival, although only the next check records it.
+            heard_ns = world.now if node in controller.heard else seen
+            if node not in controller.unready and _is_silent(
+                world, node, heard_ns, manager.servers
+            ):
                 deadline = (due if node in controller.heard else seen) + round(
                     controller.grace * SECOND
                 )
@@ -288,6 +328,16 @@ def _iter_controller_timers(
     elif name == "horizontalpodautoscaler":
         if deadline := _find_end_of_stabilization(controller, key):
             yield STABILIZATION, _find_tick(due, horizontal.PERIOD_SECONDS, deadline)
+        elif (scaler := controller.scalers.get(key)) and not get(scaler, "status", "conditions"):
+            yield FIRST_CHECK, due
+    elif name == "pod-garbage-collector":
+        for node, deleted_ns in controller.deleted_nodes.items() if key == podgc.GC_KEY else ():
+            if controller.pods.get_by_index("node", node) and not controller.pending_deletions:
+                deadline = deleted_ns + podgc.QUARANTINE_SECONDS * SECOND
+                yield POD_GC, _find_tick(due, podgc.GC_PERIOD_SECONDS, deadline)
+    elif name == "daemonset":
+        if daemon_set := manager.informers["daemonsets"].get(key):
+            yield _get_daemon_set_timer(daemon_set), due
     elif name in TIMERS and _is_effective(manager, name, key):
         yield TIMERS[name], due
 
@@ -320,7 +370,9 @@ def _find_end_of_stabilization(controller: Any, key: str) -> int:
 def _is_effective(manager: Any, name: str, key: str) -> bool:
     """Check whether a delayed key still has work to do. Queues never cancel their timers."""
     if name == "taint-eviction":
-        return key in manager.controllers[name].planned
+        # Evicting a pod that is already being deleted changes nothing.
+        is_deleted = get(manager.informers["pods"].get(key), "metadata", "deletionTimestamp")
+        return key in manager.controllers[name].planned and not is_deleted
     if name not in SUBJECTS:
         return True
     obj = manager.informers[SUBJECTS[name]].get(key)

@@ -1,0 +1,153 @@
+"""Waits, reasons and orders of events that hold up after repairs and under several faults."""
+
+from kubelab import views
+from kubelab.views.core.chapters.summary import summarize
+from tests.browser.cast import deployment
+from tests.views.test_chapters import assert_tells, get_sentence, step_until
+from tests.views.test_fault_claims import break_cluster, find_last, list_faults, list_titles
+
+
+def list_problems(c):
+    return "; ".join(summarize(c, len(c.trace)).problems)
+
+
+def get_node(c, pod):
+    return c.get("Pod", pod)["spec"]["nodeName"]
+
+
+def test_a_node_that_is_back_is_not_waited_for():
+    c = break_cluster("stop_node node-1", 25)
+    c.faults.start_node("node-1")
+    c.run(2)
+    assert "heartbeat" not in get_sentence(views.architecture(c))
+
+
+def test_a_node_that_was_cut_off_has_no_pressure_to_clear():
+    c = break_cluster("partition node-1", 69)
+    c.faults.heal()
+    c.run(20)
+    titles = " ".join(list_titles(c))
+    assert "marked Ready" in titles and "pressure" not in titles
+
+
+def test_a_daemon_set_backs_off_from_failed_pods():
+    c = break_cluster("")
+    agent = deployment("agent", 1) | {"kind": "DaemonSet"}
+    del agent["spec"]["replicas"]
+    c.apply(agent)
+    c.run(5)
+    c.faults.fill_disk("node-1")
+    c.run(45)
+    text = " ".join([*list_titles(c), get_sentence(views.architecture(c))])
+    assert "DaemonSet controller waits" in text and "minReadySeconds" not in text
+
+
+def test_a_controller_manager_without_etcd_promises_no_eviction():
+    c = break_cluster("stop_node node-1", 60)
+    assert "toleration" in get_sentence(views.architecture(c))
+    c.faults.stop("etcd-1")
+    c.run(1)
+    assert "toleration" not in get_sentence(views.architecture(c))
+
+
+def test_the_pods_of_a_deleted_node_wait_for_garbage_collection():
+    c = break_cluster("")
+    node = get_node(c, "web")
+    c.faults.stop_node(node)
+    assert f"without a running kubelet: {node}" in repr(views.cluster(c))
+    assert "faults" not in repr(views.architecture(c))
+    c.run(1)
+    c.kubectl(f"delete node {node}")
+    c.run(1)
+    assert "pod garbage collector waits" in get_sentence(views.architecture(c))
+    c.run(60)
+    assert_tells(views.architecture(c), "pod garbage collector waits|DeletionByPodGC")
+
+
+def test_a_new_autoscaler_is_not_done_before_its_first_check():
+    c = break_cluster("")
+    c.kubectl("autoscale deployment shop --max=3")
+    c.run(1)
+    assert "before it first checks" in get_sentence(views.architecture(c))
+
+
+def test_deleted_objects_are_neither_evicted_nor_short_of_replicas():
+    c = break_cluster("stop kubelet/node-1;stop kubelet/node-2", 1)
+    c.kubectl("delete deployment,pod --all --cascade=foreground --wait=false")
+    c.run(70)
+    assert "Terminating (node-" in list_problems(c)
+    assert "Replica mismatches" not in repr(views.controllers(c))
+
+
+def test_pods_on_several_failed_nodes_are_not_blamed_on_one():
+    c = break_cluster("")
+    c.kubectl("scale deployment shop --replicas=6")
+    c.kubectl("delete pod client web --force")
+    c.run(5)
+    c.faults.stop_node("node-1")
+    c.faults.stop_node("node-2")
+    c.run(60)
+    assert "(node-1 and node-2 are NotReady)" in list_problems(c)
+
+
+def test_an_earlier_exit_does_not_hide_why_a_container_cannot_start():
+    c = break_cluster("")
+    c.kubectl("create configmap settings")
+    app = deployment("app", 1)
+    container = app["spec"]["template"]["spec"]["containers"][0]
+    container["envFrom"] = [{"configMapRef": {"name": "settings"}}]
+    c.apply(app)
+    c.run(6)
+    c.kubectl("delete configmap settings")
+    pod = next(one for one in c.list("Pod") if one["metadata"]["name"].startswith("app-"))
+    c.faults.kill_container(pod["metadata"]["name"], container["name"])
+    c.run(3)
+    assert 'configmap "settings" not found' in list_problems(c)
+
+
+def test_a_slow_disk_is_a_fault_until_it_is_repaired():
+    c = break_cluster("slow_disk etcd-1 2", 1)
+    slow = len(c.trace)
+    c.faults.slow_disk("etcd-1", 0)
+    assert not list_faults(c)
+    assert summarize(c, slow).faults == ["the disk is slow on etcd-1"]
+
+
+def test_a_fault_is_told_after_the_writes_that_preceded_it():
+    c = break_cluster("")
+    c.kubectl("scale deployment shop --replicas=3")
+    c.run(0.05)
+    c.faults.stop("etcd-1")
+    c.run(1)
+    assert_tells(views.architecture(c), "You scale|created|scheduled|You stop etcd")
+
+
+def test_a_pod_is_preempted_before_it_is_replaced():
+    c = break_cluster("")
+    c.kubectl("set resources deployment shop --requests=cpu=3")
+    c.kubectl(f"scale deployment shop --replicas={len(c.list('Node'))}")
+    c.run(10)
+    vip = deployment("vip", 1)["spec"]["template"]["spec"]
+    vip["containers"][0]["resources"] = {"requests": {"cpu": "3"}}
+    vip["priorityClassName"] = "system-cluster-critical"
+    c.apply({"apiVersion": "v1", "kind": "Pod", "metadata": {"name": "vip"}, "spec": vip})
+    assert_tells(step_until(views.architecture(c, by="chapter")), "preempted|of shop is created")
+
+
+def test_a_graceful_shutdown_powers_off_by_itself():
+    c = break_cluster("")
+    node = c.list("Pod", "kube-system", selector="k8s-app=kube-dns")[0]["spec"]["nodeName"]
+    c.kubectl("delete pod client --force")
+    c.run(3)
+    c.faults.shutdown_node(node)
+    c.run(31)
+    assert_tells(views.architecture(c), f"before it terminates any critical pods|{node} powers off")
+    assert c.tell(find_last(c, lambda one: one.verb == "halt")).startswith(f"{node} powers off")
+
+
+def test_a_taint_is_not_explained_by_heartbeats():
+    c = break_cluster("")
+    c.kubectl("cordon node-1")
+    c.run(0.1)
+    text = repr(views.controllers(c))
+    assert "unschedulable" in text and "heard of" not in text

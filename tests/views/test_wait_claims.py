@@ -22,6 +22,13 @@ def test_a_node_that_is_back_is_not_waited_for():
     assert "heartbeat" not in get_sentence(views.architecture(c))
 
 
+def test_a_node_that_is_ready_again_has_no_eviction_to_count_down():
+    c = break_cluster("stop_node node-1", 68.5)
+    c.faults.start_node("node-1")
+    c.run(1.5)
+    assert "toleration" not in get_sentence(views.architecture(c))
+
+
 def test_a_node_that_was_cut_off_has_no_pressure_to_clear():
     c = break_cluster("partition node-1", 69)
     c.faults.heal()
@@ -69,6 +76,15 @@ def test_a_new_autoscaler_is_not_done_before_its_first_check():
     c.kubectl("autoscale deployment shop --max=3")
     c.run(1)
     assert "before it first checks" in get_sentence(views.architecture(c))
+
+
+def test_an_autoscaler_that_gets_its_metrics_says_so():
+    c = break_cluster("")
+    c.kubectl("autoscale deployment shop --max=3")
+    c.run(16)
+    c.kubectl("set resources deployment shop --requests=cpu=100m")
+    c.run(65)
+    assert_tells(views.architecture(c), "HorizontalPodAutoscaler shop can scale now")
 
 
 def test_deleted_objects_are_neither_evicted_nor_short_of_replicas():

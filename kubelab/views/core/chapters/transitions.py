@@ -264,6 +264,11 @@ def _iter_other_transitions(kind: str, old: Obj, new: Obj) -> Iterator[Transitio
         condition = get_condition(new, name)
         if condition.get("status") == value != get_condition(old, name).get("status"):
             yield Transition(label, text, str(condition.get("reason", "")))
+    if [get_condition(one, "ScalingActive").get("status") for one in (old, new)] == [
+        "False",
+        "True",
+    ]:
+        yield Transition("Metrics", "{who} can scale now")
 
 
 def _is_deleting(obj: Obj) -> bool:

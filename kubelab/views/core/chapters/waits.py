@@ -73,6 +73,7 @@ STABILIZATION = Timer(
 )
 FIRST_CHECK = Timer("Autoscaler", "before it first checks the metrics")
 POD_GC = Timer("Pod GC", "before it deletes the pods that a node has left behind")
+UNTAINT = Timer("Node check", "before it removes the taint from a node that is Ready again")
 SCHEDULE = Timer("Schedule", "for the next scheduled time", recurs=True)
 EVICTION = Timer(
     "Eviction", "for its next eviction check", "It evicts at most one pod in each check.", True
@@ -269,7 +270,17 @@ def list_pending_waits(world: World) -> list[Wait]:
                     )
                 # The deadlines that a periodic check enforces are not set by any one event.
                 is_polled = (
-                    timer in (HEARTBEAT, LEASE, RENEWAL, STABILIZATION, PRESSURE, RUNTIME, POD_GC)
+                    timer
+                    in (
+                        HEARTBEAT,
+                        LEASE,
+                        RENEWAL,
+                        STABILIZATION,
+                        PRESSURE,
+                        RUNTIME,
+                        POD_GC,
+                        UNTAINT,
+                    )
                     or verb == "scan"
                 )
                 origin = 0 if is_polled else cause or 0
@@ -311,6 +322,8 @@ def _iter_controller_timers(
     ):
         yield REQUEUE, due
     elif name == "node-lifecycle":
+        if key == MONITOR_KEY and controller.no_execute_keys.keys() - controller.unready.keys():
+            yield UNTAINT, due
         for node, seen in controller.seen.items() if key == MONITOR_KEY else ():
             # A heartbeat counts from its arrival, although only the next check records it.
             heard_ns = world.now if node in controller.heard else seen

@@ -42,11 +42,12 @@ def add_nodes(
     arguments.check_integer(count, "count", 1, MAX_NODES)
     moment = cluster.moment()
     known = {name_of(node): node for node in moment.list("Node")}
-    if not like and not known:
+    if not like and not known and cluster.machines:
         raise ValueError(
             "the cluster has no node to copy; call c.settle() to let its nodes register"
         )
-    model = moment.get("Node", like) if like else [*_list_worker_nodes(known), *known.values()][0]
+    models = [*_list_worker_nodes(known), *known.values(), *nodes.build_node_manifests(1)]
+    model = moment.get("Node", like) if like else models[0]
     for resource, amount in (("cpu", cpu), ("memory", memory)):
         if amount is not None:
             model = _resize_node(model, resource, amount)

@@ -12,7 +12,7 @@ from typing import Any, NamedTuple
 from kubelab.api import selectors
 from kubelab.api.clusterlike import ClusterLike
 from kubelab.api.objects import Obj, get, key_of, labels_of, name_of, namespace_of, uid_of
-from kubelab.api.podstatus import is_true
+from kubelab.api.podstatus import TERMINAL_PHASES, PodSummary, is_true
 from kubelab.kubectl.errors import KubectlError
 from kubelab.oncall import coverage, unknowns
 from kubelab.oncall.answer import NO_ANSWER, format_count, format_duration, join_names
@@ -21,12 +21,14 @@ from kubelab.oncall.waiting import summarize_rejections
 from kubelab.scheduler.whatif.decide import is_running, preview_decision
 from kubelab.sim import time_skip
 from kubelab.sim.gc_pause import pause_gc
-from kubelab.sim.kernel import SECOND
+from kubelab.sim.kernel import SECOND, parse_timestamp
 
 # The API server's message when a PodDisruptionBudget blocks an eviction.
 WOULD_VIOLATE = "would violate the pod's disruption budget"
 # The maximum number of owners whose reasons are printed.
 MAX_OWNERS_SHOWN = 10
+# A pod with one of these statuses is only starting, unless it is older than this many seconds.
+STARTING, MAX_START_SECONDS = ("Pending", "ContainerCreating", "PodInitializing", "Running"), 30
 
 
 class PendingPods(NamedTuple):
@@ -70,12 +72,14 @@ class Outcome(NamedTuple):
     cluster: Any
     # Why there is no answer, if essential data about an imported cluster is missing.
     missing: str = ""
+    # New pods that are scheduled but not ready, with their statuses as the reasons.
+    unready: tuple[PendingPods, ...] = ()
 
     @property
     def has_effect(self) -> bool:
         """Whether the change had any effect."""
         effects = self.moved, self.started, self.waiting, self.blocked, self.unreplaced
-        return any((*effects, self.lost, self.unserved, self.unsure))
+        return any((*effects, self.unready, self.lost, self.unserved, self.unsure))
 
     def exclude_owners(self, owners: Collection[str]) -> Outcome:
         """Return a copy without the pending and unreplaced pods of the given owners."""
@@ -92,6 +96,11 @@ class Outcome(NamedTuple):
             *self._iter_blocked_lines(),
             *self._iter_scheduled_lines(),
             *self._iter_unscheduled_lines(),
+            *_format_by_owner(
+                [(one.owner, len(one.pods), one.reasons) for one in self.unready],
+                "is scheduled but not ready",
+                "are scheduled but not ready",
+            ),
         ]
         if self.lost:
             lines.append(
@@ -162,6 +171,7 @@ class Outcome(NamedTuple):
             "moved": self.moved,
             "started": list(self.started),
             "waiting": [one._asdict() for one in self.waiting],
+            "unready": [one._asdict() for one in self.unready],
             "blocked": [one._asdict() for one in self.blocked],
             "unreplaced": [one._asdict() for one in self.unreplaced],
             "emptied": list(self.emptied),
@@ -233,7 +243,28 @@ def compare_clusters(cluster: ClusterLike, twin: ClusterLike, begun: int, first:
         unsure,
         max(analyzer.last_ns - begun, 0) / SECOND,
         twin,
+        # The images of an imported cluster do not run, so their readiness says nothing.
+        unready=() if coverage.get_import_facts(cluster) else _list_unready(twin, analyzer.placed),
     )
+
+
+def _list_unready(twin: ClusterLike, placed: dict[str, list[Obj]]) -> tuple[PendingPods, ...]:
+    """Group the new pods that fail, or that take long to become ready, by owner."""
+
+    def is_unready(pod: Obj) -> bool:
+        if is_true(pod.get("status"), "Ready") or get(pod, "status", "phase") in TERMINAL_PHASES:
+            return False
+        summary = PodSummary(pod)
+        is_starting = summary.word in STARTING or summary.word.removeprefix("Init:")[0].isdigit()
+        age = twin.world.now - parse_timestamp(pod["metadata"]["creationTimestamp"])
+        return not is_starting or summary.restarts > 0 or age > MAX_START_SECONDS * SECOND
+
+    groups = []
+    for owner, new in placed.items():
+        if pods := [pod for pod in new if is_unready(pod)]:
+            statuses = sorted({f"status {PodSummary(pod).word}" for pod in pods})
+            groups.append(PendingPods(owner, tuple(map(key_of, pods)), tuple(statuses)))
+    return tuple(groups)
 
 
 def _get_lost_nodes(before: Any, after: Any, calls: list[Any]) -> frozenset[str]:

@@ -70,6 +70,8 @@ class ReplacementAnalyzer:
         # The number of rescheduled pods and the pending pods, by owner name.
         self.moved: dict[str, int] = {}
         self.waiting: dict[str, list[Obj]] = {}
+        # All new pods that are scheduled, by owner name.
+        self.placed: dict[str, list[Obj]] = {}
         self.unreplaced: list[UnreplacedPods] = []
         # Previously pending pods that are now scheduled, and affected pods without an owner.
         self.started: list[str] = []
@@ -126,6 +128,8 @@ class ReplacementAnalyzer:
 
     def _account_for(self, workload: Workload) -> None:
         name, gone = workload.name, workload.gone
+        if workload.placed:
+            self.placed.setdefault(name, []).extend(workload.placed)
         if workload.waiting:
             self.waiting.setdefault(name, []).extend(workload.waiting)
         if not gone and not workload.stranded:

@@ -60,7 +60,9 @@ def plan_hand_ins(files: Files, items: Sequence[GradedItem]) -> tuple[list[HandI
         if not text.strip():
             unplanned["empty"].append(name)
         elif format_ == "notebook" or format_ == "script":
-            if not _is_other_lesson(name, text, items):
+            if _is_other_lesson(name, text, items):
+                unplanned["other lesson"].append(name)
+            else:
                 hand_ins.append(HandIn(format_, (name,), tuple(items)))
         elif format_ == "links" and tasks:
             hand_ins.append(HandIn("links", (name,), tasks))
@@ -76,6 +78,9 @@ def plan_hand_ins(files: Files, items: Sequence[GradedItem]) -> tuple[list[HandI
         if (names := _choose_manifests(unplanned["manifest"], item, manifest_items))
     ]
     problems = [f"{name} is empty." for name in unplanned["empty"][:3]]
+    if unplanned["other lesson"] and not hand_ins:
+        others = _list(unplanned["other lesson"])
+        problems.append(f"These notebooks are not part of this assignment: {others}.")
     if files and not hand_ins and not problems:
         problems.append(f"No file has a format that fits this assignment: {_list([*files])}.")
     elif unplanned["unknown"]:

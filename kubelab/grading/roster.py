@@ -194,9 +194,14 @@ def _join_words(name: str) -> str:
     return re.sub(r"[\s_.,'’-]+", " ", fold_name(name)).strip()
 
 
+# These letters have no decomposition into a base letter and an accent.
+PLAIN_LETTERS = str.maketrans("\u0131øłđħ", "ioldh")
+
+
 def _split_plain(name: str) -> list[str]:
     """Split a name into words without accents."""
     letters = re.sub("[\u0300-\u036f]", "", unicodedata.normalize("NFD", fold_name(name)))
+    letters = letters.translate(PLAIN_LETTERS)
     return "".join(c if unicodedata.category(c)[0] in "LMN" else " " for c in letters).split()
 
 

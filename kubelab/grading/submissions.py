@@ -22,6 +22,8 @@ MAX_STUDENT_BYTES, MAX_STUDENT_FILES = 200_000_000, 5_000
 MAX_FILE_BYTES = 20_000_000
 MAX_ARCHIVE_DEPTH = 2
 CLUTTER = ("__MACOSX", "__pycache__", "Thumbs.db", "desktop.ini")
+# Canvas names the feedback after a student's file, and text under a name like a.pdf does not open.
+FEEDBACK_SUFFIXES = ("", ".html", ".ipynb", ".json", ".md", ".py", ".txt", ".yaml", ".yml", ".zip")
 
 # Files on disk by relative name. An unpacked file has a random name on disk.
 Files = dict[str, Path]
@@ -106,7 +108,8 @@ def group_files(files: Files, scratch: Path, is_listed: Callable[[str], bool]) -
         exported = None if is_listed(owner) else lms.parse_name(top, bool(slash))
         owner, lms_id, file, feedback = exported or (owner, "", top, "")
         submission = submissions.setdefault((fold_name(owner), lms_id), Submission(owner, lms_id))
-        submission.feedback_path = submission.feedback_path or feedback
+        if PurePosixPath(feedback).suffix.lower() in FEEDBACK_SUFFIXES:
+            submission.feedback_path = submission.feedback_path or feedback
         if not name.endswith("/"):
             _add_file(submission, rest or file.lstrip(".") or top, path, scratch)
     for submission in submissions.values():

@@ -88,6 +88,29 @@ def test_canvas_round_trip():
     assert "reviewed" in json.loads(uploads["damageddi_1006_70006_a.ipynb"])["cells"][0]["source"]
 
 
+def test_canvas_feedback_never_poses_as_a_pdf():
+    export = {
+        "leesam_1002_70001_a.pdf": "%PDF-1.4",
+        "leesam_1002_70002_b.yaml": RIGHT,
+        "linklu_1004_70003_a.pdf": "%PDF-1.4",
+    }
+    assert run(export, {}) == 0
+    assert list(read_zip(Path("grades/feedback.zip").read_bytes())) == ["leesam_1002_70002_b.yaml"]
+
+
+def test_the_notebook_of_another_lesson_is_named_as_such():
+    notebook = json.dumps({"cells": [], "metadata": {}, "nbformat": 4, "nbformat_minor": 4})
+    assert run({"ann/14-kube-proxy.ipynb": notebook, "bo/a.yaml": RIGHT}, {}) == 0
+    feedback = Path("grades/feedback/ann.txt").read_text("utf-8")
+    assert "not part of this assignment: 14-kube-proxy.ipynb" in feedback
+
+
+def test_a_roster_without_special_letters_still_gives_the_seed():
+    export = {"I\u015f\u0131l Kaya/a.yaml": make_config_map(17), "bo/a.yaml": RIGHT}
+    assert run(export, {"seeds.csv": "Isil Kaya,17\nbo,0"}, "--roster", "seeds.csv") == 0
+    assert "Points: 1 of 1" in next(Path("grades/feedback").glob("I*")).read_text("utf-8")
+
+
 @pytest.mark.parametrize("separator", ["/", "_/", "_"])
 def test_moodle_round_trip(separator):
     first = unicodedata.normalize("NFD", "Élodie Un")

@@ -54,6 +54,9 @@ RESOLVER: Table = {
     },
 }
 RESOLVED: Outcomes = {
+    "is_spare_timer": "{who} has nothing to send again, because the query has already finished.",
+    "unanswered": "{who} no longer waits for an earlier query, which got no response.",
+    "inconclusive": "{who} keeps waiting for a usable response; {came}.",
     "late": "{who} ignores a response that arrived too late.",
     "next": "{who} tries {next} next because {came}.",
     "again": "{who} retries the query for {again} because {came}.",
@@ -141,6 +144,7 @@ def describe_resolver_event(event: Event) -> str:
             f"the last response was {result}",
         ),
         "whole": is_absolute,
+        "is_spare_timer": event.verb == "next_round" and detail.get("late"),
     }
     return from_table(RESOLVER, event, **values) or choose_sentence(RESOLVED, event, **values)
 

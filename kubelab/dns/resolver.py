@@ -189,6 +189,8 @@ class Resolver(MuslResolverMixin, Component):
         job = self.jobs.get(number)
         if job is None or (job.place, job.retry) != (place, retry) or type_ not in job.open:
             self.note(late=True)
+            if not outcome.ok:
+                self.note(unanswered=True)
             return
         candidate = job.candidates[job.place]
         server = str(job.conf["nameservers"][at])
@@ -222,6 +224,7 @@ class Resolver(MuslResolverMixin, Component):
         )
         if job.musl:
             if not self.is_conclusive(number, job, step, at):
+                self.note(inconclusive=True)
                 return
             job = self.jobs[number]
         left = tuple(other for other in job.open if other != type_)

@@ -28,6 +28,8 @@ MAX_SEARCH_PATHS = 32
 MAX_SEARCH_LIST_CHARS = 2048
 # The highest value that glibc accepts for `ndots`.
 MAX_NDOTS = 15
+# Not a real option: it tells the resolver which C library the program uses.
+MUSL_OPTION = "musl:1"
 
 
 class PodDnsConfig(NamedTuple):
@@ -156,8 +158,15 @@ def apply_edits(conf: Obj, text: str | None) -> Obj:
 
 def with_musl_rules(conf: Obj) -> Obj:
     """Mark a configuration for a program linked with musl, as all Alpine programs are."""
-    marked: Obj = freeze({**conf, "options": [*get(conf, "options", default=()), "musl:1"]})
+    marked: Obj = freeze({**conf, "options": [*get(conf, "options", default=()), MUSL_OPTION]})
     return marked
+
+
+def without_musl_rules(conf: Obj) -> Obj:
+    """Remove the mark of `with_musl_rules`, which the pod's file does not contain."""
+    options = [one for one in get(conf, "options", default=()) if one != MUSL_OPTION]
+    unmarked: Obj = freeze({**conf, "options": options})
+    return unmarked
 
 
 def get_option(conf: Obj, name: str, default: int) -> int:

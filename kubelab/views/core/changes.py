@@ -44,6 +44,15 @@ def diff_fields(before: Any, after: Any) -> list[Change]:
     return [Change(path, old.get(path, ""), new.get(path, "")) for path in paths]
 
 
+def split_path(path: str) -> tuple[str, str]:
+    """Split a field's path into its parent and its name. The keys of maps can contain dots."""
+    parts = path.split(".")
+    for index, part in enumerate(parts[:-1], 1):
+        if part in MAP_FIELDS and not parts[index].startswith("match"):
+            return ".".join(parts[:index]), ".".join(parts[index:])
+    return ".".join(parts[:-1]), parts[-1]
+
+
 def diff_keys(before: Any, after: Any, skip: tuple[str, ...] = ()) -> list[dict[str, str]]:
     """Compare two states of the store, and list the keys that were created, changed or deleted.
 
@@ -67,6 +76,10 @@ def diff_keys(before: Any, after: Any, skip: tuple[str, ...] = ()) -> list[dict[
     return rows
 
 
+MAP_FIELDS = (
+    "allocatable", "annotations", "binaryData", "capacity", "data", "hard", "labels", "limits",
+    "matchLabels", "nodeSelector", "requests", "selector", "used",
+)  # fmt: skip
 # Field prefixes, most significant first. Details such as a condition's message sort after them.
 FIELD_ORDER = (
     "metadata.deletion", "spec.nodeName", "spec.replicas", "spec.unschedulable", "spec.taints",

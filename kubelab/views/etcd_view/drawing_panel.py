@@ -5,7 +5,7 @@ from __future__ import annotations
 import re
 from typing import Any
 
-from kubelab.views.core.changes import BOOKKEEPING, MINOR_FIELDS
+from kubelab.views.core.changes import BOOKKEEPING, MINOR_FIELDS, split_path
 from kubelab.views.core.diagram import (
     add_arrow,
     draw_heading,
@@ -225,7 +225,7 @@ def _add_diff(box: PanelBuilder, data: dict[str, Any]) -> None:
     groups: dict[tuple[str, bool], list[dict[str, Any]]] = {}
     for field in data["fields"]:
         is_minor = field["path"].endswith((*BOOKKEEPING, *MINOR_FIELDS))
-        groups.setdefault((field["path"].rpartition(".")[0], is_minor), []).append(field)
+        groups.setdefault((split_path(field["path"])[0], is_minor), []).append(field)
     fields = [
         (parent if field is group[0] else "", field)
         for (parent, _), group in groups.items()
@@ -255,7 +255,7 @@ def _draw_field(parent: str, field: dict[str, Any], width: float) -> tuple[str, 
             draw_label(0, 12, f"{parent}:", width, size=11, mono=True, fill="muted"),
             LINE_HEIGHT,
         )
-    name = field["path"].rpartition(".")[2] or "value"
+    name = split_path(field["path"])[1] or "value"
     old, new = (" ".join(field[version].split()) for version in ("old", "new"))
     if measure_text(f"+ {name}: {max(old, new, key=len)}", 11, mono=True) > width - 8:
         old, new = _drop_common_words(old, new)

@@ -383,13 +383,19 @@ def _draw_failures(picture: Picture, y: float, data: Frame, rows: int) -> None:
         )
         return
     lines = rows if data["selected"] is not None else rows // 2
-    for row, failure in enumerate(failures[: rows // lines]):
+    shown = failures[: rows // lines]
+    omitted = data["failure_kinds"] - len(shown)
+    for row, failure in enumerate(shown):
+        more = f"+{omitted} more" if omitted and failure is shown[-1] else ""
         h = FAILURE_HEIGHT * lines - 3
         x = diagram.measure_pill(failure["error"], bold=True) + 10
         body = draw_rect(0, 0, w, h, fill=get_tint("alarm"), radius=6)
         body += diagram.draw_pill(1, 1, failure["error"], tone="alarm", solid=True)
         reason = failure["reason"].replace("default/", "")
-        body += diagram.draw_paragraph(x, 15, reason, w - x - 6, max_lines=int(h // 15), size=11)[0]
+        room = w - x - (66 if more else 6)
+        body += diagram.draw_paragraph(x, 15, reason, room, max_lines=int(h // 15), size=11)[0]
+        if more:
+            body += draw_label(w - 6, 15, more, 58, size=11, anchor="end")
         picture.put(
             f"failure/{failure['number']}",
             0,
@@ -402,5 +408,5 @@ def _draw_failures(picture: Picture, y: float, data: Frame, rows: int) -> None:
             state="failed",
             event=failure["event"] or None,
             label=f"{failure['error']}: {reason}",
-            facts=(constant(failure["error"]), constant(reason)),
+            facts=tuple(constant(text) for text in (failure["error"], reason, more) if text),
         )

@@ -133,11 +133,12 @@ def _list_markers(cluster: ClusterLike, index: Index, cursor: Cursor, start: flo
 def _list_failures(
     cluster: ClusterLike, index: Index, moment: int, load: Load, seconds: Sequence[SecondStats]
 ) -> Frame:
-    """List the kinds of failure: the selected one first, and then the most frequent ones."""
+    """List the kinds of failure: the selected one, then those that continue, by frequency."""
     counts = _count_failures(seconds)
     kind, name = get_desk(cluster).selection or ("", "")
     selected = next((n for n in counts if (kind, name) == ("failure", f"{load.name}/{n}")), None)
-    order = sorted(counts, key=lambda number: (number != selected, -counts[number]))
+    latest = _count_failures(seconds[-1:])
+    order = sorted(counts, key=lambda n: (n != selected, -latest[n], -counts[n]))
     rows = []
     for number in order[:MAX_FAILURES]:
         failure = load.recorder.failures[number]
@@ -151,7 +152,7 @@ def _list_failures(
                 "event": event if event <= moment else 0,
             }
         )
-    return {"failures": rows, "selected": selected}
+    return {"failures": rows, "failure_kinds": len(counts), "selected": selected}
 
 
 def _get_service_urls(cluster: ClusterLike, moment: int) -> list[str]:

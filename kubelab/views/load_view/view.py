@@ -172,10 +172,11 @@ def describe_frame(data: Frame) -> Words:
         alt = "The load has no results yet." if data["name"] else "No load is running."
         return Words(alt=alt, sentence="" if data["name"] else alt)
     latest = {field: fact["value"] for field, fact in data["latest"].items()}
+    median = f"The median latency of the responses was {format_latency(latest['p50'])}. "
     alt = (
         f"Charts of the load on {data['url']}. {describe_caveats(data, '. ')}In the last second, "
         f"{plural(latest['requests'], 'request')} finished with {plural(latest['errors'], 'error')}"
-        f". The median latency of the responses was {format_latency(latest['p50'])}. "
+        f". {median if latest['p50'] else ''}"
         f"{plural(latest['pods'], 'replica')} "
         f"used {latest['cpu']:.2f} cores."
     )

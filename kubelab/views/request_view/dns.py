@@ -206,7 +206,7 @@ def _list_servers(moment: Moment, event: int) -> list[CoreDnsPod]:
 
 
 def _read_conf(data: dict[str, Any], conf: Obj) -> None:
-    data["file"] = resolvconf.render(conf).splitlines()
+    data["file"] = resolvconf.render(resolvconf.without_musl_rules(conf)).splitlines()
     data["search"] = [domain.rstrip(".") for domain in conf.get("searches", ())]
     data["nameservers"] = list(conf.get("nameservers", ()))
     data["ndots"] = resolvconf.get_option(conf, "ndots", 1)

@@ -1,0 +1,62 @@
+"""The details of the DNS, etcd and load views agree with the cluster."""
+
+import pytest
+
+from kubelab import Cluster, views
+from tests.load.apps import URL, web
+
+
+@pytest.fixture(scope="module")
+def alpine():
+    c = Cluster(nodes=2)
+    c.settle()
+    c.kubectl("run web --image=nginx --port=80 --expose")
+    c.kubectl("run client --image=alpine -- sleep 9999")
+    c.run(12)
+    return c
+
+
+def look_up(c):
+    first = len(c.trace)
+    c.kubectl("exec client -- sh -c 'wget -qO- http://web || true'")
+    c.run(6)
+    events = [c.trace[index] for index in range(first, len(c.trace))]
+    return " ".join(c.tell(event) for event in events if event.target.startswith("resolver/"))
+
+
+def test_an_alpine_lookup_shows_the_pods_own_file_and_no_late_response(alpine):
+    c = alpine.fork()
+    sentences = look_up(c)
+    assert "resolves web" in sentences and "too late" not in sentences
+    file = str(c.kubectl("exec client -- cat /etc/resolv.conf"))
+    assert views.dns(c, "web", pod="client").frame["file"] == file.splitlines()
+
+
+def test_an_alpine_lookup_without_a_server_waits_for_no_other_query(alpine):
+    c = alpine.fork()
+    c.kubectl("scale deployment coredns -n kube-system --replicas=0")
+    c.run(10)
+    sentences = look_up(c)
+    assert "no DNS server is listening" in sentences
+    assert "other query" not in sentences and "too late" not in sentences
+
+
+def test_a_label_with_dots_stays_whole_in_the_diff(alpine):
+    c = alpine.fork()
+    c.kubectl("label pod web a.io/tier=x")
+    assert "+ a.io/tier: x" in views.etcd(c).picture().svg()
+
+
+def test_the_load_view_lists_the_current_failure_first():
+    c = web()
+    c.load.start(URL, 10, timeout=1)
+    c.kubectl("patch service web --type=json -p "
+              """'[{"op":"replace","path":"/spec/ports/0/targetPort","value":9}]'""")  # fmt: skip
+    c.run(30)
+    earlier = views.load(c).frame["failures"][0]["reason"]
+    c.kubectl("delete service web")
+    c.run(5)
+    view = views.load(c)
+    reasons = [row["reason"] for row in view.frame["failures"]]
+    assert reasons.index(earlier) > 0
+    assert "median latency" not in view.picture().svg()

@@ -169,3 +169,7 @@ def test_a_wrong_solution_is_caught_in_its_stage(name):
 @pytest.mark.parametrize("program", [diy.get_lab("kubelet").solution, WithHistory])
 def test_a_correct_solution_passes(program):
     assert_passes(program)
+
+
+def test_a_backoff_in_memory_passes_when_a_crash_interrupts_a_restart():
+    diy.test(WithHistory, seed=85, stage=4).assert_passed()

@@ -385,7 +385,9 @@ class KubeletTrial(ClusterTrial):
         if started_at < self.restarted_at:
             return
         remembered = self.remembered.get(key, 0)
-        self.remembered[key] = remembered + 1
+        # If a crash interrupted this restart, an attempt is missing. The new process only found a
+        # waiting container and started it, which does not begin a backoff.
+        self.remembered[key] = remembered + (new.attempt == old.attempt + 1)
         least = compute_backoff(remembered if self.restarted_at else old.attempt) - 1
         if waited < least or started_at > self._compute_restart_deadline(old):
             raise Violation(

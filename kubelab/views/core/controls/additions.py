@@ -254,6 +254,7 @@ def list_scenes() -> list[Control]:
             *serve("web", 1, "500m", "registry.k8s.io/hpa-example"),
             autoscale,
             "settle",
+            "skip 30s",
         ],
     }
     return [

@@ -779,7 +779,8 @@ class Cluster(InspectionMixin):
         """Send an HTTP request from inside a pod.
 
         Args:
-            pod: The pod, as `web`, `pod/web` or `shop/web`.
+            pod: The pod, as `web`, `pod/web` or `shop/web`. For a workload such as `deploy/web`,
+                one of its running pods is used.
             namespace: The namespace, if the name does not include one. The default is `default`.
             url: The URL. To request it from outside the cluster, pass `internet` as the pod.
 
@@ -1393,7 +1394,7 @@ class Cluster(InspectionMixin):
                 dictionary of values or the result of `load.stats`, to add to the table.
             seeds: How many times to run each value with different random choices, or a list of
                 seeds. The table and the charts then show the mean and the spread.
-            label: What the values are, for charts, such as `"load (requests/s)"`. The default is
+            label: The heading of the values, such as `"load (requests/s)"`. The default is
                 the name of the second parameter of `change`.
             namespace: Count only the pods in this namespace.
             system: Whether to count the pods in `kube-system`.

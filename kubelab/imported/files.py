@@ -72,6 +72,8 @@ def load(source: Any, check: Check | None = None) -> Dump:
             continue
         if not isinstance(document, dict) or not isinstance(document.get("kind"), str):
             raise DumpError(f"{name} is not a cluster dump; {HINT}")
+        if document["kind"] == "kubelab cluster":
+            raise DumpError(f"{name} is a saved cluster, not a dump; open it with `Cluster.open`")
         header = document.get("kubelab") or {}
         try:
             format_ = header.get("format", 1)

@@ -8,6 +8,7 @@ from __future__ import annotations
 
 from typing import Any
 
+from kubelab.api import references
 from kubelab.api.clusterlike import ClusterLike
 from kubelab.api.errors import ApiError
 from kubelab.api.objects import EMPTY, Obj
@@ -24,6 +25,8 @@ OUTSIDE = "internet"
 
 def _locate_pod(cluster: ClusterLike, pod: str, namespace: str | None) -> tuple[str, str]:
     """Return a pod's `namespace/name` and its node. The name is empty for the external host."""
+    if pod != OUTSIDE:
+        pod = references.choose_pod(cluster.moment(), pod, namespace)
     namespace, name, node = cluster.whereabouts(pod, namespace)
     return (f"{namespace}/{name}" if name else ""), node
 

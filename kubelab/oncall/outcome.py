@@ -74,6 +74,8 @@ class Outcome(NamedTuple):
     missing: str = ""
     # New pods that are scheduled but not ready, with their statuses as the reasons.
     unready: tuple[PendingPods, ...] = ()
+    # Pods that the scheduler evicted to make room for pods with a higher priority.
+    preempted: tuple[str, ...] = ()
 
     @property
     def has_effect(self) -> bool:
@@ -102,6 +104,10 @@ class Outcome(NamedTuple):
                 "are scheduled but not ready",
             ),
         ]
+        if self.preempted:
+            lines.append(
+                f"Pods that are preempted by higher-priority pods: {join_names(self.preempted)}."
+            )
         if self.lost:
             lines.append(
                 f"Pods that have no controller and are not recreated: {join_names(self.lost)}."
@@ -114,8 +120,10 @@ class Outcome(NamedTuple):
             lines.append("No pods are rescheduled, and no new pods are left Pending.")
         if self.blocked:
             lines.append("Confidence in the blocked evictions: certain.")
-        if self.moved or self.waiting:
+        if self.moved:
             lines.append("Confidence in the number of rescheduled pods: likely.")
+        elif self.waiting:
+            lines.append("Confidence in the number of pods that cannot be scheduled: likely.")
         lines += [f"Unknown: {one}." for one in self.unsure]
         return "\n".join(lines)
 
@@ -174,6 +182,7 @@ class Outcome(NamedTuple):
             "unready": [one._asdict() for one in self.unready],
             "blocked": [one._asdict() for one in self.blocked],
             "unreplaced": [one._asdict() for one in self.unreplaced],
+            "preempted": list(self.preempted),
             "emptied": list(self.emptied),
             "lost": list(self.lost),
             "unserved": list(self.unserved),
@@ -245,6 +254,19 @@ def compare_clusters(cluster: ClusterLike, twin: ClusterLike, begun: int, first:
         twin,
         # The images of an imported cluster do not run, so their readiness says nothing.
         unready=() if coverage.get_import_facts(cluster) else _list_unready(twin, analyzer.placed),
+        preempted=_list_preempted(twin, analyzer.before),
+    )
+
+
+def _list_preempted(twin: ClusterLike, before: dict[str, Obj]) -> tuple[str, ...]:
+    """Return the pods from before the change that the scheduler has since preempted."""
+    victims = {
+        get(event, "involvedObject", "uid")
+        for event in twin.moment().list("Event")
+        if event.get("reason") == "Preempted"
+    }
+    return tuple(
+        key_of(pod) for uid, pod in before.items() if uid in victims and not is_terminating(pod)
     )
 
 

@@ -63,6 +63,8 @@ class Future(_Fields):
     seed: int | str | None = None
     # The position of its value in the sweep, because values need not be comparable.
     _position = 0
+    # Whether the pods' statuses at the end differ from those at the time of settling.
+    _has_changed_later = False
 
 
 class Futures(Tabular, list[Future]):
@@ -72,8 +74,8 @@ class Futures(Tabular, list[Future]):
 
     Example:
         >>> print(c.sweep(lambda c, n: c.kubectl(f"scale deploy web --replicas={n}"), [4], 30))
-        value  settled after  pods Ready  pods Running  events
-        4      ... s          5           5             ...
+        n  settled after  pods Ready  pods Running  events
+        4  ... s          5           5             ...
     """
 
     def __init__(
@@ -132,7 +134,7 @@ class Futures(Tabular, list[Future]):
     def _build_table(self) -> Table:
         records = self.to_records()
         if not records:
-            return Table(("value", SETTLED, "events"), (), ("No values.",))
+            return Table((self._label, SETTLED, "events"), (), ("No values.",))
         columns = [name for name in records[0] if name != "seed" or name in self[0].measures]
         rows = []
         for group in self._group_runs():
@@ -141,7 +143,17 @@ class Futures(Tabular, list[Future]):
             if SETTLED not in self[group[0]].measures:
                 cells[SETTLED] = _format_settled([self[at].settled for at in group])
             rows.append(list(cells.values()))
-        return Table(columns, rows, below=self._list_notes("Mean ± standard deviation"))
+        notes = self._list_notes("Mean ± standard deviation") + self._describe_late_changes()
+        return Table([self._label, *columns[1:]], rows, below=notes)
+
+    def _describe_late_changes(self) -> list[str]:
+        values = dict.fromkeys(str(row.value) for row in self if row._has_changed_later)
+        if not values:
+            return []
+        return [
+            f"Pods changed again after the cluster settled for {', '.join(values)}.",
+            "Settling does not wait for slow timers, such as a failed node's. See chart('Ready').",
+        ]
 
     def table(self) -> list[tuple[str, ...]]:
         """Return the cells of the table as strings, starting with the heading."""
@@ -193,6 +205,7 @@ class Futures(Tabular, list[Future]):
             groups, results = self._group_runs(), self._collect_numbers(column)
             figure = sweep_charts.draw_results([self[group[0]].value for group in groups], results)
             notes += self._describe_gaps(column, results)
+            notes += self._describe_late_changes() if column == SETTLED else []
             is_own = any(column in row.measures for row in self)
             ylabel = ylabel or (column.replace("_", " ") if is_own else AXIS_LABELS[column])
             varied = xlabel = xlabel or self._label
@@ -270,14 +283,21 @@ def _select_numbers(cells: Iterable[object]) -> list[float]:
     return [float(cell) for cell in cells if isinstance(cell, Real) and math.isfinite(cell)]
 
 
+def _round_for_display(cell: object) -> object:
+    """Round a float to four significant digits, but keep all digits before its point."""
+    if not isinstance(cell, float) or not math.isfinite(cell):
+        return cell
+    return float(f"{cell:.4g}" if abs(cell) < 1000 else f"{cell:.0f}")
+
+
 def _summarize(cells: list[object]) -> object:
     """Combine the results of a value's runs into one cell of the table."""
     texts, numbers = Counter(map(format_printable, cells)), _select_numbers(cells)
     if len(texts) == 1:
-        return cells[0]
+        return _round_for_display(cells[0])
     if not numbers or any(isinstance(cell, (bool, str)) for cell in cells):
         return ", ".join(f"{text or None} ({n} of {len(cells)})" for text, n in texts.most_common())
-    text = format_printable(numbers[0])
+    text = format_printable(_round_for_display(numbers[0]))
     if len(numbers) > 1 and (deviation := stdev(numbers)):
         digits = max(0, 1 - math.floor(math.log10(deviation)))
         text = f"{fmean(numbers):.{digits}f} ± {deviation:.{digits}f}"
@@ -388,6 +408,7 @@ def run_sweep(
         change(fork, value)
         settled = fork.settle(max(seconds - (fork.world.now - start_ns) / SECOND, 0))
         elapsed = (fork.world.now - start_ns) / SECOND
+        settled_pods = _count_pods(fork, only)
         fork.run(max(seconds - elapsed, 0))
         row = Future(
             value,
@@ -398,5 +419,6 @@ def run_sweep(
         )
         row.measures = _collect_measurements(fork, measure) if measure else {}
         row.seed, row._position = seed, position
+        row._has_changed_later = settled and row.pods != settled_pods
         rows.append(row)
     return Futures(rows, len(cluster.trace), cluster.world.now, only, label)

@@ -7,6 +7,7 @@ import sys
 import pytest
 
 from kubelab import ApiError, Cluster, views
+from kubelab.cli.background import client
 from kubelab.sim.tables import Table
 
 
@@ -123,3 +124,55 @@ def test_pods_of_an_unreachable_node_are_charted_as_not_ready():
     c.run(100)
     last = views.series(c).to_records()[-1]
     assert (last["Running"], last["Running, not ready"]) == (4, 2)
+
+
+def make_web_cluster():
+    cluster = Cluster(nodes=1)
+    cluster.kubectl("create deployment web --image=nginx")
+    cluster.settle()
+    return cluster
+
+
+def test_a_sweep_names_its_values_and_notes_changes_after_settling():
+    runs = make_web_cluster().sweep(
+        lambda fork, node: fork.faults.stop_node(node), ["node-1"], 90, measure=lambda _: 1 / 3
+    )
+    assert runs.table()[0][0] == "node" and runs.table()[1][-1] == "0.3333"
+    assert runs.to_records()[0]["value"] == "node-1"
+    assert "Pods changed again after the cluster settled for node-1." in repr(runs)
+
+
+def test_what_if_names_preempted_pods():
+    cluster = make_web_cluster()
+    cluster.kubectl("set resources deployment web --requests=cpu=1")
+    cluster.kubectl("create priorityclass high --value=1000")
+    cluster.settle()
+    cores = int(cluster.get("node/node-1")["status"]["allocatable"]["cpu"])
+    container = {"name": "big", "image": "nginx", "resources": {"requests": {"cpu": cores - 0.5}}}
+    spec = {"priorityClassName": "high", "containers": [container]}
+    pod = {"apiVersion": "v1", "kind": "Pod", "metadata": {"name": "big"}, "spec": spec}
+    text = cluster.what_if(lambda fork: fork.apply(pod), 60).text()
+    assert "preempted by higher-priority pods: default/web-" in text
+    assert "rescheduled" not in text
+
+
+def test_curl_runs_in_a_pod_of_a_workload():
+    cluster = make_web_cluster()
+    assert cluster.curl("deploy/web", "http://localhost/").status == 200
+    cluster.kubectl("scale deployment web --replicas=0")
+    cluster.settle()
+    with pytest.raises(ValueError, match="has no running pod"):
+        cluster.curl("deploy/web", "http://localhost/")
+
+
+def test_from_dump_points_to_open_for_a_saved_cluster(tmp_path):
+    Cluster(nodes=1).save(tmp_path / "lab.kubelab")
+    with pytest.raises(ValueError, match=r"Cluster\.open"):
+        Cluster.from_dump(tmp_path / "lab.kubelab")
+
+
+def test_status_says_that_the_background_process_is_outdated(monkeypatch):
+    for reply, is_outdated in (({}, True), ({"version": client.VERSION}, False)):
+        monkeypatch.setattr(client, "_send", lambda *_, reply=reply: {"stderr": "", **reply})
+        stderr = client.run_command(None, ["kubelab", "status"])["stderr"]
+        assert ("still runs an older version" in stderr) == is_outdated

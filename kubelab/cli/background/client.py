@@ -19,6 +19,7 @@ from typing import Any
 from kubelab.cli.background.home import Home, build_python_command
 from kubelab.client.kubeconfig.home_folder import HOME_VARIABLE
 
+VERSION = sys.modules["kubelab"].__version__
 CONNECT_SECONDS = 15
 STARTUP_SECONDS = 120
 RETRY_SECONDS = 0.05
@@ -62,6 +63,13 @@ def run_command(home: Home, argv: Sequence[str], kubeconfig: str = "") -> Json:
     deadline = time.monotonic() + CONNECT_SECONDS
     while response.get("is_exiting") and home.is_process_running() and time.monotonic() < deadline:
         time.sleep(RETRY_SECONDS)
+    is_outdated = response.get("version") != VERSION and not response.get("is_exiting")
+    if is_outdated and tuple(argv[:2]) in (("kubelab", "start"), ("kubelab", "status")):
+        running = response.get("version", "an older version")
+        response["stderr"] += (
+            f"kubelab: the background process still runs {running}, but {VERSION} is installed. "
+            "To switch, run `kubelab stop` and then `kubelab start`, which keeps your clusters.\n"
+        )
     return response
 
 

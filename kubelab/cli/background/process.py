@@ -22,6 +22,7 @@ from typing import Any
 from kubelab import standins, storage
 from kubelab.api import manifests
 from kubelab.cli.background import commands, served
+from kubelab.cli.background.client import VERSION
 from kubelab.cli.background.home import Home
 from kubelab.cli.background.workstation import HostWorkstation
 from kubelab.serve import clock, signals
@@ -215,6 +216,7 @@ class BackgroundProcess:
             "stderr": "".join(f"kubelab: {notice}\n" for notice in notices) + result.stderr,
             "handoff": handoff and [type(handoff).__name__, *handoff],
             "is_exiting": self.is_exiting,
+            "version": VERSION,
         }
 
 

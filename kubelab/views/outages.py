@@ -3,8 +3,10 @@
 from __future__ import annotations
 
 from bisect import bisect_right
+from collections.abc import Iterable
 
 from kubelab.api.clusterlike import ClusterLike
+from kubelab.api.objects import Obj, get, key_of
 from kubelab.runtime.cri.api import RUNNING
 from kubelab.sim.kernel import Event, World
 from kubelab.sim.links import Links
@@ -138,6 +140,27 @@ class Outages:
         if word in ("Pending", "ContainerCreating", "PodInitializing"):
             return "unreported", f"running, API says {word}"
         return "unreported", f"still running, API says {word.replace('Running', 'not ready')}"
+
+    def list_unlisted_pods(self, pods: Iterable[Obj]) -> list[tuple[str, str]]:
+        """List the key and node of each pod that runs out of contact and is not among `pods`."""
+        nodes = {
+            name.partition("/")[2]
+            for name in (*self.stopped, *self.links.groups)
+            if name.startswith("kubelet/")
+        }
+        silent = [
+            node
+            for node in sorted(nodes)
+            if f"kernel/{node}" not in self.stopped
+            and (f"kubelet/{node}" in self.stopped or self.is_cut_off(node))
+        ]
+        if not silent:
+            return []
+        if self._running is None:
+            self._running = inspect_at(self.cluster, self.event, _list_running_pods)
+        listed = {(key_of(pod), get(pod, "spec", "nodeName")) for pod in pods}
+        running = [(pod, node) for node in silent for pod in sorted(self._running.get(node, ()))]
+        return [one for one in running if one not in listed]
 
     def list_isolated(self) -> list[str]:
         """List the components that a partition separates from the side that still works best."""

@@ -1,6 +1,6 @@
 """Waits, reasons and orders of events that hold up after repairs and under several faults."""
 
-from kubelab import views
+from kubelab import Cluster, views
 from kubelab.views.core.chapters.summary import summarize
 from tests.browser.cast import deployment
 from tests.views.test_chapters import assert_tells, get_sentence, step_until
@@ -167,3 +167,72 @@ def test_a_taint_is_not_explained_by_heartbeats():
     c.run(0.1)
     text = repr(views.controllers(c))
     assert "unschedulable" in text and "heard of" not in text
+
+
+def test_the_taint_of_a_second_failed_node_waits_for_no_heartbeat():
+    c = Cluster(nodes=4)
+    c.run(11)
+    c.faults.stop_node("node-1")
+    c.faults.stop_node("node-2")
+    c.run(80)
+    assert_tells(views.architecture(c), "heartbeat|NotReady|before it updates a node's taints")
+
+
+def test_an_autoscaler_without_metrics_does_not_wait_to_scale():
+    c = break_cluster("")
+    c.kubectl("autoscale deployment shop --max=3")
+    c.run(20)
+    assert_tells(views.architecture(c), "checks the metrics|Settled: the autoscaler shop cannot")
+
+
+def test_a_pod_of_the_current_template_is_not_old():
+    c = break_cluster("")
+    pod = c.list("Pod", selector="app=shop")[0]
+    c.faults.stop_node(pod["spec"]["nodeName"])
+    c.run(400)
+    c.faults.start_node(pod["spec"]["nodeName"])
+    c.kubectl("scale deployment shop --replicas=3")
+    c.run(30)
+    titles = " ".join(list_titles(c))
+    assert "new pod" in titles and "removed" in titles and "old pod" not in titles
+
+
+def test_a_force_deleted_pod_that_still_runs_is_mentioned():
+    node = get_node(break_cluster(""), "web")
+    c = break_cluster(f"partition {node}", 1)
+    c.kubectl("delete pod web --force")
+    c.run(1)
+    assert f"pod web runs on {node}, but the API does not list it there" in list_faults(c)
+    c.faults.heal()
+    c.run(30)
+    assert not list_faults(c)
+
+
+def test_the_controllers_view_shows_a_stopped_api_server():
+    view = views.controllers(break_cluster("stop apiserver-1", 1))
+    assert "API server (stopped)" in view.state()["picture"].svg()
+
+
+def test_latency_is_a_fault_until_it_is_reset():
+    c = break_cluster("set_latency apiserver-1 etcd-1 0.5", 1)
+    assert list_faults(c) == ["the link between apiserver-1 and etcd-1 has a latency of 0.5 s"]
+    c.faults.set_latency("apiserver-1", "etcd-1", 0.001)
+    assert not list_faults(c)
+
+
+def test_the_headline_mentions_a_failing_load():
+    c = break_cluster("")
+    c.kubectl("expose deployment shop --name=wrong --port=80 --target-port=81")
+    c.run(2)
+    c.load.start("http://wrong/", rps=20)
+    c.run(20)
+    assert "requests to http://wrong/ failed" in get_sentence(views.dashboard(c))
+    c.load.stop()
+    assert not list_faults(c)
+
+
+def test_reopening_a_cluster_tells_no_story_of_its_boot(tmp_path):
+    break_cluster("").save(tmp_path / "saved.kubelab")
+    c = Cluster.open(tmp_path / "saved.kubelab")
+    c.run(3)
+    assert [one.kind for one in views.architecture(c).chapters] == ["action", "ending"]

@@ -435,7 +435,7 @@ def _draw_objects(picture: Picture, form: Layout, data: dict[str, Any]) -> None:
         _draw_rejection(picture, form, data)
     if not data["records"] and not others and not data["acts"]:
         x, y, w, h = form.get_slot(0)
-        caption = ("No objects are involved yet.", "Press Step, or apply a manifest.")
+        caption = ("No objects to show for this step.", "Press Step, or apply a manifest.")
         body = "".join(
             draw_text(0 if not form.narrow else 8, 38 + 20 * at, line, size=14, fill="muted")
             for at, line in enumerate(caption)

@@ -27,17 +27,20 @@ COMPARISON_CAPTIONS = dict.fromkeys(
 
 def draw(data: dict[str, Any], width: float) -> Picture:
     picture = Picture(height=0, width=width)
+    is_api_stopped = bool(data.get("api_stopped"))
+    api = "API server (stopped)" if is_api_stopped else "API server"
     picture.put(
         "api",
         0,
         0,
         width,
         26,
-        diagram.draw_component(width, 26, "API server", "api"),
+        diagram.draw_component(width, 26, api, "api", stopped=is_api_stopped),
         "component",
         kind="component",
         name="apiserver-1",
-        label="API server",
+        label=api,
+        state="stopped" if is_api_stopped else "",
         stands_for=("apiserver-*",),
     )
     top = 94.0

@@ -177,6 +177,7 @@ def build_frame(cluster: ClusterLike, cursor: Cursor, options: dict[str, Any]) -
     ]
     order, down = list(ACTORS), list_stopped_components(cluster, cursor.event)
     managers = [name for name in cluster.world.components if name.startswith(MANAGER)]
+    servers = [name for name in cluster.world.components if name.startswith("apiserver-")]
     stopped = MANAGER in down and down.issuperset(managers)
     is_leaderless = not stopped and _has_lost_lease(cluster, cursor.event)
     stopped |= is_leaderless
@@ -193,6 +194,7 @@ def build_frame(cluster: ClusterLike, cursor: Cursor, options: dict[str, Any]) -
         "controller": options.get("controller") or "",
         "stopped": stopped,
         **({"leaderless": True} if is_leaderless else {}),
+        **({"api_stopped": True} if servers and down.issuperset(servers) else {}),
         "lanes": chosen,
         "idle": len(ACTORS) - sum(row["name"] in ACTORS for row in chosen),
         "gaps": [
@@ -373,6 +375,8 @@ def _find_mismatches(moment: Any) -> list[dict[str, Any]]:
 def describe_frame(data: dict[str, Any]) -> Words:
     """Return the alt text and the tables."""
     alt = f"{plural(len(data['lanes']), 'controller')} shown, {data['idle']} not shown."
+    if data.get("api_stopped"):
+        alt += " The API server is stopped."
     if data["stopped"]:
         alt += f" {lanes.describe_outage(data)}."
     for row in data["gaps"][:3]:

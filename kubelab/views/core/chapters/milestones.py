@@ -7,7 +7,8 @@ from collections.abc import Iterator
 from typing import NamedTuple
 
 from kubelab.api.clusterlike import ClusterLike
-from kubelab.api.objects import Obj, freeze, get
+from kubelab.api.objects import Obj, freeze, get, namespace_of
+from kubelab.controllers.deployment.rolling import REVISION
 from kubelab.sim.kernel import SECOND, Event
 from kubelab.sim.templates import format_subject
 from kubelab.sim.trace import Trace
@@ -118,6 +119,9 @@ class MilestoneReader:
         milestone = _read_other_event(cluster, event) if detail else None
         if milestone is None or self._is_boot(cluster.trace, event):
             return []
+        # Opening a saved cluster is its first action, after which its components boot again.
+        if event.ns < self.boot_ends_ns and getattr(cluster.world, "is_reopened", False):
+            return [milestone] if cluster.trace.get_causal_chain(event.id)[0] > 1 else []
         return [milestone]
 
     def _is_boot(self, trace: Trace, event: Event) -> bool:
@@ -145,7 +149,7 @@ class MilestoneReader:
                 continue
             request = _find_request(trace, event)
             if obj := new or old:
-                subject = self._identify(obj, is_new=old is None)
+                subject = self._identify(cluster, revision, obj, is_new=old is None)
                 for transition in _list_transitions(obj, old, new, request):
                     yield Milestone(event.id, event.ns, transition, *subject)
             elif write.get("expired"):
@@ -156,7 +160,9 @@ class MilestoneReader:
                 edit = Transition(verb.title(), f"You {verb} {{who}}", topic=USER)
                 yield Milestone(event.id, event.ns, edit, "Key", key)
 
-    def _identify(self, obj: Obj, *, is_new: bool) -> tuple[str, str, str]:
+    def _identify(
+        self, cluster: ClusterLike, revision: int, obj: Obj, *, is_new: bool
+    ) -> tuple[str, str, str]:
         """Return the kind, name and workload under which an object appears in titles."""
         kind, name = str(obj["kind"]), str(obj["metadata"].get("name"))
         if kind == "EndpointSlice":
@@ -169,8 +175,24 @@ class MilestoneReader:
         if is_new:
             self.new_pods.add(uid)
             self.growing_workloads.add(workload)
-        is_old = workload and workload in self.growing_workloads
-        return "new Pod" if uid in self.new_pods else "old Pod" if is_old else "Pod", name, workload
+        if uid in self.new_pods:
+            return "new Pod", name, workload
+        is_old = workload in self.growing_workloads and _is_outdated(cluster, revision, obj)
+        return "old Pod" if is_old else "Pod", name, workload
+
+
+def _is_outdated(cluster: ClusterLike, revision: int, pod: Obj) -> bool:
+    """Check whether a pod belongs to an earlier revision of a Deployment."""
+    numbers = []
+    obj: Obj | None = pod
+    for kind in ("ReplicaSet", "Deployment"):
+        owners = get(obj, "metadata", "ownerReferences")
+        if not owners or owners[0].get("kind") != kind:
+            return False
+        key = f"/registry/{kind.lower()}s/{namespace_of(pod)}/{owners[0].get('name')}"
+        obj = read_object(cluster, revision, key)
+        numbers.append(str(get(obj, "metadata", "annotations", REVISION)))
+    return all(map(str.isdecimal, numbers)) and int(numbers[0]) < int(numbers[1])
 
 
 def _list_transitions(

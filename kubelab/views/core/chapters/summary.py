@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import re
+from bisect import bisect_right
 from collections import Counter
 from collections.abc import Container, Iterator
 from typing import NamedTuple
@@ -10,8 +11,9 @@ from typing import NamedTuple
 from kubelab.api.clusterlike import ClusterLike, SnapshotLike
 from kubelab.api.objects import Obj, get, key_of, name_of, namespace_of
 from kubelab.api.podstatus import PodSummary, is_true
-from kubelab.sim.kernel import Event, World, to_datetime
-from kubelab.sim.links import get_role
+from kubelab.api.status_conditions import get_condition
+from kubelab.sim.kernel import SECOND, Event, World, to_datetime
+from kubelab.sim.links import Links, get_role
 from kubelab.sim.templates import format_subject
 from kubelab.views.core.chapters import transitions
 from kubelab.views.core.chapters.milestones import get_workload, is_well_formed
@@ -136,6 +138,9 @@ def summarize(cluster: ClusterLike, event: int) -> Summary:
         if is_true(job.get("status"), "Failed")
     ]
     outages = Outages(cluster, event) if faults else None
+    for key, node in outages.list_unlisted_pods(_list(snapshot, "Pod")) if outages else ():
+        text = f"pod {key.partition('/')[2]} runs on {node}, but the API does not list it there"
+        faults.append(_attach(text, "Node", node))
     problems += _iter_pod_problems(snapshot, pods, unready, outages)
     problems += _iter_other_problems(snapshot)
     if not problems:
@@ -143,6 +148,11 @@ def summarize(cluster: ClusterLike, event: int) -> Summary:
     if not problems and event >= len(cluster.trace):
         if failing := sum(_is_in_liveness_loop(cluster.world, pod) for pod in own):
             problems.append(f"the liveness probe keeps failing in {plural(failing, 'pod')}")
+    for scaler in _list(snapshot, "HorizontalPodAutoscaler"):
+        active = get_condition(scaler, "ScalingActive")
+        if active.get("status") == "False":
+            faults.append(f"the autoscaler {name_of(scaler)} cannot scale ({active.get('reason')})")
+    faults += _iter_failing_loads(cluster, event)
     return Summary(counts if nodes else "the cluster has no nodes yet", problems, faults)
 
 
@@ -234,11 +244,11 @@ def _is_partitioned(cluster: ClusterLike, event: int) -> bool:
 
 
 def _list_impairments(cluster: ClusterLike, event: int) -> list[str]:
-    """Name the faults of etcd members that are running: slow disks and unreliable links."""
+    """Name the faults that stop nothing: slow disks, and slow or unreliable links."""
     if event >= len(cluster.trace):
         return _read_impairments(cluster.world)
     index = index_of(cluster, "fault topics", _get_fault_topic)
-    was_impaired = any(index.find_last(verb, event) for verb in ("slow_disk", "spoil"))
+    was_impaired = any(index.find_last(verb, event) for verb in ("slow", "slow_disk", "spoil"))
     return inspect_at(cluster, event, _read_impairments) if was_impaired else []
 
 
@@ -248,7 +258,13 @@ def _read_impairments(world: World) -> list[str]:
     }
     slow = [name for name, one in members.items() if getattr(one, "fsync_ns", 0)]
     lossy = [name for name, one in members.items() if getattr(one, "noise", None)]
-    return [
+    normal = Links()
+    links = [
+        _attach(f"the link between {a} and {b} has a latency of {ns / SECOND:g} s", "component", a)
+        for (a, b), ns in getattr(world, "links", normal).overrides.items()
+        if a < b and ns > normal.get_latency_ns(a, b)
+    ]
+    return links + [
         _attach(text.format(join_names(names)), "component", names[0])
         for text, names in (
             ("the disk is slow on {}", slow),
@@ -256,6 +272,27 @@ def _read_impairments(world: World) -> list[str]:
         )
         if names
     ]
+
+
+def _iter_failing_loads(cluster: ClusterLike, event: int) -> Iterator[str]:
+    """Name the loads whose requests fail, which they can do while every pod is Ready."""
+    if "load" not in cluster.world.components:
+        return
+    # Imported lazily, because most clusters have no load.
+    from kubelab.load.client import get_loads
+
+    trace = cluster.trace
+    for load in get_loads(cluster.world).values():
+        seconds = load.recorder.seconds
+        count = bisect_right(seconds, event, key=lambda second: second.event)
+        if not count or (event >= len(trace) and not load.is_running):
+            continue
+        last = seconds[count - 1]
+        failed = sum(number for _, number in last.failures)
+        if failed and last.event > trace.begins:
+            if trace[event - 1].ns - trace[last.event - 1].ns <= SECOND:
+                total = plural(last.requests, "request")
+                yield f"{failed:,} of {total} to {load.spec.url} failed in the last second"
 
 
 def _iter_pod_problems(

@@ -99,6 +99,9 @@ def group_by_key(milestones: Iterable[Milestone]) -> list[list[Milestone]]:
 
 def _name_subjects(group: list[Milestone], more: str = "") -> str:
     kind, names = group[0].kind, list(dict.fromkeys(one.name for one in group))
+    if any(one.kind != kind for one in group):
+        # Only some of the pods are old or new.
+        kind = kind.rpartition(" ")[2]
     noun = COMMON_NOUNS.get(kind, kind)
     if not kind or (kind == "Node" and len(names) < 3):
         return join_names([to_lower(name) for name in sorted(names)])

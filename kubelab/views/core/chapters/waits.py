@@ -72,6 +72,8 @@ STABILIZATION = Timer(
     "It checks every 15 s, and scales down only after a stable period.",
 )
 FIRST_CHECK = Timer("Autoscaler", "before it first checks the metrics")
+METRICS_CHECK = Timer("Autoscaler", "before it checks the metrics")
+TAINT = Timer("Taint", "before it updates a node's taints")
 POD_GC = Timer("Pod GC", "before it deletes the pods that a node has left behind")
 UNTAINT = Timer("Node check", "before it removes the taint from a node that is Ready again")
 SCHEDULE = Timer("Schedule", "for the next scheduled time", recurs=True)
@@ -204,8 +206,8 @@ def _get_daemon_set_timer(daemon_set: Obj | None) -> Timer:
 def find_past_wait(cluster: ClusterLike, since_ns: int, ended_by: Event) -> Wait:
     """Find the timer that ended a pause, among the causes of the first milestone after it."""
     trace = cluster.trace
-    causes = takewhile(
-        lambda one: one.ns - since_ns >= MIN_WAIT_NS // 2, iter_causes(trace, ended_by)
+    causes = list(
+        takewhile(lambda one: one.ns - since_ns >= MIN_WAIT_NS // 2, iter_causes(trace, ended_by))
     )
     # In a shutdown, a critical pod's own delay only follows the kubelet's much longer one.
     for event in sorted(causes, key=lambda one: one.verb != "end_critical"):
@@ -227,6 +229,13 @@ def find_past_wait(cluster: ClusterLike, since_ns: int, ended_by: Event) -> Wait
             setter = trace[(event.cause or 1) - 1].detail
             if controller and ((setter.get("code") or 0) >= 400 or "mistake" in setter):
                 timer = RETRY
+            elif timer is HEARTBEAT and str(detail.get("act")).startswith("set taints"):
+                timer = TAINT
+            elif timer is STABILIZATION and not any(
+                one.detail.get("subresource") == "scale" and one.detail.get("method") != "GET"
+                for one in causes
+            ):
+                timer = METRICS_CHECK
             elif timer is MIN_READY and controller == "daemonset":
                 moment, key = cluster.at(event=event.id), str(detail.get("key"))
                 timer = _get_daemon_set_timer(find_object(moment, "DaemonSet", key))

@@ -236,3 +236,10 @@ def test_reopening_a_cluster_tells_no_story_of_its_boot(tmp_path):
     c = Cluster.open(tmp_path / "saved.kubelab")
     c.run(3)
     assert [one.kind for one in views.architecture(c).chapters] == ["action", "ending"]
+
+
+def test_a_grace_period_that_begins_after_a_partition_is_awaited():
+    c = break_cluster(f"partition {get_node(break_cluster(''), 'client')}", 380)
+    c.faults.heal()
+    c.run(29)
+    assert "for the grace period to end" in get_sentence(views.architecture(c))

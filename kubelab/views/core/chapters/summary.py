@@ -259,7 +259,7 @@ def _read_impairments(world: World) -> list[str]:
     slow = [name for name, one in members.items() if getattr(one, "fsync_ns", 0)]
     lossy = [name for name, one in members.items() if getattr(one, "noise", None)]
     normal = Links()
-    links = [
+    links: list[str] = [
         _attach(f"the link between {a} and {b} has a latency of {ns / SECOND:g} s", "component", a)
         for (a, b), ns in getattr(world, "links", normal).overrides.items()
         if a < b and ns > normal.get_latency_ns(a, b)

@@ -455,5 +455,6 @@ def _iter_other_timers(
         container = holder.containers.get(args[0])
         if container and (container.config.finite or container.config.one_off or args[1] != "main"):
             yield TIMERS[verb], due
-    elif is_foreground:
+    elif is_foreground or verb == "kill_now":
+        # A grace period runs in the background if the kubelet learned of it by reconnecting.
         yield TIMERS[verb], due

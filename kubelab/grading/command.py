@@ -6,6 +6,7 @@ import argparse
 import os
 import sys
 import tempfile
+import unicodedata
 from collections.abc import Callable, Sequence
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
@@ -224,18 +225,28 @@ def _grade_class(
         sys.stderr.write(f"warning: {WARNING}\n")
     grader = Grader(assignment.items, arguments.time_limit, arguments.memory_limit << 20)
     possible = reports.format_points(sum(item.points for item in assignment.items))
-    width, results = max(len(student.name) for student in students), []
+    width, results = max(_count_columns(student.name) for student in students), []
     with ThreadPoolExecutor(arguments.jobs) as pool:
         try:
             for result in pool.map(grader.grade, students):
                 points = reports.format_total(result, assignment.items) or "?"
                 flags = [f"Needs review: {m.reason}" for m in result.marks if m.needs_review]
                 note = (*flags, *result.notes, "")[0]
-                _print(f"{result.name:<{width}}  {points:>5} of {possible}  {note}".rstrip())
+                padding = " " * (width - _count_columns(result.name))
+                _print(f"{result.name}{padding}  {points:>5} of {possible}  {note}".rstrip())
                 results.append(result)
         finally:
             grader.cancel()
     return results
+
+
+def _count_columns(text: str) -> int:
+    """Return the width of text in a terminal, where a CJK character takes two columns."""
+    return sum(
+        2 if unicodedata.east_asian_width(character) in ("W", "F") else 1
+        for character in text
+        if not unicodedata.combining(character)
+    )
 
 
 def _print(line: str) -> None:

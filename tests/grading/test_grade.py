@@ -282,3 +282,10 @@ def test_playground_links_are_replayed(tmp_path, monkeypatch):
     assert "does not belong" in rows["other"]["comments"]
     assert "truncated" in rows["cut"]["comments"]
     assert "no playground link" in rows["none"]["comments"]
+
+
+def test_the_table_aligns_names_with_wide_characters(tmp_path, capsys, in_process):
+    grade(tmp_path, "07.2", {"王小明.yaml": "{}", "ada.yaml": "{}"})
+    rows = [line for line in capsys.readouterr().out.splitlines() if line.startswith(("ada", "王"))]
+    assert len(rows) == 2
+    assert len({row.replace("王小明", "x" * 6).index(" of ") for row in rows}) == 1

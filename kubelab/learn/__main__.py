@@ -43,7 +43,10 @@ def main(args: list[str] | None = None) -> int:
             sys.stdout.write(f"{options.pages}: {count} questions\n")
         elif options.command == "slides":
             count = slides.write_decks(options.source, options.target)
-            sys.stdout.write(f"{options.target}: {format_count(count, 'deck')} of slides\n")
+            written = options.target
+            if not options.source.is_dir():
+                written /= f"{options.source.stem}.html"
+            sys.stdout.write(f"{written}: {format_count(count, 'deck')} of slides\n")
         else:
             count = teaching.write_assignment(options.notebook, options.target)
             sys.stdout.write(f"{options.target}: {count} exercises to grade\n")

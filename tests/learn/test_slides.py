@@ -9,7 +9,7 @@ import pytest
 
 from kubelab.learn import guide, predict, slides
 from kubelab.learn.__main__ import main
-from kubelab.learn.decks import execution
+from kubelab.learn.decks import execution, markup
 from tests.tidy import ROOT
 
 NOTEBOOKS = ROOT / "notebooks"
@@ -111,3 +111,15 @@ def test_bad_source_is_explained(tmp_path, capsys, name):
 def test_projected_question_is_large_and_has_no_answer():
     html = predict("07.a", projector=True).html()
     assert "font-size:26px" in html and "4) " in html and "predict(" not in html
+
+
+def test_a_caption_shows_backticks_as_code_and_escapes_the_rest():
+    frame = dict.fromkeys(("label", "svg", "alt", "clock"), "")
+    html = markup.render_frames([{**frame, "what": "Run `ls <a>`.", "why": "<i> is `text`."}])
+    assert "<b>Run <code>ls &lt;a&gt;</code>.</b> &lt;i&gt; is <code>text</code>." in html
+
+
+def test_the_command_names_the_deck_that_it_wrote(tmp_path, capsys):
+    lesson = write_lesson(tmp_path / "mine.ipynb", ("markdown", "# Pods\n\nA pod runs containers."))
+    assert main(["slides", str(lesson), str(tmp_path)]) == 0
+    assert capsys.readouterr().out == f"{tmp_path / 'mine.html'}: 1 deck of slides\n"

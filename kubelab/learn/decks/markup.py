@@ -22,6 +22,11 @@ def render_markdown(text: str) -> str:
     return str(mistune.create_markdown(plugins=["table"])(LOCAL_LINK.sub(r"\1", text)))
 
 
+def _render_code_spans(text: str) -> str:
+    """Escape plain text, and show the parts between backticks as code."""
+    return re.sub(r"`([^`]+)`", r"<code>\1</code>", escape(text))
+
+
 def render_image(url: str, alt: str) -> str:
     return f'<img src="{escape(url)}" alt="{escape(alt)}">'
 
@@ -80,7 +85,8 @@ def render_frames(frames: list[Frame]) -> str:
         image = render_image(to_data_url(frame["svg"].encode(), "image/svg+xml"), frame["alt"])
         html += (
             f"<figure><nav><ol>{strip}</ol><time>{escape(frame['clock'])}</time></nav>{image}"
-            f"<figcaption><b>{escape(frame['what'])}</b> {escape(frame['why'])}</figcaption>"
+            f"<figcaption><b>{_render_code_spans(frame['what'])}</b> "
+            f"{_render_code_spans(frame['why'])}</figcaption>"
             "</figure>"
         )
     return html

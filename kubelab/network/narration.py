@@ -35,7 +35,7 @@ NETWORK: Table = {
     "packet": PACKET,
     "transmit": PACKET,
     "expire": {
-        "client": "{who} times out a connection from {client} because no reply arrived.",
+        "client": "{who} times out a request from {client} because no reply arrived.",
         "": "{who} ignores a connection timeout because the reply has already arrived.",
     },
     "undelivered": {

@@ -113,4 +113,5 @@ def test_uncordon_remedy_accounts_for_other_pending_pods(real: Cluster) -> None:
         "request 1700m cpu instead of 3900m",
         "uncordon general-146 and general-147, because other pods are pending too",
     ]
-    assert "It may help to make general-144 Ready again" in real.diagnose("stuck/12-dead").text()
+    text = real.diagnose("stuck/12-dead").text()
+    assert "It may help to make general-144 Ready" in text and "Ready again" not in text

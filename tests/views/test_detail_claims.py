@@ -3,7 +3,9 @@
 import pytest
 
 from kubelab import Cluster, views
+from kubelab.views.etcd_view.writes import find_writer
 from tests.load.apps import URL, web
+from tests.views.truth import frames
 
 
 @pytest.fixture(scope="module")
@@ -60,3 +62,32 @@ def test_the_load_view_lists_the_current_failure_first():
     reasons = [row["reason"] for row in view.frame["failures"]]
     assert reasons.index(earlier) > 0
     assert "median latency" not in view.picture().svg()
+
+
+def test_a_query_that_a_partition_lost_is_not_still_awaited(alpine):
+    c = alpine.fork()
+    c.kubectl("run other --image=busybox -- sleep 9999")
+    c.run(10)
+    c.faults.stop("coredns")
+    c.faults.partition([c.get("pod/other")["spec"]["nodeName"]])
+    bodies = []
+    for _ in range(4):
+        c.dns.resolve("web", pod="other")
+        bodies.append(views.dns(c, "web", pod="other").picture().piece("waiting").body)
+    assert not any("waiting for" in body for body in bodies)
+
+
+def is_taking(frame):
+    return frame["decided"] and frame["step"][0] == "take"
+
+
+def test_no_node_is_called_checked_before_a_filter_has_run(alpine):
+    view = views.scheduler(alpine.fork(), "client")
+    alts = [view.state()["words"].alt for _ in frames(view) if is_taking(view.frame)]
+    assert alts and all("no filter has run" in alt for alt in alts)
+
+
+def test_a_write_that_a_later_message_commits_keeps_its_writer(alpine):
+    detail = {"method": "put", "client": "you/etcd"}
+    event = alpine.trace[0]._replace(verb="apply", target="etcd-3", cause=None, detail=detail)
+    assert find_writer(alpine.trace, event) == "you"

@@ -84,7 +84,7 @@ def generate_node_changes(trial: Trial) -> Iterator[Change]:
         node.name for node in nodes if any(_is_unhealthy_taint(taint) for taint in node.taints)
     ]
     if unhealthy:
-        yield Change("make {} Ready again", REPAIR, on=tuple(unhealthy), node=recover_node)
+        yield Change("make {} Ready", REPAIR, on=tuple(unhealthy), node=recover_node)
     required = _get_required_labels(trial.pod["spec"])
     if required and not any(key.startswith(RESERVED_LABEL_PREFIXES) for key in required):
         lacking = [node.name for node in nodes if not _has_labels(node, required)]

@@ -104,7 +104,7 @@ def _add_sections(box: PanelBuilder, data: dict[str, Any]) -> None:
     if data["expiry"]:
         _add_expired_watch(box, data["expiry"])
     elif current is None:
-        words = "Nothing has been written here yet. Press Step, put a key or choose a scene."
+        words = "There is no recent write to show. Press Step, put a key or choose a scene."
         box.add_text("idle", words, [], fill="muted")
         return
     elif current["verb"] == "compact":

@@ -21,7 +21,8 @@ def trace_request(trace: Any, event: Event) -> list[Event]:
     """Return the messages that carried a write to etcd, in order.
 
     These are a client's request to the API server and the API server's call to etcd, or just a call
-    to etcd. There are none if etcd acted on its own because a lease expired.
+    to etcd. There are none if etcd acted on its own because a lease expired, or if the write
+    was committed by a later message, as happens after packet loss.
     """
     messages: list[Event] = []
     current = None if event.detail.get("expired") else event
@@ -47,7 +48,8 @@ def find_writer(trace: Any, event: Event) -> str:
 
 def _name_writer(messages: list[Event], event: Event) -> str:
     if not messages:
-        return event.target
+        client = event.verb == "apply" and event.detail.get("client")
+        return "you" if client == "you/etcd" else str(client or event.target)
     request = messages[0]
     if (
         request.actor == "kubelets"

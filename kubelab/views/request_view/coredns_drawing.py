@@ -185,6 +185,8 @@ def _add_waiting(picture: Picture, path: QueryPath, servers: list[CoreDnsPod], b
         words = f"The query never reaches CoreDNS. {describe_drop(blocked, 'query')}"
     elif failure is not None:
         words = f"The query never reaches CoreDNS: {failure['value']}."
+    elif path["is_lost"]:
+        words = "The query was sent, but it has not reached CoreDNS."
     elif path["upstream"]:
         words = "This pod's name server is outside the cluster, so CoreDNS is not involved."
     else:

@@ -39,6 +39,8 @@ class QueryPath(TypedDict):
     # Why the query did not arrive, and whether a Service rule rejected it.
     failure: Fact | None
     rejected: bool
+    # Whether the network lost the query, or it timed out, before a server received it.
+    is_lost: bool
     # The CoreDNS pod that the query went to, and the latest value of each of `SERVER_FIELDS`.
     address: str
     server: str
@@ -60,6 +62,7 @@ def read_path(
         gates=[],
         failure=None,
         rejected=False,
+        is_lost=False,
         address="",
         server="",
         recorded={},
@@ -78,6 +81,8 @@ def read_path(
             path["upstream_reply"] = cite(event, "rcode")
         elif detail.get("why") and not path["server"]:
             path["failure"] = cite(event, "why")
+        elif detail.get("verdict") in ("lost", "timeout") and not path["server"]:
+            path["is_lost"] = True
     return path
 
 

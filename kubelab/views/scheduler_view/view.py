@@ -168,7 +168,8 @@ def describe_frame(data: dict[str, Any]) -> Words:
     note = " (recomputed)" if data["recomputed"] else ""
     checked = f"{data['all']} of {plural(data['total'], 'node')} checked"
     rejected = f"{data['all'] - data['remaining']} rejected"
-    alt = f"Decision on pod {data['pod']}{note}: {checked}, {rejected}. {outcome}"
+    progress = "no filter has run" if data["step"][0] == "take" else f"{checked}, {rejected}"
+    alt = f"Decision on pod {data['pod']}{note}: {progress}. {outcome}"
     alt += "".join(f" {data[key]['text']}" for key in ("preempted", "fix") if data[key])
     text = describe_step(data)
     tables = [*_build_tables(data), *tables]

@@ -59,7 +59,7 @@ RESOLVED: Outcomes = {
     "inconclusive": "{who} keeps waiting for a usable response; {came}.",
     "late": "{who} ignores a response that arrived too late.",
     "next": "{who} tries {next} next because {came}.",
-    "again": "{who} retries the query for {again} because {came}.",
+    "again": "{who} sends the query again to {again} because {came}.",
     "found": "{who} resolves {name} to {last}.",
     "result": "{who} fails to resolve {asked} because {why}.",
     "rcode": "{who} waits for the response to its other query; {came}.",

@@ -91,3 +91,9 @@ def test_a_write_that_a_later_message_commits_keeps_its_writer(alpine):
     detail = {"method": "put", "client": "you/etcd"}
     event = alpine.trace[0]._replace(verb="apply", target="etcd-3", cause=None, detail=detail)
     assert find_writer(alpine.trace, event) == "you"
+
+
+def test_a_retry_does_not_take_the_server_for_the_name(alpine):
+    c = alpine.fork()
+    c.faults.stop("coredns")
+    assert "sends the query again to all servers" in look_up(c)

@@ -125,18 +125,35 @@ WAITING: Outcomes = {
     "no_leader": "{who} holds {whose} {call} because there is no leader.",
     "waits": "{who} requests the current commit index before it serves {whose} {call}.",
     "sole_member": "{who} appends {whose} {call} to its log as entry {index}.",
-    "appended": "{who} appends {whose} {call} to its log as entry {index} and replicates it.",
+    "unreplicated": (
+        "{who} appends {whose} {call} to its log as entry {index}, but the entry does not reach "
+        "{lost}."
+    ),
+    "appended": "{who} appends {whose} {call} to its log as entry {index} to replicate it.",
 }
 
 ROLES: Outcomes = {
     "wins": "{who} becomes the leader for term {term} because a majority voted for it.",
-    "asks": "{who} requests pre-votes because it has not heard from a leader for {silence} s.",
+    "asks": "{who} requests pre-votes because its election timer expired.",
+    "asks_early": "{who} requests pre-votes immediately, as you requested.",
+    "takes_over": (
+        "{who} becomes a candidate in term {term} because {by} is transferring leadership to it."
+    ),
     "times_out": "{who} becomes a candidate in term {term} because its election timer expired.",
     "stands": "{who} becomes a candidate in term {term} because a majority would vote for it.",
-    "isolated": "{who} steps down as leader because it can no longer reach a majority.",
+    "isolated": "{who} steps down as leader because a majority has not responded in time.",
     "deposed": "{who} steps down as leader because {by} is already in term {term}.",
     "follows": "{who} becomes a follower of {leader}, the leader for term {term}.",
     "back": "{who} becomes a follower in term {term}.",
+}
+
+# Templates for a message that Raft does not act on.
+IGNORED: Outcomes = {
+    "newer_term": (
+        "{who} does not accept a message from {by} because it is from term {term}, and {who} is "
+        "already in term {newer_term}."
+    ),
+    "not_leader": "{who} ignores a message from {by} because only a leader can act on it.",
 }
 
 RAFT: Table = {
@@ -159,14 +176,17 @@ RAFT: Table = {
             "{who} overwrites entries {replaced}, which were never committed, with the entries "
             "from {by}."
         ),
+        "declined": (
+            "{who} rejects AppendEntries from {by} because its log does not have the leader's "
+            "entry {index}."
+        ),
+        "duplicate": "{who} receives entries from the leader, {by}, that it already has.",
         "single": "{who} appends entry {last} from the leader, {by}, to its log.",
         "entries": "{who} appends entries {first} to {last} from the leader, {by}, to its log.",
         "": "{who} learns from the leader, {by}, that entry {leader_commit} is committed.",
     },
     "append_result": {
-        "reject": (
-            "{who} learns that {by}'s log does not match its own and will send earlier entries."
-        ),
+        "reject": "{who} learns that {by}'s log did not match its own at entry {index}.",
         "": "{who} learns that {by} has stored entry {index}.",
     },
     "apply": {
@@ -185,7 +205,7 @@ RAFT: Table = {
     },
     "give_up": {
         "timed_out": (
-            "{who} returns a timeout error to {late} because the request was not committed "
+            "{who} returns a timeout error to {late} because the request did not complete "
             "within 7 s."
         ),
         "": "{who} checks for requests that have timed out and finds none.",
@@ -196,8 +216,11 @@ RAFT: Table = {
         "lost": "{who} sends heartbeats to its followers, but they do not reach {lost}.",
         "": "{who} sends heartbeats as the leader.",
     },
-    "election_timeout": {"": "{who} starts another election because the last one had no winner."},
-    "campaign_now": {"": "{who} starts an election immediately, as you requested."},
+    "election_timeout": {"": "{who} campaigns again because it still has not heard from a leader."},
+    "campaign_now": {
+        "already_leads": "{who} does not start an election because it is already the leader.",
+        "": "{who} starts an election immediately, as you requested.",
+    },
     "install_snapshot": {
         "": (
             "{who} installs a snapshot from {by} because the leader's log no longer has the "
@@ -295,6 +318,7 @@ def tell(event: Event) -> str:
     if detail.get("role") not in (None, detail.get("was")) and "was" in detail:
         sentence = choose_sentence(ROLES, event, **values)
     if event.verb in RAFT:
+        sentence = sentence or choose_sentence(IGNORED, event, **values)
         sentence = sentence or from_table(RAFT, event, **values)
     elif "revision" not in detail:
         sentence = sentence or choose_sentence(WAITING, event, **values)
@@ -348,6 +372,7 @@ def _derive_values(event: Event) -> dict[str, Any]:
         else None,
         "whose_call": _format_possessive(str(detail.get("client", ""))),
         "appended": "index" in detail,
+        "unreplicated": "lost" in detail,
         "expiring": event.verb == "expire" and "index" in detail,
         # Raft.
         **_derive_role_change(event),
@@ -374,14 +399,15 @@ def _derive_role_change(event: Event) -> dict[str, Any]:
     detail = event.detail
     role, was_leader = detail.get("role"), detail.get("was") == "leader"
     return {
-        "silence": f"{detail.get('heard_before_ms', 0) / 1000:.1f}",
         "wins": role == "leader",
-        "asks": role == "pre-candidate",
+        "asks": role == "pre-candidate" and event.verb != "campaign_now",
+        "asks_early": role == "pre-candidate",
+        "takes_over": event.verb == "timeout_now",
         # A Raft without pre-votes starts its candidacy directly from the timer.
         "times_out": role == "candidate" and event.verb in ("election_timeout", "campaign_now"),
         "stands": role == "candidate",
         "isolated": was_leader and event.verb == "heartbeat_timeout",
-        "deposed": was_leader,
+        "deposed": was_leader and event.actor != event.target,
         "follows": bool(detail.get("leader")),
         "back": True,
     }

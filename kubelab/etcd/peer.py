@@ -156,7 +156,14 @@ class Peer(PendingCalls):
         """Start an election immediately, as if the election timer had expired."""
         if not self.is_leader:
             self.raft.campaign(self._read_clock(), pre=True)
+        else:
+            self.note(already_leads=True)
         self.ready()
+
+    def get_timer_due_ns(self) -> int | None:
+        """Return when the Raft timer expires, in simulated time instead of this member's time."""
+        due = None if self.stopped else getattr(self, "raft_due", None)
+        return due and self.now + (due[0] - self._read_clock()) * 1000 // self.clock_rate
 
     def _reset_timer(self, *, renew: bool = False) -> None:
         """Set the timer for the next heartbeat or election timeout."""
@@ -221,7 +228,18 @@ class Peer(PendingCalls):
         raft = self.raft
         trace_fields = TRACE_FIELDS.get(message.kind)
         self.note(term=message.term, **(trace_fields(message) if trace_fields else {}))
+        if message.term < raft.term and message.kind not in kinds.TERMLESS_MESSAGES:
+            self.note(newer_term=raft.term)
+        elif message.kind in (kinds.APPEND_RESULT, kinds.FORWARD, kinds.READ):
+            if not self.is_leader:
+                self.note(not_leader=True)
+        last_index = raft.log.last_index
         raft.step(message, self._read_clock())
+        if message.kind == kinds.APPEND and raft.outbox:
+            if raft.outbox[-1].reject:
+                self.note(declined=True)
+            elif message.entries and raft.log.last_index == last_index and not raft.overwritten:
+                self.note(duplicate=True)
         if message.kind == kinds.APPEND and raft.overwritten:
             first, last = raft.overwritten
             self.note(overwritten=[first, last])
@@ -288,9 +306,13 @@ class Peer(PendingCalls):
 
     def _send_all(self) -> None:
         outbox, self.raft.outbox = self.raft.outbox, []
-        lost = [message.target for message in outbox if not self._transmit(message)]
+        lost = [message for message in outbox if not self._transmit(message)]
         if lost:
-            self.note(lost=lost)
+            is_mixed = any(message.kind != lost[0].kind for message in lost)
+            self.note(
+                lost=[message.target for message in lost],
+                lost_kind="message" if is_mixed else lost[0].kind,
+            )
 
     def _transmit(self, message: Message) -> bool:
         """Send a message over its link, and return False if it is dropped."""
@@ -355,6 +377,7 @@ class Peer(PendingCalls):
             return
         if entry.client:
             self._track_call(entry.client, entry.call_id)
+            self.note(call_id=entry.call_id)
         self._submit_to_leader(entry)
         self.ready()
 
@@ -403,7 +426,7 @@ class Peer(PendingCalls):
             self.apply_change(entry)
         elif entry is not None:
             if entry.client and has_waited:
-                self.note(method=entry.method, client=entry.client)
+                self.note(method=entry.method, client=entry.client, call_id=entry.call_id)
                 self.promote()
             self.apply_write(entry)
         if raft.applied - raft.log.start > SNAPSHOT_ENTRIES:

@@ -11,7 +11,8 @@ from kubelab.sim.templates import tell as from_table
 PACKET: Outcomes = {
     "rejected": "{who} rejects packet {packet}: {why:…}.",
     "dropped": "{who} silently drops packet {packet}: {why:…}.",
-    "refused": "{who} refuses a connection: {why:…}.",
+    "refused": "{who} refuses {attempt}: {why:…}.",
+    "refusal_arrives": "{who} delivers a refusal to the client.",
     "lost": "{who} cannot deliver packet {packet}: {why:…}.",
     "late": "{who} discards reply {packet} because the client is no longer waiting for it.",
     "rewritten_on": (
@@ -39,7 +40,7 @@ NETWORK: Table = {
         "": "{who} ignores a connection timeout because the reply has already arrived.",
     },
     "undelivered": {
-        "why": "{who} refuses a connection: {why:…}.",
+        "why": "{who} refuses {attempt}: {why:…}.",
         "": "{who} cannot deliver a packet because the destination machine is unreachable.",
     },
 }
@@ -88,8 +89,8 @@ def tell(event: Event) -> str:
     values: dict[str, Any] = {verdict: True, **_find_address_rewrite(detail, verdict)}
     if verdict == "forwarded" and why:
         values = {"refused": True}
-    if verdict == "refused" and not why:
-        values["why"] = "nothing is listening on that port"
+    values["refusal_arrives"] = verdict == "refused"
+    values["attempt"] = "a UDP packet" if detail.get("protocol") == "UDP" else "a connection"
     to = str(detail.get("to", ""))
     values["next"] = (
         describe_component(to) if to.startswith("kernel/") else to.removeprefix("default/")

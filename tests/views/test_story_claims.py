@@ -70,7 +70,7 @@ def test_the_decisions_of_a_new_leader_are_shown():
     c.kubectl("create deployment late --image=nginx")
     c.run(5)
     pod = c.list("Pod", selector="app=late")[0]
-    assert f"It goes to {pod['spec']['nodeName']}" in repr(
+    assert f"It picks {pod['spec']['nodeName']}" in repr(
         views.scheduler(c, pod["metadata"]["name"])
     )
     text = repr(views.controllers(c))

@@ -95,7 +95,8 @@ def describe_step(view: View, words: Words, *, is_preview: bool = False) -> dict
         description |= {"actor": words.actor, "who": words.who}
     can_be_old = view.kind.stages or view.kind.name in ("load", "timeline", "controllers")
     age = headline.describe_age(view) if can_be_old and not is_preview else ""
-    why = " ".join(filter(None, (description["why"], words.why, age)))
+    fault = headline.describe_later_fault(view) if view.kind.stages and not is_preview else ""
+    why = " ".join(filter(None, (description["why"], words.why, age, fault)))
     return {**description, "why": why, **({"age": age} if age else {})}
 
 

@@ -84,6 +84,16 @@ def describe_age(view: View) -> str:
     return f"This was {format_duration(age_ns)} ago." if age_ns >= SECOND else ""
 
 
+def describe_later_fault(view: View) -> str:
+    """Name the last stop or start of a component that the step in the picture precedes."""
+    cluster, cursor = view.cluster, view.cursor
+    faults = getattr(cluster.world.components.get("faults"), "stops_and_starts", ())
+    later = [number for number in faults if 0 < cursor.focus < number <= cursor.event]
+    if not later:
+        return ""
+    return f"After this step, {to_lower(cluster.tell(cluster.trace[later[-1] - 1]))}"
+
+
 def build_strip(view: View) -> dict[str, object]:
     """Return the chapters for the page, and the view's progress through the current one."""
     chapters, index = by_chapter.locate(view)

@@ -260,10 +260,10 @@ def _describe_member(part: Any, now: int, event: int) -> dict[str, Any]:
         return cite_state(event, part.name, value, *field)
 
     raft, log = part.raft, part.raft.log
-    # A member that has not started yet has no timer.
-    due = None if part.stopped else getattr(part, "raft_due", None)
+    due = part.get_timer_due_ns()
     whole = raft.timeout_ns if raft.role != "leader" else 100_000_000
-    left = max(due[0] - now, 0) if due is not None else 0
+    whole = whole * 1000 // part.clock_rate
+    left = max(due - now, 0) if due is not None else 0
     entries = [
         {
             "index": entry.index,
@@ -282,13 +282,16 @@ def _describe_member(part: Any, now: int, event: int) -> dict[str, Any]:
     facts = [read(raft.term, "raft", "term")]
     if raft.role.endswith("candidate"):
         facts.append(compute("votes", read(dict(raft.votes), "raft", "votes")))
-    if due is not None:
-        clock = cite_state(event, "", now, "now")
-        facts.append(compute("milliseconds left", read(due[0], "raft_due", 0), clock))
+    disk = {}
     if part.fsync_ns:
         facts.append(compute("quotient", read(part.fsync_ns, "fsync_ns"), constant(1_000_000)))
+        disk["fsync_ms"] = facts[-1]["value"]
+    if due is not None:
+        # The member stores the deadline on its own clock, which may run fast or slow.
+        deadline = read(due, "raft_due", 0) if due == part.raft_due[0] else constant(due)
+        facts.append(compute("milliseconds left", deadline, cite_state(event, "", now, "now")))
     return {
-        **({"fsync_ms": facts[-1]["value"]} if part.fsync_ns else {}),
+        **disk,
         "name": part.name,
         "short": part.name.removeprefix("etcd-"),
         "role": "stopped" if part.stopped else raft.role,
@@ -369,7 +372,7 @@ def _describe_message(event: Event) -> dict[str, Any]:
     }
 
 
-# The message that a member sends in response to each event. The default is AppendEntries.
+# The usual response to each event, for older traces that do not record what was dropped.
 RESPONSE_VERBS = {
     "request_pre_vote": "pre_vote_result",
     "request_vote": "vote_result",
@@ -391,6 +394,7 @@ def _describe_dropped(event: Event) -> dict[str, Any] | None:
     if event.detail.get("role") == "candidate":
         # A Raft without pre-votes asks for votes as soon as its timer expires.
         verb = "request_vote"
+    verb = event.detail.get("lost_kind", verb)
     return {
         "text": MESSAGE_LABELS.get(verb, verb),
         "from": event.target,
@@ -432,7 +436,8 @@ def _cite_subtitle(event: Event) -> list[Fact]:
 def describe_frame(data: dict[str, Any]) -> Words:
     """Return the alt text and the tables."""
     members = data["members"]
-    leads = f"{data['leader']} leads term {data['term']}" if data["leader"] else "no leader"
+    leaders = [f"{m['name']} leads term {m['term']}" for m in members if m["role"] == "leader"]
+    leads = " and ".join(leaders) or "no leader"
     stopped = [m["name"] for m in members if m["role"] == "stopped"]
     alt = f"{plural(len(members), 'member')}, {leads}; entries up to {data['committed']} committed."
     if stopped:

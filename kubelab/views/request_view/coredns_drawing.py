@@ -38,7 +38,9 @@ class CoreDnsPod(TypedDict):
     """A CoreDNS pod."""
 
     name: str
+    # Whether the API lists the pod as ready and its server is running.
     ready: bool
+    stopped: bool
     address: str
     node: str
     fact: Fact
@@ -189,12 +191,17 @@ def _add_waiting(picture: Picture, path: QueryPath, servers: list[CoreDnsPod], b
         words = "The query was sent, but it has not reached CoreDNS."
     elif path["upstream"]:
         words = "This pod's name server is outside the cluster, so CoreDNS is not involved."
+    elif any(row["stopped"] and row["address"] == path["address"] != "" for row in servers):
+        words = "The query is addressed to a CoreDNS pod that is stopped."
+    elif any(row["ready"] for row in servers):
+        words = "CoreDNS is waiting for a query."
     else:
-        words = "CoreDNS is waiting for a query." if servers else "There are no CoreDNS pods."
+        words = "No CoreDNS pod is running and ready." if servers else "There are no CoreDNS pods."
     body = draw_card(box.w, box.h, dashed=True)
     shown = servers if len(servers) <= MAX_SERVERS else servers[: MAX_SERVERS - 1]
     for index, row in enumerate(shown):
-        y, state = 22 + 20 * index, "ready" if row["ready"] else "not ready"
+        y = 22 + 20 * index
+        state = "stopped" if row["stopped"] else "ready" if row["ready"] else "not ready"
         body += draw_heptagon(
             16, y - 4, r=7, tone="dns", style="solid" if row["ready"] else "outline"
         )

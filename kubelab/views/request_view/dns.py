@@ -120,6 +120,7 @@ def build_frame(cluster: ClusterLike, cursor: Cursor, options: dict[str, Any]) -
     event = cursor.focus if root else cursor.event
     moment = cluster.at(event=event)
     service = find_object(moment, "Service", "kube-system/kube-dns") or EMPTY
+    stopped = list_stopped_components(cluster, event)
     data: dict[str, Any] = {
         "revision": cluster.at(event=cursor.event).revision,
         "name": options.get("name") or "",
@@ -129,7 +130,7 @@ def build_frame(cluster: ClusterLike, cursor: Cursor, options: dict[str, Any]) -
         "asked": root is not None,
         "focus": cursor.focus,
         "address": get(service, "spec", "clusterIP", default=""),
-        "servers": _list_servers(moment, event),
+        "servers": _list_servers(moment, event, stopped),
         "earlier": []
         if options.get("draft")
         else group_earlier_lookups(cluster, root.id if root is not None else cursor.event),
@@ -156,7 +157,7 @@ def build_frame(cluster: ClusterLike, cursor: Cursor, options: dict[str, Any]) -
             )
             data["pod"] = next(own, data["pod"])
         _read_pod(data, find_object(moment, "Pod", data["pod"]) or EMPTY)
-        if f"kernel/{data['node']}" in list_stopped_components(cluster, event):
+        if f"kernel/{data['node']}" in stopped:
             data["is_node_off"] = True
         return data | _choose_tones(cluster, data)
     _read_start(data, cluster, moment, root)
@@ -191,11 +192,12 @@ def _choose_tones(cluster: ClusterLike, data: dict[str, Any]) -> dict[str, objec
     }
 
 
-def _list_servers(moment: Moment, event: int) -> list[CoreDnsPod]:
+def _list_servers(moment: Moment, event: int, stopped: set[str]) -> list[CoreDnsPod]:
     return [
         CoreDnsPod(
             name=name_of(pod),
-            ready=is_ready(pod),
+            ready=is_ready(pod) and f"coredns/{name_of(pod)}" not in stopped,
+            stopped=f"coredns/{name_of(pod)}" in stopped,
             address=get(pod, "status", "podIP", default=""),
             node=get(pod, "spec", "nodeName", default=""),
             fact=cite_object(pod, "metadata", "name", event=event, kind="Pod"),
@@ -346,7 +348,7 @@ def describe_frame(data: dict[str, Any]) -> Words:
         if not (data["name"] or data["client"]):
             text, advice = "A lookup needs a running pod.", "Choose a scene below."
         elif data.get("is_node_off"):
-            text = f"Pod {pod} cannot look up {name}, because {data['node']} is powered off."
+            text = f"Pod {pod} cannot look up {name} because {data['node']} is powered off."
             advice = "Use a running pod."
         elif data.get("has_ended"):
             text, advice = (

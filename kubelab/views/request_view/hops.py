@@ -11,7 +11,10 @@ from kubelab.views.request_view import rules
 
 # The name of the host outside the cluster.
 OUTSIDE = "internet"
-FAILED_VERDICTS = ("lost", "refused", "rejected", "dropped", "timeout", "denied", "turned back")
+FAILED_VERDICTS = (
+    "lost", "refused", "rejected", "dropped", "timeout", "denied", "turned back", "missed",
+    "undelivered",
+)  # fmt: skip
 
 
 class Hop(TypedDict):
@@ -180,7 +183,9 @@ def _read_rule(event: Event, part: int) -> Hop:
 def _read_verdict(event: Event, part: int) -> Hop:
     detail = event.detail
     verdict, to = str(detail.get("verdict") or event.verb), str(detail.get("to") or "")
-    if (detail.get("kind"), verdict) == ("refused", "forwarded"):
+    if detail.get("refused"):
+        verdict = "missed"
+    elif (detail.get("kind"), verdict) == ("refused", "forwarded"):
         # This node refused the request, and the refusal is on its way to the client.
         verdict = "turned back"
     what = {
@@ -189,6 +194,9 @@ def _read_verdict(event: Event, part: int) -> Hop:
         "answered": "delivers the reply",
         "timeout": "timeout: no reply arrived",
         "late": "discards a late reply",
+        "missed": "is off and misses the packet",
+        "undelivered": "cannot deliver the packet",
+        "expire": "ignores an old timeout",
     }.get(verdict)
     if describe_refusal(event):
         what = "delivers the refusal"

@@ -33,7 +33,7 @@ class RuleEffect(NamedTuple):
 PHRASES = {
     "allowed": ("allows the packet", ": {why}"),
     "policy": ("drops the packet", ": {why}"),
-    "empty": ("rejects the packet", " because the Service has no endpoints"),
+    "empty": ("rejects the packet", " because it was written for a Service with no endpoints"),
     "rejects": ("rejects the packet", " immediately"),
     "drops": ("drops the packet", " silently"),
     "known": ("recognizes the connection", " and sends the packet to the same endpoint as before"),

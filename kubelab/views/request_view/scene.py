@@ -15,7 +15,7 @@ from kubelab.sim.kernel import Event
 from kubelab.views.core.evidence import Fact, cite, cite_object, compute
 from kubelab.views.core.facts import find_object
 from kubelab.views.core.workload_colors import get_workload_tone
-from kubelab.views.outages import list_stopped_components
+from kubelab.views.outages import Outages
 from kubelab.views.request_view.hops import (
     OUTSIDE,
     Arrow,
@@ -77,6 +77,8 @@ class Scene(TypedDict):
     rules_written: int
     # The name of the program that wrote the rules.
     proxy: str
+    # Whether that program is stopped or cut off, so that the rules may differ from the API.
+    is_outdated: bool
     # The workload color of each pod.
     tones: dict[str, str]
 
@@ -204,12 +206,15 @@ def build_scene(
         failed=False,
         rules_written=0,
         proxy="kube-proxy",
+        is_outdated=False,
         tones={},
     )
     if first and not first["rule"] and events[0].detail.get("kind") != "request":
         # The request was answered or refused at once, so the first packet is the reply.
         scene["client"] = parse_packet_hosts(first["before"])[1]
-    stopped = list_stopped_components(cluster, focus)
+    outages = Outages(cluster, focus)
+    stopped = outages.stopped
+    scene["is_outdated"] = f"kube-proxy/{node}" in stopped or outages.is_cut_off(node)
     for row in endpoints:
         if row["ready"] and not row["name"].endswith("/"):
             if find_object(moment, "Pod", row["name"]) is None:

@@ -187,7 +187,8 @@ def build_frame(cluster: ClusterLike, cursor: Cursor, options: dict[str, Any]) -
     """Return the state of the request at the cursor."""
     root = find_root(cluster, cursor.focus, PROGRAMS)
     # The cluster may have changed since the request, so the objects are those of its last step.
-    moment = cluster.at(event=cursor.focus if root else cursor.event)
+    shown = cursor.focus if root else cursor.event
+    moment = cluster.at(event=shown)
     data: dict[str, Any] = {
         "revision": cluster.at(event=cursor.event).revision,
         "pod": options["pod"],
@@ -227,7 +228,7 @@ def build_frame(cluster: ClusterLike, cursor: Cursor, options: dict[str, Any]) -
         node="" if node == OUTSIDE else node,
         address=data["address"],
         port=parse_host_port(data["url"])[1],
-        focus=cursor.focus,
+        focus=shown,
         part=cursor.part,
         request=f"GET {path}" if "://" in data["url"] else "packet",
     )
@@ -239,7 +240,7 @@ def build_frame(cluster: ClusterLike, cursor: Cursor, options: dict[str, Any]) -
         if row["name"] in responses:
             row["count"] = len(responses[row["name"]])
             scene["counts"][row["name"]] = compute("count", *responses[row["name"]])
-    scene["rules_written"] = synced = get_last_rule_change(cluster, cursor.event, scene["node"])
+    scene["rules_written"] = synced = get_last_rule_change(cluster, shown, scene["node"])
     trace = cluster.trace
     if synced:
         scene["proxy"] = trace[synced - 1].detail.get("stand_in", scene["proxy"])
@@ -395,7 +396,7 @@ def describe_frame(data: dict[str, Any]) -> Words:
         alt = f"{pod} has not requested {url} yet."
         hint = "Press Step to send it." if data["url"] else "Enter a URL below, then press Step."
         if data.get("is_node_off"):
-            alt = f"{pod} cannot request {url}, because {data['node']} is powered off."
+            alt = f"{pod} cannot request {url} because {data['node']} is powered off."
             hint = "Use a running pod."
         return Words(alt=alt, sentence=f"{alt} {hint}")
     alt = f"Request from {pod} to {url}: {plural(len(data['hops']), 'hop')} so far."

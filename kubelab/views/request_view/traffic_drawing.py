@@ -135,13 +135,14 @@ def _add_client(picture: Picture, scene: Scene, layout: Layout) -> None:
         stands_for=get_packet_patterns(scene["client"]),
     )
     box, rules = layout.proxy, layout.rules
+    role = "cannot update rules" if scene["is_outdated"] else "only writes the rules"
     if not layout.stacked and box.right < rules.x:
         line = draw_link([(box.right, box.center[1]), (rules.x, box.center[1])], dashed=True)
         picture.add("proxy/link", 0, 0, line, layer=GROUND)
     picture.put(
         "proxy",
         *box,
-        draw_component(box.w, box.h, scene["proxy"], "proxy", lines=["only writes the rules"]),
+        draw_component(box.w, box.h, scene["proxy"], "proxy", lines=[role]),
         "component",
         kind="component" if node else "",
         name=f"kube-proxy/{node}" if node else "",
@@ -160,9 +161,8 @@ def _add_rules(picture: Picture, scene: Scene, box: Box) -> None:
     edge = (
         get_deep_shade("alarm") if rejection else get_deep_shade("proxy") if is_active else "rule"
     )
-    body = draw_card(box.w, box.h, edge) + draw_heading(
-        10, 17, "Service rules in the kernel", box.w - 20
-    )
+    title = "API state; rules may differ" if scene["is_outdated"] else "Service rules in the kernel"
+    body = draw_card(box.w, box.h, edge) + draw_heading(10, 17, title, box.w - 20)
     service, endpoints = scene["service"], scene["endpoints"]
     if service:
         body += draw_heptagon(24, 42, "Service")
@@ -178,7 +178,9 @@ def _add_rules(picture: Picture, scene: Scene, box: Box) -> None:
             remark = f"{remark} The rule {rejection['says']}.".strip()
             endpoints = []
     elif scene["address"]:
-        remark = f"{scene['address']} is not the IP address of a Service, so it is not rewritten."
+        remark = f"{scene['address']} is not the IP address of a Service"
+        may_match = scene["is_outdated"] or scene["picked"]
+        remark += " in the API." if may_match else ", so it is not rewritten."
     else:
         remark = "No rule applies until the client sends a packet to an IP address."
     ink = get_deep_shade("alarm") if rejection else "muted"
@@ -255,7 +257,7 @@ def _add_endpoint(
 
 def _add_backends(picture: Picture, scene: Scene, box: Box) -> None:
     if not scene["backends"]:
-        words = "No pod can receive the request."
+        words = "The API lists no endpoints for the Service."
         if not scene["address"]:
             words = "The destination is not known yet."
             if scene["failed"]:

@@ -199,6 +199,7 @@ def build_frame(cluster: ClusterLike, cursor: Cursor, options: dict[str, Any]) -
             if pending and (obstacle := queue.find_obstacle(cluster, cursor.event, pending)):
                 data["obstacle"] = data["sentence"] = obstacle
                 entry["state"] = "unattended"
+    queue.mark_unattended(cluster, cursor.event, moment, data["waiting"], pod)
     if record is None and scene.pod is not None:
         spec = scene.cite(scene.pod, "spec")
         requests = {

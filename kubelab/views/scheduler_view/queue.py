@@ -12,12 +12,13 @@ from __future__ import annotations
 from typing import Any
 
 from kubelab.api import devices
-from kubelab.api.clusterlike import ClusterLike
+from kubelab.api.clusterlike import ClusterLike, SnapshotLike
 from kubelab.api.objects import Obj, get, key_of, name_of, namespace_of
 from kubelab.scheduler.scheduler import Scheduler
 from kubelab.sim.kernel import Event
 from kubelab.views.core.arguments import format_missing_pod
 from kubelab.views.core.desk import index_of
+from kubelab.views.core.facts import find_object
 from kubelab.views.outages import Outages
 
 # The number of events to search for pods that were requeued.
@@ -74,6 +75,24 @@ def list_pending_pods(trace: Any, event: int, moment: Any, shown: str) -> list[d
             row["state"] = "backoff"
     rows.sort(key=lambda row: (row["name"] != shown, row["state"], row["name"]))
     return rows
+
+
+def mark_unattended(
+    cluster: ClusterLike, event: int, moment: SnapshotLike, rows: list[dict[str, str]], shown: str
+) -> None:
+    """Correct the state of the other pods whose turn cannot come, because of a fault."""
+    faults = cluster.world.components.get("faults")
+    if not (getattr(faults, "stops_and_starts", ()) or getattr(faults, "cut", None)):
+        return
+    obstacles: dict[str, str] = {}
+    others = (row for row in rows if row["state"] == "active" and row["name"] != shown)
+    for row in others:
+        if pod := find_object(moment, "Pod", row["name"]):
+            name = get(pod, "spec", "schedulerName", default="")
+            if name not in obstacles:
+                obstacles[name] = find_obstacle(cluster, event, pod)
+            if obstacles[name]:
+                row["state"] = "unattended"
 
 
 def find_obstacle(cluster: ClusterLike, event: int, pod: Obj) -> str:

@@ -94,6 +94,8 @@ def describe_step(data: dict[str, Any]) -> str:
         lost = next(gate["lost"] for gate in data["gates"] if gate["plugin"] == plugin)
         count = data["remaining"]
         rest = f"{plural(count, 'node')} {'is' if count == 1 else 'are'}" if count else "none is"
+        if not (lost or count):
+            return f"{who} has no nodes left to check with the {plugin} filter."
         if not lost:
             return f"{who} runs the {plugin} filter: it rejects no nodes, so {rest} left."
         rows = [row for row in data["rows"] if row["plugin"] == plugin]
@@ -160,7 +162,7 @@ def describe_frame(data: dict[str, Any]) -> Words:
             tables=tuple(table for table in tables if table.rows),
         )
     if data["winner"]:
-        outcome = f"It goes to {data['winner']}."
+        outcome = f"It picks {data['winner']}."
     elif data["preemption"]:
         outcome = f"It preempts {join_names(data['victims'])} on {data['nominated']}."
     else:

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import json
 import os
 import re
 import subprocess
@@ -80,6 +81,22 @@ def test_binder_installs_the_lab_and_kubectl():
     for name in ("postBuild", "start"):
         assert os.access(folder / name, os.X_OK), f"binder/{name} is not executable"
     assert (folder / "start").read_text("utf-8").rstrip().endswith('exec "$@"')
+
+
+@pytest.mark.native
+@pytest.mark.skipif(os.name != "posix", reason="Binder runs on Linux")
+@pytest.mark.parametrize(("opened_in", "expected"), [(".", "notebooks"), ("docs", "docs")])
+def test_a_binder_terminal_starts_where_work_is_saved(tmp_path, opened_in, expected):
+    config = json.loads((ROOT / "binder/jupyter_lab_config.json").read_text("utf-8"))
+    (tmp_path / expected).mkdir()
+    subprocess.run(
+        config["ServerApp"]["terminado_settings"]["shell_command"],
+        input=b"touch mine.yaml",
+        cwd=tmp_path / opened_in,
+        env={"PATH": os.environ["PATH"], "HOME": str(tmp_path)},
+        check=True,
+    )
+    assert (tmp_path / expected / "mine.yaml").exists()
 
 
 @pytest.mark.slow

@@ -12,8 +12,8 @@ if TYPE_CHECKING:
 
 NOTICE = WorkReport(
     "This Binder session is temporary.",
-    "Binder deletes your files after about ten idle minutes. Save your work before you leave, and "
-    "restore it when you come back.",
+    "Binder deletes your files after about ten idle minutes. Keep them in the notebooks folder, "
+    "save your work before you leave, and restore it when you come back.",
     is_notice=True,
 )
 

@@ -101,6 +101,21 @@ def test_deck_is_self_contained_and_keeps_text_as_text(tmp_path):
     assert "A &lt;b&gt; lesson" in page and "<script>alert" not in page and "http" not in page
 
 
+def test_references_to_the_notebook_stay_in_the_notes(tmp_path):
+    text = (
+        "The next cell pings it. Use the rule above to predict the result. "
+        "It uses the layer below. Then run the cell again."
+    )
+    lesson = write_lesson(tmp_path / "a.ipynb", ("markdown", f"# A\n\nB.\n\n## Ping\n\n{text}"))
+    slide = slides.build_slides(lesson)[-1]
+    assert re.findall("<p>(.*?)</p>", slide.body) == [
+        "This example pings it.",
+        "Use the previous rule to predict the result.",
+        "It uses the layer below.",
+    ]
+    assert text in slide.notes
+
+
 @pytest.mark.parametrize("name", ["missing.ipynb", "empty.ipynb", "."])
 def test_bad_source_is_explained(tmp_path, capsys, name):
     (tmp_path / "empty.ipynb").touch()

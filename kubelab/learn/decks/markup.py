@@ -4,7 +4,10 @@ from __future__ import annotations
 
 import math
 import re
-from html import escape
+import textwrap
+from bisect import bisect_right
+from html import escape, unescape
+from itertools import accumulate
 
 from kubelab.learn.decks.execution import to_data_url
 from kubelab.learn.decks.records import Frame, Question
@@ -12,7 +15,9 @@ from kubelab.learn.decks.records import Frame, Question
 LOCAL_LINK = re.compile(r"!?\[([^\]]+)\]\((?!https?:)[^)]+\)")
 # Longer listings would be too small to read from the back of a room.
 MAX_COLUMN_LINES = 24
-MAX_COLUMN_WIDTH = 56
+MAX_COLUMN_WIDTH = 54
+# slides.html wraps a listing at about this many characters.
+MAX_LINE_WIDTH = 104
 MAX_TABLE_ROWS = 9
 
 
@@ -33,7 +38,7 @@ def render_image(url: str, alt: str) -> str:
 
 def render_listing(text: str, style: str) -> list[str]:
     """Render code or output, in two columns or on several slides if it is long."""
-    lines = text.strip("\n").splitlines()
+    lines = [part for line in text.strip("\n").splitlines() for part in _split_line(line)]
     columns = ["\n".join(part) for part in _split_listing(lines)]
     blocks = [f'<pre class="{style}">{escape(column)}</pre>' for column in columns]
     if len(blocks) < 2 or max(map(len, lines)) > MAX_COLUMN_WIDTH:
@@ -51,14 +56,40 @@ def render_table(rows: list[list[str]]) -> list[str]:
     ]
 
 
+def count_lines(html: str) -> int:
+    """Return the number of lines that some HTML takes up after its long lines have wrapped."""
+    return sum(len(_wrap(line)) for line in unescape(re.sub("<.*?>", "", html)).split("\n"))
+
+
+def _wrap(line: str) -> list[str]:
+    return textwrap.wrap(line, MAX_LINE_WIDTH, drop_whitespace=False) or [""]
+
+
+def _split_line(line: str) -> list[str]:
+    """Split a line that would not fit on a slide of its own."""
+    return ["".join(part) for part in _split_evenly(_wrap(line), MAX_COLUMN_LINES)]
+
+
 def _split_listing(lines: list[str]) -> list[list[str]]:
     """Split a long listing, preferably between its statements, commands or documents."""
-    if len(lines) <= MAX_COLUMN_LINES:
-        return [lines] if lines else []
-    for at in range(MAX_COLUMN_LINES, MAX_COLUMN_LINES // 3, -1):
+    pages, heights = [], [len(_wrap(line)) for line in lines]
+    while lines:
+        at = _find_page_break(lines, list(accumulate(heights)))
+        pages.append(lines[:at])
+        lines, heights = lines[at:], heights[at:]
+    return pages
+
+
+def _find_page_break(lines: list[str], ends: list[int]) -> int:
+    """Return how many lines go on the first page. `ends` is the row in which each line ends."""
+    fitting = bisect_right(ends, MAX_COLUMN_LINES)
+    if fitting == len(lines):
+        return fitting
+    for at in range(fitting, fitting // 3, -1):
         if lines[at].startswith(("---", "$ ")) or (lines[at][:1].strip() and not lines[at - 1]):
-            return [lines[:at], *_split_listing(lines[at:])]
-    return _split_evenly(lines, MAX_COLUMN_LINES)
+            return at
+    even_share = math.ceil(ends[-1] / math.ceil(ends[-1] / MAX_COLUMN_LINES))
+    return max(bisect_right(ends, even_share), 1)
 
 
 def _split_evenly(lines: list[str], limit: int) -> list[list[str]]:

@@ -27,8 +27,21 @@ BLOCK = re.compile(r"```.*?```|#{1,4} [^\n]*|\S.*?(?=\n\s*\n|\n#{1,4} |\n```|\Z)
 LIST_OR_TABLE = re.compile(r"[-*] |\d+\. |\|")
 SENTENCE_END = re.compile(r"(?<=[.?!])\s+(?=[^\sa-z])|(?<=[。？！])")
 BOLD = re.compile(r"\*\*(.+?)\*\*")
-# The views' buttons have these names in a lesson of any language.
-BUTTON = re.compile(r"\*\*(Back|Check|Delete|End|Hint|Play|Replay|Step|Submit|Undo|Zoom in|\?)\*\*")
+PARTS = "chart|code|diagram|figure|list|manifest|output|rule|table"
+# A sentence that tells the reader how to operate the notebook. The views' buttons have these names
+# in a lesson of any language, whereas the other phrases are recognized only in English.
+INSTRUCTION = re.compile(
+    r"\*\*(Back|Check|Delete|End|Hint|Play|Replay|Step|Submit|Undo|Zoom in|\?)\*\*"
+    r"|\b(?:[Rr]un (?:the|a) cell|the (?:next|exercise) cell|Click|by clicking|[Dd]rag the)\b"
+)
+# References to places in the notebook, and the words that replace them on a slide.
+REWORDINGS = (
+    (re.compile(r"\b(?:The next|The following|This) cell\b"), "This example"),
+    (re.compile(r"\bthis cell\b"), "this example"),
+    (re.compile(r",?(?: and [^,]+)? before you run the cell(?: below(?: it)?)?"), ""),
+    (re.compile(rf"\bthe ({PARTS}) above(?=[.,:]| to )"), r"the previous \1"),
+    (re.compile(rf"\b([Tt]he (?:{PARTS})) below(?=[.,:]| is )"), r"\1"),
+)
 # The lines that drive the notebook, as opposed to the cluster.
 NOTEBOOK_LINE = re.compile(
     r"^(?:import |from \S+ import |%load_ext |%%terminal|\w+ = experiment\((?!.*Cluster)"
@@ -109,13 +122,16 @@ class Outline:
         elif LIST_OR_TABLE.match(block):
             self._add_slide(markup.render_markdown(block))
         elif not self.slides:
-            self._add_slide("" if BUTTON.search(block) else markup.render_markdown(block))
+            self._add_slide("" if INSTRUCTION.search(block) else markup.render_markdown(block))
         else:
             self._add_paragraph(block)
 
     def _add_paragraph(self, paragraph: str) -> None:
-        sentences = [one for one in SENTENCE_END.split(" ".join(paragraph.split())) if one]
-        sentences = list(takewhile(lambda sentence: not BUTTON.search(sentence), sentences))
+        text = " ".join(paragraph.split())
+        for pattern, replacement in REWORDINGS:
+            text = pattern.sub(replacement, text)
+        sentences = [one for one in SENTENCE_END.split(text) if one]
+        sentences = list(takewhile(lambda sentence: not INSTRUCTION.search(sentence), sentences))
         is_introduction = bool(sentences) and sentences[-1].endswith((":", "："))
         self.caption = sentences.pop() if is_introduction else ""
         terms = [at for at, sentence in enumerate(sentences) if BOLD.search(sentence)]
@@ -139,7 +155,7 @@ class Outline:
         if (
             pages
             and results
-            and (pages[-1] + results[0]).count("\n") + 4 <= markup.MAX_COLUMN_LINES
+            and markup.count_lines(pages[-1] + results[0]) + 3 <= markup.MAX_COLUMN_LINES
         ):
             pages[-1] += results.pop(0)
         for page in pages + results:
@@ -216,5 +232,5 @@ class Outline:
 
 
 def _has_room_for_caption(body: str) -> bool:
-    lines = body.count("<tr>") * 2 or body.count("\n") + body.count("<li>") * 2
+    lines = body.count("<tr>") * 2 or markup.count_lines(body) - 1 + body.count("<li>") * 2
     return lines <= MAX_CAPTIONED_LINES

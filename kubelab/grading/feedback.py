@@ -10,7 +10,7 @@ from collections.abc import Mapping, Sequence
 
 from kubelab.grading.assignment import Assignment
 from kubelab.grading.reports import format_points
-from kubelab.grading.results import StudentResult
+from kubelab.grading.results import StudentResult, group_by_reason
 from kubelab.grading.roster import fold_name
 from kubelab.grading.students import Student
 from kubelab.practice.rendering import escape_controls
@@ -45,12 +45,16 @@ def _format_feedback(assignment: Assignment, result: StudentResult) -> str:
     possible = format_points(sum(item.points for item in items))
     total = f"{format_points(result.sum_points(items))} of {possible}"
     lines = [assignment.title, result.name, f"Points: {PENDING if result.needs_review else total}"]
-    for mark, item in zip(result.marks, items, strict=True):
-        points = f"{format_points(mark.share * item.points)} of {format_points(item.points)}"
-        lines += ["", f"{item.id}: {PENDING if mark.needs_review else points}"]
-        lines += [f"  {line}" for line in mark.reason.splitlines()]
-    if result.notes:
-        lines += ["", "Notes:", *(f"  {note}" for note in result.notes)]
+    worth, groups = {item.id: item.points for item in items}, group_by_reason(result.marks)
+    for reason, marks in groups.items():
+        lines.append("")
+        for mark in marks:
+            maximum = worth[mark.item]
+            points = f"{format_points(mark.share * maximum)} of {format_points(maximum)}"
+            lines.append(f"{mark.item}: {PENDING if mark.needs_review else points}")
+        lines += [f"  {line}" for line in reason.splitlines()]
+    if notes := [f"  {note}" for note in result.notes if note not in groups]:
+        lines += ["", "Notes:", *notes]
     return escape_controls("\n".join(lines)) + "\n"
 
 

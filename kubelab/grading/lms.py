@@ -12,8 +12,8 @@ from typing import NamedTuple
 # `lovelaceada_LATE_1001_70001_work.ipynb` or `lovelaceada_1001_link.html`. With anonymous grading,
 # `anon_a1B2c` replaces both the name and the user's ID.
 CANVAS = re.compile(
-    r"(?:(?:LATE_)?(?P<anonymous>anon_[A-Za-z0-9]{5})"
-    r"|(?P<name>.+?)_(?:LATE_|late_)?(?P<id>[1-9]\d*))"
+    r"(?:(?P<late_anonymous>LATE_)?(?P<anonymous>anon_[A-Za-z0-9]{5})"
+    r"|(?P<name>.+?)_(?P<late>LATE_|late_)?(?P<id>[1-9]\d*))"
     r"_(?:[1-9]\d*_(?P<file>.+)|(?P<page>(?:text|link)\.html))"
 )
 # `Ada Lovelace_501_assignsubmission_file` is a folder, or the start of a file name.
@@ -29,6 +29,7 @@ class ExportedName(NamedTuple):
     id: str
     file: str
     feedback: str
+    is_late: bool = False
 
 
 def parse_name(name: str, is_folder: bool) -> ExportedName | None:
@@ -41,5 +42,6 @@ def parse_name(name: str, is_folder: bool) -> ExportedName | None:
         # Canvas accepts feedback only in reply to an uploaded file.
         student, file = match["name"] or match["anonymous"], match["file"] or match["page"]
         identifier = match["id"] or match["anonymous"]
-        return ExportedName(student, identifier, file, name if match["file"] else "")
+        is_late = bool(match["late"] or match["late_anonymous"])
+        return ExportedName(student, identifier, file, name if match["file"] else "", is_late)
     return None

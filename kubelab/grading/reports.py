@@ -10,7 +10,7 @@ from html import escape
 from xml.etree import ElementTree
 
 from kubelab.grading.assignment import Assignment, GradedItem
-from kubelab.grading.results import NEEDS_REVIEW, Mark, StudentResult
+from kubelab.grading.results import NEEDS_REVIEW, Mark, StudentResult, group_by_reason
 from kubelab.practice.rendering import escape_controls, escape_csv_cell
 from kubelab.sim.plurals import format_count
 
@@ -42,6 +42,12 @@ def _format_mark(mark: Mark, item: GradedItem) -> str:
     return "" if mark.needs_review else format_points(mark.share * item.points)
 
 
+def _list_flags(result: StudentResult) -> dict[str, str]:
+    """Return each reason for a review, with the IDs of the items to which it applies."""
+    groups = group_by_reason(mark for mark in result.marks if mark.needs_review)
+    return {reason: ", ".join(mark.item for mark in marks) for reason, marks in groups.items()}
+
+
 def format_csv(assignment: Assignment, results: Sequence[StudentResult]) -> str:
     """Return a table with a row for each student and a column for each item."""
     items, text = assignment.items, io.StringIO()
@@ -59,10 +65,10 @@ def format_csv(assignment: Assignment, results: Sequence[StudentResult]) -> str:
     ]
     for result in results:
         points = map(_format_mark, result.marks, items)
-        reasons = [
-            f"{mark.item}: {NEEDS_REVIEW if mark.reason in result.notes else mark.reason}"
-            for mark in result.marks
-            if mark.reason
+        reasons = [f"{m.item}: {m.reason}" for m in result.marks if m.reason and not m.needs_review]
+        reasons += [
+            f"{ids}: {NEEDS_REVIEW if reason in result.notes else reason}"
+            for reason, ids in _list_flags(result).items()
         ]
         comments = " ".join([*result.warnings, *result.notes, *reasons])
         flagged = ", ".join(mark.item for mark in result.marks if mark.needs_review)
@@ -107,10 +113,9 @@ def format_overview(assignment: Assignment, results: Sequence[StudentResult]) ->
     graded = [result for result in results if not result.needs_review]
     average = sum(result.sum_points(items) for result in graded) / max(len(graded), 1)
     flags = [
-        f"<b>{_escape(result.name)}</b>, {_escape(mark.item)}: {_escape(mark.reason)}"
+        f"<b>{_escape(result.name)}</b>, {_escape(ids)}: {_escape(reason)}"
         for result in results
-        for mark in result.marks
-        if mark.needs_review
+        for reason, ids in _list_flags(result).items()
     ]
     possible = sum(item.points for item in items)
     order = sorted(range(len(items)), key=lambda i: sum(one.marks[i].share for one in results))
@@ -118,6 +123,7 @@ def format_overview(assignment: Assignment, results: Sequence[StudentResult]) ->
         f"<b>{_escape(one.name)}</b>: {_escape(n)}"
         for one in results
         for n in one.warnings + one.notes
+        if n not in _list_flags(one)
     ]
     parts = [
         '<!doctype html><html lang="en"><meta charset="utf-8">',

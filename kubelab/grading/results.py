@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Iterable, Sequence
 from typing import NamedTuple
 
 from kubelab.grading.assignment import GradedItem
@@ -52,7 +52,7 @@ class StudentResult(NamedTuple):
     seed: int
     marks: tuple[Mark, ...]
     notes: tuple[str, ...]
-    # Problems with the roster. They can name other students, so only the teacher sees them.
+    # Lateness, and problems with the roster, which can name others. Only the teacher sees them.
     warnings: tuple[str, ...] = ()
 
     @property
@@ -63,6 +63,14 @@ class StudentResult(NamedTuple):
     def sum_points(self, items: Sequence[GradedItem]) -> float:
         """Return the total number of points that the student earned."""
         return sum(mark.share * item.points for mark, item in zip(self.marks, items, strict=True))
+
+
+def group_by_reason(marks: Iterable[Mark]) -> dict[str, list[Mark]]:
+    """Group marks, so that a report can give each reason once."""
+    groups: dict[str, list[Mark]] = {}
+    for mark in marks:
+        groups.setdefault(mark.reason, []).append(mark)
+    return groups
 
 
 def choose_best_marks(marks: Sequence[Mark], items: Sequence[GradedItem]) -> tuple[Mark, ...]:

@@ -9,6 +9,9 @@ from dataclasses import dataclass, field
 from kubelab.grading.roster import Member, Roster, fold_name
 from kubelab.grading.submissions import Submission
 
+# Canvas adds this student to the gradebook when a teacher opens Student View.
+CANVAS_TEST_STUDENT = ("Student, Test", "Test Student")
+
 
 @dataclass
 class Student:
@@ -38,8 +41,16 @@ def match_students(
         if submission not in owners:
             warnings = [_explain_mismatch(submission, roster)] if roster else []
             unlisted.append(Student(submission.name, None, [submission], warnings=warnings))
-    students = sorted([*listed.values(), *unlisted], key=lambda one: fold_name(one.name))
+    is_canvas = roster is not None and roster.lms == "Canvas"
+    enrolled = [
+        student
+        for student in listed.values()
+        if student.submissions or not (is_canvas and student.name in CANVAS_TEST_STUDENT)
+    ]
+    students = sorted([*enrolled, *unlisted], key=lambda one: fold_name(one.name))
     for student in students:
+        if any(submission.is_late for submission in student.submissions):
+            student.warnings.append("Canvas marks this hand-in as LATE.")
         student.may_be_unmatched = bool(unlisted) and not student.submissions
         if roster and seeds and student.member:
             member = student.member

@@ -37,6 +37,7 @@ class Submission:
     lms_id: str = ""
     feedback_path: str = ""
     seed: int | None = None
+    is_late: bool = False
     files: Files = field(default_factory=dict)
     # Why some of the files could not be read.
     problems: list[str] = field(default_factory=list)
@@ -106,8 +107,9 @@ def group_files(files: Files, scratch: Path, is_listed: Callable[[str], bool]) -
         top, slash, rest = unicodedata.normalize("NFC", name).partition("/")
         owner = top if slash else PurePosixPath(top.removesuffix(".gz")).stem
         exported = None if is_listed(owner) else lms.parse_name(top, bool(slash))
-        owner, lms_id, file, feedback = exported or (owner, "", top, "")
+        owner, lms_id, file, feedback, is_late = exported or (owner, "", top, "", False)
         submission = submissions.setdefault((fold_name(owner), lms_id), Submission(owner, lms_id))
+        submission.is_late |= is_late
         if PurePosixPath(feedback).suffix.lower() in FEEDBACK_SUFFIXES:
             submission.feedback_path = submission.feedback_path or feedback
         if not name.endswith("/"):

@@ -80,12 +80,32 @@ def test_canvas_round_trip():
     options = "--gradebook", "book.csv", "--roster", "seeds.csv", "--column", "week 3"
     assert run(export, tables, *options) == 0
     assert read_gradebook() == CANVAS.format(10, 10, 0, 10)
-    assert len(read_grades(Path("grades"))) == len(list(Path("grades/feedback").iterdir())) == 7
+    assert len(read_grades(Path("grades"))) == len(list(Path("grades/feedback").iterdir())) == 6
+    comments = {name: row["comments"] for name, row in read_grades(Path("grades")).items()}
+    assert "Student, Test" not in comments
+    assert [name for name in comments if "LATE" in comments[name]] == ["Lee, Sam (1002)"]
     assert COLORS[17] in Path("grades/feedback/Lee, Sam (1003).txt").read_text("utf-8")
     uploads = read_zip(Path("grades/feedback.zip").read_bytes())
     assert len(uploads) == 5 and uploads.keys() < export.keys()
     assert b"1 of 1" in read_zip(uploads["leesam_LATE_1002_70003_work.zip"])["feedback.txt"]
     assert "reviewed" in json.loads(uploads["damageddi_1006_70006_a.ipynb"])["cells"][0]["source"]
+
+
+def test_the_test_student_of_canvas_is_graded_if_it_hands_something_in():
+    tables = {"book.csv": CANVAS.format("", "", "", "")}
+    options = "--gradebook", "book.csv", "--column", "week 3"
+    assert run({"studenttest_LATE_1007_70001_a.yaml": RIGHT}, tables, *options) == 0
+    assert read_grades(Path("grades"))["Student, Test"]["points"] == "1"
+    assert "LATE" in Path("grades/overview.html").read_text("utf-8")
+
+
+@pytest.mark.parametrize(("name", "content"), [("a.pdf", "%PDF-1.4"), ("a.zip", "damaged")])
+def test_a_reason_that_applies_to_several_items_is_given_once(name, content):
+    write_files(Path(), {f"class/ann/{name}": content})
+    assert main(["grade", "07", "class"]) == 0
+    for report in ("grades.csv", "overview.html", "feedback/ann.txt"):
+        text = Path("grades", report).read_text("utf-8")
+        assert text.count(name) == 1 and "07.3" in text, text
 
 
 def test_canvas_feedback_never_poses_as_a_pdf():

@@ -195,3 +195,22 @@ def test_report_lists_every_reason_why_a_pod_cannot_be_scheduled() -> None:
     pod = {"apiVersion": "v1", "kind": "Pod", "metadata": {"name": "big"}, "spec": spec}
     text = c.what_if(lambda fork: fork.apply(pod), seconds=10).text()
     assert text.count("\n    1 node ") == 4, text
+
+
+def test_a_blocked_eviction_does_not_delay_the_rest_of_a_drain():
+    c = Cluster(nodes=2)
+    c.settle()
+    c.kubectl("cordon node-2")
+    for name in ("a", "b", "c"):
+        c.kubectl(f"create deployment {name} --image=nginx")
+    for name in ("a", "b"):
+        c.kubectl(f"create pdb {name} --selector=app={name} --min-available=1")
+    c.settle()
+    c.kubectl("uncordon node-2")
+    start = c.now
+    output = c.terminal("kubectl drain node-1 --timeout=60s")
+    assert output.status == 1
+    assert (c.now - start).total_seconds() < 80
+    (moved,) = c.list("Pod", selector="app=c")
+    assert moved["spec"]["nodeName"] == "node-2"
+    assert moved["metadata"]["creationTimestamp"] < "2026-01-01T00:00:30Z"

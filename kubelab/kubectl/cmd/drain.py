@@ -51,7 +51,7 @@ def drain(session: Session, args: list[str]) -> None:
         if refused:
             pending[name_of(node)] = _report_blocked(session, name_of(node), refused)
             continue
-        evicted = [pod for pod in leaving if _evict_pod(session, pod)]
+        evicted = _evict_pods(session, leaving)
         for pod in evicted:
             _wait_for_deletion(session, pod)
         if len(evicted) == len(leaving) or get_dry_run_suffix(session):
@@ -123,17 +123,42 @@ def _get_timeout_seconds(session: Session) -> float:
     return session.parse_timeout(session.flags.get_string("timeout"))
 
 
-def _evict_pod(session: Session, pod: Obj) -> bool:
-    """Evict a pod, retrying while a disruption budget blocks it. Return whether it succeeded.
+def _evict_pods(session: Session, pods: list[Obj]) -> list[Obj]:
+    """Evict pods, retrying those that a disruption budget blocks. Return the evicted ones.
 
-    With `--disable-eviction`, the pod is deleted regardless of any budget.
+    kubectl evicts in parallel, so a blocked pod does not delay the others, and all share a timeout.
     """
+    dry_run = get_dry_run_suffix(session)
+    if dry_run or not session.flags.on("disable-eviction"):
+        for pod in pods:
+            session.print(f"evicting pod {namespace_of(pod)}/{name_of(pod)}{dry_run}")
+    if dry_run:
+        return []
+    began = session.now_ns
+    evicted: list[Obj] = []
+    while pods:
+        blocked = []
+        for pod in pods:
+            try:
+                _evict_pod(session, pod)
+                evicted.append(pod)
+            except ApiError as error:
+                about = f'error when evicting pods/"{name_of(pod)}" -n "{namespace_of(pod)}"'
+                waited = session.now_ns - began
+                if error.code != 429 or waited > _get_timeout_seconds(session) * SECOND:
+                    session.record_failure(error, about)
+                else:
+                    session.warn(f"{about} (will retry after 5s): {error.status.get('message')}")
+                    blocked.append(pod)
+        pods = blocked
+        if pods:
+            session.wait(POD, namespace_of(pods[0]), name_of(pods[0]), lambda pod: pod is None, 5)
+    return evicted
+
+
+def _evict_pod(session: Session, pod: Obj) -> None:
+    """Send one eviction request. With `--disable-eviction`, delete the pod despite any budget."""
     namespace, name = namespace_of(pod), name_of(pod)
-    deletes = session.flags.on("disable-eviction")
-    if not deletes or get_dry_run_suffix(session):
-        session.print(f"evicting pod {namespace}/{name}{get_dry_run_suffix(session)}")
-    if get_dry_run_suffix(session):
-        return False
     grace = session.flags.get_int("grace-period", -1)
     options = {"gracePeriodSeconds": grace} if grace >= 0 else None
     body = {
@@ -142,23 +167,14 @@ def _evict_pod(session: Session, pod: Obj) -> bool:
         "metadata": {"name": name, "namespace": namespace},
         **({"deleteOptions": options} if options else {}),
     }
-    began = session.now_ns
-    while True:
-        try:
-            if deletes:
-                session.call("DELETE", build_resource_path(POD, namespace, name), options)
-            else:
-                session.call("POST", build_resource_path(POD, namespace, name, "eviction"), body)
-            return True
-        except ApiError as error:
-            if error.code == 404:
-                return True
-            about = f'error when evicting pods/"{name}" -n "{namespace}"'
-            if error.code != 429 or session.now_ns - began > _get_timeout_seconds(session) * SECOND:
-                session.record_failure(error, about)
-                return False
-            session.warn(f"{about} (will retry after 5s): {error.status.get('message')}")
-            session.wait(POD, namespace, name, lambda current: current is None, 5)
+    try:
+        if session.flags.on("disable-eviction"):
+            session.call("DELETE", build_resource_path(POD, namespace, name), options)
+        else:
+            session.call("POST", build_resource_path(POD, namespace, name, "eviction"), body)
+    except ApiError as error:
+        if error.code != 404:
+            raise
 
 
 def _wait_for_deletion(session: Session, pod: Obj) -> None:

@@ -68,7 +68,7 @@ def diagnose_pending_pod(cluster: ClusterLike, scheduler: Any, pod: Obj, most: i
     headline = f"{name} has been Pending for {waited}.{_describe_requests(pod)}"
     reasons = summarize_rejections(scheduler, decision)
     notes = (
-        *_compare_with_scheduler(pod, decision, now),
+        *_compare_with_scheduler(pod, decision),
         *_describe_autoscaler_decision(cluster, pod),
     )
     if decision.nominated_node:
@@ -119,20 +119,19 @@ def format_resource_amount(resource: str, number: int) -> str:
     return format_amount("memory" if resource.startswith("hugepages-") else resource, number)
 
 
-def _compare_with_scheduler(pod: Obj, decision: Any, now: int) -> tuple[str, ...]:
-    """Report whether and when the cluster's scheduler gave the same reasons."""
+def _compare_with_scheduler(pod: Obj, decision: Any) -> tuple[str, ...]:
+    """Report whether the cluster's scheduler gave the same reasons.
+
+    The condition does not say when, because its timestamp stays the same when its message changes.
+    """
     rows = get(pod, "status", "conditions", default=())
     scheduled_condition = next((row for row in rows if row["type"] == "PodScheduled"), None)
     if scheduled_condition is None or not scheduled_condition.get("message"):
         return ("The scheduler has not reported a reason yet.",)
-    ago = format_age(
-        scheduled_condition.get("lastProbeTime") or scheduled_condition.get("lastTransitionTime"),
-        now,
-    )
     verdicts = SchedulerVerdicts(name_of(pod), scheduled_condition["message"], decision.message)
     if verdicts.agree:
-        return (f"The scheduler reported the same reasons {ago} ago.",)
-    return (f"The scheduler reported different reasons {ago} ago: {'; '.join(verdicts.differs)}.",)
+        return ("The scheduler last reported the same reasons.",)
+    return (f"The scheduler last reported different reasons: {'; '.join(verdicts.differs)}.",)
 
 
 def _describe_autoscaler_decision(cluster: ClusterLike, pod: Obj) -> tuple[str, ...]:

@@ -149,3 +149,16 @@ def test_command_reads_a_dump_and_prints_text_or_json(
     assert capsys.readouterr().err == 'Error from server (NotFound): pods "nosuch" not found\n'
     assert main(["why", "large", "--from", str(tmp_path / "nosuch.json")]) == 1
     assert "No such file" in capsys.readouterr().err
+
+
+def test_new_scheduling_reasons_are_not_dated_to_the_first_failure():
+    c = Cluster(nodes=0, dns=False)
+    c.kubectl("create deployment web --image=nginx --replicas=0")
+    c.kubectl("set resources deployment web --requests=cpu=2")
+    c.kubectl("scale deployment web --replicas=1")
+    c.run(200)
+    c.add_nodes(1, cpu=1)
+    c.run(30)
+    answer = str(c.diagnose("deploy/web"))
+    assert "reported the same reasons" in answer
+    assert "minutes ago" not in answer

@@ -349,7 +349,8 @@ class LoadStats(Tabular):
     def _build_table(self) -> Table:
         heading = f"Load {self.name} on {self.url}, {self.seconds} s"
         latencies = (
-            f"{value * 1000:.1f} ms" for value in (self.mean, self.p50, self.p95, self.p99)
+            f"{value * 1000:.1f} ms" if self.by_pod else ""
+            for value in (self.mean, self.p50, self.p95, self.p99)
         )
         errors = f"{self.errors} ({self.error_rate:.1%})"
         row = (self.requests, f"{self.rps:.1f}", errors, *latencies, len(self.by_pod))

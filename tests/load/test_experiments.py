@@ -151,3 +151,12 @@ def test_the_autoscalers_follow_a_daily_curve(autoscales):
     c.run(DAY / 2 + 900)
     assert len(pods(c)) == 1 and len(c.list("Node")) == 1
     assert c.load.stats().error_rate < 0.01
+
+
+def test_a_load_without_responses_shows_no_latency():
+    c = web(replicas=1)
+    c.kubectl("scale deployment web --replicas=0")
+    c.run(40)
+    stats = measure(c, 3, 10)
+    assert stats.error_rate == 1
+    assert " ms" not in str(stats)

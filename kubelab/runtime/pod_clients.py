@@ -26,6 +26,7 @@ from kubelab.network.payloads import (
     HttpResponse,
     RequestOutcome,
     Resolution,
+    describe_reply,
 )
 from kubelab.runtime import narration
 from kubelab.runtime.work import Benchmark, BenchmarkResult
@@ -377,7 +378,7 @@ def _build_dns_hops(node: str, resolution: Resolution | None) -> tuple[Hop, ...]
         Hop(
             node,
             "DNS",
-            f"{step.type} {step.name} {step.rcode}",
+            f"{step.type} {step.name} {describe_reply(step.rcode, step.origin)}",
             step.origin,
             step.server,
             ", ".join(record.data for record in step.answers),

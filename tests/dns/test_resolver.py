@@ -6,6 +6,7 @@ from typing import Any
 
 import pytest
 
+from kubelab import Cluster
 from kubelab.api.objects import freeze
 from kubelab.dns.resolver import compute_timeout_seconds
 from kubelab.network.payloads import Resolution
@@ -319,3 +320,12 @@ def test_servfail_tries_the_next_server_then_the_next_search_domain() -> None:
     assert alone.rcode == "SERVFAIL"
     tails = [step.name.removeprefix("web") for step in alone.steps]
     assert tails == [D, D, S, S, C, C, ".", "."]
+
+
+def test_curl_does_not_show_a_refused_connection_as_a_dns_response():
+    c = Cluster(nodes=1)
+    c.kubectl("run client --image=busybox -- sleep infinity")
+    c.kubectl("scale -n kube-system deployment/coredns --replicas=0")
+    c.run(20)
+    shown = str(c.curl("client", "http://web/"))
+    assert "no DNS server there" in shown and "REFUSED" not in shown

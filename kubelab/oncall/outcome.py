@@ -219,8 +219,8 @@ def what_if(cluster: ClusterLike, change: Callable[[Any], object], seconds: floa
         try:
             change(twin)
         except KubectlError as error:
-            # A blocked drain fails like this. The outcome names the budgets responsible.
-            if WOULD_VIOLATE not in str(error):
+            # An unfinished drain fails like this. The outcome describes what became of its pods.
+            if WOULD_VIOLATE not in str(error) and "global timeout reached" not in str(error):
                 raise
         twin.run(max(0.0, seconds - (twin.world.now - start_ns) / SECOND))
     return compare_clusters(cluster, twin, start_ns, first)

@@ -214,3 +214,17 @@ def test_a_blocked_eviction_does_not_delay_the_rest_of_a_drain():
     (moved,) = c.list("Pod", selector="app=c")
     assert moved["spec"]["nodeName"] == "node-2"
     assert moved["metadata"]["creationTimestamp"] < "2026-01-01T00:00:30Z"
+
+
+def test_a_drain_fails_if_its_pods_do_not_terminate():
+    c = Cluster(nodes=1, dns=False)
+    c.kubectl("create deployment web --image=nginx --replicas=3")
+    c.settle()
+    c.faults.stop_node("node-1")
+    outcome = c.what_if(lambda fork: fork.kubectl("drain node-1 --timeout=20s"), seconds=5)
+    assert outcome.waiting
+    start = c.now
+    output = c.terminal("kubectl drain node-1 --timeout=20s")
+    assert output.status == 1 and "drained" not in output
+    assert output.count("to terminate: global timeout reached: 20s") == 3
+    assert (c.now - start).total_seconds() < 30

@@ -6,6 +6,7 @@ Upstream: k8s.io/kubectl/pkg/cmd/drain.
 from __future__ import annotations
 
 from kubelab.api import kinds, selectors
+from kubelab.api.durations import format_go
 from kubelab.api.errors import ApiError
 from kubelab.api.objects import (
     Obj,
@@ -23,6 +24,8 @@ from kubelab.kubectl.session import Session, get_dry_run_suffix
 from kubelab.sim.kernel import SECOND
 
 POD = kinds.get_by_qualified_name("v1/Pod")
+# The time allowed to see that a pod is gone after other pods have used up the timeout.
+MIN_WAIT_SECONDS = 1
 
 
 REASONS = {
@@ -51,10 +54,10 @@ def drain(session: Session, args: list[str]) -> None:
         if refused:
             pending[name_of(node)] = _report_blocked(session, name_of(node), refused)
             continue
-        evicted = _evict_pods(session, leaving)
-        for pod in evicted:
-            _wait_for_deletion(session, pod)
-        if len(evicted) == len(leaving) or get_dry_run_suffix(session):
+        deadline = session.now_ns + _get_timeout_seconds(session) * SECOND
+        evicted = _evict_pods(session, leaving, deadline)
+        gone = [pod for pod in evicted if _wait_for_deletion(session, pod, deadline)]
+        if len(gone) == len(leaving) or get_dry_run_suffix(session):
             session.print(f"{target.shown} drained{get_dry_run_suffix(session)}")
     if pending:
         session.warn("There are pending nodes to be drained:")
@@ -123,7 +126,7 @@ def _get_timeout_seconds(session: Session) -> float:
     return session.parse_timeout(session.flags.get_string("timeout"))
 
 
-def _evict_pods(session: Session, pods: list[Obj]) -> list[Obj]:
+def _evict_pods(session: Session, pods: list[Obj], deadline: float) -> list[Obj]:
     """Evict pods, retrying those that a disruption budget blocks. Return the evicted ones.
 
     kubectl evicts in parallel, so a blocked pod does not delay the others, and all share a timeout.
@@ -134,7 +137,6 @@ def _evict_pods(session: Session, pods: list[Obj]) -> list[Obj]:
             session.print(f"evicting pod {namespace_of(pod)}/{name_of(pod)}{dry_run}")
     if dry_run:
         return []
-    began = session.now_ns
     evicted: list[Obj] = []
     while pods:
         blocked = []
@@ -144,8 +146,7 @@ def _evict_pods(session: Session, pods: list[Obj]) -> list[Obj]:
                 evicted.append(pod)
             except ApiError as error:
                 about = f'error when evicting pods/"{name_of(pod)}" -n "{namespace_of(pod)}"'
-                waited = session.now_ns - began
-                if error.code != 429 or waited > _get_timeout_seconds(session) * SECOND:
+                if error.code != 429 or session.now_ns > deadline:
                     session.record_failure(error, about)
                 else:
                     session.warn(f"{about} (will retry after 5s): {error.status.get('message')}")
@@ -177,12 +178,21 @@ def _evict_pod(session: Session, pod: Obj) -> None:
             raise
 
 
-def _wait_for_deletion(session: Session, pod: Obj) -> None:
-    uid = uid_of(pod)
+def _wait_for_deletion(session: Session, pod: Obj, deadline: float) -> bool:
+    """Wait for an evicted pod to terminate, and return whether it did so before the deadline."""
+    namespace, name, uid = namespace_of(pod), name_of(pod), uid_of(pod)
 
     def is_gone(found: Obj | None) -> bool:
         return found is None or uid_of(found) != uid
 
-    if session.wait(POD, namespace_of(pod), name_of(pod), is_gone, _get_timeout_seconds(session)):
-        ended = "deleted" if session.flags.on("disable-eviction") else "evicted"
-        session.print(f"pod/{name_of(pod)} {ended}")
+    remaining = max((deadline - session.now_ns) / SECOND, MIN_WAIT_SECONDS)
+    if not session.wait(POD, namespace, name, is_gone, remaining):
+        session.record_failure(
+            make_command_error(
+                f'error when waiting for pod "{name}" in namespace "{namespace}" to terminate: '
+                f"global timeout reached: {format_go(_get_timeout_seconds(session))}"
+            )
+        )
+        return False
+    session.print(f"pod/{name} {'deleted' if session.flags.on('disable-eviction') else 'evicted'}")
+    return True

@@ -208,6 +208,10 @@ def test_a_correct_solution_passes(program):
     assert_passes(program)
 
 
+def test_a_pod_that_is_marked_as_succeeded_while_it_starts_keeps_its_room_free():
+    diy.test(diy.get_lab("scheduler").solution, seed=65, stage=4).assert_passed()
+
+
 def test_existing_objects_are_reported_once_before_scheduling():
     class Recorder(diy.Scheduler):
         def schedule(self, pod, nodes):

@@ -47,6 +47,9 @@ def generate_pod_status(worker: PodWorker) -> Obj:
     previous_phase = before.get("phase")
     if previous_phase in TERMINAL_PHASES:
         phase = previous_phase
+    elif (api_phase := get(pod, "status", "phase")) in TERMINAL_PHASES and not is_static(pod):
+        # A pod never leaves a terminal phase, even if another client has set it.
+        phase = api_phase
     else:
         # Stopping a static pod does not force it into a terminal phase.
         over = ended and not is_static(pod)

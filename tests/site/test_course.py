@@ -33,6 +33,12 @@ OPEN = """async path => {
   await Promise.race([context.ready, new Promise(done => setTimeout(done, 60_000))]);
   return context.model.toString();
 }"""
+CELL_STATE = """() => {
+  const {content, context} = jupyterapp.shell.currentWidget, {model} = content.activeCell;
+  const outputs = model.toJSON().outputs?.map(one => one.evalue ?? Object.keys(one.data ?? one));
+  const kernel = context.sessionContext.session?.kernel?.status;
+  return {cell: content.activeCellIndex, count: model.executionCount, kernel, outputs};
+}"""
 # Matches a live view, but not a stored image.
 VIEW = ".jp-OutputArea-output .kl[data-focus]"
 GUESS = "from kubelab.learn import predict, report; predict('00.b', 'b'); print(report().plain())"
@@ -44,6 +50,20 @@ def course(site, fetched):
         fetched(built, site / "some/where", "course")
 
 
+def run_first_cell(page):
+    """Run the first code cell and wait for its view. If none appears, report how far it got."""
+    from playwright.sync_api import TimeoutError as BrowserTimeout
+
+    problems = []
+    page.on("console", lambda line: line.type == "error" and problems.append(line.text))
+    page.click(".jp-Notebook .jp-CodeCell .cm-content")
+    page.keyboard.press("Control+Enter")
+    try:
+        page.wait_for_selector(VIEW)
+    except BrowserTimeout:
+        pytest.fail(f"no view appeared: {page.evaluate(CELL_STATE)}; console: {problems}")
+
+
 def test_the_site_links_to_a_working_sandbox(visit):
     visitor = visit(reduced_motion="reduce")
     page = visitor.page
@@ -52,8 +72,7 @@ def test_the_site_links_to_a_working_sandbox(visit):
     address = front.get_by_role("link", name="Sandbox", exact=True).get_attribute("href")
     page.goto(visitor.served + address, wait_until="commit")
     page.wait_for_function(READY, arg="sandbox.ipynb", polling=POLL_MS)
-    page.click(".jp-Notebook .jp-CodeCell .cm-content")
-    page.keyboard.press("Control+Enter")
+    run_first_cell(page)
     Bench(page.locator(VIEW)).wait().use("add-node")
     assert "node-4" in page.evaluate(ASK, "print(c.machines)")
 
@@ -71,9 +90,7 @@ def test_a_notebook_runs_and_keeps_what_was_done(visit: Any, site: Any) -> None:
     page.wait_for_function(READY, arg="00-tour.ipynb", polling=POLL_MS)
     assert page.get_by_role("link", name="kubelab home").evaluate("a => a.href") == visitor.served
     page.click("#kubelab-home", trial=True)
-    page.click(".jp-Notebook .jp-CodeCell .cm-content")
-    page.keyboard.press("Control+Enter")
-    page.wait_for_selector(VIEW)
+    run_first_cell(page)
     before = page.get_attribute(VIEW, "data-focus")
     page.click(f'{VIEW} [aria-label="Step"]')
     page.wait_for_function(f"document.querySelector('{VIEW}').dataset.focus !== {before!r}")

@@ -54,6 +54,7 @@ ACTORS = {
     "validatingadmissionpolicy-status": "Admission policy controller",
 }
 IDLE = "—"
+NOTHING_TO_DO = "{who} has nothing to do because {resource} wants {desired:pod} and has {existing}."
 
 Acts = Mapping[str, str | Outcomes]
 
@@ -75,7 +76,7 @@ PODS: Acts = {
         "{who} creates {new:pod} and deletes {old:pod} for {resource} because the nodes that "
         "should run it have changed."
     ),
-    IDLE: "{who} has nothing to do because {resource} wants {desired:pod} and has {existing}.",
+    IDLE: NOTHING_TO_DO,
 }
 
 # Templates for the controllers that publish a Service's endpoints.
@@ -131,7 +132,16 @@ ACTS: dict[str, Acts] = {
             "updates": (
                 "{who} deletes {count:old pod} of {resource} because the pod template changed."
             ),
+            "over": "{who} deletes {count:pod} of {resource} because a pod has terminated.",
             "": "{who} deletes {count:pod} because {resource} wants {desired} and has {existing}.",
+        },
+        "create {new}, delete {old}": (
+            "{who} creates {new:pod} and deletes {old:pod} to keep one pod of {resource} on each "
+            "eligible node."
+        ),
+        IDLE: {
+            "backs_off": "{who} backs off before it replaces a failed pod of {resource}.",
+            "": NOTHING_TO_DO,
         },
     },
     "job": {
@@ -188,7 +198,7 @@ ACTS: dict[str, Acts] = {
             "{who} updates the owner references of PersistentVolumeClaim {claim} to match "
             "the retention policy."
         ),
-        IDLE: "{who} has nothing to do because {resource} wants {desired:pod} and has {existing}.",
+        IDLE: NOTHING_TO_DO,
     },
     "deployment": {
         "create {name} of {size}": (

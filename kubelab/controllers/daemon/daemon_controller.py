@@ -147,6 +147,8 @@ class DaemonSetController(PodOwners, PodBatches):
         spots = self._group_pods_by_node(owner)
         desired = sum(spot.verdict.run for spot in spots)
         plan = self._plan_node_changes(owner, spots, revision_hash)
+        if any(map(is_terminal, plan.delete)):
+            self.note(over=True)
         if not plan.create and not plan.delete:
             plan = self._plan_rolling_update(owner, spots, revision_hash, desired)
             if plan.delete:
@@ -266,6 +268,7 @@ class DaemonSetController(PodOwners, PodBatches):
         if now < due:
             # Requeue after the full backoff, regardless of how much of it has elapsed.
             self.enqueue_after(self.key, backoff)
+            self.note(backs_off=True)
             return
         if now - due > 2 * BACKOFF_LIMIT_SECONDS * SECOND:
             backoff = 0

@@ -374,7 +374,7 @@ def _find_mismatches(moment: Any) -> list[dict[str, Any]]:
 
 def describe_frame(data: dict[str, Any]) -> Words:
     """Return the alt text and the tables."""
-    alt = f"{plural(len(data['lanes']), 'controller')} shown, {data['idle']} not shown."
+    alt = f"The latest work of {plural(len(data['lanes']), 'controller')}."
     if data.get("api_stopped"):
         alt += " The API server is stopped."
     if data["stopped"]:

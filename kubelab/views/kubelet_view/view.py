@@ -352,6 +352,9 @@ def _describe_stage(life: PodLifecycle, name: str, at: str, last: int) -> dict[s
     note = "not needed" if STAGES.index(name) < last and name not in life.done else ""
     if life.done.get(name) == 0:
         note = "earlier"
+    elif name == at == "stopping" and name in life.done:
+        # A pod that has ended stays at this stage until it is deleted.
+        note = "done"
     return {"name": name, "state": state, "event": life.done.get(name, 0), "note": note}
 
 
@@ -372,8 +375,10 @@ def describe_frame(data: dict[str, Any]) -> Words:
         return Words(alt=why, sentence="" if data["focus"] else why)
     waits = f", blocked: {data['waits']}" if data["waits"] else ""
     restarts = sum(row["restarts"] for row in data["containers"])
+    has_stopped = any(row["note"] == "done" for row in data["stations"])
+    stage = "has stopped" if has_stopped else f"is at stage {data['station']}"
     alt = (
-        f"Pod {data['pod']} on {data['node']} is at stage {data['station']}{waits}. "
+        f"Pod {data['pod']} on {data['node']} {stage}{waits}. "
         f"{data['phase'] or 'No phase'}, IP address {data['address'] or 'none'}, "
         f"{plural(len(data['containers']), 'container')}, {plural(restarts, 'restart')}."
     )

@@ -14,7 +14,9 @@ from kubelab.views.scheduler_view.record import get_event_pod
 def get_stages(cluster: ClusterLike, event: Event, options: dict[str, Any]) -> Stages:
     detail, count = event.detail, count_steps(cluster, event, options)
     if count > 1:
-        last = ["Score" if detail.get("node") else "No node"]
+        # The scheduler does not score a single candidate.
+        choice = "Choose" if detail.get("feasible") == 1 else "Score"
+        last = [choice if detail.get("node") else "No node"]
         last += ["Preempt"] if detail.get("victims") else []
         labels = ["Queue", *["Filter"] * (count - 1 - len(last)), *last]
     elif event.verb == "schedule_one":

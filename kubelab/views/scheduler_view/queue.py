@@ -196,5 +196,6 @@ def explain_missing_decision(data: dict[str, Any]) -> str:
     if data["waiting"]:
         return "There is no decision yet. Press Step, and the scheduler takes the next pod."
     if data["wanted"] and not data["exists"]:
-        return format_missing_pod(data["wanted"], data["alike"], "Apply it, then press Step")
+        remedy = "Apply it unless a controller will create it, then press Step"
+        return format_missing_pod(data["wanted"], data["alike"], remedy)
     return "No pod is waiting for a node. Apply a Pod or a Deployment, and then press Step."

@@ -167,7 +167,7 @@ def _add_volume(
     result: Requirements, claim: str, volume: Obj | None, event: int, source: Fact
 ) -> None:
     if volume is None:
-        result.add(f"claim {claim}, not bound yet", source)
+        result.add(f"claim {claim}, unbound before scheduling", source)
         return
     path: tuple[str, ...] = ("spec", "nodeAffinity", "required", "nodeSelectorTerms")
     terms = [parse_requirements(term.get("matchExpressions")) for term in get(volume, *path) or ()]

@@ -13,12 +13,7 @@ from dataclasses import dataclass
 from kubelab.sim.kernel import SECOND
 from kubelab.views.core.chapters.chapter import ACTION, CHANGE, REPEAT, WAIT, Chapter
 from kubelab.views.core.chapters.milestones import Milestone
-from kubelab.views.core.chapters.titles import (
-    group_by_key,
-    join_clauses,
-    write_repeat_title,
-    write_title,
-)
+from kubelab.views.core.chapters.titles import join_clauses, write_repeat_title, write_title
 from kubelab.views.core.chapters.transitions import NETWORK, USER
 from kubelab.views.core.chapters.waits import UNNAMED, Timer, Wait, format_duration
 
@@ -50,7 +45,7 @@ def _order_kinds(milestones: list[Milestone]) -> list[list[Milestone]]:
     The order of first appearance is not enough, because one workload can be ahead of another.
     """
     ordered: list[list[Milestone]] = []
-    for kind in group_by_key(milestones):
+    for kind in _split_kinds(milestones):
         first = {one.name: one.event for one in reversed(kind)}
         is_creation = kind[0].transition.label.endswith(" created")
         place = len(ordered)
@@ -66,15 +61,7 @@ def _order_kinds(milestones: list[Milestone]) -> list[list[Milestone]]:
                 break
             if is_later:
                 place = at
-        if is_creation and any(_is_replaced(earlier, kind) for earlier in ordered[place:]):
-            # A replacement cannot precede its cause, so what happens to it is told afterward.
-            ordered.append(kind)
-            for earlier in ordered[place:-1]:
-                ordered.append([one for one in earlier if one.name in first])
-                earlier[:] = [one for one in earlier if one.name not in first]
-            ordered = list(filter(None, ordered))
-        else:
-            ordered.insert(place, kind)
+        ordered.insert(place, kind)
     # The user's actions come first. However, writes that preceded a fault must not seem to defy it.
     effects = [one.event for one in milestones if one.transition.topic != USER]
 
@@ -85,10 +72,21 @@ def _order_kinds(milestones: list[Milestone]) -> list[list[Milestone]]:
     return sorted(ordered, key=lambda kind: not is_told_first(kind))
 
 
-def _is_replaced(ended: list[Milestone], created: list[Milestone]) -> bool:
-    return ended[0].transition.label == "Preempted" and any(
-        one.group == created[0].group and one.event < created[0].event for one in ended
-    )
+def _split_kinds(milestones: list[Milestone]) -> list[list[Milestone]]:
+    """Group milestones by kind, but keep the replacements of preempted pods apart.
+
+    Told together with the pod that preempts, a replacement would precede its own cause.
+    """
+    preempted: set[str] = set()
+    replacements: set[tuple[str, str]] = set()
+    kinds: dict[tuple[object, bool], list[Milestone]] = {}
+    for one in milestones:
+        if one.transition.label == "Preempted" and one.group:
+            preempted.add(one.group)
+        elif one.transition.label == "Pods created" and one.group in preempted:
+            replacements.add(one.subject)
+        kinds.setdefault((one.key, one.subject in replacements), []).append(one)
+    return list(kinds.values())
 
 
 def _drop_retries(milestones: list[Milestone]) -> list[Milestone]:

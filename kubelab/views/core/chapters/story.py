@@ -26,7 +26,7 @@ from kubelab.views.core.chapters.outline import (
     build_wait_chapter,
 )
 from kubelab.views.core.chapters.summary import summarize
-from kubelab.views.core.chapters.transitions import USER
+from kubelab.views.core.chapters.transitions import NODE, USER
 from kubelab.views.core.chapters.waits import MIN_WAIT_NS, Wait
 from kubelab.views.core.cursor import MAX_SCANNED_EVENTS
 from kubelab.views.core.desk import get_desk, index_of
@@ -63,6 +63,8 @@ class Story:
         self._action: Milestone | None = None
         self._outline: Outline | None = None
         self._tail: tuple[object, Chapter | None] = (None, None)
+        # The latest event that may have fixed an earlier failure: the action, or a node's change.
+        self._possible_fix = start
         # The time of the latest milestone.
         self.quiet_ns = trace[start - 1].ns if start <= len(trace) else cluster.world.now
         if start <= len(trace) and is_action(trace[start - 1]):
@@ -92,6 +94,8 @@ class Story:
         gap, pause = milestone.ns - self.quiet_ns, None
         if milestone.transition.topic == USER:
             self._action = None
+        elif milestone.kind == "Node" and milestone.transition.topic == NODE:
+            self._possible_fix = milestone.event
         if gap >= MIN_WAIT_NS:
             wait = waits.find_past_wait(cluster, self.quiet_ns, trace[milestone.event - 1])
             pause = self._build_pause(trace, wait)
@@ -170,8 +174,8 @@ class Story:
         return wait.cause >= self.start and wait.timer not in self.outline.timers
 
     def _is_first_retry(self, wait: Wait) -> bool:
-        """Check for a retry of something that failed before the action, which may have fixed it."""
-        return wait.timer is waits.RETRY and 0 < wait.cause < self.start
+        """Check for a retry of something that failed before a change that may have fixed it."""
+        return wait.timer is waits.RETRY and 0 < wait.cause < self._possible_fix
 
     def _build_tail(self, cluster: ClusterLike) -> Chapter | None:
         world, trace, patience = cluster.world, cluster.trace, self.quiet_ns + MIN_WAIT_NS

@@ -244,11 +244,12 @@ def _is_partitioned(cluster: ClusterLike, event: int) -> bool:
 
 
 def _list_impairments(cluster: ClusterLike, event: int) -> list[str]:
-    """Name the faults that stop nothing: slow disks, and slow or unreliable links."""
+    """Name the faults that stop nothing: slow disks, wrong clocks, and slow or bad links."""
     if event >= len(cluster.trace):
         return _read_impairments(cluster.world)
     index = index_of(cluster, "fault topics", _get_fault_topic)
-    was_impaired = any(index.find_last(verb, event) for verb in ("slow", "slow_disk", "spoil"))
+    verbs = ("slow", "slow_disk", "spoil", "clock")
+    was_impaired = any(index.find_last(verb, event) for verb in verbs)
     return inspect_at(cluster, event, _read_impairments) if was_impaired else []
 
 
@@ -258,6 +259,7 @@ def _read_impairments(world: World) -> list[str]:
     }
     slow = [name for name, one in members.items() if getattr(one, "fsync_ns", 0)]
     lossy = [name for name, one in members.items() if getattr(one, "noise", None)]
+    rates = {name: getattr(one, "clock_rate", 1000) for name, one in members.items()}
     normal = Links()
     links: list[str] = [
         _attach(f"the link between {a} and {b} has a latency of {ns / SECOND:g} s", "component", a)
@@ -269,6 +271,8 @@ def _read_impairments(world: World) -> list[str]:
         for text, names in (
             ("the disk is slow on {}", slow),
             ("messages from {} are unreliable", lossy),
+            ("the clock runs fast on {}", [name for name in rates if rates[name] > 1000]),
+            ("the clock runs slow on {}", [name for name in rates if rates[name] < 1000]),
         )
         if names
     ]
@@ -339,7 +343,7 @@ def _explain_pod(snapshot: SnapshotLike, pod: Obj) -> str:
         scheduler = get(pod, "spec", "schedulerName", default="default-scheduler")
         return transitions.explain_unschedulable(pod) or f"no decision from {scheduler}"
     if message := get(pod, "status", "message"):
-        return str(message)
+        return str(message).rstrip(". ")
     for status in transitions.list_container_statuses(pod):
         waiting = get(status, "state", "waiting") or {}
         ended = get(status, "state", "terminated") or get(status, "lastState", "terminated")

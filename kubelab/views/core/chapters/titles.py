@@ -98,6 +98,10 @@ def group_by_key(milestones: Iterable[Milestone]) -> list[list[Milestone]]:
 
 
 def _name_subjects(group: list[Milestone], more: str = "") -> str:
+    owned, bare = [one for one in group if one.group], [one for one in group if not one.group]
+    if owned and bare:
+        # A pod without an owner is not a workload.
+        return f"{_name_subjects(owned, more)} and {_name_subjects(bare)}"
     kind, names = group[0].kind, list(dict.fromkeys(one.name for one in group))
     if any(one.kind != kind for one in group):
         # Only some of the pods are old or new.
@@ -113,8 +117,8 @@ def _name_subjects(group: list[Milestone], more: str = "") -> str:
     if group[0].transition.label == "Blocked":
         # One failed read can hold up several pods on a node, but the trace names only one.
         counted = f"at least {counted}"
-    if any(one.group for one in group):
-        owners = list(dict.fromkeys(one.group or one.name for one in group))
+    if owned:
+        owners = list(dict.fromkeys(one.group for one in group))
         whose = join_names(owners) if len(owners) <= 3 else plural(len(owners), "workload")
         return f"{counted} of {whose}"
     return (

@@ -168,9 +168,10 @@ def describe_frame(data: dict[str, Any]) -> Words:
     else:
         outcome = f"No node fits: {data['message']}" if data["done"] else "It is not decided yet."
     note = " (recomputed)" if data["recomputed"] else ""
-    checked = f"{data['all']} of {plural(data['total'], 'node')} checked"
-    rejected = f"{data['all'] - data['remaining']} rejected"
-    progress = "no filter has run" if data["step"][0] == "take" else f"{checked}, {rejected}"
+    nodes = plural(data["total"], "node")
+    progress = f"{data['all']} of {nodes} checked, {data['all'] - data['remaining']} rejected"
+    if data["step"][0] == "take":
+        progress = f"{nodes}, and no filter has run"
     alt = f"Decision on pod {data['pod']}{note}: {progress}. {outcome}"
     alt += "".join(f" {data[key]['text']}" for key in ("preempted", "fix") if data[key])
     text = describe_step(data)

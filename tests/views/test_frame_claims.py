@@ -121,3 +121,52 @@ def test_a_wrong_clock_is_a_fault_until_it_is_reset():
     c.run(1)
     assert list_faults(c) == []
     assert summarize(c, during).faults == ["the clock runs fast on etcd-2"]
+
+
+def test_a_pull_names_the_image():
+    c = build_node()
+    for name, image in (("calc", "redis:7"), ("typo", "nginx:nope-404")):
+        c.kubectl(f"run {name} --image={image}")
+        c.run(5)
+        assert f"PullImage {image}" in views.kubelet(c, name).picture().svg()
+
+
+def test_the_kubelet_view_allows_for_a_pod_that_a_controller_will_create():
+    view = views.kubelet(build_node(), "db-0")
+    assert "Apply it unless a controller will create it" in view.told
+
+
+def test_the_rules_chapter_leaves_out_a_stopped_kube_proxy():
+    c = Cluster(nodes=2, dns=False)
+    c.settle()
+    c.faults.stop("kube-proxy/node-2")
+    c.kubectl("run web --image=nginx --port=80 --expose")
+    c.run(10)
+    [title] = [title for title in list_titles(c) if "its rules" in title]
+    assert title.endswith("kube-proxy updates its rules on node-1")
+
+
+def test_a_count_over_several_workloads_is_a_total():
+    c = build_node()
+    for name in "ab":
+        c.kubectl(f"create deployment {name} --image=nginx")
+        c.kubectl(f"expose deployment {name} --port=80")
+    c.settle()
+    titles = " ".join(list_titles(c))
+    assert "2 new pods (of a and b)" in titles
+    assert "gain 2 ready endpoints in total" in titles
+
+
+def test_the_cluster_view_counts_a_pending_pod_that_has_no_card():
+    c = build_node()
+    c.kubectl("create deployment web --image=nginx --replicas=0")
+    c.kubectl("cordon node-1")
+    c.kubectl("run late --image=nginx")
+    c.run(1)
+    c.kubectl("scale deployment web --replicas=5")
+    c.run(1)
+    view = views.cluster(c).replay()
+    for _ in range(8):
+        frame = view.step().frame
+        cards = [f"{row['kind']} {row['name']}" for row in frame["records"]]
+        assert "Pod default/late" in cards + (frame["others"] or {"names": []})["names"]

@@ -117,6 +117,8 @@ def build_frame(cluster: ClusterLike, cursor: Cursor, options: dict[str, Any]) -
     previous = _read_nodes(cluster, before, cursor.since) if event else now
     rows = now["nodes"]
     stand_ins = get_stand_in_names(cluster, cursor.event)
+    read_at = now["read_at"], previous["read_at"]
+    unscheduled = [row["name"] for row in now["tray"]]
     data = {
         "revision": moment.revision,
         "was_revision": before.revision,
@@ -130,9 +132,8 @@ def build_frame(cluster: ClusterLike, cursor: Cursor, options: dict[str, Any]) -
         "found": search.found(rows, str(options.get("find") or "")),
         "lens": search.get_selected_node(cluster, rows),
         "apart": search.list_isolated(cluster) if cursor.event >= len(cluster.trace) else [],
-        **_read_step(cluster, cursor, moment, before, (now["read_at"], previous["read_at"])),
+        **_read_step(cluster, cursor, moment, before, read_at, unscheduled),
     }
-    _add_unscheduled_pods(moment, data)
     for record in data["records"]:
         record["tone"] = get_workload_colors(cluster).get_tone(record["kind"], record["name"])
     # Only the nodes that get a card show numbers, so only those are cited.
@@ -194,6 +195,7 @@ def _read_step(
     moment: Any,
     before: Any,
     read_at: tuple[sources.ReadAt, sources.ReadAt],
+    unscheduled: list[str],
 ) -> dict[str, Any]:
     """Return the objects that a step involves and the messages that were sent during it."""
     if not cursor.focus:
@@ -205,7 +207,7 @@ def _read_step(
             and not obj["metadata"].get("ownerReferences")
         ]
         return {
-            **_read_records(moment, before, workloads, None, read_at),
+            **_read_records(moment, before, workloads, None, read_at, unscheduled),
             "sent": [],
             "heard": [],
             "acts": "",
@@ -240,7 +242,7 @@ def _read_step(
         ((write.kind, write.name) for write in visible_writes if write.event in own_writes), None
     )
     return {
-        **_read_records(moment, before, about, own, read_at),
+        **_read_records(moment, before, about, own, read_at, unscheduled),
         "sent": [_describe_write(moment, before, write) for write in written],
         "heard": notifications,
         "acts": acts,
@@ -260,9 +262,10 @@ def _read_records(
     about: list[tuple[str, str]],
     own: tuple[str, str] | None,
     read_at: tuple[sources.ReadAt, sources.ReadAt],
+    unscheduled: list[str],
 ) -> dict[str, Any]:
     """Describe as many of the objects as fit inside the API server, and count the others."""
-    kept, left = story.choose_objects(moment, before, about, own)
+    kept, left = story.choose_objects(moment, before, about, own, unscheduled)
     records: list[dict[str, Any]] = []
     for kind, name, obj in kept:
         now, previous = find_object(moment, kind, name), find_object(before, kind, name)
@@ -319,27 +322,6 @@ def _cite_arrows(
     for key, _ in story.list_fault_targets(focus):
         ends[key] = story.cite_fault_target(focus, key.removeprefix("actor/"))
     return ends
-
-
-def _add_unscheduled_pods(moment: Any, data: dict[str, Any]) -> dict[str, Any]:
-    """Fill the remaining card slots with unscheduled pods."""
-    known = {row["name"] for row in data["records"] if row["kind"] == "Pod"}
-    if data["others"]:
-        known |= {name.removeprefix("Pod ") for name in data["others"]["names"]}
-    waiting = {row["name"] for row in data["tray"]} - known
-    pods = moment.list("Pod") if waiting else ()
-    left = [("Pod", name, pod) for pod in pods if (name := story.get_full_name(pod)) in waiting]
-    used = len(data["records"])
-    if used == story.MAX_CARDS:
-        return data
-    free = story.MAX_CARDS - used - (bool(data["others"]) or len(left) > story.MAX_CARDS - used)
-    for slot, (kind, _, obj) in enumerate(left[: max(free, 0)], used):
-        row = story.describe_object(obj, kind)
-        row |= {"was": dict(row["fields"]), "gone": False, "slot": slot, "maker": "", "facts": []}
-        data["records"].append(row)
-    if len(left) > free and not data["others"]:
-        data["others"] = story.summarize_objects(left[max(free, 0) :], data["read_at"])
-    return data
 
 
 def _describe_write(moment: Any, before: Any, write: story.Write) -> list[Any]:

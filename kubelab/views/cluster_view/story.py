@@ -10,7 +10,7 @@ Upstream: the audit log records who wrote an object, and `ownerReferences` recor
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 from typing import Any, NamedTuple
 
 from kubelab.api.clusterlike import ClusterLike
@@ -409,12 +409,17 @@ def label_status_change(old: str, new: str) -> str:
 
 
 def choose_objects(
-    moment: Any, before: Any, touched: list[tuple[str, str]], own: tuple[str, str] | None
+    moment: Any,
+    before: Any,
+    touched: list[tuple[str, str]],
+    own: tuple[str, str] | None,
+    unscheduled: Sequence[str] = (),
 ) -> tuple[list[Any], list[Any]]:
     """Return the objects that get a card and the relatives that do not, with owners first.
 
     `touched` lists the kind and name of each object in the step, and `own` is the first object that
-    the decision itself wrote. An object that the step deleted is still drawn.
+    the decision itself wrote. An object that the step deleted is still drawn. The `unscheduled`
+    pods are always included, because no node shows them.
     """
     involved: dict[tuple[str, str], Any] = {}
     for kind, name in touched:
@@ -433,12 +438,22 @@ def choose_objects(
             family.setdefault((owner_kind, get_full_name(above)), above)
         for other_kind, other in _list_relatives(moment, kind, obj):
             family.setdefault((other_kind, get_full_name(other)), other)
+    unrelated = {("Pod", name) for name in unscheduled} - family.keys()
+    for pod in moment.list("Pod") if unrelated else ():
+        if (key := ("Pod", get_full_name(pod))) in unrelated:
+            family[key] = pod
     names = sorted(family, key=lambda key: _sort_key(key, family[key]))
     room = MAX_CARDS if len(names) <= MAX_CARDS else MAX_CARDS - 1
     # Prefer the written object, then owners, then the step's other objects, then relatives.
     near = {key: at for at, key in enumerate(involved)}
     priority = {
-        key: (key != own, _get_kind_order(key[0]) >= POD, near.get(key, len(near)), at)
+        key: (
+            key in unrelated,
+            key != own,
+            _get_kind_order(key[0]) >= POD,
+            near.get(key, len(near)),
+            at,
+        )
         for at, key in enumerate(names)
     }
     kept = set(sorted(names, key=priority.__getitem__)[:room])

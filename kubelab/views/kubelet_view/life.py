@@ -197,6 +197,7 @@ class PodLifecycle:
                 "title": to_cri_name(call),
                 "event": event.id,
                 "container": str(detail.get("container") or ""),
+                "subject": str(detail.get("image" if call == "pull_image" else "container") or ""),
                 "steps": list(detail.get("steps") or ()),
                 "facts": cite_fields(event, "steps"),
             }

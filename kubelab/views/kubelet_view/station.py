@@ -67,7 +67,7 @@ def describe_selection(
         out += [["blocked by", data["waits"]]] if name == data["station"] and data["waits"] else []
         for call in data["calls"]:
             if call["call"] in CALLS.get(name, ()):
-                caption = f"{call['title']} {call['container']}".strip()
+                caption = f"{call['title']} {call['subject']}".strip()
                 out.append([format_time(call["event"]), f"{caption}: {', '.join(call['steps'])}"])
         return out
     if kind == "call":

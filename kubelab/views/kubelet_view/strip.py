@@ -68,7 +68,8 @@ def draw(data: dict[str, Any], width: float) -> Picture:
 def explain_missing_pod(data: dict[str, Any]) -> str:
     """Explain why there is nothing to show for a pod, and what to do next."""
     if not data["exists"]:
-        return format_missing_pod(data["pod"], data["alike"], "Apply it, or choose All pods")
+        remedy = "Apply it unless a controller will create it, or choose All pods"
+        return format_missing_pod(data["pod"], data["alike"], remedy)
     if data["bound"]:
         return f"Pod {data['pod']} is bound to {data['bound']}, whose kubelet has not seen it yet."
     if data.get("unschedulable"):
@@ -368,7 +369,7 @@ def _draw_calls(picture: Picture, data: dict[str, Any], left: float, top: float)
         )
         top += 22
     calls = data["calls"][-MAX_CALLS:][::-1]
-    names = [f"{to_cri_name(row['call'])} {row['container']}".strip() for row in calls]
+    names = [f"{to_cri_name(row['call'])} {row['subject']}".strip() for row in calls]
     x = max((measure_text(name, 12, True) for name in names), default=0) + 16
     for row, name in zip(calls, names, strict=True):
         newest = row is data["calls"][-1]

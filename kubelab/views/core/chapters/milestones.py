@@ -262,7 +262,8 @@ def _read_other_event(cluster: ClusterLike, event: Event) -> Milestone | None:
         image = detail["image"].rpartition("/")[2]
         result = Transition("Image pull", "{who} pull{s} {notes}", image, is_minor=True)
     elif verb == "sync" and detail.get("changed") and event.target.startswith("kube-proxy"):
-        result = Transition("Rules", "kube-proxy updates its rules", "", NETWORK, True)
+        node = event.target.partition("/")[2]
+        result = Transition("Rules", "kube-proxy updates its rules on {notes}", node, NETWORK, True)
     elif verb == "halt" and event.actor == "faults" and detail.get("node"):
         kind, name = "Node", detail["node"]
         result = Transition("Power off", "{who} power{s} off")

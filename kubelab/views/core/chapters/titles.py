@@ -120,7 +120,8 @@ def _name_subjects(group: list[Milestone], more: str = "") -> str:
     if owned:
         owners = list(dict.fromkeys(one.group for one in group))
         whose = join_names(owners) if len(owners) <= 3 else plural(len(owners), "workload")
-        return f"{counted} of {whose}"
+        # "2 pods of a and b" would read as if a had both.
+        return f"{counted} (of {whose})" if 1 < len(owners) <= 3 else f"{counted} of {whose}"
     return (
         f"{counted} ({join_names(sorted(names, key=get_natural_sort_key))})"
         if kind != "Node" and len("".join(names)) <= 24
@@ -149,6 +150,7 @@ def _write_clause(group: list[Milestone], who: str) -> str:
     if is_plural:
         # Each kind of component elects its leader with a Lease of its own.
         text = text.replace("the leader Lease", "their leader Leases")
+        text = text.replace("{total}", "{total} in total")
     if distinct[1:] and len({one.group or one.name for one in group}) > 1:
         # "a and b are scheduled to x and y" would read as if a went to x.
         text = text.replace("scheduled to", "scheduled across")

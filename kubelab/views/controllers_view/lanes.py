@@ -7,6 +7,7 @@ their desired state are listed at the bottom.
 
 from __future__ import annotations
 
+from collections.abc import Mapping
 from typing import Any
 
 from kubelab.controllers.narration import ACTORS
@@ -94,7 +95,7 @@ def _draw_active_controller(
     """Draw the step's controller, with what it compares and what it does."""
     width = picture.width
     narrow = width < NARROW
-    acts = row["event"] == data["focus"] and not row["stopped"]
+    acts = row["event"] == data["focus"] and _is_current(row)
     h = 150.0 if narrow else 114.0
     edge = "alarm" if row["stopped"] else "ink" if acts else "edge"
     body = draw_rect(
@@ -148,12 +149,13 @@ def _draw_active_controller(
 
 def _draw_comparison(row: dict[str, Any], width: float, narrow: bool) -> str:
     """Draw a comparison such as `3 − 2 = create 1`, with a caption above each value."""
-    act = row["does"] or "nothing to do"
+    act = mark_age(row, row["does"]) if row["does"] else "nothing to do"
     numbers = bool(row["sum"])
     sign = "=" if numbers else "→"
     desired, current = row["captions"]
     current_text = row["current"]
-    if row["name"] in COMPARISON_CAPTIONS and row["does"] and current_text == row["desired"]:
+    is_update = row["does"].startswith("update")
+    if row["name"] in COMPARISON_CAPTIONS and is_update and current_text == row["desired"]:
         current_text = f"{current_text}, outdated"
     parts = [(desired, row["desired"]), ("−" if numbers else "·", ""), (current, current_text)]
     # The action is hidden while the watch event is still traveling.
@@ -181,7 +183,7 @@ def _draw_comparison(row: dict[str, Any], width: float, narrow: bool) -> str:
         out += draw_text(16, y, sign, size=size, fill="muted")
     shown = clip_text(act, width - x - 34, size, True)
     w = measure_text(shown, size, True) + 20
-    is_acting = bool(row["act"]) and not row["stopped"]
+    is_acting = bool(row["act"]) and _is_current(row)
     out += draw_rect(
         x,
         y - size - 5,
@@ -197,6 +199,15 @@ def _draw_comparison(row: dict[str, Any], width: float, narrow: bool) -> str:
     )
 
 
+def _is_current(row: Mapping[str, object]) -> bool:
+    return not (row["stopped"] or row.get("is_old"))
+
+
+def mark_age(row: Mapping[str, object], action: str) -> str:
+    """Mark an action that a controller took a while ago, so that it does not seem to be pending."""
+    return f"earlier: {action}" if row.get("is_old") else action
+
+
 def _get_controller_name(row: dict[str, Any]) -> str:
     return str(row["label"])
 
@@ -206,7 +217,7 @@ def _describe_reconciliation(row: dict[str, Any]) -> str:
     if row["desired"] or row["current"]:
         desired, current = row["captions"]
         caption += f", {desired} {row['desired'] or 'none'}, {current} {row['current'] or 'none'}"
-    return f"{caption}, {row['act'] or 'nothing to do'}"
+    return f"{caption}, {mark_age(row, row['act'] or 'nothing to do')}"
 
 
 def _describe_queue(keys: Any, is_stopped: bool) -> str:
@@ -242,8 +253,7 @@ def _draw_row(picture: Picture, row: dict[str, Any], top: float, second: float) 
     does = row["does"] or "nothing to do"
     if row["sum"] and row["act"]:
         does = f"{row['sum'].rpartition(' = ')[0]}: {does}"
-    if row.get("is_old"):
-        does = f"earlier: {does}"
+    does = mark_age(row, does)
     if narrow:
         body += draw_text(26, 34, clip_text(does, width - 34, 12), size=12)
     else:

@@ -23,7 +23,7 @@ from kubelab.views.controllers_view.loops import (
     runs_controllers,
 )
 from kubelab.views.core.arguments import Misuse, require_cluster
-from kubelab.views.core.cursor import CHAPTER, Cursor
+from kubelab.views.core.cursor import CHAPTER, STEP, Cursor
 from kubelab.views.core.decisions import REJECTION_CODES, describe_action
 from kubelab.views.core.desk import index_of
 from kubelab.views.core.evidence import (
@@ -165,16 +165,19 @@ def build_frame(cluster: ClusterLike, cursor: Cursor, options: dict[str, Any]) -
                 if trace[cursor.event - 1].ns - action.ns <= RECENT_NS:
                     row.update(_describe_reconciliation(action), acted=action.id)
     focus = trace[cursor.focus - 1] if cursor.focus else None
+    shown = cursor.focus
     if focus is not None and is_reconciliation(focus, options):
         name = focus.detail["controller"]
-        latest[name] = {
-            **_describe_reconciliation(focus),
-            "acted": latest.get(name, {}).get("acted", 0),
-        }
+        if cursor.shows == STEP or trace[cursor.event - 1].ns - focus.ns <= RECENT_NS:
+            latest[name] = {
+                **_describe_reconciliation(focus),
+                "acted": latest.get(name, {}).get("acted", 0),
+            }
+        elif latest[name]["event"] != focus.id:
+            # The controller has compared again since that step, which is therefore out of date.
+            focus, shown = None, latest[name]["event"]
     chosen = sorted(latest.values(), key=lambda row: (-row["acted"], -row["event"]))
-    chosen = [row for row in chosen if row["acted"] or row["event"] == cursor.focus][
-        :MAX_CONTROLLERS
-    ]
+    chosen = [row for row in chosen if row["acted"] or row["event"] == shown][:MAX_CONTROLLERS]
     order, down = list(ACTORS), list_stopped_components(cluster, cursor.event)
     managers = [name for name in cluster.world.components if name.startswith(MANAGER)]
     servers = [name for name in cluster.world.components if name.startswith("apiserver-")]
@@ -190,7 +193,7 @@ def build_frame(cluster: ClusterLike, cursor: Cursor, options: dict[str, Any]) -
     queues = {} if stopped else loops.read_queue_causes(cluster, cursor.event)
     return {
         "revision": moment.revision,
-        "focus": cursor.focus,
+        "focus": shown,
         "controller": options.get("controller") or "",
         "stopped": stopped,
         **({"leaderless": True} if is_leaderless else {}),
@@ -389,11 +392,13 @@ def describe_frame(data: dict[str, Any]) -> Words:
     turns = tuple(
         (
             row["label"],
-            ", ".join(data["queues"].get(row["name"], ())) or "empty",
+            "stopped"
+            if row["stopped"]
+            else ", ".join(data["queues"].get(row["name"], ())) or "empty",
             row["key"],
             row["desired"],
             row["current"],
-            row["act"] or "nothing to do",
+            lanes.mark_age(row, row["act"] or "nothing to do"),
         )
         for row in data["lanes"]
     )
@@ -403,7 +408,7 @@ def describe_frame(data: dict[str, Any]) -> Words:
     )
     tables = (
         Table(
-            "Last reconciliation of each controller",
+            "Latest work of each controller",
             ("controller", "queue", "object", "desired", "current", "action"),
             turns,
         ),

@@ -11,8 +11,9 @@ from typing import TYPE_CHECKING
 from kubelab.views.core import search
 from kubelab.views.core.arguments import Misuse
 from kubelab.views.core.chapters.chapter import ENDING, WAIT, Chapter, Position, get_position
+from kubelab.views.core.chapters.outline import MAX_CHAPTERS
 from kubelab.views.core.chapters.stages import MAX_STOPS, list_stage_chapters
-from kubelab.views.core.chapters.story import get_story
+from kubelab.views.core.chapters.story import Story, get_story
 from kubelab.views.core.cursor import CHAPTER, STATE, STEP, Cursor, get_time_ns
 from kubelab.views.core.kind import BY_CHAPTER
 
@@ -35,7 +36,12 @@ def list_chapters(view: Navigation, *, is_unbroken: bool = False) -> list[Chapte
         )
     if not view.kind.has_chapters:
         return []
-    return get_story(cluster, _get_place(view)[0]).list_chapters(cluster)
+    return _tell(view, get_story(cluster, _get_place(view)[0]))
+
+
+def _tell(view: Navigation, story: Story) -> list[Chapter]:
+    cluster, retell = view.cluster, view.kind.retell
+    return retell(cluster, story, view.options) if retell else story.list_chapters(cluster)
 
 
 def locate(view: Navigation, *, is_unbroken: bool = False) -> tuple[list[Chapter], int]:
@@ -50,6 +56,10 @@ def locate(view: Navigation, *, is_unbroken: bool = False) -> tuple[list[Chapter
         if chapter.position >= place or (is_waiting and place[2] != CHAPTER):
             index = at
             break
+    if view.kind.retell and view.cursor.shows == CHAPTER:
+        if all(one.position != place for one in chapters):
+            # Another view has moved to a chapter that this one leaves out.
+            return chapters[:index], index
     size, frontier = view.desk.frontier
     if view.game is not None or (view.is_present and view.kind.stages):
         return chapters[: index + 1], index
@@ -89,9 +99,9 @@ def find_following(view: Navigation) -> Chapter | None:
     """Return the next chapter that has happened, which may be the first of the next story."""
     place, cluster = _get_place(view), view.cluster
     story = get_story(cluster, place[0])
-    chapters = story.list_chapters(cluster)
+    chapters = _tell(view, story)
     if not story.is_latest and all(one.position <= place for one in chapters):
-        chapters = get_story(cluster, story.seen + 1).list_chapters(cluster)
+        chapters = _tell(view, get_story(cluster, story.seen + 1))
     return next((one for one in chapters if one.position > place), None)
 
 
@@ -108,7 +118,7 @@ def step_forward(view: Navigation) -> None:
                 (one.kind, one.wait) for one in chapters[index:]
             ] == [(ENDING, None)]
             view.search_from = view.cursor, is_over
-            view.search = search.find_next_chapter(view.cluster, _get_place(view))
+            view.search = _find_next_chapter(view, _get_place(view))
         if not view.continue_search():
             return
         view.cursor = view.search_from[0]
@@ -125,6 +135,20 @@ def step_forward(view: Navigation) -> None:
         return
     reveal(view, get_cursor(view, chapter), has_advanced=is_live)
     view.fresh = True
+
+
+def _find_next_chapter(view: Navigation, place: Position) -> search.Search:
+    """Advance to the view's next chapter, past those of the cluster that the view leaves out."""
+    cluster, passed = view.cluster, place
+    for _ in range(MAX_CHAPTERS):
+        yield from search.find_next_chapter(cluster, passed)
+        story = get_story(cluster, len(cluster.trace))
+        last = story.list_chapters(cluster)[-1:]
+        if not last or last[0].position <= passed:
+            return
+        if any(one.position > place for one in _tell(view, story)):
+            return
+        passed = last[0].position
 
 
 def _step_to_next_stage(view: Navigation) -> None:
@@ -161,7 +185,7 @@ def find_previous_cursor(view: Navigation) -> Cursor | None:
     start = get_story(view.cluster, _get_place(view)[0]).start
     if start - 1 <= view.cluster.trace.begins:
         return None
-    earlier = get_story(view.cluster, start - 1).list_chapters(view.cluster)
+    earlier = _tell(view, get_story(view.cluster, start - 1))
     return get_cursor(view, earlier[-1]) if earlier else None
 
 

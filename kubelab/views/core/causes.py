@@ -15,7 +15,7 @@ from kubelab.controllers.narrator import format_controller_subject
 from kubelab.sim import templates
 from kubelab.sim.kernel import Event
 from kubelab.views.core.cursor import Cursor, get_time_ns
-from kubelab.views.core.decisions import describe_action, is_decision, is_user_action
+from kubelab.views.core.decisions import describe_action, is_decision, is_refusal, is_user_action
 from kubelab.views.core.desk import get_desk
 from kubelab.views.core.facts import find_object, get_replica_failure
 from kubelab.views.core.fonts import clip_text
@@ -34,6 +34,8 @@ EFFECT_SEARCH_WINDOW, MAX_EFFECTS, MAX_EFFECTS_SHOWN = 4000, 72, 6
 
 # The maximum number of events that are listed between two stops.
 MAX_SKIPPED_EVENTS = 60
+# The number of events within which the requests of a reconciliation reach the API server.
+MAX_REQUEST_EVENTS = 400
 
 # Words that are never names, even if they also appear elsewhere in the sentence.
 COMMON_WORDS = (
@@ -116,8 +118,10 @@ def describe_event(cluster: ClusterLike, focus: int, sentence: str = "") -> dict
             text = text.replace(" creates ", " tries again to create ", 1)
     if "controller" in event.detail and " creates " in text and "pod" in text:
         namespace = str(event.detail.get("key")).partition("/")[0]
-        if cluster.at(event=focus).list("ResourceQuota", namespace):
-            # Admission has yet to decide whether the pods fit the quota.
+        later = cluster.trace[focus : focus + MAX_REQUEST_EVENTS]
+        is_refused = any(one.cause == focus and is_refusal(one) for one in later)
+        # With a quota, admission has yet to decide whether the pods fit.
+        if is_refused or cluster.at(event=focus).list("ResourceQuota", namespace):
             text = re.sub(r" creates (?=([\d,]+ )?pod)", " tries to create ", text, count=1)
     if event.detail.get("controller") == "deployment" and " nothing to do " in text:
         owner = find_object(cluster.at(event=focus), "Deployment", str(event.detail.get("key")))

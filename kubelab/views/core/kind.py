@@ -10,7 +10,7 @@ while a step's messages are still traveling.
 
 from __future__ import annotations
 
-from collections.abc import Callable
+from collections.abc import Callable, Mapping
 from dataclasses import dataclass
 from typing import TYPE_CHECKING, Any
 
@@ -20,7 +20,10 @@ from kubelab.views.core.picture import WIDTH, Picture
 from kubelab.views.core.words import Words
 
 if TYPE_CHECKING:
+    from kubelab.api.clusterlike import ClusterLike
+    from kubelab.views.core.chapters.chapter import Chapter
     from kubelab.views.core.chapters.stages import Stages
+    from kubelab.views.core.chapters.story import Story
     from kubelab.views.core.controls.control import Control
     from kubelab.views.core.quiz import Quiz
     from kubelab.views.core.sweep import Sweep
@@ -87,6 +90,8 @@ class Kind:
     has_chapters: bool = True
     # Assigns a stop to the view's own chapters. By default, the view tells the cluster's story.
     stages: Callable[[Any, Event, dict[str, Any]], Stages] | None = None
+    # Returns the chapters of the cluster's story, for a view that shows only a part of the cluster.
+    retell: Callable[[ClusterLike, Story, Mapping[str, object]], list[Chapter]] | None = None
     # Returns how many simulated seconds Play covers per second, for a frame. Play then does not
     # pause at each step, so the picture should show what is in flight at the cursor's time.
     pace: Callable[[dict[str, Any]], float] | None = None

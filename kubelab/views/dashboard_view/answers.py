@@ -20,8 +20,8 @@ from kubelab.views.core.kind import Kind
 from kubelab.views.dashboard_view import attention
 from kubelab.views.dashboard_view.reasons import KIND as REASONS
 from kubelab.views.etcd_view.view import KIND as ETCD
+from kubelab.views.kubelet_view.life import get_pod
 from kubelab.views.kubelet_view.view import KIND as KUBELET
-from kubelab.views.kubelet_view.view import get_pod
 from kubelab.views.outages import list_stopped_components
 from kubelab.views.owners_view.view import KIND as OWNERS
 from kubelab.views.owners_view.view import OWNER_KINDS

@@ -127,6 +127,8 @@ def _describe_current(data: dict[str, Any]) -> str:
     cause = (
         "because its lease ran out"
         if is_expiry
+        else "at your request"
+        if describe_component(current["who"]) == "you"
         else f"at the request of {describe_component(current['who'])}"
     )
     return f" Revision {current['revision']}: {current['key']} was {data['value']['what']} {cause}."

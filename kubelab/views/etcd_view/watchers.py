@@ -6,6 +6,7 @@ it has missed a write that matches its watch. For example, a kubelet watches jus
 
 from __future__ import annotations
 
+import re
 from bisect import bisect_right
 from collections.abc import Iterator
 from dataclasses import dataclass, field
@@ -35,6 +36,7 @@ from kubelab.views.etcd_view.journal import (
 )
 
 MAX_ROWS = 5
+REPLICA = re.compile(r"(apiserver|scheduler|controller-manager)(?:-(\d+))?")
 MAX_CACHED_VALUES = 512
 ROLE_NAMES = {
     "scheduler": "kube-scheduler",
@@ -263,6 +265,10 @@ def _describe_group(cluster: ClusterLike, group: list[Watcher], current: int) ->
     missed = sorted({revision for watcher in group for revision in watcher.missed})
     seen = sorted({revision for watcher in group for revision in watcher.seen} - set(missed))
     label = name_component(first.name)
+    if replica := REPLICA.fullmatch(first.name):
+        role, number = replica.groups()
+        if f"{role}-2" in cluster.world.components:
+            label = f"{ROLE_NAMES.get(role, role)}-{number or 1}"
     facts: list[Fact] = [cite(trace[watcher.event - 1], "id") for watcher in group]
     if len(group) > 1:
         label = f"{name_component(first.name.partition('/')[0])} ×{len(group)}"

@@ -41,10 +41,21 @@ CALLS = (
     "stop_pod_sandbox",
     "remove_pod_sandbox",
 )
+CREATE_HINT = "; you can create it"
 # The number of results to keep for each probe.
 MAX_PROBE_RESULTS = 14
 # The fields of an event from which the reason for a wait is built.
-WAIT_FIELDS = ("message", "waits_for", "next_try_seconds", "backoff_seconds")
+WAIT_FIELDS = ("message", "waits_for", "left_seconds", "next_try_seconds", "backoff_seconds")
+
+
+def get_pod(event: Event) -> str:
+    """Return the pod that a kubelet or runtime event refers to, or an empty string."""
+    if not event.target.startswith(("kubelet/", "runtime/")):
+        return ""
+    detail = event.detail
+    if event.verb == "watched" and detail.get("kind") == "Pod":
+        return f"{detail.get('namespace')}/{detail.get('name')}"
+    return str(detail.get("pod") or "")
 
 
 def to_cri_name(call: str) -> str:
@@ -210,6 +221,9 @@ class PodLifecycle:
             row["facts"]["restarts"] = compute("or zero", cite(event, "attempt"))
             row["image"] = str(detail.get("image") or "")
             row["state"], row["word"] = "working", "created"
+            # The probes start over with each new container.
+            for ticks in row["ticks"].values():
+                ticks[-1]["is_old"] = True
         elif event.verb == "stop_container":
             row = self._get_container(str(detail.get("container")))
             row["state"], row["word"] = "leaving", "stopping"
@@ -298,11 +312,13 @@ def _suggest_fix(detail: Any) -> str:
     about = str((detail.get("waits_for") or ("",))[0]) + str(detail.get("event") or "")
     for kind in ("Secret", "ConfigMap", "PersistentVolumeClaim"):
         if kind.lower() in about.lower():
-            return "; you can create it"
+            return CREATE_HINT
     return "; check the image name" if "image" in about.lower() else ""
 
 
 def _describe_retry(detail: Any) -> str:
     """Give the length of the delay before a retry. It does not count down."""
-    seconds = detail.get("next_try_seconds") or detail.get("backoff_seconds")
+    # During a back-off, the kubelet also wakes up earlier, but only to report the status.
+    delays = ("left_seconds", "next_try_seconds", "backoff_seconds")
+    seconds = next(filter(None, map(detail.get, delays)), 0)
     return f"; retry delay {seconds:.3g} s" if seconds else ""

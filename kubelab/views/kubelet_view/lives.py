@@ -182,7 +182,8 @@ def describe_frame(data: dict[str, Any]) -> Words:
     pods = data["pods"]
     stuck = [row for row in pods if not row["done"]]
     alt = f"{plural(len(pods), 'pod')}, {len(stuck)} not ready."
-    alt += f" Waiting longest: {stuck[0]['name']}, {stuck[0]['word']}." if stuck else ""
+    if stuck and stuck[0]["stuck"]:
+        alt += f" Not ready for the longest time: {stuck[0]['name']}, {stuck[0]['word']}."
     lines = tuple(
         (
             row["name"],

@@ -35,9 +35,7 @@ GAP, MAX_CONTAINERS, MAX_CALLS = 54.0, 6, 4
 MAX_HEIGHT = HEIGHT - ROW_HEIGHT
 # The pod's symbol for each state of its current stage.
 POD_SYMBOLS = {"ready": "working", "working": "working", "waiting": "waiting", "failed": "failed"}
-RESTORED = (
-    "The history does not include this pod's startup, so earlier stages come from its status."
-)
+RESTORED = "The stages that are marked as earlier come from the pod's stored status."
 
 
 def is_restored(data: dict[str, Any]) -> bool:
@@ -337,8 +335,10 @@ def _draw_probe_results(probe: str, ticks: list[dict[str, Any]], y: float, w: fl
     caption = "" if last["good"] else f"{last['row']} of {last['threshold']} failed"
     if caption and last["row"] > last["threshold"]:
         caption = f"{last['row']} failed in a row"
+    if last.get("is_old"):
+        caption = "before the restart"
     if caption and measure_text(caption, 12, True) > w - 90:
-        caption = f"× {last['row']}"
+        caption = "old" if last.get("is_old") else f"× {last['row']}"
     end = w - 12 - (measure_text(caption, 12, True) + 8 if caption else 0)
     fit = int((end - 86) // 15)
     for place, tick in enumerate(ticks[-fit:] if fit > 0 else []):
@@ -359,11 +359,11 @@ def _draw_calls(picture: Picture, data: dict[str, Any], left: float, top: float)
         status_count = len(statuses)
         while (
             len(statuses) > 1
-            and measure_text("status reported: … → " + " → ".join(statuses), 12) > width
+            and measure_text("kubelet's status: … → " + " → ".join(statuses), 12) > width
         ):
             statuses = statuses[1:]
         prefix = "… → " if len(statuses) < status_count else ""
-        caption = clip_text(f"status reported: {prefix}{' → '.join(statuses)}", width, 12)
+        caption = clip_text(f"kubelet's status: {prefix}{' → '.join(statuses)}", width, 12)
         picture.put(
             "reports", left, top, width, 18, draw_text(0, 14, caption, size=12), layer=GROUND
         )

@@ -6,7 +6,8 @@ works for a pod that has been deleted. If the history lacks its startup, its sto
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterable
+import re
+from collections.abc import Callable, Iterable, Mapping
 from typing import Any
 
 from kubelab.api.clusterlike import ClusterLike
@@ -14,6 +15,8 @@ from kubelab.api.objects import Obj, get
 from kubelab.sim.kernel import Event
 from kubelab.views.cluster_view.frame import get_pod_state
 from kubelab.views.core.arguments import find_similar_pods, parse_pod_name
+from kubelab.views.core.chapters.chapter import Chapter
+from kubelab.views.core.chapters.story import Story
 from kubelab.views.core.chapters.transitions import explain_unschedulable
 from kubelab.views.core.cursor import STATE, Cursor
 from kubelab.views.core.decisions import is_decision
@@ -27,13 +30,22 @@ from kubelab.views.core.view import Kind, View
 from kubelab.views.core.words import Table, Words, plural
 from kubelab.views.core.workload_colors import get_workload_colors
 from kubelab.views.kubelet_view import lives, station, strip
-from kubelab.views.kubelet_view.life import CALLS, STAGES, PodLifecycle, to_cri_name
+from kubelab.views.kubelet_view.chapters import list_pod_chapters
+from kubelab.views.kubelet_view.life import (
+    CALLS,
+    CREATE_HINT,
+    STAGES,
+    PodLifecycle,
+    get_pod,
+    to_cri_name,
+)
 from kubelab.views.outages import Outages
 
 # CRI calls that only query state.
 QUERY_CALLS = ("pod_sandbox_status", "image_status")
 # The maximum numbers of CRI calls and status reports in a frame.
 MAX_CALLS, MAX_REPORTS = 8, 7
+MISSING_SOURCE = re.compile(r'(secret|configmap) "([^"]+)" not found')
 
 
 def kubelet(
@@ -66,16 +78,6 @@ def kubelet(
     """
     name = None if pod is None else parse_pod_name(pod, namespace)
     return View(cluster, KIND, {"pod": name}, by=by, play=play, projector=projector)
-
-
-def get_pod(event: Event) -> str:
-    """Return the pod that a kubelet or runtime event refers to, or an empty string."""
-    if not event.target.startswith(("kubelet/", "runtime/")):
-        return ""
-    detail = event.detail
-    if event.verb == "watched" and detail.get("kind") == "Pod":
-        return f"{detail.get('namespace')}/{detail.get('name')}"
-    return str(detail.get("pod") or "")
 
 
 def is_stop(event: Event, by: str, options: dict[str, Any]) -> bool:
@@ -178,6 +180,10 @@ def build_frame(cluster: ClusterLike, cursor: Cursor, options: dict[str, Any]) -
         "tone": colors.get_tone("Pod", pod),
         **_describe_outage(outages, pod, obj, life),
     }
+    if missing := MISSING_SOURCE.search(life["waits"]):
+        kind = "Secret" if missing[1] == "secret" else "ConfigMap"
+        if find_object(moment, kind, f"{pod.partition('/')[0]}/{missing[2]}"):
+            data["waits"] = life["waits"].replace(CREATE_HINT, "; it has been created since")
     if not life["node"]:
         data["bound"] = get(obj, "spec", "nodeName", default="")
         if obj and (reason := explain_unschedulable(obj)):
@@ -213,7 +219,10 @@ def _describe_outage(
             f"{node} is off, so the pod is not running. The API says {stored[1]}.",
         )
     elif word != stored[1]:
-        note = f"The kubelet cannot report. The pod is {word.replace(', API', ', but the API')}."
+        cause = "The kubelet cannot report"
+        if f"runtime/{node}" in stopped and f"kubelet/{node}" not in stopped:
+            cause = "The container runtime is stopped"
+        note = f"{cause}. The pod is {word.replace(', API', ', but the API')}."
     else:
         return data
     if state != "unreported":
@@ -377,9 +386,12 @@ def describe_frame(data: dict[str, Any]) -> Words:
     restarts = sum(row["restarts"] for row in data["containers"])
     has_stopped = any(row["note"] == "done" for row in data["stations"])
     stage = "has stopped" if has_stopped else f"is at stage {data['station']}"
+    phase = data["phase"] or "No phase"
+    if data["real_state"] not in ("", "unreported"):
+        stage, phase = f"was last at stage {data['station']}", "Not running"
     alt = (
         f"Pod {data['pod']} on {data['node']} {stage}{waits}. "
-        f"{data['phase'] or 'No phase'}, IP address {data['address'] or 'none'}, "
+        f"{phase}, IP address {data['address'] or 'none'}, "
         f"{plural(len(data['containers']), 'container')}, {plural(restarts, 'restart')}."
     )
     if data["outage"]:
@@ -429,6 +441,8 @@ def summarize_probes(ticks: dict[str, list[dict[str, Any]]]) -> str:
         word = "passes" if last["good"] else f"failed {last['row']} of {last['threshold']} in a row"
         if not last["good"] and last["row"] > last["threshold"]:
             word = f"failed {last['row']} times in a row"
+        if last.get("is_old"):
+            word = f"{'passed' if last['good'] else 'failed'} before the restart"
         out.append(f"{probe} {word}")
     return ", ".join(out)
 
@@ -442,6 +456,14 @@ def format_title(data: dict[str, Any]) -> str:
 def draw(data: dict[str, Any], width: float) -> Picture:
     """Draw the lifecycle of one pod, or the list of all pods."""
     return lives.draw(data, width) if "pods" in data else strip.draw(data, width)
+
+
+def list_chapters(
+    cluster: ClusterLike, story: Story, options: Mapping[str, object]
+) -> list[Chapter]:
+    """Return the chapters for one pod, or the whole story for the list of all pods."""
+    pod = options["pod"]
+    return list_pod_chapters(cluster, story, str(pod)) if pod else story.list_chapters(cluster)
 
 
 def on_click(view: View, kind: str, name: str) -> bool:
@@ -466,4 +488,5 @@ KIND = Kind(
     pick=on_click,
     details=station.describe_selection,
     before=build_frame_before_step,
+    retell=list_chapters,
 )

@@ -1,0 +1,86 @@
+"""Tell a story for the view of one pod, without what happens to other pods and workloads."""
+
+from __future__ import annotations
+
+from kubelab.api.clusterlike import ClusterLike
+from kubelab.api.objects import get
+from kubelab.api.status_conditions import is_ready
+from kubelab.sim.trace import Trace
+from kubelab.views.core.chapters.chapter import ENDING, Chapter
+from kubelab.views.core.chapters.milestones import (
+    Milestone,
+    describe_action,
+    is_action,
+    iter_causes,
+)
+from kubelab.views.core.chapters.outline import Outline, Wave
+from kubelab.views.core.chapters.story import Story
+from kubelab.views.core.chapters.transitions import NETWORK, USER
+from kubelab.views.core.desk import index_of
+from kubelab.views.core.facts import find_object
+from kubelab.views.kubelet_view.life import get_pod
+
+
+def list_pod_chapters(cluster: ClusterLike, story: Story, pod: str) -> list[Chapter]:
+    """Return the chapters about the user's actions, the pod, its node and the control plane."""
+    trace = cluster.trace
+    last = index_of(cluster, "pods", get_pod).find_last(pod, story.seen)
+    stored = find_object(cluster.at(event=story.seen), "Pod", pod)
+    node = trace[last - 1].target.partition("/")[2] if last else get(stored, "spec", "nodeName")
+    waves = []
+    if story.start <= len(trace) and is_action(action := trace[story.start - 1]):
+        if not any(one.transition.topic == USER for wave in story.waves for one in wave.milestones):
+            waves.append(Wave([describe_action(cluster, action)], story.start))
+    for wave in story.waves:
+        # Without its workload, the pod is called by its name.
+        own = [
+            one if one.transition.topic == USER else one._replace(group="")
+            for one in wave.milestones
+            if _concerns_pod(trace, one, pod, node or "")
+        ]
+        if own:
+            # A wait belongs to the milestone that ends it.
+            has_pause = own[0].event == wave.milestones[0].event
+            waves.append(Wave(own, wave.limit, wave.pause if has_pause else None))
+    chapters = Outline(story.start, waves).chapters
+    for tail in story.list_chapters(cluster)[len(story.outline.chapters) :]:
+        if tail.kind == ENDING:
+            statuses = get(stored, "status", "containerStatuses") or ()
+            is_well = (
+                stored and is_ready(stored) and not get(stored, "metadata", "deletionTimestamp")
+            )
+            if tail.label == "Stuck" and is_well and not any(s["restartCount"] for s in statuses):
+                name = pod.partition("/")[2]
+                tail = tail._replace(title=f"{tail.title}; pod {name} is reported Ready")
+            chapters.append(tail)
+        elif _may_hold_up(trace, tail, pod, node or ""):
+            chapters.append(tail)
+    return chapters
+
+
+def _concerns_pod(trace: Trace, milestone: Milestone, pod: str, node: str) -> bool:
+    transition, event = milestone.transition, trace[milestone.event - 1]
+    if transition.topic == USER:
+        return True
+    if transition.label == "Image pull":
+        return next(filter(None, map(get_pod, iter_causes(trace, event))), "") == pod
+    if transition.label == "Refused":
+        return event.target == "you" or get_pod(event) == pod
+    if milestone.kind == "Node":
+        return milestone.name == node
+    if milestone.subject[0].endswith("Pod"):
+        namespace, _, name = pod.partition("/")
+        path = get_pod(event) or str(event.detail.get("key"))
+        is_namesake = path.endswith(f"/{name}") and path.split("/")[-2] != namespace
+        return milestone.name == name and not is_namesake
+    return not milestone.kind and transition.topic != NETWORK
+
+
+def _may_hold_up(trace: Trace, pause: Chapter, pod: str, node: str) -> bool:
+    """Check that a wait is not that of another pod or another node."""
+    if pause.wait is None:
+        return True
+    role, _, place = pause.wait.holder.partition("/")
+    if role in ("kubelet", "runtime") and place != node:
+        return False
+    return not pause.wait.cause or get_pod(trace[pause.wait.cause - 1]) in ("", pod)

@@ -1,0 +1,130 @@
+"""What the controllers, kubelet, scheduler and etcd views claim about the moment that they show."""
+
+from kubelab import Cluster, views
+from tests.browser.cast import deployment
+
+
+def build_cluster(*commands, **options):
+    c = Cluster(**{"nodes": 1, "dns": False, **options})
+    c.settle()
+    for command in commands:
+        c.kubectl(command)
+        c.run(10)
+    return c
+
+
+def get_head(view):
+    return view.state()["head"]
+
+
+def get_lane(view, name):
+    return next(row for row in view.frame["lanes"] if row["name"] == name)
+
+
+def test_a_card_does_not_repeat_a_comparison_that_is_out_of_date():
+    view = views.controllers(build_cluster("create deployment web --image=nginx --replicas=3"))
+    assert (get_lane(view, "replicaset")["current"], view.frame["sends"]) == ("3", [])
+    assert "create 3" not in repr(view)
+    assert get_lane(view.replay().step(2), "replicaset")["act"] == "create 3"
+
+
+def test_an_old_action_is_marked_in_the_table_and_is_not_highlighted():
+    view = views.controllers(build_cluster("create namespace shop"), "serviceaccount")
+    assert "earlier: create 1" in repr(view)
+    assert not view.picture().piece("loop/serviceaccount").ring
+
+
+def test_the_chapters_of_a_pod_leave_out_other_pods():
+    c = build_cluster()
+    c.kubectl("run other --image=busybox -- sh -c 'exit 1'")
+    c.kubectl("run web --image=nginx")
+    view = views.kubelet(c, "web", by="chapter").step(8)
+    _, *middle, ending = [one.title for one in view.chapters]
+    assert middle == [
+        "Pod web is scheduled to node-1",
+        "node-1 pulls nginx:latest",
+        "Pod web becomes Ready",
+    ]
+    assert ending.endswith("; pod web is reported Ready")
+
+
+def test_a_chapter_of_another_view_does_not_announce_the_next_chapter_of_a_pod():
+    c = build_cluster("create deployment web --image=nginx")
+    pod = views.kubelet(c, c.list("Pod", "default")[0]["metadata"]["name"])
+    overview = views.architecture(c, by="chapter").replay().step()
+    assert get_head(overview)["sentence"]["what"].startswith("ReplicaSet")
+    assert "is created" not in get_head(pod)["sentence"]["what"]
+
+
+def test_a_new_container_does_not_inherit_failed_probes():
+    c, manifest = build_cluster(), deployment("web", 1)
+    probe = {"tcpSocket": {"port": 81}, "periodSeconds": 5}
+    manifest["spec"]["template"]["spec"]["containers"][0]["livenessProbe"] = probe
+    c.apply(manifest)
+    c.run_until(lambda c: "1 (" in str(c.kubectl("get pods")), 60)
+    view = views.kubelet(c, c.list("Pod", "default")[0]["metadata"]["name"])
+    assert "liveness failed before the restart" in repr(view)
+    assert "3 of 3" not in view.picture().svg()
+
+
+def test_a_pod_on_a_node_without_power_is_not_called_running():
+    c = build_cluster("run web --image=nginx")
+    c.faults.stop_node("node-1")
+    assert "was last at stage ready. Not running" in get_head(views.kubelet(c, "web"))["alt"]
+
+
+def test_watchers_are_numbered_if_they_have_replicas():
+    c = build_cluster("create configmap one", apiservers=2)
+    view = views.etcd(c, "/registry/configmaps/default/")
+    assert {"apiserver-1", "apiserver-2"} <= {row["label"] for row in view.frame["readers"]}
+    assert "at your request" in get_head(view)["alt"]
+
+
+def test_a_restarted_kubelet_does_not_blame_the_history():
+    c = build_cluster("run web --image=nginx")
+    c.faults.stop("kubelet/node-1")
+    c.faults.start("kubelet/node-1")
+    c.run(5)
+    assert "history" not in get_head(views.kubelet(c, "web"))["alt"]
+
+
+def test_a_status_that_cannot_be_sent_is_not_called_reported():
+    c = build_cluster("run web --image=nginx")
+    c.faults.stop("apiserver-1")
+    c.faults.kill_container("web", "web")
+    c.run(3)
+    assert "reported" not in views.kubelet(c, "web").picture().piece("reports").body
+
+
+def test_a_stopped_runtime_is_not_blamed_on_the_kubelet():
+    c = build_cluster("run web --image=nginx")
+    c.faults.stop("runtime/node-1")
+    c.kubectl("delete pod web --wait=false")
+    assert views.kubelet(c, "web").frame["outage"].startswith("The container runtime is stopped.")
+
+
+def test_a_secret_that_exists_is_not_asked_for():
+    c, manifest = build_cluster(), deployment("web", 1)
+    manifest["spec"]["template"]["spec"]["containers"][0]["envFrom"] = [
+        {"secretRef": {"name": "db"}}
+    ]
+    c.apply(manifest)
+    c.run(8)
+    c.kubectl("create secret generic db")
+    view = views.kubelet(c, c.list("Pod", "default")[0]["metadata"]["name"])
+    assert "it has been created since" in view.frame["waits"]
+
+
+def test_the_retry_delay_of_a_crash_loop_is_its_back_off():
+    c = build_cluster()
+    c.kubectl("run crash --image=busybox -- sh -c 'exit 1'")
+    view = views.kubelet(c, "crash")
+    delays = (view.step().frame["waits"].partition("retry delay ")[2] for _ in range(40))
+    assert float(next(filter(None, delays)).removesuffix(" s")) > 5
+
+
+def test_a_controller_only_tries_to_create_pods_that_are_refused():
+    c = build_cluster("label namespace default pod-security.kubernetes.io/enforce=restricted")
+    c.apply(deployment("web", 1))
+    c.run(1)
+    assert "tries to create 1 pod" in views.controllers(c).replay().step(2).told

@@ -598,6 +598,7 @@ ACTS: dict[str, Acts] = {
     },
     "pod-garbage-collector": {
         "delete 1": {
+            "periodic": "{who} finds 1 pod to delete.",
             "unbound": "{who} deletes pod {key} because it is terminating and was never scheduled.",
             "homeless": "{who} deletes pod {key} because its node no longer exists.",
             "off": "{who} deletes pod {key} because its node is out of service.",

@@ -128,3 +128,54 @@ def test_a_controller_only_tries_to_create_pods_that_are_refused():
     c.apply(deployment("web", 1))
     c.run(1)
     assert "tries to create 1 pod" in views.controllers(c).replay().step(2).told
+
+
+def test_a_later_chapter_does_not_show_the_comparison_of_an_earlier_one():
+    c = build_cluster("create deployment web --image=nginx")
+    view = views.controllers(c, by="chapter").replay().step(4)
+    assert "node-1 pulls" in view.told
+    assert get_lane(view, "replicaset")["current"] == "1"
+
+
+def test_one_idle_controller_does_not_speak_for_the_others():
+    assert (
+        "The Job controller has not acted"
+        in views.controllers(build_cluster(), "job").picture().svg()
+    )
+
+
+def test_the_periodic_check_for_garbage_is_not_a_deletion():
+    c = build_cluster("run web --image=nginx", "delete node node-1")
+    c.run(60)
+    assert (
+        views.controllers(c, "pod-garbage-collector")
+        .replay()
+        .step()
+        .told.endswith("finds 1 pod to delete.")
+    )
+
+
+def test_a_pod_is_not_mixed_with_its_namesake_on_another_node():
+    c = build_cluster(nodes=2)
+    command = 'run db --image=busybox --overrides=\'{"spec": {"nodeName": "%s"}}\' -- sleep 999'
+    c.kubectl(command % "node-1")
+    c.run(10)
+    c.kubectl("delete pod db --force --grace-period=0")
+    assert views.kubelet(c, "db").run(0.5).frame["station"] == "stopping"
+    c.kubectl(command % "node-2")
+    c.run(40)
+    view = views.kubelet(c, "db").now()
+    assert (view.frame["node"], view.frame["station"]) == ("node-2", "ready")
+    assert any("on node-1" in view.back().told for _ in range(30))
+    assert view.frame["node"] == "node-1"
+
+
+def test_the_kubelet_view_says_why_no_scheduler_takes_a_pod():
+    c = build_cluster()
+    c.faults.stop("scheduler")
+    c.kubectl("run web --image=nginx")
+    c.kubectl(
+        """run late --image=nginx --overrides='{"spec":{"schedulingGates":[{"name":"a"}]}}'"""
+    )
+    assert "The scheduler is stopped" in get_head(views.kubelet(c, "web"))["alt"]
+    assert "no node fits" not in get_head(views.kubelet(c, "late"))["alt"]

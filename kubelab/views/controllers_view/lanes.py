@@ -11,6 +11,7 @@ from collections.abc import Mapping
 from typing import Any
 
 from kubelab.controllers.narration import ACTORS
+from kubelab.controllers.narrator import format_controller_subject
 from kubelab.views.core import diagram
 from kubelab.views.core.evidence import cite_name, compute, constant, count_rest
 from kubelab.views.core.fonts import clip_text, measure_text, wrap_text
@@ -50,7 +51,9 @@ def draw(data: dict[str, Any], width: float) -> Picture:
     large = next((row for row in rows if row["event"] == data["focus"]), None)
     large = large or max(rows, key=lambda row: row["event"], default=None)
     if large is None:
-        hint = "No controller has acted yet. Press Step, or change an object."
+        name = data["controller"]
+        who = f"{format_controller_subject(name)} has not" if name else "No controller has"
+        hint = f"{who} acted yet. Press Step, or change an object."
         for at, line in enumerate(wrap_text(hint, width, 15)):
             picture.put(f"hint/{at}", 0, top + 22 * at, width, 22, draw_text(0, 18, line, size=15))
     else:

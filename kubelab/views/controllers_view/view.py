@@ -23,6 +23,7 @@ from kubelab.views.controllers_view.loops import (
     runs_controllers,
 )
 from kubelab.views.core.arguments import Misuse, require_cluster
+from kubelab.views.core.chapters.story import get_story
 from kubelab.views.core.cursor import CHAPTER, STEP, Cursor
 from kubelab.views.core.decisions import REJECTION_CODES, describe_action
 from kubelab.views.core.desk import index_of
@@ -152,6 +153,16 @@ def _has_lost_lease(cluster: ClusterLike, event: int) -> bool:
     return lost > won and (not won or trace[won - 1].target == trace[lost - 1].target)
 
 
+def _belongs_to_chapter(cluster: ClusterLike, cursor: Cursor, action: Event) -> bool:
+    """Check whether a recent action sent its requests during the chapter that is shown."""
+    trace = cluster.trace
+    if cursor.shows != CHAPTER or trace[cursor.event - 1].ns - action.ns > RECENT_NS:
+        return False
+    chapters = get_story(cluster, cursor.event).outline.chapters
+    start = next((one.start for one in chapters if one.end >= cursor.event), cursor.event)
+    return action.ns + LANDS_NS >= trace[start - 1].ns
+
+
 def build_frame(cluster: ClusterLike, cursor: Cursor, options: dict[str, Any]) -> dict[str, Any]:
     """Return each controller's last reconciliation, and the replica mismatches."""
     trace = cluster.trace
@@ -162,13 +173,13 @@ def build_frame(cluster: ClusterLike, cursor: Cursor, options: dict[str, Any]) -
         for row in latest.values():
             action = trace[row["acted"] - 1] if row["acted"] else None
             if action and action.detail.get("key") != row["key"]:
-                if trace[cursor.event - 1].ns - action.ns <= RECENT_NS:
+                if _belongs_to_chapter(cluster, cursor, action):
                     row.update(_describe_reconciliation(action), acted=action.id)
     focus = trace[cursor.focus - 1] if cursor.focus else None
     shown = cursor.focus
     if focus is not None and is_reconciliation(focus, options):
         name = focus.detail["controller"]
-        if cursor.shows == STEP or trace[cursor.event - 1].ns - focus.ns <= RECENT_NS:
+        if cursor.shows == STEP or _belongs_to_chapter(cluster, cursor, focus):
             latest[name] = {
                 **_describe_reconciliation(focus),
                 "acted": latest.get(name, {}).get("acted", 0),

@@ -160,9 +160,10 @@ class PodLifecycle:
             self._complete_stage("gone", event)
         if detail.get("status"):
             self._record_status(event)
-        if "gone" in self.done and "stopping" in self.done:
-            # The kubelet stops the sandbox once more when it cleans up after a deleted pod.
-            self.station = "gone"
+        if "gone" in self.done:
+            # A pod that is deleted by force leaves the API before its sandbox has stopped.
+            is_stopping = "sandbox, address" in self.done and "stopping" not in self.done
+            self.station = "stopping" if is_stopping else "gone"
 
     def _complete_stage(self, name: str, event: Event) -> None:
         if name == "pull" and name in self.done:

@@ -74,7 +74,7 @@ def explain_missing_pod(data: dict[str, Any]) -> str:
         return (
             f"No kubelet has pod {data['pod']}, because no node fits it ({data['unschedulable']})."
         )
-    return f"Pod {data['pod']} is not bound to a node yet. Press Step."
+    return f"Pod {data['pod']} is not bound to a node yet. {data.get('obstacle', 'Press Step.')}"
 
 
 def _draw_stages(picture: Picture, data: dict[str, Any]) -> float:

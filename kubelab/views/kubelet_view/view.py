@@ -7,18 +7,19 @@ works for a pod that has been deleted. If the history lacks its startup, its sto
 from __future__ import annotations
 
 import re
-from collections.abc import Callable, Iterable, Mapping
+from collections.abc import Callable, Iterable, Mapping, Sequence
 from typing import Any
 
 from kubelab.api.clusterlike import ClusterLike
 from kubelab.api.objects import Obj, get
 from kubelab.sim.kernel import Event
+from kubelab.sim.trace import Trace
 from kubelab.views.cluster_view.frame import get_pod_state
 from kubelab.views.core.arguments import find_similar_pods, parse_pod_name
 from kubelab.views.core.chapters.chapter import Chapter
 from kubelab.views.core.chapters.story import Story
 from kubelab.views.core.chapters.transitions import explain_unschedulable
-from kubelab.views.core.cursor import STATE, Cursor
+from kubelab.views.core.cursor import STATE, STEP, Cursor
 from kubelab.views.core.decisions import is_decision
 from kubelab.views.core.desk import index_of
 from kubelab.views.core.evidence import cite, cite_fields
@@ -40,6 +41,7 @@ from kubelab.views.kubelet_view.life import (
     to_cri_name,
 )
 from kubelab.views.outages import Outages
+from kubelab.views.scheduler_view.queue import find_obstacle
 
 # CRI calls that only query state.
 QUERY_CALLS = ("pod_sandbox_status", "image_status")
@@ -166,6 +168,7 @@ def build_frame(cluster: ClusterLike, cursor: Cursor, options: dict[str, Any]) -
             "pods": rows,
         }
     numbers = index_of(cluster, "pods", get_pod).list_until(pod, cursor.event)
+    numbers = _select_on_one_node(cluster.trace, numbers, cursor)
     life = _replay_lifecycle(cluster, pod, numbers, cursor.event)
     obj = find_object(moment, "Pod", pod)
     data = {
@@ -186,18 +189,34 @@ def build_frame(cluster: ClusterLike, cursor: Cursor, options: dict[str, Any]) -
             data["waits"] = life["waits"].replace(CREATE_HINT, "; it has been created since")
     if not life["node"]:
         data["bound"] = get(obj, "spec", "nodeName", default="")
-        if obj and (reason := explain_unschedulable(obj)):
+        if get(obj, "spec", "schedulingGates"):
+            data["obstacle"] = "A scheduling gate keeps it out of the scheduler's queue."
+        elif obj and (reason := explain_unschedulable(obj)):
             data["unschedulable"] = reason
+        elif obj and (obstacle := find_obstacle(cluster, cursor.event, obj)):
+            data["obstacle"] = obstacle
     runtime = cluster.world.components.get(f"runtime/{life['node']}")
     if name := get_stand_in_name(cluster, "kubelet", cursor.event):
         data["stand_in"] = name
     data["flavour"] = getattr(runtime, "flavour", "")
     data["chain"] = list(getattr(runtime, "chain", ()))
-    if cursor.focus and cursor.shows != STATE and get_pod(cluster.trace[cursor.focus - 1]) == pod:
+    if cursor.focus and cursor.shows != STATE and cursor.focus in numbers:
         data["sends"] = build_messages(cluster.trace[cursor.focus - 1])
         earlier = [number for number in numbers if number < cursor.focus]
         data["was"] = _replay_lifecycle(cluster, pod, earlier, cursor.focus - 1)
     return data
+
+
+def _select_on_one_node(trace: Trace, numbers: Sequence[int], cursor: Cursor) -> list[int]:
+    """Keep the events on the step's node, or else on the node where the pod arrived last.
+
+    A StatefulSet reuses a pod's name, and the old pod may still be running on another node.
+    """
+    events = [trace[number - 1] for number in numbers]
+    marks = [one for one in events if one.detail.get("arrives")]
+    marks += [one for one in events if one.id == cursor.focus and cursor.shows == STEP]
+    node = marks[-1].target.partition("/")[2] if marks else ""
+    return [one.id for one in events if node in ("", one.target.partition("/")[2])]
 
 
 def _describe_outage(
@@ -358,7 +377,8 @@ def build_frame_before_step(data: dict[str, Any]) -> dict[str, Any] | None:
 def _describe_stage(life: PodLifecycle, name: str, at: str, last: int) -> dict[str, Any]:
     """Describe a stage. `last` is the index of the furthest completed stage."""
     state = _stage_state(life, name, at)
-    note = "not needed" if STAGES.index(name) < last and name not in life.done else ""
+    is_skipped = STAGES.index(name) < last and name not in life.done and name != at
+    note = "not needed" if is_skipped else ""
     if life.done.get(name) == 0:
         note = "earlier"
     elif name == at == "stopping" and name in life.done:

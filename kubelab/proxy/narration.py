@@ -15,6 +15,7 @@ KUBE_PROXY: Table = {
         "skipped": "{who} writes no rules because {skipped}.",
         "first": "{who} writes its base rules because it has just started.",
         "full": "{who} runs a full sync, rewriting the rules for {services:Service port}.",
+        "gone": "{who} removes its rules for Service {name}.",
         "empty": (
             "{who} adds a rule that rejects traffic to Service {name} because it has no endpoints."
         ),
@@ -71,6 +72,7 @@ def tell(event: Event) -> str:
         name, endpoints = next(iter(changed.items()))
         count_before, now = len(endpoints["before"]), len(endpoints["after"])
         values |= {"name": name, "before": count_before, "after": now, "empty": not now}
+        values["gone"] = detail.get("removed")
     sentences = CONFIG_LISTED if event.verb == "response" else CONFIG_CHANGE
     configured = {event.verb: sentences} if event.verb != "sync" else {}
     return (

@@ -282,6 +282,8 @@ class KubeProxy(OnDemand):
             port = (before.get(part) or after[part])[0]
             mode.replace_service_port(kernel, port.family, port.name, old, new)
             changed[part] = {"before": list(old.endpoints), "after": list(new.endpoints)}
+            if part not in after:
+                self.note(removed=True)
             if part in before and before[part][0].protocol == "UDP":
                 self._clear_stale_conntrack(kernel, old, new)
         if after:

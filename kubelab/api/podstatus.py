@@ -89,7 +89,9 @@ class PodSummary:
 
     @property
     def label(self) -> str:
-        """The status for views. Unlike kubectl's, it never calls an evicted pod Completed."""
+        """The status for views. Unlike kubectl's, it calls every evicted pod Evicted."""
+        if self.status.get("phase") == "Failed" and self.status.get("reason") == "Evicted":
+            return "Evicted"
         if self.word == "Completed" and self.status.get("phase") == "Failed":
             return str(self.status.get("reason") or "Failed")
         return str(self.word or "Pending")

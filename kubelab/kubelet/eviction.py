@@ -207,6 +207,10 @@ class EvictionManager:
             self.kubelet.call_runtime("", 0, "image_removed", "remove_image", (name,), ())
         return bool(unused)
 
+    def has_victim(self) -> bool:
+        """Check whether a shortage persists, and a pod is left that can be evicted for it."""
+        return self.short and self._select_victim("pids") is not None
+
     def _select_victim(self, resource: str) -> PodWorker | None:
         """Return the pod to evict first."""
         rows = []

@@ -237,11 +237,8 @@ def _draw_scheduler(picture: Picture, layout: Layout, data: Frame) -> None:
         _draw_replicas(picture, layout, data, "scheduler", "scheduler")
         return
     count = data["unscheduled"]
-    line = (
-        f"{plural(count['value'], 'pod')} without a node"
-        if count["value"]
-        else "every pod has a node"
-    )
+    idle = "no pod for this scheduler" if data.get("has_other_pods") else "every pod has a node"
+    line = f"{plural(count['value'], 'pod')} without a node" if count["value"] else idle
     box = layout.boxes[names[0]]
     add_component(picture, data, box, "kube-scheduler", "scheduler", lines=[line], facts=(count,))
 

@@ -17,6 +17,7 @@ from kubelab.views.architecture_view.flows import find_flows, is_finished_reques
 from kubelab.views.architecture_view.layout import MAX_DETAILED_NODES
 from kubelab.views.capacity import get_requests
 from kubelab.views.cluster_view.frame import get_pod_state
+from kubelab.views.cluster_view.nodes import UNLISTED
 from kubelab.views.core.cursor import Cursor, Index
 from kubelab.views.core.desk import get_desk, index_of
 from kubelab.views.core.evidence import Fact, cite, cite_object, compute
@@ -129,6 +130,16 @@ def _read_state(cluster: ClusterLike, index: Index, moment: int, event: Event | 
     pending = [
         pod for pod in pods_by_node.get("", ()) if not pod["metadata"].get("deletionTimestamp")
     ]
+    own = [pod for pod in pending if _is_for_main_scheduler(pod, cluster.world)]
+    node_rows = [
+        _describe_node(node, pods_by_node.get(name, []), outages, colors, detailed=name in names)
+        for node in nodes
+        for name in [node["metadata"]["name"]]
+    ]
+    for key, node in outages.list_unlisted_pods(pods):
+        for row in node_rows:
+            if row["name"] == node:
+                row["pods"].append(_describe_unlisted_pod(key, colors))
     last_write = index.find_last("write", moment)
     return {
         "isolated": outages.list_isolated(),
@@ -145,15 +156,17 @@ def _read_state(cluster: ClusterLike, index: Index, moment: int, event: Event | 
         "subject": f"{subject[1]}/{subject[2]}" if subject and subject[0] == "Pod" else "",
         "stopped": sorted(stopped - outages.unstarted),
         **_describe_missing_parts(outages, nodes),
-        "unscheduled": compute("count", *(cite_object(pod, "spec", "nodeName") for pod in pending)),
-        "nodes": [
-            _describe_node(
-                node, pods_by_node.get(name, []), outages, colors, detailed=name in names
-            )
-            for node in nodes
-            for name in [node["metadata"]["name"]]
-        ],
+        "unscheduled": compute("count", *(cite_object(pod, "spec", "nodeName") for pod in own)),
+        **({"has_other_pods": True} if len(own) < len(pending) else {}),
+        "nodes": node_rows,
     }
+
+
+def _is_for_main_scheduler(pod: Obj, world: World) -> bool:
+    wanted = pod["spec"].get("schedulerName") or "default-scheduler"
+    if wanted == "default-scheduler":
+        return True
+    return wanted in getattr(world.components.get("scheduler"), "profiles", ())
 
 
 def _describe_missing_parts(outages: Outages, nodes: list[Obj]) -> Frame:
@@ -315,6 +328,22 @@ def _describe_pod(pod: Obj, outages: Outages, colors: WorkloadColors) -> Frame:
         "tone": colors.get_tone("Pod", name),
         # The name of a static pod ends with the name of its node.
         "workload": get_workload_name(metadata["name"].removesuffix(f"-{node}")),
+    }
+
+
+def _describe_unlisted_pod(key: str, colors: WorkloadColors) -> Frame:
+    title = split_name(key)[1]
+    return {
+        "name": key,
+        # A StatefulSet's replacement has the same name, and needs a box of its own.
+        "key": f"unlisted/{key}",
+        "title": title,
+        "state": "unreported",
+        "status": UNLISTED,
+        "component": "",
+        "hosts": "",
+        "tone": colors.get_tone("Pod", key),
+        "workload": get_workload_name(title),
     }
 
 

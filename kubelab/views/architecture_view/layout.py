@@ -8,6 +8,7 @@ steps. There are two networks. The *API bus* connects every client to the API se
 from __future__ import annotations
 
 from collections import Counter
+from collections.abc import Mapping
 from dataclasses import dataclass, field, replace
 from math import ceil
 from typing import Any
@@ -60,6 +61,10 @@ class Box:
     @property
     def cy(self) -> float:
         return self.y + self.h / 2
+
+
+def get_pod_key(pod: Mapping[str, object]) -> str:
+    return str(pod.get("key") or f"pod/{pod['name']}")
 
 
 class Layout:
@@ -223,7 +228,7 @@ class Layout:
         for pod, (x, y, w, h) in zip(pods, arrange_pods(pods, area.w - 4, area.h), strict=True):
             x, y = area.x + 2 + x, area.y + y
             names = tuple(filter(None, (pod["name"], pod["component"])))
-            box = self.add(Box(f"pod/{pod['name']}", x, y, w, h, names, node=frame))
+            box = self.add(Box(get_pod_key(pod), x, y, w, h, names, node=frame))
             beside = (area.x - 6, box.cy)
             box.network_spur = [(x, box.cy), beside, (beside[0], frame.bottom - 4)]
             box.network_spur += self._to_network(frame, (beside[0], frame.bottom - 4))[1:]

@@ -9,7 +9,14 @@ from typing import Any
 
 from kubelab.sim.links import get_role
 from kubelab.views.architecture_view.frame import Frame
-from kubelab.views.architecture_view.layout import NODE_PARTS, TALL_POD, Box, Layout, fit_grid
+from kubelab.views.architecture_view.layout import (
+    NODE_PARTS,
+    TALL_POD,
+    Box,
+    Layout,
+    fit_grid,
+    get_pod_key,
+)
 from kubelab.views.cluster_view.nodes import list_status_wordings
 from kubelab.views.core import diagram
 from kubelab.views.core.diagram import draw_label, get_deep_shade, get_tint
@@ -173,7 +180,7 @@ def _draw_node(picture: Picture, layout: Layout, data: Frame, node: Frame) -> No
         add_component(
             picture, data, layout.boxes[f"{role}/{name}"], title, get_actor(role), size=11
         )
-    boxes = [layout.boxes[f"pod/{pod['name']}"] for pod in node["pods"]]
+    boxes = [layout.boxes[get_pod_key(pod)] for pod in node["pods"]]
     unnamed = {(round(box.right, 3), box.y) for box in boxes if box.w <= box.h}
     for pod, box in zip(node["pods"], boxes, strict=True):
         if box.node:
@@ -184,7 +191,7 @@ def draw_badges(picture: Picture, layout: Layout, data: Frame) -> None:
     """Draw the pods in which components run, on top of those components."""
     for node in data["nodes"]:
         for pod in node["pods"] if node["detailed"] else ():
-            if not (box := layout.boxes[f"pod/{pod['name']}"]).node:
+            if not (box := layout.boxes[get_pod_key(pod)]).node:
                 _draw_pod(picture, data, box, pod)
 
 

@@ -16,7 +16,13 @@ from kubelab.sim.links import get_role
 from kubelab.sim.trace import Trace
 from kubelab.views.core.chapters.milestones import read_object
 from kubelab.views.core.chapters.transitions import summarize_update
-from kubelab.views.core.decisions import REJECTION_CODES, is_decision, is_refusal, is_user_action
+from kubelab.views.core.decisions import (
+    REJECTION_CODES,
+    find_collection_request,
+    is_decision,
+    is_refusal,
+    is_user_action,
+)
 from kubelab.views.core.evidence import Fact, cite
 from kubelab.views.core.landing import find_decision_for_write
 
@@ -188,7 +194,7 @@ def get_step_messages(trace: Trace, event: Event) -> list[Event]:
                 if get_role(call.actor) != "apiserver":
                     break
             elif call is not None and cause.verb == "request":
-                return [cause, call]
+                return [find_collection_request(trace, cause), call]
         return [call] if call else []
     if event.verb in QUEUED and event.cause:
         cause = trace[event.cause - 1]

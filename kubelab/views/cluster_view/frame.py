@@ -18,6 +18,7 @@ from kubelab.sim.links import get_role
 from kubelab.sim.tree import VIEW_CACHE_LIMIT, memoize_by_identity
 from kubelab.views.capacity import Allocation, format_amount, get_node_allocations, get_node_usage
 from kubelab.views.cluster_view import board, mosaic, search, shown, sources, story
+from kubelab.views.cluster_view.nodes import UNLISTED
 from kubelab.views.core.cursor import Cursor
 from kubelab.views.core.decisions import describe_action, is_decision, is_refusal, is_user_action
 from kubelab.views.core.evidence import Fact, cite, cite_fields, cite_revision, cite_state
@@ -157,6 +158,10 @@ def _read_nodes(cluster: ClusterLike, moment: Any, event: int) -> dict[str, Any]
         row["state"], row["word"] = outages.correct_pod(
             row["name"], row["node"], row["state"], row["word"]
         )
+    for key, node in outages.list_unlisted_pods(pods):
+        row = {"name": key, "short": key.partition("/")[2], "node": node, "owner": "", "ip": ""}
+        row |= {"state": "unreported", "word": UNLISTED, "restarts": 0}
+        drawn.append(row | {"tone": colors.get_tone("Pod", key)})
     # Find CoreDNS processes that were stopped without the API server knowing yet.
     servers = [
         row
@@ -201,7 +206,7 @@ def _read_step(
     if not cursor.focus:
         workloads = [
             (kind, story.get_full_name(obj))
-            for kind in ("Deployment", "StatefulSet", "DaemonSet", "Job", "Pod")
+            for kind in ("Deployment", "StatefulSet", "DaemonSet", "ReplicaSet", "Job", "Pod")
             for obj in moment.list(kind)
             if obj["metadata"].get("namespace") != "kube-system"
             and not obj["metadata"].get("ownerReferences")

@@ -25,6 +25,8 @@ MAX_PODS = 6
 POD_ROW_HEIGHT = 30
 # The height of a card's header, and of a pod that is drawn on a single line.
 HEADER_HEIGHT, DENSE_ROW_HEIGHT = 44, 15
+# The status of a pod that was force deleted while its kubelet was out of contact.
+UNLISTED = "still running, API says deleted"
 
 
 def draw_card(
@@ -83,7 +85,7 @@ def _describe_node(node: dict[str, Any], cpu: dict[str, Any] | None) -> tuple[st
             "state"
         ] == "ready" else "NotReady"
     if node["taints"]:
-        keys = ", ".join(key.rpartition("/")[2] for key in node["taints"])
+        keys = ", ".join(dict.fromkeys(key.rpartition("/")[2] for key in node["taints"]))
         return f"taint: {keys}", "tainted"
     return (f"{cpu['text']} CPU requested", f"{cpu['text']} CPU") if cpu else ()
 
@@ -136,7 +138,8 @@ def _draw_components(
 def _rank_pod(row: dict[str, Any], actions: Any, known: dict[str, Any]) -> tuple[bool, ...]:
     """Rank pods for a full node: those in the step, then changed, failing and unready ones."""
     name, state = row["name"], row["state"]
-    return name not in actions, known.get(name) == row, state != "failed", state != "working"
+    is_fine = state not in ("failed", "unreported")
+    return name not in actions, known.get(name) == row, is_fine, state != "working"
 
 
 def _draw_pods(
@@ -183,7 +186,8 @@ def _draw_pods(
             )
         )
         picture.put(
-            f"po/{row['name']}",
+            # A StatefulSet's replacement has the same name as the pod that still runs.
+            f"{'unlisted' if row['word'] == UNLISTED else 'po'}/{row['name']}",
             x + m + number % across * (pw + 4),
             y + number // across * pitch,
             pw,
@@ -200,6 +204,8 @@ def _draw_pods(
     if len(rows) > len(shown):
         at = len(shown)
         caption = f"and {len(rows) - len(shown)} more"
+        listed = [row for row in rows if row["word"] != UNLISTED]
+        total = count_objects(data["read_at"], "Pod", listed)
         picture.put(
             f"more/{node['name']}",
             x + m + 4 + at % across * (pw + 4),
@@ -207,7 +213,7 @@ def _draw_pods(
             pw,
             pitch,
             draw_text(0, pitch / 2 + 4, caption, size=11, fill="muted"),
-            facts=(count_rest(count_objects(data["read_at"], "Pod", rows), len(shown)),),
+            facts=(count_rest(total, len(shown) - (len(rows) - len(listed))),),
         )
 
 

@@ -19,8 +19,14 @@ from kubelab.api.podstatus import PodSummary, is_true
 from kubelab.api.status_conditions import get_condition
 from kubelab.controllers.narration import ACTORS
 from kubelab.sim.kernel import Event
+from kubelab.sim.trace import Trace
 from kubelab.sim.tree import VIEW_CACHE_LIMIT, memoize_by_identity
-from kubelab.views.core.decisions import describe_action, is_decision, is_refusal
+from kubelab.views.core.decisions import (
+    describe_action,
+    find_collection_request,
+    is_decision,
+    is_refusal,
+)
 from kubelab.views.core.evidence import Fact, cite, cite_name, compute
 from kubelab.views.core.facts import find_object
 from kubelab.views.core.palette import get_actor, get_label
@@ -132,7 +138,7 @@ def find_writes(cluster: ClusterLike, since: int, event: int) -> list[Write]:
                 caption = str(detail["change"])
                 out.append(Write(item.id, detail["kind"], full, item.actor, caption))
             continue
-        request = _find_request(trace, item)
+        request = _find_client_request(trace, item)
         kind = str(request.detail.get("kind") or "") if request is not None else ""
         if request is None or kind in HIDDEN_KINDS:
             continue
@@ -167,6 +173,12 @@ def _find_request(trace: Any, event: Event) -> Event | None:
     return None
 
 
+def _find_client_request(trace: Trace, event: Event) -> Event | None:
+    """Return the request behind an event, looking through those that delete a collection."""
+    request = _find_request(trace, event)
+    return find_collection_request(trace, request) if request else None
+
+
 def get_refused_request(trace: Any, refusal: Event) -> Event:
     """Return the request that an API server rejects in an event.
 
@@ -196,7 +208,7 @@ def _get_sender(trace: Any, request: Event) -> str:
 
 def cite_request(trace: Any, event: Event) -> list[Fact]:
     """Cite the sender and the receiver of the request behind a write or a rejection."""
-    request = get_refused_request(trace, event)
+    request = find_collection_request(trace, get_refused_request(trace, event))
     return [_cite_sender(trace, request), cite(request, "target")]
 
 

@@ -9,6 +9,7 @@ from __future__ import annotations
 from kubelab.controllers.narration import IDLE
 from kubelab.sim.kernel import Event
 from kubelab.sim.links import get_role
+from kubelab.sim.trace import Trace
 
 # The actions of a container runtime and of a program in a pod. Their other verbs are replies.
 RUNTIME_CALLS = ("run_pod_sandbox", "pull_image", "start_container", "stop_container", "kill")
@@ -151,6 +152,16 @@ def describe_action(event: Event) -> tuple[str, str]:
         about = detail["subresource"]
     verb = str(detail.get("verb") or event.verb).replace("_", " ")
     return verb, str(about or detail.get("kind") or "")
+
+
+def find_collection_request(trace: Trace, request: Event) -> Event:
+    """Return the `deletecollection` request that a request is part of, or else the request."""
+    if request.actor == request.target and request.cause:
+        for number in reversed(trace.get_causal_chain(request.cause)):
+            cause = trace[number - 1]
+            if cause.verb == "request" and cause.actor != cause.target:
+                return cause if cause.detail.get("verb") == "deletecollection" else request
+    return request
 
 
 def _get_counted_noun(event: Event) -> str:

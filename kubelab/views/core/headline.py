@@ -6,7 +6,7 @@ from typing import TYPE_CHECKING
 
 from kubelab.sim.kernel import SECOND
 from kubelab.views.core import by_chapter
-from kubelab.views.core.chapters.chapter import ACTION, ENDING, WAIT, Chapter
+from kubelab.views.core.chapters.chapter import ACTION, ENDING, WAIT, Chapter, is_part_of
 from kubelab.views.core.chapters.story import get_story
 from kubelab.views.core.chapters.summary import summarize
 from kubelab.views.core.chapters.titles import join_clauses, to_lower
@@ -23,6 +23,8 @@ if TYPE_CHECKING:
 MAX_REASON_LENGTH = 210
 # The space for the headline and the reason together, in the smallest type.
 MAX_ENDING_LENGTH = 300
+# Marks a step that falls within a chapter, but does not lead to what the chapter's title tells.
+MEANWHILE = "(meanwhile, another step)"
 
 
 def find_wait(view: View) -> Wait | None:
@@ -106,6 +108,9 @@ def build_strip(view: View) -> dict[str, object]:
         # The quick retries before a long back-off are not part of it.
         if get_time_ns(view.cluster.trace, cursor) < wait.since_ns:
             index -= 1
+    elif cursor.shows == STEP and 0 < index < len(chapters) and chapters[index].label == "Done":
+        # Nothing is done while steps remain.
+        index -= 1
     for chapter in chapters[index : index + 1]:
         if chapter.kind == WAIT and chapter.wait:
             passed_ns = get_time_ns(view.cluster.trace, cursor) - chapter.wait.since_ns
@@ -113,6 +118,14 @@ def build_strip(view: View) -> dict[str, object]:
         elif cursor.shows == STEP and (steps := _count_steps(view, chapter, chapter.end)) > 1:
             done = min(_count_steps(view, chapter, cursor.focus), steps)
             progress, note = done / steps, f"{done}/{steps}"
+        if (
+            cursor.shows == STEP
+            and cursor.focus
+            and chapter.kind != ENDING
+            and not view.kind.stages
+        ):
+            if not is_part_of(view.cluster.trace, cursor.focus, chapter):
+                note = MEANWHILE
     return {
         "items": [[one.label, one.title, one.kind, one.start] for one in chapters],
         "at": index,

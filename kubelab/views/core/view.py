@@ -14,7 +14,7 @@ from kubelab.api.clusterlike import ClusterLike
 from kubelab.sim.public import PublicApi
 from kubelab.views.core import by_chapter, causes, header, headline, playback, still
 from kubelab.views.core.arguments import Misuse, require_cluster, require_integer
-from kubelab.views.core.chapters.chapter import Chapters
+from kubelab.views.core.chapters.chapter import Chapters, is_part_of
 from kubelab.views.core.controls import dispatch
 from kubelab.views.core.controls.control import Control, Refused, Value
 from kubelab.views.core.controls.journal import get_journal, run_command
@@ -432,7 +432,10 @@ class View(Navigation, Nesting, PublicApi):
         if self.cursor.shows != CHAPTER:
             return self.cursor.shows != STATE
         chapters, index = by_chapter.locate(self)
-        return index < len(chapters) and self.moment(self.cursor.focus) >= chapters[index].start
+        focus = self.cursor.focus
+        if index == len(chapters) or self.moment(focus) < chapters[index].start:
+            return False
+        return not self.kind.summarizes or is_part_of(self.cluster.trace, focus, chapters[index])
 
     def _compute_sweep(self) -> dict[str, Any]:
         """Return the outcomes of the sweep. They are computed once for each moment."""

@@ -13,7 +13,7 @@ from functools import lru_cache
 from typing import Any, NamedTuple
 
 from kubelab.api.clusterlike import ClusterLike, SnapshotLike
-from kubelab.api.objects import get
+from kubelab.api.objects import Obj, get
 from kubelab.sim.kernel import Event
 from kubelab.sim.templates import format_subject
 from kubelab.sim.tree import EMPTY, memoize_by_identity
@@ -123,7 +123,18 @@ def is_stop(event: Event, by: str, options: dict[str, Any]) -> bool:
 def make_stop_filter(
     cluster: ClusterLike, by: str, options: dict[str, Any]
 ) -> Callable[[Event], bool]:
-    return lambda event: is_stop(event, by, options)
+    newest_revision = 0
+
+    def is_first_stop(event: Event) -> bool:
+        nonlocal newest_revision
+        if not is_stop(event, by, options):
+            return False
+        # Every etcd member applies the same write, but only the first one is a step.
+        revision = int(event.detail.get("revision") or 0) if event.target.startswith("etcd") else 0
+        is_new, newest_revision = revision > newest_revision, max(revision, newest_revision)
+        return is_new or not revision
+
+    return is_first_stop
 
 
 def build_frame(cluster: ClusterLike, cursor: Cursor, options: dict[str, Any]) -> dict[str, Any]:
@@ -239,15 +250,12 @@ def _describe_write(step: Step) -> list[str]:
     verb = "updates" if write.kind == "EndpointSlice" else verb
     if story.get_actor_label(write.who) == "You":
         verb = verb.removesuffix("s")
-    owner = next(
-        (
-            f"{ref['kind']} {ref['name']}"
-            for ref in obj["metadata"].get("ownerReferences") or ()
-            if ref.get("controller")
-        ),
-        "",
-    )
-    return [f"{verb} {what}", owner if write.text == "create" else ""]
+    return [f"{verb} {what}", _name_controller(obj) if write.text == "create" else ""]
+
+
+def _name_controller(obj: Obj) -> str:
+    refs = obj["metadata"].get("ownerReferences") or ()
+    return next((f"{ref['kind']} {ref['name']}" for ref in refs if ref.get("controller")), "")
 
 
 def _find_depth(rows: list[dict[str, Any]], kind: str, name: str) -> int | None:
@@ -419,6 +427,7 @@ def _build_tree(
         "revision": str(notes.get(REVISION_ANNOTATION, "")),
         "read_at": event,
         "facts": facts,
+        "owner": _name_controller(obj),
         "labels": _format_labels(obj),
         "changed": changed,
         "fresh": fresh,
@@ -560,7 +569,7 @@ def describe_frame(data: dict[str, Any]) -> Words:
             walk(child, named)
 
     for root in data["trees"]:
-        walk(root, "")
+        walk(root, root["owner"] and f"{root['owner']} (not shown or deleted)")
     services = tuple(
         (
             svc["name"],

@@ -80,10 +80,7 @@ def list_pending_pods(trace: Any, event: int, moment: Any, shown: str) -> list[d
 def mark_unattended(
     cluster: ClusterLike, event: int, moment: SnapshotLike, rows: list[dict[str, str]], shown: str
 ) -> None:
-    """Correct the state of the other pods whose turn cannot come, because of a fault."""
-    faults = cluster.world.components.get("faults")
-    if not (getattr(faults, "stops_and_starts", ()) or getattr(faults, "cut", None)):
-        return
+    """Correct the state of the other pods whose turn cannot come."""
     obstacles: dict[str, str] = {}
     others = (row for row in rows if row["state"] == "active" and row["name"] != shown)
     for row in others:

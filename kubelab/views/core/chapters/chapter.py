@@ -6,9 +6,10 @@ from typing import NamedTuple
 
 from kubelab.sim.tables import Table, Tabular
 from kubelab.sim.times import to_datetime
-from kubelab.sim.trace import format_time_of_day
+from kubelab.sim.trace import Trace, format_time_of_day
 from kubelab.views.core.chapters.waits import Wait
 from kubelab.views.core.cursor import CHAPTER, STATE, Cursor
+from kubelab.views.core.landing import find_decision_for_write
 
 ACTION, CHANGE, REPEAT, WAIT, ENDING = "action", "change", "repeat", "wait", "ending"
 
@@ -29,6 +30,7 @@ class Chapter(NamedTuple):
         why: A further explanation, if there is one.
         wait: The timer that is running, for a wait or an ending.
         part: The part of the last event, in a view that divides events.
+        events: The IDs of the events that the title tells.
     """
 
     title: str
@@ -40,10 +42,22 @@ class Chapter(NamedTuple):
     why: str = ""
     wait: Wait | None = None
     part: int = 0
+    events: tuple[int, ...] = ()
 
     @property
     def position(self) -> Position:
         return self.end, self.part, STATE if self.kind in (WAIT, ENDING) else CHAPTER
+
+
+def is_part_of(trace: Trace, step: int, chapter: Chapter) -> bool:
+    """Check whether a step, or the decision behind its write, leads to what a chapter tells."""
+    sources = {step, find_decision_for_write(trace, trace[step - 1]) or step}
+    visited: set[int] = set()
+    for number in chapter.events:
+        while number >= min(sources) and number not in visited:
+            visited.add(number)
+            number = trace[number - 1].cause or 0
+    return not visited.isdisjoint(sources)
 
 
 def get_position(cursor: Cursor) -> Position:

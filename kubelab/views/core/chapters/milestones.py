@@ -21,6 +21,8 @@ HEARTBEAT_KEYS = ("/registry/leases/", "/registry/events/", "/registry/masterlea
 # These only accompany other objects, unless the user writes them.
 BOOKKEEPING_KINDS = ("Endpoints", "ControllerRevision", "IPAddress", "CSINode", "RangeAllocation")
 BOOKKEEPING_OBJECTS = (("ConfigMap", "kube-root-ca.crt"), ("ServiceAccount", "default"))
+# A cycle does not produce these, so a change to one never repeats the change to another.
+UNIQUE_KINDS = ("Pod", "Deployment", "StatefulSet", "DaemonSet")
 # A new cluster starts its own workloads within this time.
 BOOT_NS = 10 * SECOND
 # etcd may have compacted older revisions, in which case reading one replays the simulation.
@@ -48,6 +50,11 @@ class Milestone(NamedTuple):
     @property
     def subject(self) -> tuple[str, str]:
         return self.kind.removeprefix("old "), self.name
+
+    @property
+    def series(self) -> str:
+        """What the subjects of the rounds of one cycle have in common."""
+        return self.group or (self.name if self.kind.endswith(UNIQUE_KINDS) else "")
 
 
 def is_action(event: Event) -> bool:

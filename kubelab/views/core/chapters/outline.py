@@ -13,7 +13,12 @@ from dataclasses import dataclass
 from kubelab.sim.kernel import SECOND
 from kubelab.views.core.chapters.chapter import ACTION, CHANGE, REPEAT, WAIT, Chapter
 from kubelab.views.core.chapters.milestones import Milestone
-from kubelab.views.core.chapters.titles import join_clauses, write_repeat_title, write_title
+from kubelab.views.core.chapters.titles import (
+    join_clauses,
+    write_outcomes,
+    write_repeat_title,
+    write_title,
+)
 from kubelab.views.core.chapters.transitions import NETWORK, USER
 from kubelab.views.core.chapters.waits import UNNAMED, Timer, Wait, format_duration
 
@@ -182,21 +187,31 @@ class Outline:
             # Endpoints that both come and go, as in a rollout, add nothing to the story.
             if len({one.key for one in repeats if one.transition.topic == NETWORK}) > 1:
                 repeats = steps
-            title = write_repeat_title(repeats, self._earlier)
-            self._add(repeats, title, "Repeats", REPEAT)
+            # The same change to another workload is news, not a further round.
+            cycles = {one.series for one in steps if (one.key, one.series) in self._earlier}
+            news = [one for one in steps if one.series not in cycles]
+            rounds = [
+                one for one in repeats if one.series in cycles or one.transition.topic == NETWORK
+            ]
+            clauses = [write_outcomes(news, self._earlier)] if news else []
+            clauses += [write_repeat_title(rounds, self._earlier)] if rounds else []
+            label = news[0].transition.label if news else "Repeats"
+            self._add(repeats, join_clauses(clauses), label, CHANGE if news else REPEAT)
 
     def _add(self, group: list[Milestone], title: str, label: str, kind: str) -> None:
         self._keys.update(one.key for one in group)
-        self._earlier.update((one.key, name) for one in group for name in (one.name, one.group))
+        self._earlier.update((one.key, name) for one in group for name in (one.name, one.series))
         last = max(group, key=lambda one: one.event)
         previous = self.chapters[-1] if self.chapters else None
         start = previous.end + 1 if previous else self.start
+        events = tuple(one.event for one in group)
         if previous and start > max(self._limit, last.event):
             # All of it happened during the previous chapter.
-            self.chapters[-1] = previous._replace(title=join_clauses([previous.title, title]))
+            title = join_clauses([previous.title, title])
+            self.chapters[-1] = previous._replace(title=title, events=previous.events + events)
         else:
-            ns = max(last.ns, previous.ns if previous else 0)
-            self.chapters.append(Chapter(title, label, kind, start, max(last.event, start), ns))
+            end, ns = max(last.event, start), max(last.ns, previous.ns if previous else 0)
+            self.chapters.append(Chapter(title, label, kind, start, end, ns, events=events))
 
     def _merge_closest(self) -> None:
         """Merge the two neighbors that lose the least by it."""
@@ -208,4 +223,5 @@ class Outline:
         at = min(range(1, len(self.chapters) - 2), key=measure_loss)
         one, other = self.chapters[at : at + 2]
         title = join_clauses([one.title, other.title])
-        self.chapters[at : at + 2] = [other._replace(title=title, start=one.start)]
+        events = one.events + other.events
+        self.chapters[at : at + 2] = [other._replace(title=title, start=one.start, events=events)]

@@ -169,7 +169,7 @@ class Story:
         """Check whether the story cannot end before a timer fires."""
         if wait.timer is waits.DEADLINE:
             return False
-        if not wait.timer.recurs or self._is_first_retry(wait):
+        if not wait.timer.recurs or wait.timer is waits.EVICTION or self._is_first_retry(wait):
             return True
         return wait.cause >= self.start and wait.timer not in self.outline.timers
 

@@ -326,6 +326,10 @@ def _iter_pod_problems(
             status = "not Ready"
         elif not status.startswith(("Pending", "Terminating", "Terminated", "Evicted", "running")):
             status = f"in {status}"
+        owners = get(group[0], "metadata", "ownerReferences") or [{}]
+        if get(group[0], "status", "phase") == "Failed" and owners[0].get("kind") == "DaemonSet":
+            # It is the DaemonSet that is stuck, with one failed pod after another.
+            status += " and yet to be replaced"
         if has_unready_node:
             nodes = {pod["spec"]["nodeName"] for pod in group}
             why = _state([name for name in unready if name in nodes], "NotReady")[0]

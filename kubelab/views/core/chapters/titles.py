@@ -16,6 +16,7 @@ COMMON_NOUNS = {
     "Node": "node",
     "Key": "key",
 }
+REPEATS = "The same steps repeat: "
 SENTENCE_STARTS = ("You ", "The ", "A ", "No ", "Pod ", "Key ", "At least ")
 
 
@@ -40,14 +41,23 @@ def write_title(milestones: Sequence[Milestone]) -> str:
 
 
 def write_repeat_title(milestones: Sequence[Milestone], known: Container[object]) -> str:
-    """Sum up further rounds of a cycle by what has become of each subject.
+    """Sum up further rounds of a cycle. `known` is as for `write_outcomes`."""
+    title = write_outcomes(milestones, known)
+    is_cycle = len({one.key for one in milestones if one.transition.topic != NETWORK}) > 2
+    return f"{REPEATS}{to_lower(title)}" if is_cycle else title
 
-    `known` has the key of each earlier milestone, paired with its name and with its workload.
+
+def write_outcomes(milestones: Sequence[Milestone], known: Container[object]) -> str:
+    """Sum up milestones by what has become of each subject.
+
+    `known` has the key of each earlier milestone, paired with its name and with its series.
     """
-    latest: dict[tuple[str, str], Milestone] = {}
-    steps = [one for one in milestones if one.transition.topic != NETWORK]
-    for one in steps:
+    latest: dict[tuple[str, ...], Milestone] = {}
+    for one in (one for one in milestones if one.transition.topic != NETWORK):
         previous = latest.get(one.subject)
+        if previous is not None and previous.transition.label in ("Failed", "Completed"):
+            # A pod that is cleaned up still counts among those that have ended.
+            latest[(*one.subject, "ended")] = previous
         # A restart says more about a crash loop than the state in which it was last seen.
         is_looping = previous is not None and previous.transition.label == "Restart"
         if not (is_looping and one.transition.topic == "containers"):
@@ -60,18 +70,19 @@ def write_repeat_title(milestones: Sequence[Milestone], known: Container[object]
             is_scaling = group[0].transition.label.startswith("Scaled")
             clauses.append(clause if is_scaling else f"{clause} again")
         else:
-            is_continued = any((one.key, one.group) in known for one in group)
+            is_continued = any((one.key, one.series) in known for one in group)
             has_known = any((one.key, one.name) in known for one in group)
             more = "more " if is_continued and not has_known else ""
             clauses.append(_write_clause(group, _name_subjects(group, more)))
     if endpoints := [one for one in milestones if one.transition.topic == NETWORK]:
         clauses.append(write_title(endpoints))
-    title = join_clauses(clauses)
-    is_cycle = len({one.key for one in steps}) > 2
-    return f"The same steps repeat: {to_lower(title)}" if is_cycle else title
+    return join_clauses(clauses)
 
 
 def join_clauses(clauses: Sequence[str]) -> str:
+    # The announcement of a repeat would seem to cover the clauses that are added after it.
+    plain = [one.replace(REPEATS, "").replace(to_lower(REPEATS), "") for one in clauses[:-1]]
+    clauses = [*plain, *clauses[-1:]]
     text = "; ".join([*clauses[:1], *map(to_lower, clauses[1:])])
     return (
         text[0].upper() + text[1:]

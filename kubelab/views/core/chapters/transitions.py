@@ -19,6 +19,7 @@ STORAGE_KINDS = ("PersistentVolumeClaim", "PersistentVolume", "VolumeAttachment"
 PRESSURES = ("MemoryPressure", "DiskPressure", "PIDPressure")
 STARTING_REASONS = ("ContainerCreating", "PodInitializing")
 BACK_OFF_REASONS = ("CrashLoopBackOff", "ImagePullBackOff")
+RESTARTED_AT = ("spec", "template", "metadata", "annotations", "kubectl.kubernetes.io/restartedAt")
 
 
 class Transition(NamedTuple):
@@ -54,11 +55,14 @@ def describe_user_write(old: Obj | None, new: Obj | None, subresource: str) -> T
         return Transition("Taint", "You taint {who} with {notes}", join_names(taints), USER)
     if taints := _list_new_taints(new, old):
         return Transition("Untaint", "You remove the taint {notes} from {who}", taints[0], USER)
+    if str(get(new, *RESTARTED_AT, default="")) > str(get(old, *RESTARTED_AT, default="")):
+        if not _has_changed(old, new, "spec", "template", "spec"):
+            return Transition("Restart", "You restart {who}", topic=USER)
+    if _has_changed(old, new, "spec", "template") and _is_written_by(old, new, "kubectl-rollout"):
+        return Transition("Roll back", "You roll back {who}", topic=USER)
     if images := [image for image in _list_images(new) if image not in _list_images(old)]:
         return Transition("New image", "You set the image of {who} to {notes}", images[0], USER)
     fields = _list_changed_fields(old, new) or ["the status"]
-    if "restartedAt" in fields[0]:
-        return Transition("Restart", "You restart {who}", topic=USER)
     if len(fields) == 1 and fields[0].startswith("spec.replicas="):
         return Transition("Scale", "You scale {who} to {notes}", fields[0].split("=")[1], USER)
     return Transition("Edit", "You change {who}: {notes}", join_names(fields, 2), USER)
@@ -277,6 +281,19 @@ def _is_deleting(obj: Obj) -> bool:
 
 def _has_changed(old: Obj, new: Obj, *path: str) -> bool:
     return bool(get(old, *path) != get(new, *path))
+
+
+def _is_written_by(old: Obj, new: Obj, manager: str) -> bool:
+    """Check whether an update is recorded under a field manager. One that only removes is not."""
+    before, after = (
+        [
+            get(one, "time")
+            for one in get(obj, "metadata", "managedFields") or ()
+            if get(one, "manager") == manager
+        ]
+        for obj in (old, new)
+    )
+    return any(time not in before for time in after)
 
 
 def _get_owner(obj: Obj) -> str:

@@ -121,7 +121,7 @@ TIMERS = {
         "The first part of a graceful shutdown is reserved for regular pods.",
     ),
     "pulled": Timer("Download", "for an image to download"),
-    "program_timer": Timer("Program", "while the container's program runs"),
+    "program_timer": Timer("Program", "for the container's program"),
     "deliver": Timer("Provisioning", "for the cloud to start a node"),
     "scan": Timer("Autoscaler", "before it resizes the cluster"),
     "expire": Timer("Lease TTL", "for a lease to expire"),
@@ -285,6 +285,7 @@ def list_pending_waits(world: World) -> list[Wait]:
                         LEASE,
                         RENEWAL,
                         STABILIZATION,
+                        EVICTION,
                         PRESSURE,
                         RUNTIME,
                         POD_GC,
@@ -429,6 +430,8 @@ def _iter_other_timers(
         if manager is None:
             return
         yield from _iter_runtime_timers(world, holder.runtime_name, holder.runtime_state, due)
+        if manager.has_victim():
+            yield EVICTION, due
         for met_ns in () if manager.short else manager.met.values():
             until = _find_tick(
                 due - NODE_CHECK_SECONDS * SECOND,

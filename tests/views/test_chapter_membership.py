@@ -1,0 +1,170 @@
+"""A step, an arrow or a pod appears only under the chapter or component that it belongs to."""
+
+import pytest
+
+from kubelab import Cluster, views
+from kubelab.api.podstatus import PodSummary
+from kubelab.views.core.chapters.titles import join_clauses
+from kubelab.views.core.headline import MEANWHILE
+from tests.browser.cast import deployment
+from tests.views.test_fault_claims import list_titles
+from tests.views.test_frame_claims import build_node, fill_disk_under_daemon_set
+from tests.views.truth import find_problems, frames
+
+
+def build_web(replicas=2, **options):
+    c = Cluster(**{"nodes": 2, "dns": False, **options})
+    c.settle()
+    c.kubectl(f"create deployment web --image=nginx --replicas={replicas}")
+    c.settle()
+    c.run(2)
+    return c
+
+
+def list_heads(view):
+    start = view.chapters[0].start
+    return [view.state()["head"] for _ in frames(view, start)]
+
+
+def test_a_step_of_a_concurrent_change_is_marked():
+    c = build_web(1)
+    c.kubectl("create quota few --hard=pods=2")
+    c.run(2)
+    c.kubectl("scale deployment web --replicas=3")
+    c.run(4)
+    notes = {}
+    for head in list_heads(views.cluster(c)):
+        strip = head["chapters"]
+        if strip["at"] < len(strip["items"]) and strip["items"][strip["at"]][0] == "Image pull":
+            notes[head["sentence"]["text"]] = strip["note"]
+    assert {note for text, note in notes.items() if "tries again" in text} == {MEANWHILE}
+    assert MEANWHILE not in {note for text, note in notes.items() if "pulling" in text}
+
+
+def test_a_chapter_draws_only_the_messages_of_its_own_change():
+    c = build_web(12)
+    c.kubectl("set image deployment web nginx=nginx:1.27")
+    c.run(1)
+    view = views.architecture(c, by="chapter").replay()
+    while "scaled down" not in view.told:
+        view.step()
+    assert "pod" not in " ".join(hop["label"] for hop in view.frame["hops"])
+
+
+@pytest.mark.parametrize(
+    "change", ["set image deployment web nginx=nginx:1.27", "rollout restart deployment web"]
+)
+def test_a_rollback_is_not_told_as_another_command(change):
+    c = build_web(1)
+    c.kubectl(change)
+    c.run(8)
+    assert list_titles(c)[0].startswith(("You set the image", "You restart"))
+    c.kubectl("rollout undo deployment web")
+    c.run(1)
+    title = list_titles(c)[0]
+    assert title == "You roll back Deployment web" or title.endswith("restartedAt is removed")
+
+
+def test_the_restart_of_a_daemon_set_is_no_rollback():
+    c = fill_disk_under_daemon_set(1)
+    c.kubectl("rollout restart daemonset agent")
+    assert list_titles(c)[0] == "You restart DaemonSet agent"
+
+
+def test_a_repeat_does_not_cover_a_clause_that_is_merged_into_it():
+    clauses = ["The same steps repeat: pod a is restarted again", "node-1 powers off"]
+    assert join_clauses(clauses) == "Pod a is restarted again; node-1 powers off"
+
+
+def test_a_repeat_leaves_out_other_workloads_and_counts_every_failure():
+    c = build_web(1, nodes=1)
+    agent = deployment("agent", 1) | {"kind": "DaemonSet"}
+    del agent["spec"]["replicas"]
+    c.apply(agent)
+    c.run(5)
+    c.faults.fill_disk("node-1")
+    c.run(60)
+    titles = list_titles(c)
+    assert any("1 pod of web fails (Evicted)" in title for title in titles)
+    repeats = [title.partition("same steps repeat")[2] for title in titles]
+    assert any("new pods of agent fail (Evicted)" in one for one in repeats)
+    assert not any("of web" in one for one in repeats)
+
+
+def test_a_story_does_not_end_between_two_evictions():
+    c = build_web(3, nodes=1)
+    c.faults.fill_disk("node-1")
+    while sum(pod["status"]["phase"] == "Failed" for pod in c.list("Pod", "default")) < 3:
+        assert views.cluster(c).chapters[-1].kind != "ending"
+        c.run(1)
+
+
+def test_a_failed_pod_of_a_daemon_set_awaits_its_replacement():
+    title = list_titles(fill_disk_under_daemon_set(90))[-1]
+    assert "1 pod of agent is Evicted and yet to be replaced" in title
+
+
+def test_an_evicted_pod_is_evicted_however_its_container_exits():
+    ended = {"name": "app", "state": {"terminated": {"exitCode": 137, "reason": "Error"}}}
+    status = {"phase": "Failed", "reason": "Evicted", "containerStatuses": [ended]}
+    summary = PodSummary({"metadata": {}, "status": status})
+    assert (summary.word, summary.label) == ("Error", "Evicted")
+
+
+def test_the_scheduler_does_not_hold_a_pod_that_names_another_one():
+    c = build_node()
+    c.kubectl("run web --image=nginx")
+    c.kubectl("""run lost --image=nginx --overrides='{"spec": {"schedulerName": "mine"}}'""")
+    c.kubectl("run late --image=nginx")
+    c.run(5)
+    assert "no pod for this scheduler" in views.architecture(c).picture().svg()
+    assert "no scheduler can take it" in repr(views.scheduler(c, "late"))
+
+
+@pytest.mark.parametrize("show", [views.architecture, views.cluster])
+def test_a_force_deleted_pod_is_drawn_beside_its_replacement(show):
+    c = Cluster(nodes=2, dns=False)
+    c.apply(deployment("db", 1) | {"kind": "StatefulSet"})
+    c.settle()
+    c.faults.partition([c.get("pod/db-0")["spec"]["nodeName"]])
+    c.run(60)
+    c.kubectl("delete pod db-0 --force --grace-period=0")
+    c.run(10)
+    picture = show(c).picture()
+    states = [one.state for one in picture.pieces if one.key.startswith(("po", "unlisted/"))]
+    assert states.count("unreported") == states.count("ready") == 1
+    assert not list(find_problems(c, picture, len(c.trace)))
+
+
+def test_the_owners_view_shows_each_deletion_once_and_names_a_deleted_owner():
+    c = build_web(etcd=3)
+    c.kubectl("delete deployment web")
+    c.run(2)
+    view = views.owners(c)
+    texts = [repr(view) for _ in frames(view, view.chapters[0].start)]
+    assert not any("applies committed entry" in text for text in texts)
+    assert any("(not shown or deleted)" in text for text in texts)
+
+
+def test_a_namespace_is_emptied_by_its_controller():
+    c = build_node()
+    c.kubectl("create namespace shop")
+    c.kubectl("create deployment cart --image=nginx -n shop")
+    c.kubectl("expose deployment cart --port=80 -n shop")
+    c.run(8)
+    c.kubectl("delete namespace shop --wait=false")
+    c.run(8)
+    told, drawn = (
+        " ".join(head["sentence"]["text"] for head in list_heads(show(c)))
+        for show in (views.owners, views.architecture)
+    )
+    assert "amespace controller deletes Deployment cart" in told
+    assert "removes Deployment cart at the controller manager's request" in drawn
+    assert "kube-proxy on node-1 removes its rules for Service shop/cart" in drawn
+
+
+def test_the_cluster_view_shows_an_orphaned_replica_set():
+    c = build_web(1)
+    c.kubectl("delete deployment web --cascade=orphan")
+    c.run(10)
+    assert "ReplicaSet" in [row["kind"] for row in views.cluster(c).frame["records"]]

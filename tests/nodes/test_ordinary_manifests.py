@@ -70,6 +70,23 @@ def test_redis_data_survives_a_container_restart(settled: Cluster) -> None:
     assert c.kubectl("exec redis -- redis-cli CONFIG GET maxmemory").split() == ["maxmemory", "0"]
 
 
+@pytest.mark.parametrize(("is_mount_read_only", "expected"), [(False, "red\n"), (True, "\n")])
+def test_redis_saves_only_to_a_writable_volume(is_mount_read_only: bool, expected: str) -> None:
+    c = cluster()
+    container = {
+        "image": "redis",
+        "securityContext": {"readOnlyRootFilesystem": not is_mount_read_only},
+        "volumeMounts": [{"name": "data", "mountPath": "/data", "readOnly": is_mount_read_only}],
+    }
+    c.apply(pod("redis", container, volumes=[{"name": "data", "emptyDir": {}}]))
+    c.run(10)
+    for command, value in (("set color red", expected), ("del color", "\n")):
+        c.kubectl(f"exec redis -- redis-cli {command}")
+        c.terminal("kubectl exec redis -- kill 1")
+        c.run(30)
+        assert c.kubectl("exec redis -- redis-cli get color") == value
+
+
 def test_nginx_lifecycle_hooks_work() -> None:
     c = cluster()
     hello = execs("postStart", "/bin/sh", "-c", "echo Hello > /usr/share/message")

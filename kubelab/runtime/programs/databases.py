@@ -240,8 +240,13 @@ class Redis(TcpServer):
         super().start(process)
 
     def signal(self, process: Process, name: str) -> None:
-        if name == "SIGTERM" and self.held and not process.config.read_only_root:
-            process.files.write(f"{process.working_dir}/{DUMP_FILE}", self.dump_keys())
+        if name == "SIGTERM":
+            path = f"{process.working_dir}/{DUMP_FILE}"
+            if self.held or process.files.text(path):
+                try:
+                    process.files.write(path, self.dump_keys())
+                except OSError:
+                    process.log(f"Failed opening the RDB file {DUMP_FILE} for saving")
         super().signal(process, name)
 
     def dump_keys(self) -> str:

@@ -127,14 +127,17 @@ def is_noise(change: Change) -> bool:
     return etcd_keys._strip_heartbeats(change.before) == etcd_keys._strip_heartbeats(change.after)
 
 
-def read_changes(cluster: InspectionMixin, since: int, until: int) -> Iterator[Change]:
-    """Yield the writes after revision `since`, up to and including `until`."""
+def read_changes(
+    cluster: InspectionMixin, since: int, until: int, prefix: str = ""
+) -> Iterator[Change]:
+    """Yield the writes under a key prefix after revision `since`, up to and including `until`."""
     # `at` replays the past if etcd has already compacted a revision.
     previous = cluster.at(revision=since)
     for revision in range(since + 1, until + 1):
         current = cluster.at(revision=revision)
         for record in current._store.get_changes_at(revision):
-            yield _build_change(cluster, previous._store.get(record.key, revision - 1), record)
+            if record.key.startswith(prefix.encode()):
+                yield _build_change(cluster, previous._store.get(record.key, revision - 1), record)
         previous = current
 
 

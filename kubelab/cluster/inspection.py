@@ -238,8 +238,8 @@ class InspectionMixin(Timeline):
         )
         changes = [
             change
-            for change in read_changes(self, first, last)
-            if change.key.startswith(prefix) and namespace in (None, change.namespace)
+            for change in read_changes(self, first, last, prefix)
+            if namespace in (None, change.namespace)
         ]
         if noise or prefix.startswith(NOISY_PREFIXES):
             return Changes(changes)
@@ -249,7 +249,9 @@ class InspectionMixin(Timeline):
     def _parse_revision(self, value: int | Event | None, name: str, default: int) -> int:
         if isinstance(value, Event):
             return self.at(event=value).revision
-        return default if value is None else arguments.check_integer(value, name, 1, self.revision)
+        if value is None:
+            return default
+        return arguments.check_integer(value, name, self._get_first_revision(), self.revision)
 
     @property
     def machines(self) -> list[str]:

@@ -25,6 +25,8 @@ from kubelab.sim.kernel import SECOND, parse_timestamp
 
 # The API server's message when a PodDisruptionBudget blocks an eviction.
 WOULD_VIOLATE = "would violate the pod's disruption budget"
+# How kubectl drain reports that it gave up on an eviction, or on waiting for an evicted pod.
+DRAIN_TIMEOUTS = ("global timeout reached", "to terminate: context deadline exceeded")
 # The maximum number of owners whose reasons are printed.
 MAX_OWNERS_SHOWN = 10
 # A pod with one of these statuses is only starting, unless it is older than this many seconds.
@@ -76,12 +78,16 @@ class Outcome(NamedTuple):
     unready: tuple[PendingPods, ...] = ()
     # Pods that the scheduler evicted to make room for pods with a higher priority.
     preempted: tuple[str, ...] = ()
+    # Services that lost their last ready endpoint, but have one again.
+    interrupted: tuple[str, ...] = ()
 
     @property
     def has_effect(self) -> bool:
         """Whether the change had any effect."""
         effects = self.moved, self.started, self.waiting, self.blocked, self.unreplaced
-        return any((*effects, self.unready, self.lost, self.unserved, self.unsure))
+        return any(
+            (*effects, self.unready, self.lost, self.unserved, self.interrupted, self.unsure)
+        )
 
     def exclude_owners(self, owners: Collection[str]) -> Outcome:
         """Return a copy without the pending and unreplaced pods of the given owners."""
@@ -116,6 +122,9 @@ class Outcome(NamedTuple):
             lines.append(f"Pods that lose their emptyDir data: {join_names(self.emptied)}.")
         if self.unserved:
             lines.append(f"Services left with no ready endpoints: {join_names(self.unserved, 10)}.")
+        if self.interrupted:
+            names = join_names(self.interrupted, 10)
+            lines.append(f"Services that temporarily have no ready endpoints: {names}.")
         if not lines and not self.unsure:
             lines.append("No pods are rescheduled, and no new pods are left Pending.")
         if self.blocked:
@@ -186,6 +195,7 @@ class Outcome(NamedTuple):
             "emptied": list(self.emptied),
             "lost": list(self.lost),
             "unserved": list(self.unserved),
+            "interrupted": list(self.interrupted),
             "unsure": list(self.unsure),
             "lastSeconds": self.last_seconds,
             "state": NO_ANSWER if self.missing else "Simulated",
@@ -220,7 +230,7 @@ def what_if(cluster: ClusterLike, change: Callable[[Any], object], seconds: floa
             change(twin)
         except KubectlError as error:
             # An unfinished drain fails like this. The outcome describes what became of its pods.
-            if WOULD_VIOLATE not in str(error) and "global timeout reached" not in str(error):
+            if not any(text in str(error) for text in (WOULD_VIOLATE, *DRAIN_TIMEOUTS)):
                 raise
         twin.run(max(0.0, seconds - (twin.world.now - start_ns) / SECOND))
     return compare_clusters(cluster, twin, start_ns, first)
@@ -255,6 +265,7 @@ def compare_clusters(cluster: ClusterLike, twin: ClusterLike, begun: int, first:
         # The images of an imported cluster do not run, so their readiness says nothing.
         unready=() if coverage.get_import_facts(cluster) else _list_unready(twin, analyzer.placed),
         preempted=_list_preempted(twin, analyzer.before),
+        interrupted=_list_interrupted_services(cluster, twin),
     )
 
 
@@ -368,6 +379,35 @@ def _get_services_without_endpoints(before: Any, after: Any) -> list[str]:
     """Return the Services that had a ready pod before the change and have none after it."""
     previous, now = _get_service_readiness(before), _get_service_readiness(after)
     return [name for name, served in previous.items() if served and now.get(name) is False]
+
+
+def _list_interrupted_services(cluster: ClusterLike, twin: ClusterLike) -> tuple[str, ...]:
+    """Return the Services that lost their last ready endpoint in the copy, and then recovered."""
+    try:
+        changes = twin.changes(since=cluster.moment().revision, kind="EndpointSlice")
+    except ValueError:
+        # The copy has discarded that part of its history, or its etcd was restored.
+        return ()
+    # For each Service, the number of its EndpointSlices that have a ready endpoint.
+    serving = Counter(map(_get_served_service, cluster.moment().list("EndpointSlice")))
+    interrupted = set()
+    for change in changes:
+        old, new = _get_served_service(change.before), _get_served_service(change.after)
+        serving[old] -= 1
+        serving[new] += 1
+        if old and not serving[old]:
+            interrupted.add(old)
+    return tuple(sorted(name for name in interrupted if serving[name]))
+
+
+def _get_served_service(endpoint_slice: Obj | None) -> str:
+    """Return the Service of an EndpointSlice that has a ready endpoint, or an empty string."""
+    if endpoint_slice is None:
+        return ""
+    service = labels_of(endpoint_slice).get("kubernetes.io/service-name")
+    endpoints = endpoint_slice.get("endpoints") or ()
+    is_ready = any(get(one, "conditions", "ready") is not False for one in endpoints)
+    return f"{namespace_of(endpoint_slice)}/{service}" if service and is_ready else ""
 
 
 def _get_service_readiness(moment: Any) -> dict[str, bool]:

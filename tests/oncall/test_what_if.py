@@ -216,6 +216,41 @@ def test_a_blocked_eviction_does_not_delay_the_rest_of_a_drain():
     assert moved["metadata"]["creationTimestamp"] < "2026-01-01T00:00:30Z"
 
 
+def test_what_if_names_the_services_that_are_down_until_their_pod_is_replaced():
+    c = Cluster(nodes=2, dns=False)
+    for name, replicas in (("pair", 2), ("single", 1)):
+        c.kubectl(f"create deployment {name} --image=nginx --replicas={replicas}")
+        c.kubectl(f"expose deployment {name} --port=80")
+        c.settle()
+    node = c.list("Pod", selector="app=single")[0]["spec"]["nodeName"]
+    outcome = c.what_if(lambda fork: fork.faults.stop_node(node))
+    assert (outcome.interrupted, outcome.unserved) == (("default/single",), ())
+    assert "temporarily have no ready endpoints: default/single." in outcome.text()
+    assert not c.what_if(lambda fork: fork.faults.stop_node(node), 90).interrupted
+    assert not c.what_if(lambda fork: fork.kubectl("rollout restart deploy"), 30).interrupted
+
+
+def test_a_blocked_drain_times_out_with_the_words_of_kubectl():
+    """The expected text is that of kubectl 1.34 against a served cluster."""
+    c = Cluster(nodes=1, dns=False)
+    c.kubectl("create deployment web --image=nginx")
+    c.kubectl("create pdb web --selector=app=web --min-available=1")
+    c.settle()
+    name = c.list("Pod")[0]["metadata"]["name"]
+    output = c.terminal("kubectl drain node-1 --timeout=8s")
+    error = f'error when evicting pods/"{name}" -n "default": global timeout reached: 8s'
+    assert output.status == 1
+    assert (output.count("evicting pod default/"), output.count("will retry after 5s")) == (3, 2)
+    assert output.splitlines()[-6:] == [
+        f'There are pending pods in node "node-1" when an error occurred: {error}',
+        f"pod/{name}",
+        f'error: unable to drain node "node-1" due to error: {error}, continuing command...',
+        "There are pending nodes to be drained:",
+        " node-1",
+        error,
+    ]
+
+
 def test_a_drain_fails_if_its_pods_do_not_terminate():
     c = Cluster(nodes=1, dns=False)
     c.kubectl("create deployment web --image=nginx --replicas=3")
@@ -225,6 +260,7 @@ def test_a_drain_fails_if_its_pods_do_not_terminate():
     assert outcome.waiting
     start = c.now
     output = c.terminal("kubectl drain node-1 --timeout=20s")
-    assert output.status == 1 and "drained" not in output
-    assert output.count("to terminate: global timeout reached: 20s") == 3
+    assert output.status == 1 and "node-1 drained" not in output
+    reasons = output.partition("There are pending nodes to be drained:")[2]
+    assert reasons.count("to terminate: context deadline exceeded") == 3
     assert (c.now - start).total_seconds() < 30

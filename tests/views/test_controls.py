@@ -133,7 +133,7 @@ def test_a_blocked_drain_says_why_and_leaves_the_cordon(c, page):
     page.use("selected-budget")
     page.select(*NODE)
     error = page.use("selected-drain")
-    assert "disruption budget" in error and "drained" not in error
+    assert "disruption budget" in error and "node-2 drained" not in error
     assert "cordon" in page.head["chapters"]["items"][0][1]
     assert c.get("node/node-2")["spec"]["unschedulable"]
 

@@ -51,13 +51,20 @@ def drain(session: Session, args: list[str]) -> None:
     pending: dict[str, list[str]] = {}
     for target, node in nodes:
         leaving, refused = _get_pods_for_deletion(session, name_of(node))
-        if refused:
-            pending[name_of(node)] = _report_blocked(session, name_of(node), refused)
-            continue
-        deadline = session.now_ns + _get_timeout_seconds(session) * SECOND
-        evicted = _evict_pods(session, leaving, deadline)
-        gone = [pod for pod in evicted if _wait_for_deletion(session, pod, deadline)]
-        if len(gone) == len(leaving) or get_dry_run_suffix(session):
+        errors = [
+            f"{text}: {', '.join(refused[reason])}"
+            for reason, text in REASONS.items()
+            if reason in refused
+        ] or _remove_pods(session, name_of(node), leaving)
+        if errors:
+            pending[name_of(node)] = errors
+            session.record_failure(
+                make_command_error(
+                    f'unable to drain node "{name_of(node)}" due to error: '
+                    f"{_aggregate_errors(errors)}, continuing command..."
+                )
+            )
+        else:
             session.print(f"{target.shown} drained{get_dry_run_suffix(session)}")
     if pending:
         session.warn("There are pending nodes to be drained:")
@@ -106,55 +113,67 @@ def _get_pods_for_deletion(session: Session, node: str) -> tuple[list[Obj], dict
     return leaving, refused
 
 
-def _report_blocked(session: Session, node: str, refused: dict[str, list[str]]) -> list[str]:
-    """Report that a node cannot be drained, and return the reasons."""
-    texts = [
-        f"{REASONS[r]}: {', '.join(refused[r])}"
-        for r in ("local", "daemon", "alone")
-        if r in refused
-    ]
-    why = _aggregate_errors(texts)
-    session.record_failure(
-        make_command_error(
-            f'unable to drain node "{node}" due to error: {why}, continuing command...'
+def _remove_pods(session: Session, node: str, pods: list[Obj]) -> list[str]:
+    """Evict a node's pods and wait for them to terminate. Return an error for each that remains."""
+    timeout = session.parse_timeout(session.flags.get_string("timeout"))
+    deadline = session.now_ns + timeout * SECOND
+    evicted, errors = _evict_pods(session, pods, deadline, timeout)
+    for pod in evicted:
+        if not _wait_for_deletion(session, pod, deadline):
+            errors[uid_of(pod)] = (
+                f'error when waiting for pod "{name_of(pod)}" in namespace "{namespace_of(pod)}" '
+                "to terminate: context deadline exceeded"
+            )
+    remaining = [pod for pod in pods if uid_of(pod) in errors]
+    texts = [errors[uid_of(pod)] for pod in remaining]
+    if remaining:
+        session.warn(
+            f'There are pending pods in node "{node}" when an error occurred: '
+            f"{_aggregate_errors(texts)}"
         )
-    )
+        for pod in remaining:
+            session.warn(f"pod/{name_of(pod)}")
     return texts
 
 
-def _get_timeout_seconds(session: Session) -> float:
-    return session.parse_timeout(session.flags.get_string("timeout"))
-
-
-def _evict_pods(session: Session, pods: list[Obj], deadline: float) -> list[Obj]:
-    """Evict pods, retrying those that a disruption budget blocks. Return the evicted ones.
+def _evict_pods(
+    session: Session, pods: list[Obj], deadline: float, timeout: float
+) -> tuple[list[Obj], dict[str, str]]:
+    """Evict pods, retrying those that a disruption budget blocks.
 
     kubectl evicts in parallel, so a blocked pod does not delay the others, and all share a timeout.
+
+    Returns:
+        The evicted pods, and the errors of the others by UID.
     """
     dry_run = get_dry_run_suffix(session)
-    if dry_run or not session.flags.on("disable-eviction"):
-        for pod in pods:
-            session.print(f"evicting pod {namespace_of(pod)}/{name_of(pod)}{dry_run}")
-    if dry_run:
-        return []
     evicted: list[Obj] = []
+    errors: dict[str, str] = {}
     while pods:
-        blocked = []
+        if dry_run or not session.flags.on("disable-eviction"):
+            for pod in pods:
+                session.print(f"evicting pod {namespace_of(pod)}/{name_of(pod)}{dry_run}")
+        if dry_run:
+            break
+        blocked, is_late = [], session.now_ns > deadline
         for pod in pods:
+            about = f'error when evicting pods/"{name_of(pod)}" -n "{namespace_of(pod)}"'
+            if is_late:
+                errors[uid_of(pod)] = f"{about}: global timeout reached: {format_go(timeout)}"
+                continue
             try:
                 _evict_pod(session, pod)
                 evicted.append(pod)
             except ApiError as error:
-                about = f'error when evicting pods/"{name_of(pod)}" -n "{namespace_of(pod)}"'
-                if error.code != 429 or session.now_ns > deadline:
-                    session.record_failure(error, about)
-                else:
+                if error.code == 429:
                     session.warn(f"{about} (will retry after 5s): {error.status.get('message')}")
                     blocked.append(pod)
+                else:
+                    errors[uid_of(pod)] = f"{about}: {error.status.get('message')}"
         pods = blocked
         if pods:
             session.wait(POD, namespace_of(pods[0]), name_of(pods[0]), lambda pod: pod is None, 5)
-    return evicted
+    return evicted, errors
 
 
 def _evict_pod(session: Session, pod: Obj) -> None:
@@ -187,12 +206,6 @@ def _wait_for_deletion(session: Session, pod: Obj, deadline: float) -> bool:
 
     remaining = max((deadline - session.now_ns) / SECOND, MIN_WAIT_SECONDS)
     if not session.wait(POD, namespace, name, is_gone, remaining):
-        session.record_failure(
-            make_command_error(
-                f'error when waiting for pod "{name}" in namespace "{namespace}" to terminate: '
-                f"global timeout reached: {format_go(_get_timeout_seconds(session))}"
-            )
-        )
         return False
     session.print(f"pod/{name} {'deleted' if session.flags.on('disable-eviction') else 'evicted'}")
     return True

@@ -53,7 +53,7 @@ def add_nodes(
             model = _resize_node(model, resource, amount)
     added = []
     for _ in range(count):
-        node = nodes.clone_node(model, known)
+        node = nodes.clone_node(model, known, "" if known else name_of(model))
         known[name_of(node)] = node
         added.append(name_of(node))
         cluster.act("you", "join", *nodes.next_machine(cluster.world, node, known.values()))

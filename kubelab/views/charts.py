@@ -140,8 +140,11 @@ def check_state(state: str | None, alternatives: tuple[str, ...] = ()) -> None:
         and state not in STATES
         and not arguments.validate_text(state, "state")[0].isupper()
     ):
-        more = f", or one of {', '.join(map(repr, alternatives))}" if alternatives else ""
-        raise Misuse(f"state must be Ready or a pod status such as Running{more}, got {state!r}")
+        expected = "Ready or a pod status such as Running"
+        if alternatives:
+            choices = ", ".join(map(repr, alternatives))
+            raise Misuse(f"cannot chart {state!r}; choose one of {choices}, {expected}")
+        raise Misuse(f"state must be {expected}, got {state!r}")
 
 
 class PodFilter(NamedTuple):

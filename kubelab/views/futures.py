@@ -151,7 +151,7 @@ class Futures(Tabular, list[Future]):
         if not values:
             return []
         return [
-            f"Pods changed again after the cluster settled for {', '.join(values)}.",
+            f"Pods changed again after the cluster settled ({self._label}: {', '.join(values)}).",
             "Settling does not wait for slow timers, such as a failed node's. See chart('Ready').",
         ]
 

@@ -139,7 +139,19 @@ def test_a_sweep_names_its_values_and_notes_changes_after_settling():
     )
     assert runs.table()[0][0] == "node" and runs.table()[1][-1] == "0.3333"
     assert runs.to_records()[0]["value"] == "node-1"
-    assert "Pods changed again after the cluster settled for node-1." in repr(runs)
+    assert "Pods changed again after the cluster settled (node: node-1)." in repr(runs)
+
+
+def test_the_first_nodes_of_an_empty_cluster_are_numbered_from_one():
+    assert Cluster(nodes=0, dns=False).add_nodes(2) == ("node-1", "node-2")
+
+
+def test_changes_suggests_only_revisions_that_an_opened_cluster_has(c, tmp_path):
+    c.save(tmp_path / "saved.kubelab")
+    opened = Cluster.open(tmp_path / "saved.kubelab")
+    with pytest.raises(ValueError, match=f"since must be an integer from {c.revision} to"):
+        opened.changes(since=0)
+    assert opened.changes(since=c.revision) == opened.changes()
 
 
 def test_what_if_names_preempted_pods():

@@ -47,6 +47,7 @@ def test_the_fields_of_the_format_have_not_changed(update_golden):
     [
         (lambda data: data[: len(data) // 2], "damaged or incomplete"),
         (lambda data: data[:999] + bytes([data[999] ^ 1]) + data[1000:], "damaged or incomplete"),
+        (lambda data: b"PK\x03\x04", "run `kubelab status` to convert it"),
         (lambda data: b"", "not a file that `Cluster.save` wrote"),
         (lambda data: pickle.dumps({}), "not a file that `Cluster.save` wrote"),
         (lambda data: b'{"kind": "List", "items": []}', "use `Cluster.from_dump`"),

@@ -53,7 +53,7 @@ def test_futures_are_a_table_and_a_chart(c: Cluster) -> None:
     # The default chart omits the long period in which nothing changes.
     assert lines[0].get_xdata()[-1] < 5
     assert [round(line.get_xdata()[-1]) for line in found.chart("Ready").axes[0].lines] == [60, 60]
-    with pytest.raises(ValueError, match="state must be Ready or a pod status"):
+    with pytest.raises(ValueError, match=r"cannot chart 'cats'; choose one of .*'settled'"):
         found.chart("cats")
 
 

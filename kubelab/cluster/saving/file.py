@@ -24,6 +24,7 @@ KINDS = {SavedCluster: "kubelab cluster", SavedDocker: "kubelab images"}
 MAX_BYTES = 200_000_000
 MAX_BRACKETS = 10_000_000
 GZIP_MAGIC = b"\x1f\x8b"
+ZIP_MAGIC = b"PK\x03\x04"
 
 Contents = TypeVar("Contents", SavedCluster, SavedDocker)
 
@@ -81,6 +82,11 @@ def parse(
         data = json.loads(document)
     except (ValueError, RecursionError):
         data = None
+    if document.startswith(ZIP_MAGIC):
+        raise ValueError(
+            f"{path} is a ZIP archive, not a cluster file; if an earlier kubelab kept a background "
+            "cluster in it, run `kubelab status` to convert it, and open the new .kubelab file"
+        )
     if not isinstance(data, dict) or data.get("kind") != KINDS[kind]:
         raise ValueError(
             f"{path} is damaged, or is not a file that `Cluster.save` wrote; to open a dump of a "

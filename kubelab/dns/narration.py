@@ -58,6 +58,7 @@ RESOLVED: Outcomes = {
     "unanswered": "{who} no longer waits for an earlier query, which got no response.",
     "inconclusive": "{who} keeps waiting for a usable response; {came}.",
     "late": "{who} ignores a response that arrived too late.",
+    "truncated": "{who} queries {name} again over TCP because the UDP response was truncated.",
     "next": "{who} tries {next} next because {came}.",
     "again": "{who} sends the query again to {again} because {came}.",
     "found": "{who} resolves {name} to {last}.",
@@ -96,6 +97,8 @@ def tell(event: Event) -> str:
     """Describe an event that CoreDNS handled."""
     detail = event.detail
     answers, rcode = detail.get("answers") or (), detail.get("rcode")
+    # The trace keeps only the first few records of a response.
+    more = detail.get("records", len(answers)) - 1
     values: dict[str, Any] = {
         "repeated": detail.get("cached") == str(detail.get("name")).lower()
         and detail.get("origin") != "upstream",
@@ -105,7 +108,7 @@ def tell(event: Event) -> str:
         "record": _strip_trailing_dot("{} record {}".format(*answers[0].split(" ", 1)))
         if answers
         else None,
-        "more": f" and {len(answers) - 1} more" if len(answers) > 1 else "",
+        "more": f" and {more} more" if more > 0 else "",
         **{
             key: _strip_trailing_dot(detail[key])
             for key in ("name", "forwarded")
@@ -131,14 +134,16 @@ def describe_resolver_event(event: Event) -> str:
     addresses = detail.get("found") or ("",)
     # A name with a trailing dot is fully qualified, so no search domain is tried.
     is_absolute = str(detail.get("asked") or detail.get("name", "")).endswith(".")
-    result = str(detail.get("result"))
+    result, rcode = str(detail.get("result")), detail.get("rcode")
+    if rcode == "NOERROR" and not detail.get("answers"):
+        rcode = "no record"
     values: dict[str, Any] = {
         **names,
         "last": addresses[-1] or None,
         "first": _strip_trailing_dot((detail.get("candidates") or [detail.get("name", "")])[0]),
         "came": NO_RESPONSE.get(
             str(detail.get("rcode")) * (not detail.get("origin")), QUERY_RESULT
-        ).format(name=names.get("name", ""), rcode=detail.get("rcode"), type=detail.get("type")),
+        ).format(name=names.get("name", ""), rcode=rcode, type=detail.get("type")),
         "why": FAILURE_REASONS.get(
             "whole" if is_absolute and result == "NXDOMAIN" else result,
             f"the last response was {result}",

@@ -276,7 +276,7 @@ class Resolver(MuslResolverMixin, Component):
             # The result for the bare name takes precedence over those for search domains.
             saved = f"={rcode}"
         elif not saved.startswith("="):
-            rank = ("", "NXDOMAIN", "SERVFAIL", "NOERROR")
+            rank = ("", "NXDOMAIN", "SERVFAIL", "TIMEOUT", "NOERROR")
             saved = max(saved, rcode, key=rank.index)
         stop = job.musl and (as_is_first or rcode == "NOERROR")
         if job.place + 1 < len(job.candidates) and not stop:
@@ -290,7 +290,7 @@ class Resolver(MuslResolverMixin, Component):
         last = len(job.candidates) - 1
         if job.place < last and job.candidates[last] == as_is:
             self.note(next=as_is)
-            self._query_candidate(number, job._replace(place=last, retry=0, saved="SERVFAIL"))
+            self._query_candidate(number, job._replace(place=last, retry=0, saved="TIMEOUT"))
         else:
             self._finish_lookup(number, job, "TIMEOUT")
 

@@ -138,7 +138,7 @@ def host(script: Script, args: list[str]) -> type[WAIT]:
 
 
 def _finish_host(script: Script, result: Resolution, name: str, type_: str) -> int:
-    if not result.steps or not result.steps[-1].flags:
+    if not result.steps or not result.steps[-1].flags or result.rcode == "TIMEOUT":
         script.write(";; no servers could be reached\n")
         return 1
     if result.rcode != "NOERROR":
@@ -286,7 +286,8 @@ def _continue_busybox_nslookup(
 
 
 def _finish_nslookup(script: Script, result: Resolution, name: str) -> int:
-    if not result.steps or result.steps[-1].rcode in ("TIMEOUT", "REFUSED"):
+    is_unanswered = not result.steps or result.steps[-1].rcode in ("TIMEOUT", "REFUSED")
+    if is_unanswered or result.rcode == "TIMEOUT":
         script.write(";; connection timed out; no servers could be reached\n\n")
         return 1
     server = result.steps[-1].server

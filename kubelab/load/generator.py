@@ -458,7 +458,7 @@ class LoadGenerator(Component):
         self.router.expire()
         self.requested_nodes = {}
         route = self.get_route(load) if load.is_running else None
-        servers = self._measure_servers(route) if route is not None else ServerUsage()
+        servers = self._measure_servers(load, route) if route is not None else ServerUsage()
         failed_edges = load.recorder.failed_edges
         second = load.recorder.close_second(self.seconds, self.world.current or 0, servers)
         if load.is_running:
@@ -495,10 +495,12 @@ class LoadGenerator(Component):
         self.note(number=index)
         self.note(load=name, error=failure.error, reason=failure.reason, pod=failure.pod)
 
-    def _measure_servers(self, route: Route) -> ServerUsage:
+    def _measure_servers(self, load: Load, route: Route) -> ServerUsage:
         """Measure the pods at the end of a route, looking past ingress controllers."""
         targets: list[RouteTarget] = []
-        for target in route.targets:
+        # A keep-alive connection stays with its pod after the route has ceased to lead there.
+        kept = {one.path.address: one for one in load.connections if one and not one.error}
+        for target in (*route.targets, *kept.values()):
             behind = self.router.routes.get(target.calls[0][1].key) if target.is_proxy else None
             targets += behind.targets if behind else [target]
         pods = {t.path.address: t for t in targets if t.pod and (t.container or t.error)}

@@ -9,7 +9,7 @@ from kubelab.sim.templates import tell as from_table
 GENERATOR: Table = {
     "begin": {
         "varies": "You send a varying load to {url:…}, starting at {rate} requests per second.",
-        "changed": "You change the load on {url:…} to {rate} requests per second.",
+        "changed": "You change the load to {rate} requests per second to {url:…}.",
         "": "You start sending {rate} requests per second to {url:…}.",
     },
     "end": {"": "You stop these loads: {loads}."},

@@ -333,7 +333,8 @@ class LoadStats(Tabular):
         Returns:
             One dictionary per second, with its `time`, `requests`, `errors`, `p50`, `p95` and
             `p99`, the number of `pods` that the load was routed to, and the `cpu` cores that they
-            used. If any request was `sampled`, each row also has that number.
+            used. The percentiles of a second without responses are NaN. If any request was
+            `sampled`, each row also has that number.
 
         Example:
             >>> c.load.start("http://web/", rps=100)
@@ -341,8 +342,11 @@ class LoadStats(Tabular):
             >>> [row["errors"] for row in c.load.stats().to_records()]
             [0, 0, 0]
         """
+        unknown = dict.fromkeys(("p50", "p95", "p99"), math.nan)
         return [
-            to_record(second) | ({"sampled": second.sampled} if self.sampled else {})
+            to_record(second)
+            | ({} if second.histogram else unknown)
+            | ({"sampled": second.sampled} if self.sampled else {})
             for second in self.history
         ]
 

@@ -93,7 +93,9 @@ def describe_step(view: View, words: Words, *, is_preview: bool = False) -> dict
     description = causes.describe_event(view.cluster, view.cursor.focus, words.sentence)
     if words.actor:
         description |= {"actor": words.actor, "who": words.who}
-    can_be_old = view.kind.stages or view.kind.name in ("load", "timeline", "controllers")
+    can_be_old = view.kind.stages or view.kind.name in ("timeline", "controllers")
+    # The load view's own sentence describes the latest second rather than the step.
+    can_be_old = can_be_old or (view.kind.name == "load" and not words.sentence)
     age = headline.describe_age(view) if can_be_old and not is_preview else ""
     fault = headline.describe_later_fault(view) if view.kind.stages and not is_preview else ""
     why = " ".join(filter(None, (description["why"], words.why, age, fault)))

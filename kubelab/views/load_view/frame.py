@@ -35,10 +35,27 @@ def _get_event_topic(event: Event) -> str:
     return "marker" if markers.get_marker_label(event) else ""
 
 
+def get_shown_name(cluster: ClusterLike, options: dict[str, Any]) -> str:
+    """Return the name of the chosen load, or else of the default or the newest one."""
+    loads = get_loads(cluster.world)
+    return options["name"] or (DEFAULT if DEFAULT in loads else next(reversed(list(loads)), ""))
+
+
+def _find_url(cluster: ClusterLike, event: int, load: Load) -> str:
+    """Return the URL that a load had at an event, because starting it again can change it."""
+    index = index_of(cluster, "load starts", _get_started_load)
+    number = index.find_last(load.name, event)
+    return str(cluster.trace[number - 1].detail["url"]) if number else load.spec.url
+
+
+def _get_started_load(event: Event) -> str:
+    return str(event.detail["load"]) if (event.target, event.verb) == ("load", "begin") else ""
+
+
 def build_frame(cluster: ClusterLike, cursor: Cursor, options: dict[str, Any]) -> Frame:
     """Return the data for the moment that a cursor points to."""
     loads = get_loads(cluster.world)
-    name = options["name"] or (DEFAULT if DEFAULT in loads else next(reversed(list(loads)), ""))
+    name = get_shown_name(cluster, options)
     load = loads.get(name)
     if load is None:
         return {"name": "", "urls": _get_service_urls(cluster, cursor.event), "columns": []}
@@ -49,7 +66,7 @@ def build_frame(cluster: ClusterLike, cursor: Cursor, options: dict[str, Any]) -
     data: Frame = {
         "name": name,
         "names": list(loads),
-        "url": load.spec.url,
+        "url": _find_url(cluster, cursor.event, load),
         "rps": load.rps if load.is_running else 0.0,
         "is_adjustable": not load.spec.workers,
         "varies": load.is_running and callable(load.spec.rps),
@@ -76,7 +93,7 @@ def build_frame(cluster: ClusterLike, cursor: Cursor, options: dict[str, Any]) -
         "span": span,
         "columns": [_summarize_column(group) for group in groups.values()],
         "latest": {field: cite(tick, field) for field in LATEST},
-        "markers": _list_markers(cluster, index, cursor, start),
+        "markers": _list_markers(cluster, index, cursor, start, name),
         "focus": cursor.focus,
         **({"sampled": sampled / sum(second.requests for second in seconds)} if sampled else {}),
         **({"stand_in": True} if any(second.reaches_stand_in for second in seconds) else {}),
@@ -109,7 +126,9 @@ def _count_failures(seconds: Sequence[SecondStats]) -> Counter[int]:
     return failed
 
 
-def _list_markers(cluster: ClusterLike, index: Index, cursor: Cursor, start: float) -> list[Frame]:
+def _list_markers(
+    cluster: ClusterLike, index: Index, cursor: Cursor, start: float, name: str
+) -> list[Frame]:
     """List the marked events since a time, the oldest first."""
     epoch = cluster.world.epoch
     events = (cluster.trace[number - 1] for number in index.iter_backward("marker", cursor.event))
@@ -121,7 +140,7 @@ def _list_markers(cluster: ClusterLike, index: Index, cursor: Cursor, start: flo
             "time": (event.ns - epoch) / SECOND,
             "label": markers.get_marker_label(event),
             "text": markers.get_marker_text(event),
-            "texts": markers.list_marker_texts(event, recent),
+            "texts": markers.list_marker_texts(event, recent, name),
             "actor": markers.get_marker_tone(event),
             "sentence": cluster.tell(event),
             "fact": cite(event, "verb"),

@@ -52,12 +52,14 @@ def get_marker_label(event: Event) -> str:
     return "endpoints" if controller == "endpointslice" else ""
 
 
-def list_marker_texts(event: Event, others: Sequence[Event]) -> list[str]:
-    """Return the texts for an event's marker, the most informative first.
+def list_marker_texts(event: Event, others: Sequence[Event], shown: str) -> list[str]:
+    """Return the texts for an event's marker on the load `shown`, the most informative first.
 
     Nodes that fail or return at the same time, as in a zone outage, share one visible marker.
     """
-    text = get_marker_text(event)
+    text, detail = get_marker_text(event), event.detail
+    if text == "rate" and shown not in detail.get("loads", [detail.get("load")]):
+        return ["other load"]
     if event.target != "faults":
         return ["marked NotReady", text] if text == "NotReady" else [text]
     if not event.detail.get("node") or event.verb not in NODE_FAULTS:

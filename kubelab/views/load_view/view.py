@@ -23,7 +23,7 @@ from kubelab.views.load_view.drawing import (
     format_latency,
     round_up,
 )
-from kubelab.views.load_view.frame import Frame, build_frame
+from kubelab.views.load_view.frame import Frame, build_frame, get_shown_name
 
 MAX_SECONDS = 86_400
 # With steps by decision, the view also stops once in this many seconds.
@@ -88,7 +88,7 @@ def build_step_filter(
     def is_stop(event: Event) -> bool:
         if event.target != "load" or event.verb not in ("tick", "failed"):
             return bool(markers.get_marker_label(event))
-        if options["name"] not in ("", event.detail["load"]):
+        if event.detail["load"] != get_shown_name(cluster, options):
             return False
         if event.verb == "failed" or by == "message" or "finished" in event.detail:
             return True
@@ -177,8 +177,8 @@ def describe_frame(data: Frame) -> Words:
         f"Charts of the load on {data['url']}. {describe_caveats(data, '. ')}In the last second, "
         f"{plural(latest['requests'], 'request')} finished with {plural(latest['errors'], 'error')}"
         f". {median if latest['p50'] else ''}"
-        f"{plural(latest['pods'], 'replica')} "
-        f"used {latest['cpu']:.2f} cores."
+        f"The load was routed to {plural(latest['pods'], 'replica')}, "
+        f"with a CPU usage of {latest['cpu']:.2f} cores."
     )
     columns = data["columns"][:: -max(1, len(data["columns"]) // MAX_TABLE_ROWS)][::-1]
     series = tuple(

@@ -145,6 +145,9 @@ def _derive_values(event: Event) -> dict[str, Any]:
     by = describe_component(str(detail.get("again") or event.actor))
     if event.actor == "kubelets" and detail.get("kind") in ("Lease", "Node") and detail.get("name"):
         by = describe_component(f"kubelet/{detail['name']}")
+    elif str(detail.get("again") or event.actor).startswith("door/"):
+        # The API server's own port passes on the requests that arrive as packets.
+        by = "a client on the network"
     code = detail.get("code")
     writes = bool(detail.get("stores") and detail.get("gates"))
     own = event.target in (event.actor if "again" not in detail else None, detail.get("again"))

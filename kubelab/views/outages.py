@@ -76,6 +76,16 @@ def _get_topic(event: Event) -> str:
     return "links" if event.target == "faults" and event.verb in ("partition", "heal") else ""
 
 
+def find_last_link_change(cluster: ClusterLike, event: int) -> int:
+    """Return the ID of the last partition or heal up to an event, or 0 if there is none."""
+    trace, number = cluster.trace, 0
+    if getattr(cluster.world.components.get("faults"), "cut", True):
+        number = index_of(cluster, "partitions", _get_topic).find_last("links", event)
+    if not number and trace.begins:
+        number = max((one.id for one in trace.lasting.values() if _get_topic(one)), default=0)
+    return number
+
+
 class Outages:
     """The stopped components and the network partition just after an event."""
 
@@ -83,11 +93,7 @@ class Outages:
         trace, names = cluster.trace, cluster.world.components
         self.cluster, self.event = cluster, event
         self._running: dict[str, set[str]] | None = None
-        number = 0
-        if getattr(names.get("faults"), "cut", True):
-            number = index_of(cluster, "partitions", _get_topic).find_last("links", event)
-        if not number and trace.begins:
-            number = max((one.id for one in trace.lasting.values() if _get_topic(one)), default=0)
+        number = find_last_link_change(cluster, event)
         self.groups: list[list[str]] = trace[number - 1].detail.get("groups", []) if number else []
         self.links = Links()
         self.links.partition(*self.groups)

@@ -15,6 +15,7 @@ from kubelab.views.core.controls.outcome import describe_outcome
 from kubelab.views.core.cursor import CHAPTER, STEP, get_time_ns
 from kubelab.views.core.palette import get_actor
 from kubelab.views.core.words import plural
+from kubelab.views.outages import find_last_link_change, list_faults_until
 
 if TYPE_CHECKING:
     from kubelab.views.core.view import View
@@ -87,13 +88,13 @@ def describe_age(view: View) -> str:
 
 
 def describe_later_fault(view: View) -> str:
-    """Name the last stop or start of a component that the step in the picture precedes."""
+    """Name the last stop, start, partition or heal that the step in the picture precedes."""
     cluster, cursor = view.cluster, view.cursor
-    faults = getattr(cluster.world.components.get("faults"), "stops_and_starts", ())
-    later = [number for number in faults if 0 < cursor.focus < number <= cursor.event]
-    if not later:
+    stops = list_faults_until(cluster, cursor.event)
+    last = max((find_last_link_change(cluster, cursor.event), *stops[-1:]))
+    if not 0 < cursor.focus < last:
         return ""
-    return f"After this step, {to_lower(cluster.tell(cluster.trace[later[-1] - 1]))}"
+    return f"After this step, {to_lower(cluster.tell(cluster.trace[last - 1]))}"
 
 
 def build_strip(view: View) -> dict[str, object]:

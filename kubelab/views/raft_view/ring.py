@@ -92,21 +92,22 @@ def _get_ring_center(places: dict[str, Place], members: list[str]) -> Place:
 
 
 def _draw_links(picture: Picture, data: dict[str, Any], places: dict[str, Place]) -> None:
-    """Draw the links between members, with a cross on each link that is cut."""
+    """Draw the links between members, dashed if they lose messages and crossed if they are cut."""
     names = [member["name"] for member in data["members"]]
     body = ""
     for at, a in enumerate(names):
         for b in names[at + 1 :]:
             (x1, y1), (x2, y2) = places[a], places[b]
             is_cut = [a, b] in data["cut"]
+            is_faulty = is_cut or any(sorted(link) == [a, b] for link in data.get("lossy", ()))
             body += draw_line(
                 x1,
                 y1,
                 x2,
                 y2,
-                stroke="alarm" if is_cut else "rule",
-                width=1 if is_cut else 1.5,
-                dash="2 6" if is_cut else "",
+                stroke="alarm" if is_faulty else "rule",
+                width=1 if is_faulty else 1.5,
+                dash="2 6" if is_faulty else "",
             )
             if is_cut:
                 body += draw_cross((x1 + x2) / 2, (y1 + y2) / 2)
@@ -290,7 +291,7 @@ def _draw_messages(
                 lost["to"][0],
                 lost["text"] + count,
                 "etcd",
-                sub="dropped",
+                sub="dropped" if count else f"to {lost['to'][0]}: dropped",
                 stop=True,
                 sender=lost["sender"],
                 receiver=lost["receiver"],

@@ -215,7 +215,10 @@ def get_members(world: Any) -> dict[str, Any]:
     ]
     running = [m["name"] for m in members if m["role"] != "stopped"]
     active = [name for name in running if name in voting]
-    connected = max((_list_reachable(name, active, cut) for name in active), key=len, default=[])
+    losses = {(p.name, to): link.loss for p in parts for to, link in p.noise.items() if link.loss}
+    # Replication needs both directions of a link.
+    broken = cut + [list(link) for link, loss in losses.items() if loss >= 1]
+    connected = max((_list_reachable(one, active, broken) for one in active), key=len, default=[])
     together = len(connected)
     size = constant(voters)
     if informed:
@@ -233,6 +236,7 @@ def get_members(world: Any) -> dict[str, Any]:
         "facts": [compute("count false", *stopped), size, compute("majority", size)],
         "able": together >= quorum,
         "cut": cut,
+        **({"lossy": [list(link) for link in losses]} if losses else {}),
         "flights": motion.list_flights(world, [part.name for part in parts]),
         "groups": _find_partitions(running, cut) if cut else [],
     }
@@ -446,9 +450,12 @@ def describe_frame(data: dict[str, Any]) -> Words:
         sides = " | ".join(", ".join(group) for group in data["groups"])
         alt += f" Network partition: {sides}." if sides else ""
         alt += f" {plural(len(data['cut']), 'link')} cut."
+    if links := [f"from {sender} to {to}" for sender, to in data.get("lossy", ())]:
+        alt += f" The network drops messages {join_names(links)}."
     if not data["able"]:
         alt += (
-            f" Only {data['together']} of {data['voters']} members are connected and the quorum is "
+            f" Only {data['together']} of {data['voters']} members "
+            f"{'is' if data['together'] == 1 else 'are'} connected and the quorum is "
             f"{data['quorum']}, so nothing can be committed."
         )
     rows = tuple(

@@ -8,12 +8,15 @@ Upstream: comparable to `cat /etc/resolv.conf` and `dig +search +showsearch NAME
 from __future__ import annotations
 
 from collections.abc import Callable
+from ipaddress import ip_address
+from itertools import takewhile
 from typing import Any
 
 from kubelab.api.clusterlike import ClusterLike
 from kubelab.api.objects import EMPTY, Obj, get, labels_of, name_of
 from kubelab.api.status_conditions import is_ready
 from kubelab.network import resolvconf
+from kubelab.network.addresses import is_address
 from kubelab.network.payloads import describe_reply
 from kubelab.sim.kernel import Event
 from kubelab.views.core.arguments import Misuse, parse_pod_name, require_one_of, require_string
@@ -76,7 +79,7 @@ def dns(
         name: The name to look up. By default, the view follows the lookups that pods make.
         pod: The pod that does the lookup.
         namespace: The namespace of the pod, if its name does not include one.
-        type: The record type.
+        type: The record type. For `PTR`, the name can be an IP address.
         by: The size of a step: `message`, `decision`, `chapter` or `outcome`.
         play: Whether to ask you to predict each step before showing it.
         projector: Whether to use larger text for presenting.
@@ -91,11 +94,14 @@ def dns(
         >>> view = views.dns(c, "web", pod="pod/client").back()
     """
     record = require_one_of(require_string(type, "a type of record").upper(), TYPES, "type")
+    name = name and require_string(name, "a host")
+    if name and record == "PTR" and is_address(name):
+        name = f"{ip_address(name).reverse_pointer}."
     return View(
         cluster,
         KIND,
         {
-            "name": name and require_string(name, "a host"),
+            "name": name,
             "pod": parse_pod_name(pod, namespace),
             "type": record,
             "hide": play,
@@ -258,11 +264,12 @@ def _read_queries(data: dict[str, Any], lookup: Lookup, focus: Event) -> list[Ev
         )
         data["answers"] = [record for query in queries for record in query["answers"]]
     elif not data["hide"]:
+        # After timeouts, the resolver skips names, and it never returns to them.
         tried = {query["name"] for query in queries}
+        untried = list(takewhile(lambda name: name not in tried, reversed(data["candidates"])))
         queries += [
             new_query(name, record_type, "not yet")
-            for name in data["candidates"]
-            if name not in tried
+            for name in reversed(untried)
             for record_type in data["type"].split("+")
         ]
     if not lookup.queries:
@@ -292,7 +299,7 @@ def _list_hops(event: Event) -> list[dict[str, object]]:
             if not hop["rule"] or hop["before"] != hop["after"]
         ]
     records = list(detail.get("answers") or ())
-    text = join_names(records) if records else detail.get("rcode", "")
+    text = _join_records(records, detail.get("records", 0)) or detail.get("rcode", "")
     text += f" from {detail['origin']}" if detail.get("origin") else ""
     return [
         {
@@ -303,6 +310,11 @@ def _list_hops(event: Event) -> list[dict[str, object]]:
             "bad": False,
         }
     ]
+
+
+def _join_records(records: list[str], total: int) -> str:
+    """Name the first records and count the rest, including those that the trace leaves out."""
+    return join_names(records + [""] * (total - len(records))) if records else ""
 
 
 def _describe_step(data: dict[str, Any], cluster: ClusterLike, event: Event) -> str:
@@ -360,7 +372,8 @@ def describe_frame(data: dict[str, Any]) -> Words:
     alt = f"Lookup of {data['type']} {name} from {pod}: {plural(answered, 'query')} finished. "
     alt += explain_order(data)
     if data["result"]:
-        alt += f" Result: {join_names(data['answers']) if data['answers'] else data['result']}."
+        total = sum(query["records"] for query in data["questions"])
+        alt += f" Result: {_join_records(data['answers'], total).rstrip('.') or data['result']}."
     for gate in data["path"]["gates"]:
         alt += "" if gate["passed"] else f" {describe_drop(gate, 'query')}"
     sentence = data["sentence"]
@@ -379,7 +392,7 @@ def _build_tables(data: dict[str, Any]) -> list[Table]:
             query["name"],
             query["type"],
             query["outcome"] or query["state"],
-            join_names(query["answers"]) if query["answers"] else "",
+            _join_records(query["answers"], query["records"]),
             query["origin"],
         )
         for query in data["questions"]

@@ -34,7 +34,9 @@ class Query(TypedDict):
     rcode: str
     server: str
     origin: str
+    # The first few records of the response, and the number of all of them.
     answers: list[str]
+    records: int
     # The event in which the resolver received the response.
     event: int
     # The response as the picture shows it, and a few words about where it came from.
@@ -180,6 +182,7 @@ def new_query(name: str, record_type: str, state: str, server: str = "") -> Quer
         server=server,
         origin="",
         answers=[],
+        records=0,
         event=0,
         outcome="",
         reason="",
@@ -275,6 +278,7 @@ class Lookup:
             count = (
                 cite(response, "records") if response else compute("length", cite(event, "answers"))
             )
+            query["records"] = count["value"]
             query["outcome"] = plural(count["value"], "record") if count["value"] else "no record"
             query["facts"].append(count)
         if response is not None and origin:

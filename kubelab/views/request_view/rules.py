@@ -55,6 +55,7 @@ PHRASES = {
     "passes": ("accepts the marked packet", ""),
     "own": ("checks the node ports", " because the destination is the node's own address"),
     "node port": ("matches the Service's node port", ""),
+    "onward": ("passes the packet on", " to the chain that chooses an endpoint"),
     "service": ("matches the Service's IP", " address and port"),
     "other": ("matches", ""),
 }
@@ -78,6 +79,7 @@ PATTERNS = tuple(
         ("chooses", r" -> "),
         ("own", r"--dst-type LOCAL"),
         ("node port", r"^KUBE-NODEPORTS |@service-nodeports"),
+        ("onward", r"^(KUBE-EXT-|external-).*(-j KUBE-SV[CL]-|goto (service|local)-)"),
         ("service", r"-j KUBE-SVC-|KUBE-CLUSTER-IP|@service-ips|goto service-"),
     )
 )

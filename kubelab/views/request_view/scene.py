@@ -56,6 +56,8 @@ class Scene(TypedDict):
     node: str
     service: str
     address: str
+    # Whether `address` belongs to a node rather than to the Service.
+    is_node_port: bool
     endpoints: list[Backend]
     endpoint_count: Fact
     # The hosts on the right side of the picture, and a remark for some of their addresses.
@@ -83,8 +85,9 @@ class Scene(TypedDict):
     tones: dict[str, str]
 
 
-def find_service(moment: Moment, address: str, port: int) -> str:
-    """Return the key of the Service that has an IP address or a node port, if there is one."""
+def find_service(moment: Moment, address: str, port: int) -> tuple[str, bool]:
+    """Return the Service that has an IP address or a node port, and whether it is the latter."""
+    by_port = "", False
     for service in moment.list("Service") if address else ():
         spec = service.get("spec") or {}
         addresses = [
@@ -93,9 +96,11 @@ def find_service(moment: Moment, address: str, port: int) -> str:
             *(spec.get("externalIPs") or ()),
             *(row.get("ip") for row in get(service, "status", "loadBalancer", "ingress") or ()),
         ]
-        if address in addresses or port in [row.get("nodePort") for row in spec.get("ports") or ()]:
-            return key_of(service)
-    return ""
+        if address in addresses:
+            return key_of(service), False
+        if port in [row.get("nodePort") for row in spec.get("ports") or ()]:
+            by_port = key_of(service), True
+    return by_port
 
 
 def list_endpoints(moment: Moment, service: str, event: int = 0) -> tuple[list[Backend], Fact]:
@@ -174,7 +179,7 @@ def build_scene(
         node = next((hop["where"] for hop in hops if hop["rule"]), "")
         arrivals = (str(event.detail.get("to", "")) for event in events)
         node = node or next((to[7:] for to in arrivals if to.startswith("kernel/")), "")
-    service = find_service(moment, address, port)
+    service, is_node_port = find_service(moment, address, port)
     endpoints, endpoint_count = list_endpoints(moment, service, focus if address else 0)
     choice = next((hop for hop in hops if hop["leads"] and not hop["reply"]), None)
     # A known connection is translated by conntrack, without consulting the rules.
@@ -189,6 +194,7 @@ def build_scene(
         node=node,
         service=service,
         address=address,
+        is_node_port=is_node_port,
         endpoints=endpoints,
         endpoint_count=endpoint_count,
         backends=select_visible(endpoints, picked),

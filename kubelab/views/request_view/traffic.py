@@ -402,8 +402,9 @@ def describe_frame(data: dict[str, Any]) -> Words:
     alt = f"Request from {pod} to {url}: {plural(len(data['hops']), 'hop')} so far."
     if data["end"]:
         alt += f" Result: {data['scene']['result'].rstrip('.')}."
+    dropped = "packet" if data["address"] else "DNS query"
     for gate in data["scene"]["gates"]:
-        alt += "" if gate["passed"] else f" {describe_drop(gate, 'packet')}"
+        alt += "" if gate["passed"] else f" {describe_drop(gate, dropped)}"
     if data["proxy"]:
         proxy = get_label(f"kube-proxy/{data['node']}")
         alt += f" {proxy} wrote the rules at {data['proxy']['clock']} and is not on the path."

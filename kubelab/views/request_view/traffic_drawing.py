@@ -168,9 +168,8 @@ def _add_rules(picture: Picture, scene: Scene, box: Box) -> None:
         body += draw_heptagon(24, 42, "Service")
         body += draw_label(44, 39, service.removeprefix("default/"), box.w - 52, size=13, bold=True)
         count = plural(len(endpoints), "endpoint")
-        body += draw_label(
-            44, 54, f"{scene['address']} · {count}", box.w - 50, size=11, fill="muted"
-        )
+        address = "node port" if scene["is_node_port"] else scene["address"]
+        body += draw_label(44, 54, f"{address} · {count}", box.w - 50, size=11, fill="muted")
         remark = "" if endpoints or scene["picked"] else "The Service has no endpoints."
         if rejection:
             if endpoints and not any(row["ready"] for row in endpoints):
@@ -362,7 +361,10 @@ def _add_gates(picture: Picture, scene: Scene, layout: Layout) -> None:
 
 def _add_hops(picture: Picture, scene: Scene, box: Box) -> None:
     body = draw_panel(box.w, box.h, "Latest hops" if len(scene["hops"]) > MAX_HOPS else "Hops")
-    note = "Control plane: not on this path."
+    is_involved = scene["service"] == "default/kubernetes" or any(
+        hop["where"] == "control-plane" for hop in scene["hops"]
+    )
+    note = "" if is_involved else "Control plane: not on this path."
     body += draw_label(box.w - 10, 16, note, box.w - 120, size=11, fill="muted", anchor="end")
     if not scene["hops"]:
         body += draw_label(

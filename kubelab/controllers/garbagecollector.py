@@ -247,6 +247,8 @@ class GarbageCollector(Controller):
             policy = "Foreground"
         gone = (dangling or waiting)[0]
         self.note(act="delete 1", owner=f"{gone['kind']}/{gone['name']}", policy=policy)
+        if not dangling:
+            self.note(owner_waits=True)
         body = {
             "kind": "DeleteOptions",
             "apiVersion": "v1",

@@ -205,6 +205,9 @@ ACTS: dict[str, Acts] = {
             "{who} creates ReplicaSet {name} with {size:replica} because Deployment {key} "
             "has a new pod template."
         ),
+        "{name} {before} → {after}, {others}": (
+            "{who} scales several ReplicaSets at once: {name} {before} → {after}, {others}."
+        ),
         "{name} {before} → {after}": {
             "surge": (
                 "{who} scales ReplicaSet {name} from {before} to {after} because maxSurge "
@@ -266,7 +269,10 @@ ACTS: dict[str, Acts] = {
         IDLE: "{who} has nothing to do for {key} because its EndpointSlices match its Endpoints.",
     },
     "garbage-collector": {
-        "delete 1": "{who} deletes {key} because its owner, {owner}, no longer exists.",
+        "delete 1": {
+            "owner_waits": "{who} deletes {key} because its owner, {owner}, is being deleted.",
+            "": "{who} deletes {key} because its owner, {owner}, no longer exists.",
+        },
         "wait for dependents": (
             "{who} keeps {key} because {current:dependent} must be deleted first."
         ),

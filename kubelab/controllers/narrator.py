@@ -69,7 +69,8 @@ def tell(event: Event) -> str:
         # The garbage collector identifies objects only by UID.
         key = "an object" if UID.fullmatch(str(detail["key"])) else _format_key(detail["key"])
         return f"{who} requeues {key} after a delay."
-    if "key" in detail and (event.verb == "sync" or detail.get("act", IDLE) != IDLE):
+    has_decided = detail.get("act", IDLE) != IDLE or "proposed" in detail
+    if "key" in detail and (event.verb == "sync" or has_decided):
         return _describe_sync(who, event)
     return describe_client_event(event)
 

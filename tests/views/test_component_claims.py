@@ -1,6 +1,7 @@
 """What the controllers, kubelet, scheduler and etcd views claim about the moment that they show."""
 
 from kubelab import Cluster, views
+from kubelab.views.core.chapters.summary import summarize
 from tests.browser.cast import deployment
 
 
@@ -179,3 +180,64 @@ def test_the_kubelet_view_says_why_no_scheduler_takes_a_pod():
     )
     assert "The scheduler is stopped" in get_head(views.kubelet(c, "web"))["alt"]
     assert "no node fits" not in get_head(views.kubelet(c, "late"))["alt"]
+
+
+def list_steps(view, count):
+    view.replay()
+    return " ".join(view.step().told for _ in range(count))
+
+
+def test_decisions_that_follow_a_response_are_steps():
+    c = build_cluster("create job pi --image=busybox -- true")
+    assert "marks Job pi as Complete" in list_steps(views.controllers(c, "job"), 2)
+    c.kubectl("create deployment web --image=nginx")
+    c.kubectl("autoscale deployment web --min=2 --max=3")
+    c.run(20)
+    assert "from 1 to 2" in list_steps(views.controllers(c, "horizontalpodautoscaler"), 1)
+
+
+def test_an_owner_exists_during_a_foreground_deletion():
+    c = build_cluster(
+        "create deployment web --image=nginx", "delete deployment web --cascade=foreground"
+    )
+    told = list_steps(views.controllers(c, "garbage-collector"), 4)
+    assert "is being deleted" in told and "no longer exists" not in told
+
+
+def test_proportional_scaling_names_every_replica_set():
+    c = build_cluster(
+        "create deployment web --image=nginx --replicas=4",
+        "set image deployment/web nginx=nginx:nope",
+        "scale deployment web --replicas=8",
+    )
+    assert "scales several ReplicaSets at once" in list_steps(views.controllers(c), 1)
+
+
+def test_a_failed_pull_names_the_new_image_and_no_doubtful_delay():
+    view = views.kubelet(
+        build_cluster("run web --image=nginx", "set image pod/web web=nginx:no"), "web"
+    )
+    assert "Pod web fails to pull nginx:no" in [one.title for one in view.chapters]
+    view.replay()
+    assert not any(view.step().frame["waits"].endswith("retry delay 1 s") for _ in range(6))
+    assert "nginx:no cannot be pulled" in summarize(view.cluster, view.cursor.event).problems[0]
+
+
+def test_a_pod_of_a_deleted_node_is_not_evicted():
+    c = build_cluster("run web --image=nginx", "delete node node-1")
+    c.run(60)
+    assert "evicted" not in str(views.kubelet(c, "web").chapters)
+
+
+def test_the_scheduler_view_says_that_its_pod_is_missing_while_others_wait():
+    c = build_cluster("cordon node-1", "run other --image=nginx")
+    assert "There is no pod default/web" in get_head(views.scheduler(c, "web"))["alt"]
+
+
+def test_a_watcher_is_stopped_when_its_static_pod_is():
+    c = build_cluster(control_plane="kubeadm")
+    c.shell("control-plane", "mv /etc/kubernetes/manifests/kube-scheduler.yaml /root/")
+    c.run(25)
+    c.kubectl("run web --image=nginx")
+    readers = views.etcd(c, "/registry/pods/").frame["readers"]
+    assert [row["stopped"] for row in readers if row["name"] == "scheduler"] == [True]

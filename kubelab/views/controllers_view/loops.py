@@ -35,9 +35,15 @@ def runs_controllers(component: str) -> bool:
 
 def get_reconciling_controller(event: Event) -> str:
     """Return the controller that reconciles in an event, or an empty string."""
-    if event.verb != "sync" or not runs_controllers(event.target):
+    if event.verb not in ("sync", "response") or not runs_controllers(event.target):
         return ""
-    return str(event.detail.get("controller") or "")
+    detail = event.detail
+    if event.verb == "response":
+        # Some decisions wait for a response, such as the metrics. Slow start only continues one.
+        has_decided = detail.get("act", IDLE) != IDLE or "proposed" in detail
+        if not has_decided or "created" in detail or "key" not in detail:
+            return ""
+    return str(detail.get("controller") or "")
 
 
 def get_acting_controller(event: Event) -> str:

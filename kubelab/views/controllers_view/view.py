@@ -90,10 +90,8 @@ def controllers(
 
 def is_reconciliation(event: Event, options: dict[str, Any]) -> bool:
     """Check whether an event is a reconciliation by a controller that this view shows."""
-    detail = event.detail
-    if not runs_controllers(event.target) or event.verb != "sync" or not detail.get("controller"):
-        return False
-    return options.get("controller") in (None, detail["controller"])
+    name = get_reconciling_controller(event)
+    return bool(name) and options.get("controller") in (None, name)
 
 
 def is_stop(event: Event, by: str, options: dict[str, Any]) -> bool:
@@ -223,7 +221,7 @@ def build_frame(cluster: ClusterLike, cursor: Cursor, options: dict[str, Any]) -
 
 def build_messages(trace: Any, focus: Event, until: int) -> list[list[dict[str, Any]]]:
     """Return the watch event that triggered a reconciliation, followed by the requests it sent."""
-    if focus.verb != "sync":
+    if not get_reconciling_controller(focus):
         return []
     watch_events, requests = [], []
     cause = trace[focus.cause - 1] if focus.cause else None

@@ -34,6 +34,7 @@ from kubelab.views.etcd_view.journal import (
     get_kind_of_key,
     is_expired_watch,
 )
+from kubelab.views.outages import list_stopped_components
 
 MAX_ROWS = 5
 REPLICA = re.compile(r"(apiserver|scheduler|controller-manager)(?:-(\d+))?")
@@ -137,7 +138,7 @@ def _track_watchers(
     cluster: ClusterLike, journal: Journal, columns: list[dict[str, Any]], event: int
 ) -> dict[str, Watcher]:
     """Sort the columns into seen and missed for every client that watches one of their keys."""
-    stopped = _find_stopped(cluster, event)
+    stopped = list_stopped_components(cluster, event)
     watchers: dict[str, Watcher] = {}
     for column in columns:
         revision = column["revision"]
@@ -188,17 +189,6 @@ def _track_watchers(
                 USER_CLIENT, seen, missed, command.event, expired, command.state != "watching"
             )
     return watchers
-
-
-def _find_stopped(cluster: ClusterLike, event: int) -> set[str]:
-    stopped: set[str] = set()
-    for number in getattr(cluster.world.components.get("faults"), "stops_and_starts", ()):
-        if number <= event:
-            detail = cluster.trace[number - 1].detail
-            stopped = (stopped | set(detail.get("stopped") or ())) - set(
-                detail.get("started") or ()
-            )
-    return stopped
 
 
 def name_component(name: str) -> str:

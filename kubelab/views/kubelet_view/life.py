@@ -321,5 +321,7 @@ def _describe_retry(detail: Any) -> str:
     """Give the length of the delay before a retry. It does not count down."""
     # During a back-off, the kubelet also wakes up earlier, but only to report the status.
     delays = ("left_seconds", "next_try_seconds", "backoff_seconds")
+    if detail.get("call") in ("pull_image", "start_container") and "left_seconds" not in detail:
+        return ""
     seconds = next(filter(None, map(detail.get, delays)), 0)
     return f"; retry delay {seconds:.3g} s" if seconds else ""

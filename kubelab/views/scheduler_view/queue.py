@@ -188,11 +188,11 @@ def explain_missing_decision(data: dict[str, Any]) -> str:
         )
     if data["bound"]:
         return f"This pod was already assigned to {data['bound']} when the scheduler first saw it."
+    if data["wanted"] and not data["exists"]:
+        remedy = "Apply it unless a controller will create it, then press Step"
+        return format_missing_pod(data["wanted"], data["alike"], remedy)
     if data["waiting"] and (name := data.get("stand_in")):
         return f"{name} has not found a node for every pod yet."
     if data["waiting"]:
         return "There is no decision yet. Press Step, and the scheduler takes the next pod."
-    if data["wanted"] and not data["exists"]:
-        remedy = "Apply it unless a controller will create it, then press Step"
-        return format_missing_pod(data["wanted"], data["alike"], remedy)
     return "No pod is waiting for a node. Apply a Pod or a Deployment, and then press Step."

@@ -352,7 +352,7 @@ def _explain_pod(snapshot: SnapshotLike, pod: Obj) -> str:
         waiting = get(status, "state", "waiting") or {}
         ended = get(status, "state", "terminated") or get(status, "lastState", "terminated")
         if "Image" in waiting.get("reason", ""):
-            return f"{status.get('image')} cannot be pulled"
+            return f"{transitions.get_wanted_image(pod, status)} cannot be pulled"
         if waiting.get("message") and waiting.get("reason") != "CrashLoopBackOff":
             return str(waiting["message"])
         if ended and not status.get("ready"):

@@ -86,8 +86,8 @@ def iter_transitions(kind: str, old: Obj | None, new: Obj | None) -> Iterator[Tr
     elif _is_deleting(new):
         if not _is_deleting(old):
             reason = str(get_condition(new, "DisruptionTarget").get("reason", ""))
-            if reason == "TerminationByKubelet":
-                # The kubelet ended the pod earlier, and this deletion only cleans up.
+            if reason in ("TerminationByKubelet", "DeletionByPodGC"):
+                # The pod has ended or has lost its node, and this deletion only cleans up.
                 reason = ""
             verb = "preempted" if "Preempt" in reason else "evicted" if reason else "terminating"
             yield Transition(verb.title(), f"{{who}} {{is}} {verb}", topic=topic)
@@ -146,6 +146,12 @@ def explain_unschedulable(pod: Obj) -> str:
 def list_container_statuses(pod: Obj) -> list[Obj]:
     fields = ("initContainerStatuses", "containerStatuses")
     return [status for field in fields for status in get(pod, "status", field) or ()]
+
+
+def get_wanted_image(pod: Obj, status: Obj) -> str:
+    """Return a container's image in the spec. Its status names the image that ran last."""
+    specs = [*(get(pod, "spec", "initContainers") or ()), *(get(pod, "spec", "containers") or ())]
+    return next((str(one.get("image")) for one in specs if one.get("name") == status["name"]), "")
 
 
 def describe_exit(terminated: Obj) -> str:
@@ -218,7 +224,8 @@ def _iter_container_transitions(old: Obj, new: Obj) -> Iterator[Transition]:
         if reason in BACK_OFF_REASONS:
             yield Transition(reason, "{who} enter{s} {note}", reason, is_minor=True)
         elif reason == "ErrImagePull":
-            yield Transition("Pull fails", "{who} fail{s} to pull {notes}", status.get("image", ""))
+            image = get_wanted_image(new, status)
+            yield Transition("Pull fails", "{who} fail{s} to pull {notes}", image)
         else:
             message = get(status, "state", "waiting", "message") or reason
             yield Transition("Cannot start", "{who} cannot start ({note})", message, is_minor=True)

@@ -50,7 +50,10 @@ def describe_source(
     spec = service["spec"]
     if spec.get("type") == "ExternalName":
         return {"service": key, "external_name": spec.get("externalName", "")}
-    source: dict[str, object] = {"service": key, "cluster_ip": spec.get("clusterIP", "")}
+    # A dual-stack Service has one ClusterIP per IP family.
+    answered = (ip for ip in spec.get("clusterIPs") or () if ip in addresses)
+    cluster_ip = next(answered, spec.get("clusterIP", ""))
+    source: dict[str, object] = {"service": key, "cluster_ip": cluster_ip}
     if len(prefix) == 2:
         source["ports"] = [
             f"{port.get('name') or '(unnamed)'} {port['port']}/{port.get('protocol', 'TCP')}"

@@ -157,6 +157,7 @@ PROGRAMS: Table = {
         "no_ipv6": "{program} learns that {name} exists but has no IPv6 address.",
         "missing_type": "{program} learns that {name} exists but has no {missing_type} record.",
         "unanswered": "{program} fails to resolve {name} because no DNS server replied.",
+        "timed_out": "{program} fails to resolve {name} because some of the queries timed out.",
         "found": "{program} receives the DNS answer for {name}.",
         "": "{program} fails to resolve {name} because the lookup returned {rcode}.",
     },
@@ -217,6 +218,7 @@ def describe_program_event(event: Event) -> str:
         "where": f"in pod {pod}" if pod else f"on {place}",
         "no_ipv6": event.detail.get("missing_type") == "AAAA",
         "found": event.detail.get("rcode") == "NOERROR",
+        "timed_out": event.detail.get("rcode") == "TIMEOUT",
     }
     if event.actor == "load" or event.detail.get("for_load"):
         error = re.sub(r"^curl: \(\d+\) ", "", str(event.detail.get("error", "")))

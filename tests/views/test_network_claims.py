@@ -1,5 +1,6 @@
 """The DNS, traffic, Raft and load views claim only what happened on the network."""
 
+import json
 import math
 
 import pytest
@@ -38,6 +39,8 @@ def test_a_search_that_timed_out_does_not_blame_the_server(c):
     results += [c.dns.resolve("web", pod="client") for _ in range(8)]
     mixed = [one for one in results if one.steps[-1].rcode == "NXDOMAIN"]
     assert mixed and {one.rcode for one in mixed} == {"TIMEOUT"}
+    assert any("some of the queries timed out" in c.tell(event) for event in c.trace)
+    assert not any("out again" in chapter.title for chapter in views.dashboard(c).chapters)
 
 
 def test_skipped_names_are_not_listed_as_still_to_come(c):
@@ -154,3 +157,25 @@ def test_an_earlier_request_names_the_partition_that_followed_it(c):
     c.faults.partition(["node-2"])
     c.run(2)
     assert "After this step, you partition the network" in repr(views.traffic(c))
+
+
+def test_a_dual_stack_service_is_shown_in_the_family_of_the_request():
+    c = Cluster(nodes=1, ip_families=("IPv4", "IPv6"))
+    c.kubectl("run client --image=busybox -- sleep infinity")
+    c.kubectl("run web --image=nginx --port=80 --expose")
+    c.settle()
+    c.kubectl("""patch service web -p '{"spec": {"ipFamilyPolicy": "RequireDualStack"}}'""")
+    c.run(2)
+    assert not any("web, which selects 2 pods" in c.tell(event) for event in c.trace)
+    assert len(views.traffic(c, "client", "http://web/").step(12).frame["endpoints"]) == 1
+    assert "clusterIP: fd00:" in draw(views.dns(c, "web", type="AAAA").step(8))
+
+
+def test_a_terminating_endpoint_that_still_serves_is_named_as_such(c):
+    spec = {"containers": [{"name": "nginx", "lifecycle": {"preStop": {"sleep": {"seconds": 20}}}}]}
+    c.kubectl(f"patch deployment web -p '{json.dumps({'spec': {'template': {'spec': spec}}})}'")
+    c.settle()
+    c.kubectl("scale deployment web --replicas=0")
+    c.run(3)
+    view = views.traffic(c, "client", "http://web/").step(4)
+    assert "picked · terminating" in draw(view) and "not ready" not in repr(view)

@@ -161,10 +161,10 @@ class EndpointSliceController(PodFollower):
                 acts.append("delete 1")
                 self.delete("discovery.k8s.io/v1/EndpointSlice", namespace_of(item), name_of(item))
         self.note(
-            desired=len(rows),
-            current=sum(len(item.get("endpoints") or ()) for item in slices),
+            desired=_count_pods(rows),
+            current=_count_pods(row for item in slices for row in item.get("endpoints") or ()),
             act=", ".join(acts) or "—",
-            ready=sum(endpoint["conditions"]["ready"] for endpoint in rows),
+            ready=_count_pods(row for row in rows if row["conditions"]["ready"]),
         )
 
     @staticmethod
@@ -367,3 +367,8 @@ def get_ports_key(ports: Iterable[Obj] | None) -> tuple[Any, ...]:
         )
         for port in ports or ()
     )
+
+
+def _count_pods(endpoints: Iterable[Obj]) -> int:
+    """Count the pods behind some endpoints. A dual-stack pod has one endpoint per IP family."""
+    return len({get(row, "targetRef", "uid") or tuple(row["addresses"]) for row in endpoints})

@@ -99,7 +99,8 @@ def describe_step(view: View, words: Words, *, is_preview: bool = False) -> dict
     age = headline.describe_age(view) if can_be_old and not is_preview else ""
     fault = headline.describe_later_fault(view) if view.kind.stages and not is_preview else ""
     why = " ".join(filter(None, (description["why"], words.why, age, fault)))
-    return {**description, "why": why, **({"age": age} if age else {})}
+    since = f"{age} {fault}".strip()
+    return {**description, "why": why, **({"age": since} if since else {})}
 
 
 def build_progress_bar(view: View) -> dict[str, Any]:

@@ -36,7 +36,12 @@ DELETED, NODE_OFF = STALE_REMARKS = "pod is deleted", "node is off"
 Moment = Any
 
 
-class Backend(TypedDict):
+class _OptionalConditions(TypedDict, total=False):
+    # The rules fall back to terminating endpoints if none is ready.
+    terminating: bool
+
+
+class Backend(_OptionalConditions):
     """A pod or another host that can receive the request."""
 
     name: str
@@ -103,12 +108,20 @@ def find_service(moment: Moment, address: str, port: int) -> tuple[str, bool]:
     return by_port
 
 
-def list_endpoints(moment: Moment, service: str, event: int = 0) -> tuple[list[Backend], Fact]:
-    """Return a Service's endpoints, sorted by the names of their pods, and their number."""
+def list_endpoints(
+    moment: Moment, service: str, event: int = 0, address: str = ""
+) -> tuple[list[Backend], Fact]:
+    """Return a Service's endpoints, sorted by the names of their pods, and their number.
+
+    Given the address of a request, leave out the endpoints of the other IP family.
+    """
+    other_family = address and ("IPv4" if ":" in address else "IPv6")
     namespace, _, name = service.partition("/")
     endpoints, lengths = [], []
     for endpoint_slice in moment.list("EndpointSlice", namespace) if service else ():
         if labels_of(endpoint_slice).get("kubernetes.io/service-name") != name:
+            continue
+        if endpoint_slice.get("addressType") == other_family:
             continue
         fact = cite_object(endpoint_slice, "endpoints", event=event, kind="EndpointSlice")
         lengths.append(compute("length", fact))
@@ -118,13 +131,21 @@ def list_endpoints(moment: Moment, service: str, event: int = 0) -> tuple[list[B
 
 def _read_endpoint(entry: Obj, namespace: str) -> Backend:
     target = entry.get("targetRef") or {}
-    return Backend(
+    row = Backend(
         name=f"{target.get('namespace', namespace)}/{target.get('name', '')}",
         address=(entry.get("addresses") or [""])[0],
         node=entry.get("nodeName") or "",
         ready=get(entry, "conditions", "ready", default=True) is not False,
         count=0,
     )
+    if get(entry, "conditions", "terminating"):
+        row["terminating"] = True
+    return row
+
+
+def describe_unready(row: Backend) -> str:
+    """Say why an endpoint is not ready, or return an empty string if it is."""
+    return "" if row["ready"] else "terminating" if row.get("terminating") else "not ready"
 
 
 def find_host(moment: Moment, address: str) -> Backend:
@@ -180,7 +201,7 @@ def build_scene(
         arrivals = (str(event.detail.get("to", "")) for event in events)
         node = node or next((to[7:] for to in arrivals if to.startswith("kernel/")), "")
     service, is_node_port = find_service(moment, address, port)
-    endpoints, endpoint_count = list_endpoints(moment, service, focus if address else 0)
+    endpoints, endpoint_count = list_endpoints(moment, service, focus if address else 0, address)
     choice = next((hop for hop in hops if hop["leads"] and not hop["reply"]), None)
     # A known connection is translated by conntrack, without consulting the rules.
     choice = choice or next((hop for hop in hops if hop["does"] == "known"), None)

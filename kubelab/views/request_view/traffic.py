@@ -47,6 +47,7 @@ from kubelab.views.request_view.scene import (
     Moment,
     Scene,
     build_scene,
+    describe_unready,
     find_host,
     list_endpoints,
 )
@@ -386,7 +387,7 @@ def describe_step(data: dict[str, Any]) -> str:
 def _describe_readiness(scene: Scene, row: Backend) -> str:
     if (remark := scene["remarks"].get(row["address"])) in STALE_REMARKS:
         return f"listed as ready, but the {remark}"
-    return "ready" if row["ready"] else "not ready"
+    return describe_unready(row) or "ready"
 
 
 def describe_frame(data: dict[str, Any]) -> Words:

@@ -26,7 +26,13 @@ from kubelab.views.core.fonts import measure_text, shorten_name
 from kubelab.views.core.picture import GROUND, STACK_BELOW, Picture, draw_rect
 from kubelab.views.core.words import plural
 from kubelab.views.request_view.hops import OUTSIDE, Hop, get_gate_key, get_packet_patterns
-from kubelab.views.request_view.scene import STALE_REMARKS, Backend, Scene, select_visible
+from kubelab.views.request_view.scene import (
+    STALE_REMARKS,
+    Backend,
+    Scene,
+    describe_unready,
+    select_visible,
+)
 from kubelab.views.request_view.shapes import (
     GATE_HEIGHT,
     PICTURE_HEIGHT,
@@ -218,7 +224,7 @@ def _add_endpoint(
     is_picked = row["address"] == scene["picked"]
     count = scene["counts"].get(row["name"])
     remarks = ["picked"] if is_picked else []
-    remarks += ["stale"] if is_stale else [] if row["ready"] else ["not ready"]
+    remarks += ["stale"] if is_stale else [] if row["ready"] else [describe_unready(row)]
     remarks += [f"answered {count['value']}×"] if count else []
     address_width = min(measure_text(row["address"], 11, is_picked), box.w * 0.6)
     room = box.w - address_width - 20
@@ -300,7 +306,7 @@ def _add_backends(picture: Picture, scene: Scene, box: Box) -> None:
 
 def _add_backend(picture: Picture, scene: Scene, row: Backend, box: Box) -> None:
     address, name = row["address"], row["name"].rpartition("/")[2]
-    remark = scene["remarks"].get(address, "" if row["ready"] or not name else "not ready")
+    remark = scene["remarks"].get(address, describe_unready(row) if name else "")
     key = f"pod/{address}"
     if key in picture.keys:
         # Pods on the host network share their node's address.

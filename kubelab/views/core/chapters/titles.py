@@ -68,7 +68,9 @@ def write_outcomes(milestones: Sequence[Milestone], known: Container[object]) ->
             clause = _write_clause(group, _name_subjects(group))
             # Each round of scaling reaches another size.
             is_scaling = group[0].transition.label.startswith("Scaled")
-            clauses.append(clause if is_scaling else f"{clause} again")
+            # A clause that consists of a note can say something new, such as another result.
+            is_new = is_scaling or group[0].transition.text == "{note}"
+            clauses.append(clause if is_new else f"{clause} again")
         else:
             is_continued = any((one.key, one.series) in known for one in group)
             has_known = any((one.key, one.name) in known for one in group)

@@ -241,3 +241,28 @@ def test_a_watcher_is_stopped_when_its_static_pod_is():
     c.kubectl("run web --image=nginx")
     readers = views.etcd(c, "/registry/pods/").frame["readers"]
     assert [row["stopped"] for row in readers if row["name"] == "scheduler"] == [True]
+
+
+def test_pods_that_start_together_all_wait_for_their_volumes():
+    c = build_cluster(
+        "cordon node-1", "create deployment web --image=nginx --replicas=3", "uncordon node-1"
+    )
+    for pod in c.list("Pod", "default"):
+        assert "not needed" not in repr(views.kubelet(c, pod["metadata"]["name"]))
+
+
+def test_an_address_is_released_only_once():
+    c = build_cluster("run web --image=nginx", "delete pod web")
+    assert sum("releases IP address" in c.tell(event) for event in c.trace) == 1
+
+
+def test_the_user_does_not_allocate_the_address_of_a_service():
+    c = build_cluster("create service clusterip web --tcp=80")
+    told = list_steps(views.etcd(c, "/registry/ipaddresses/"), 2)
+    assert "The API server created IPAddress" in told
+
+
+def test_a_quota_that_is_gone_does_not_reject_pods():
+    c = build_cluster("create quota q --hard=pods=0", "create deployment web --image=nginx")
+    c.kubectl("delete quota q")
+    assert "the last attempt was rejected" in get_head(views.controllers(c))["alt"]

@@ -235,8 +235,10 @@ class Runtime(
         """Kill everything in a sandbox and release its IP address. This call is idempotent."""
         sandbox = self.sandboxes.get(sandbox_id)
         if sandbox is not None:
-            self.note(pod=f"{sandbox.config.namespace}/{sandbox.config.name}", ip=sandbox.ip)
-            self._note_steps("stop_pod_sandbox")
+            self.note(pod=f"{sandbox.config.namespace}/{sandbox.config.name}")
+            if sandbox.ready:
+                self.note(ip=sandbox.ip)
+                self._note_steps("stop_pod_sandbox")
             self.end_sandbox(sandbox)
         self.answer(caller, call_id, CallResult(True))
 

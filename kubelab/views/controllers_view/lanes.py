@@ -324,7 +324,7 @@ def _draw_mismatches(picture: Picture, data: dict[str, Any], top: float) -> None
     for row in rows[:MAX_MISMATCHES]:
         caption = f"{row['kind']} {row['name'].removeprefix('default/')}: "
         caption += f"desired {row['desired']}, current {row['current']}"
-        caption += f"; the API server rejects new pods: {row['refused']}" if row["refused"] else ""
+        caption += f"; the last attempt was rejected: {row['refused']}" if row["refused"] else ""
         body, h = diagram.draw_paragraph(
             32, 17, caption, width - 36, max_lines=5 if width < NARROW else 2
         )

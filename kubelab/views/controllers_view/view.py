@@ -394,9 +394,7 @@ def describe_frame(data: dict[str, Any]) -> Words:
     for row in data["gaps"][:3]:
         alt += f" {row['kind']} {row['name']}: desired {row['desired']}, current {row['current']}"
         alt += (
-            f", because the API server rejects new pods: {row['refused']}."
-            if row["refused"]
-            else "."
+            f", because the last attempt was rejected: {row['refused']}." if row["refused"] else "."
         )
     turns = tuple(
         (

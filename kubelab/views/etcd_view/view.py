@@ -15,6 +15,8 @@ from kubelab.views.etcd_view import controls, drawing, model
 # A step by decision waits this long for the writes that follow from it.
 LANDS_NS = 20_000_000
 VERBS = {"created": "creates", "changed": "updates", "deleted": "deletes"}
+# The API server writes these on its own, when it allocates a Service's address and ports.
+ALLOCATION_KEYS = ("/registry/ipaddresses/", "/registry/ranges/")
 PAST_TENSE = {"created": "created", "changed": "updated", "deleted": "deleted"}
 
 
@@ -89,7 +91,8 @@ def _describe_step(data: dict[str, Any]) -> str:
         sender, receiver = (fact["value"] for fact in data["notification"])
         # The kubelets of a large cluster share one watch, but real ones do not.
         sender = "apiserver-1" if sender == "kubelets" else sender
-        change = f"{format_subject(current['who'])} {PAST_TENSE[data['value']['what']]} {name}"
+        who = "apiserver-1" if current["key"].startswith(ALLOCATION_KEYS) else current["who"]
+        change = f"{format_subject(who)} {PAST_TENSE[data['value']['what']]} {name}"
         return (
             f"{format_subject(sender)} notifies {describe_component(receiver)} of revision "
             f"{current['revision']}: "

@@ -215,6 +215,8 @@ class PodLifecycle:
             }
         )
         if event.verb == "run_pod_sandbox":
+            # One response can release several pods, and its event names only one of them.
+            self.done.setdefault("secrets, volumes", event.cause or event.id)
             self.station, self.address = "sandbox, address", str(detail.get("ip") or "")
         elif event.verb == "create_container":
             row = self._get_container(str(detail.get("container")))

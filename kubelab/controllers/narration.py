@@ -146,6 +146,10 @@ ACTS: dict[str, Acts] = {
     },
     "job": {
         **PODS,
+        "delete {count}": {
+            "why": "{who} deletes {count:pod} because Job {key} is ending ({why}).",
+            "": "{who} deletes {count:pod} because {resource} wants {desired} and has {existing}.",
+        },
         "wait {seconds} s after a failure": (
             "{who} backs off for {seconds} s before creating another pod for Job {key} "
             "because the last one failed."

@@ -118,7 +118,7 @@ STORIES = {
     ),
     "Job with a TTL": (
         job(["sleep", "20"], ttlSecondsAfterFinished=100),
-        "program runs|is complete|TTL|removed|Done",
+        "the container's program|is complete|TTL|removed|Done",
     ),
     "failing Job": (job(["false"], backoffLimit=2), "exit code 1|BackoffLimitExceeded"),
     "liveness": (

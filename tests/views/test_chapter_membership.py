@@ -7,6 +7,7 @@ from kubelab.api.podstatus import PodSummary
 from kubelab.views.core.chapters.titles import join_clauses
 from kubelab.views.core.headline import MEANWHILE
 from tests.browser.cast import deployment
+from tests.views.test_chapters import assert_tells
 from tests.views.test_fault_claims import list_titles
 from tests.views.test_frame_claims import build_node, fill_disk_under_daemon_set
 from tests.views.truth import find_problems, frames
@@ -168,3 +169,68 @@ def test_the_cluster_view_shows_an_orphaned_replica_set():
     c.kubectl("delete deployment web --cascade=orphan")
     c.run(10)
     assert "ReplicaSet" in [row["kind"] for row in views.cluster(c).frame["records"]]
+
+
+def test_a_replica_set_grows_before_its_pods_are_created():
+    c = build_web(1)
+    c.kubectl("create deployment api --image=nginx")
+    c.run(5)
+    c.kubectl("set image deployment web nginx=nginx:1.27")
+    c.kubectl("scale deployment api --replicas=3")
+    c.run(1)
+    assert_tells(views.cluster(c), "is scaled up to 3|new pods (of web and api) are created")
+
+
+def test_a_refused_eviction_creates_no_pod():
+    c = build_web(1, nodes=1)
+    c.kubectl("create pdb web --selector=app=web --min-available=1")
+    c.run(2)
+    with pytest.raises(Exception, match="disruption budget"):
+        c.kubectl("drain node-1 --timeout=1s")
+    view = views.cluster(c)
+    assert {view.frame["refused"] for _ in frames(view)} == {"", "create eviction"}
+
+
+def test_a_job_at_its_deadline_says_why_its_pod_and_then_the_job_are_deleted():
+    c = build_node()
+    job = deployment("slow", 1) | {"apiVersion": "batch/v1", "kind": "Job"}
+    template = job["spec"]["template"]
+    template["spec"]["restartPolicy"] = "Never"
+    job["spec"] = {"template": template, "activeDeadlineSeconds": 5, "ttlSecondsAfterFinished": 1}
+    c.apply(job)
+    c.run(12)
+    told = " ".join(head["sentence"]["text"] for head in list_heads(views.cluster(c)))
+    assert "because Job slow is ending (DeadlineExceeded)" in told
+    told = " ".join(head["sentence"]["text"] for head in list_heads(views.owners(c)))
+    assert "removes the last finalizer of Job slow" in told
+
+
+def test_the_pods_of_a_stateful_set_terminate_in_turn():
+    c = build_node()
+    c.apply(deployment("db", 3) | {"kind": "StatefulSet"})
+    c.settle()
+    c.kubectl("scale statefulset db --replicas=0")
+    c.run(1)
+    assert_tells(views.cluster(c), "db-2 is terminating|db-2 is removed|2 more pods of db are")
+
+
+def test_a_suspended_job_is_not_done():
+    c = build_node()
+    c.kubectl("create job slow --image=nginx")
+    c.run(5)
+    c.kubectl("""patch job slow -p '{"spec": {"suspend": true}}'""")
+    c.run(10)
+    assert list_titles(c)[-1].startswith("Settled: Job slow is suspended")
+
+
+def test_a_hook_is_not_the_program_of_its_container():
+    c = build_node()
+    web = deployment("web", 1)
+    hook = {"preStop": {"exec": {"command": ["sleep", "15"]}}}
+    web["spec"]["template"]["spec"]["containers"][0]["lifecycle"] = hook
+    c.apply(web)
+    c.settle()
+    c.kubectl("scale deployment web --replicas=0")
+    for seconds in (1, 20):
+        c.run(seconds)
+        assert_tells(views.cluster(c), "for a lifecycle hook to finish")

@@ -304,7 +304,10 @@ def _describe_rejection(trace: Any, event: Event) -> dict[str, Any]:
     if not is_refusal(event):
         return {"refused": "", "rejection": []}
     request = story.get_refused_request(trace, event).detail
-    action = f"{request.get('verb') or ''} {request.get('kind') or ''}".strip()
+    # An eviction or a binding is created, not the pod that it names.
+    part = request.get("subresource") if request.get("verb") == "create" else ""
+    subject = part or request.get("kind") or ""
+    action = f"{request.get('verb') or ''} {subject}".strip()
     return {
         "refused": action or "request",
         "rejection": [cite(event, field) for field in ("code", "reason", "message")],

@@ -119,12 +119,7 @@ def build_strip(view: View) -> dict[str, object]:
         elif cursor.shows == STEP and (steps := _count_steps(view, chapter, chapter.end)) > 1:
             done = min(_count_steps(view, chapter, cursor.focus), steps)
             progress, note = done / steps, f"{done}/{steps}"
-        if (
-            cursor.shows == STEP
-            and cursor.focus
-            and chapter.kind != ENDING
-            and not view.kind.stages
-        ):
+        if cursor.shows == STEP and cursor.focus and chapter.events and not view.kind.stages:
             if not is_part_of(view.cluster.trace, cursor.focus, chapter):
                 note = MEANWHILE
     return {

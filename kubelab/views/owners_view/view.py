@@ -248,6 +248,9 @@ def _describe_write(step: Step) -> list[str]:
         what = f"the endpoints of Service {split_name(step.subject[1])[1]}"
     verb = {"create": "creates", "delete": "deletes"}.get(write.text, "updates")
     verb = "updates" if write.kind == "EndpointSlice" else verb
+    if step.new is None and get(step.old, "metadata", "finalizers"):
+        # The deletion was requested earlier, possibly by another client.
+        verb, what = "removes", f"the last finalizer of {what}, which completes its deletion"
     if story.get_actor_label(write.who) == "You":
         verb = verb.removesuffix("s")
     return [f"{verb} {what}", _name_controller(obj) if write.text == "create" else ""]

@@ -52,10 +52,10 @@ def _order_kinds(milestones: list[Milestone]) -> list[list[Milestone]]:
     ordered: list[list[Milestone]] = []
     for kind in _split_kinds(milestones):
         first = {one.name: one.event for one in reversed(kind)}
-        is_creation = kind[0].transition.label.endswith(" created")
+        is_creation = kind[0].transition.label.endswith((" created", "Scaled up"))
         place = len(ordered)
         for at in reversed(range(place)):
-            # A dependent is named after its owner, and follows the owner's creation.
+            # A dependent is named after its owner, and follows the owner's creation or growth.
             is_later = [
                 one.event > first[name]
                 for one in ordered[at]

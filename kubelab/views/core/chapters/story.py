@@ -99,10 +99,20 @@ class Story:
         if gap >= MIN_WAIT_NS:
             wait = waits.find_past_wait(cluster, self.quiet_ns, trace[milestone.event - 1])
             pause = self._build_pause(trace, wait)
-        if not self.waves or milestone.ns > self.wave_ends_ns:
+        if not self.waves or milestone.ns > self.wave_ends_ns or self._is_next_turn(milestone):
             self.waves.append(Wave([], milestone.event, pause))
         self.waves[-1].milestones.append(milestone)
         self.quiet_ns, self._outline = milestone.ns, None
+
+    def _is_next_turn(self, milestone: Milestone) -> bool:
+        """Check for a StatefulSet's pod that terminates only after another one has gone."""
+        ordinal = milestone.name.removeprefix(f"{milestone.group}-")
+        if milestone.transition.label != "Terminating" or not ordinal.isdigit():
+            return False
+        return any(
+            (one.transition.label, one.group) == ("Pods removed", milestone.group)
+            for one in self.waves[-1].milestones
+        )
 
     def _build_pause(self, trace: Trace, wait: Wait) -> Chapter:
         last = self.waves[-1].milestones[-1].event if self.waves else self.start

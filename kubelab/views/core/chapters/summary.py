@@ -124,6 +124,11 @@ def summarize(cluster: ClusterLike, event: int) -> Summary:
         for one in deployments
         if get(one, "spec", "paused")
     ]
+    faults += [
+        f"Job {name_of(job)} is suspended"
+        for job in jobs
+        if is_true(job.get("status"), "Suspended")
+    ]
     if completed:
         counts += f", and {plural(completed, 'pod')} completed"
     elif not own and not leftovers:

@@ -27,6 +27,7 @@ from kubelab.controllers.podautoscaler import horizontal
 from kubelab.kubelet.node import runtime_state
 from kubelab.sim.kernel import SECOND, Event, World
 from kubelab.sim.templates import format_subject
+from kubelab.sim.trace import Trace
 from kubelab.views.core.chapters.milestones import iter_causes
 from kubelab.views.core.chapters.transitions import PRESSURES
 from kubelab.views.core.facts import find_object
@@ -198,6 +199,12 @@ def _had_condition(cluster: ClusterLike, event: Event, node: str, *conditions: s
     return any(is_true(get(stored, "status"), condition) for condition in conditions)
 
 
+def _runs_hook(trace: Trace, number: int) -> bool:
+    """Check whether an event starts the command of a lifecycle hook."""
+    event = trace[number - 1]
+    return event.verb == "exec_sync" and "hook" in trace[(event.cause or number) - 1].detail
+
+
 def _get_daemon_set_timer(daemon_set: Obj | None) -> Timer:
     """Name a DaemonSet's timer. Its controller also backs off before it replaces a failed pod."""
     return MIN_READY if get(daemon_set, "spec", "minReadySeconds") else RETRY
@@ -229,6 +236,8 @@ def find_past_wait(cluster: ClusterLike, since_ns: int, ended_by: Event) -> Wait
             setter = trace[(event.cause or 1) - 1].detail
             if controller and ((setter.get("code") or 0) >= 400 or "mistake" in setter):
                 timer = RETRY
+            elif name == "program_timer" and _runs_hook(trace, event.cause or event.id):
+                timer = HOOK
             elif timer is HEARTBEAT and str(detail.get("act")).startswith("set taints"):
                 timer = TAINT
             elif timer is STABILIZATION and not any(
@@ -293,6 +302,8 @@ def list_pending_waits(world: World) -> list[Wait]:
                     )
                     or verb == "scan"
                 )
+                if verb == "program_timer" and cause and _runs_hook(world.trace, cause):
+                    timer = HOOK
                 origin = 0 if is_polled else cause or 0
                 if origin and until - world.trace[origin - 1].ns <= BRIEF_NS:
                     continue

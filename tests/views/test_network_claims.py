@@ -179,3 +179,9 @@ def test_a_terminating_endpoint_that_still_serves_is_named_as_such(c):
     c.run(3)
     view = views.traffic(c, "client", "http://web/").step(4)
     assert "picked · terminating" in draw(view) and "not ready" not in repr(view)
+
+
+def test_the_lookups_of_a_load_are_not_attributed_to_a_pod(c):
+    c.load.start("http://web/", rps=10)
+    c.run(1)
+    assert not views.dns(c).frame["asked"]

@@ -172,7 +172,9 @@ def _draw_heading(picture: Picture, chart: Chart, name: str, latest: dict[str, F
             body += draw_label(32, y, format_latency(value) if value else "none", room - 32)
     else:
         facts, value = (latest[name],), latest[name]["value"]
-        words = {"cpu": f"{value:.2f} cores", "pods": f"{value} in use"}.get(name, f"{value} per s")
+        words = {"cpu": f"{value:.2f} cores", "pods": f"{value} in pool"}.get(
+            name, f"{value} per s"
+        )
         ink = get_deep_shade("alarm") if name == "errors" and value else "ink"
         body += draw_label(0, 30, words, room, size=15, bold=True, fill=ink)
     height = HEIGHTS[name]

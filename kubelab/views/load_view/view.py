@@ -177,7 +177,7 @@ def describe_frame(data: Frame) -> Words:
         f"Charts of the load on {data['url']}. {describe_caveats(data, '. ')}In the last second, "
         f"{plural(latest['requests'], 'request')} finished with {plural(latest['errors'], 'error')}"
         f". {median if latest['p50'] else ''}"
-        f"The load was routed to {plural(latest['pods'], 'replica')}, "
+        f"The backend pool had {plural(latest['pods'], 'replica')}, "
         f"with a CPU usage of {latest['cpu']:.2f} cores."
     )
     columns = data["columns"][:: -max(1, len(data["columns"]) // MAX_TABLE_ROWS)][::-1]

@@ -99,13 +99,12 @@ class LookupStepFilter:
         return is_known
 
     def _is_wanted(self, event: Event) -> bool:
-        options = self.options
+        options, client = self.options, find_client(self.trace, event)
+        # A load's own client is not a pod.
+        if not client and event.cause and self.trace[event.cause - 1].actor == "load":
+            return False
         if options.get("name") is None:
             return True
-        if event.cause and self.trace[event.cause - 1].actor == "load":
-            if not find_client(self.trace, event):
-                return False
-        client = find_client(self.trace, event)
         return event.detail.get("name") == options["name"] and client in (options["pod"], "")
 
 

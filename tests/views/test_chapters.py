@@ -14,6 +14,7 @@ from kubelab.etcd import EtcdCluster
 from kubelab.playground import worker
 from kubelab.playground.session import Playground
 from kubelab.sim.kernel import SECOND
+from kubelab.terminal.session import TerminalSession
 from kubelab.views.core.export import record_view
 from kubelab.views.core.picture import Picture, draw_text
 from kubelab.views.core.scrolling import add_scrolling_list
@@ -283,3 +284,19 @@ def test_a_static_list_counts_the_rows_that_it_omits():
     texts = re.findall(r">([^<]+)</text>", picture.svg())
     assert texts == ["row 298", "row 299", "row 300", "497 more not shown"]
     assert picture.height == 80
+
+
+def test_write_that_waited_for_a_quorum_is_not_attributed_to_you():
+    cluster = Cluster(nodes=1)
+    cluster.settle()
+    terminal = TerminalSession(cluster)
+    for name in ("etcd-2", "etcd-3"):
+        terminal.type_and_wait(f"etcdctl member add {name} --peer-urls=http://{name}:2380")
+        terminal.type_and_wait(f"start {name}; skip 10s")
+    terminal.type_and_wait("stop etcd-1; skip 5s; stop etcd-2")
+    # The kubelet reports its node's status every five minutes, and retries until etcd is back.
+    cluster.run(282)
+    cluster.faults.start("etcd-1")
+    cluster.run(5)
+    titles = [chapter.title for chapter in views.architecture(cluster, by="chapter").chapters]
+    assert [title for title in titles if title.startswith("You")] == ["You start etcd-1"]

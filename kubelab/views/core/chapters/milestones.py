@@ -16,6 +16,7 @@ from kubelab.views.core.changes import read_key_at
 from kubelab.views.core.chapters import transitions
 from kubelab.views.core.chapters.transitions import NETWORK, USER, Transition
 from kubelab.views.core.decisions import REJECTION_CODES, is_direct_etcd_write, is_user_action
+from kubelab.views.core.idle import RAFT_TIMERS
 
 HEARTBEAT_KEYS = ("/registry/leases/", "/registry/events/", "/registry/masterleases/", "compact_")
 # These only accompany other objects, unless the user writes them.
@@ -248,7 +249,8 @@ def _find_request(trace: Trace, write: Event) -> Event:
     for cause in iter_causes(trace, write):
         if cause.verb == "request" or cause.actor == "you/etcd":
             return cause
-        if cause.verb == "watch_response":
+        # A write that waited for a new leader is not the work of the request before that election.
+        if cause.verb in ("watch_response", *RAFT_TIMERS):
             break
     return write
 

@@ -65,7 +65,7 @@ def plan_hand_ins(files: Files, items: Sequence[GradedItem]) -> tuple[list[HandI
             else:
                 hand_ins.append(HandIn(format_, (name,), tuple(items)))
         elif format_ == "links" and tasks:
-            hand_ins.append(HandIn("links", (name,), tasks))
+            hand_ins.append(HandIn("links", (name,), tuple(items)))
         elif format_ == "manifest":
             unplanned["manifest"].append(name)
         elif not _is_progress(name, text):

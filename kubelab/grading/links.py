@@ -27,27 +27,29 @@ MISSING_POD = re.compile(r'pods "[a-z0-9.-]+-[bcdfghjklmnpqrstvwxz2456789]{5}" n
 
 
 def grade_links(job: Job, text: str) -> None:
-    """Grade each link in a text against the task that it belongs to."""
+    """Grade each link in a text against the task that it belongs to.
+
+    A text that may not be a link, such as a notebook exported as HTML, could answer any item.
+    """
+    tasks = AssignedTasks(job.items)
+    assigned = list(tasks.items.values())
     fragments = list(dict.fromkeys(FRAGMENT.findall(text)))
     if not fragments:
         job.flag("it contains no playground link", is_fallback=True)
     if len(fragments) > MAX_LINKS:
-        job.flag(f"only its first {MAX_LINKS} links were graded")
-    tasks = AssignedTasks(job.items)
+        job.flag(f"only its first {MAX_LINKS} links were graded", assigned)
     for number, fragment in enumerate(fragments[:MAX_LINKS], 1):
         try:
             link, start = _decode(fragment)
         except ValueError:
-            job.flag(
-                f"link {number} is truncated or damaged",
-                is_fallback=len(fragment) < MIN_LINK_LENGTH,
-            )
+            is_link = len(fragment) >= MIN_LINK_LENGTH
+            problem = f"link {number} is truncated or damaged"
+            job.flag(problem, assigned if is_link else None, is_fallback=not is_link)
             continue
         item = tasks.find_item(str(start.get("item", "")))
         if item is None:
-            job.flag(
-                f"link {number} does not belong to a task of this assignment", is_fallback=True
-            )
+            problem = f"link {number} does not belong to a task of this assignment"
+            job.flag(problem, assigned, is_fallback=True)
             continue
         # The task comes from the assignment, never from a path or a pack that the link names.
         start["item"] = item.location

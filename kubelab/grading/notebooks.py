@@ -36,10 +36,11 @@ OPENS_TASK = re.compile(r"(?:practice|challenge)\(")
 
 
 class Cell(NamedTuple):
-    """A code cell, and the MIME types of its stored outputs."""
+    """A code cell, the MIME types of its stored outputs, and the exercise that it is for."""
 
     source: str
     output_types: frozenset[str] = frozenset()
+    exercise: str = ""
 
 
 def parse_cells(text: str) -> list[Cell]:
@@ -49,6 +50,7 @@ def parse_cells(text: str) -> list[Cell]:
             Cell(
                 "".join(cell["source"]),
                 frozenset(key for one in cell.get("outputs", ()) for key in one.get("data", ())),
+                str(cell.get("metadata", {}).get("exercise", "")),
             )
             for cell in json.loads(text)["cells"]
             if cell["cell_type"] == "code"
@@ -83,6 +85,8 @@ class CodeGrader:
         self.mentioned = [item for item in job.items if is_mentioned(item, code)]
         # The class that the hand-in tested last, for each lab.
         self.tested: dict[str, type] = {}
+        # The exercises whose answer has reached `check`, or whose cell has failed.
+        self.attempted: set[str] = set()
         self.namespace: dict[str, object] = {"__name__": "__main__"}
 
     def run(self) -> None:
@@ -100,6 +104,11 @@ class CodeGrader:
             is_opened = any(OPENS_TASK.search(c.source) and item.id in c.source for c in self.cells)
             if item.kind == "task" and is_opened and item not in self.stages.values():
                 self.job.flag(f"{item.id} could not be started", [item], is_fallback=True)
+        unchecked = {cell.exercise.lower() for cell in self.cells} - self.attempted
+        for key, item in self.items.items():
+            if item.kind == "exercise" and key in unchecked:
+                problem = f"the answer to {item.id} is never passed to `check`"
+                self.job.flag(problem, [item], is_fallback=True)
 
     def _run_cells(self) -> None:
         """Run the cells in order. A cell that fails does not stop the ones after it."""
@@ -114,6 +123,7 @@ class CodeGrader:
                 with limit_time(self.job.step_seconds):
                     run_cell(cell.source)
             except BaseException as error:
+                self.attempted.add(cell.exercise.lower())
                 where = f"code cell {number}" if len(self.cells) > 1 else "the code"
                 problem = f"{where} {self.job.explain_error(error)}"
                 is_own_mistake = not isinstance(error, checks.ENVIRONMENT_ERRORS)
@@ -159,6 +169,7 @@ class CodeGrader:
         """Grade a call to `check` immediately, because later cells may change the answer."""
         item = self.items.get(" ".join(str(id).lower().split())) or self.tasks.find_item(str(id))
         if item is not None and item.kind != "lab":
+            self.attempted.add(item.id.lower())
             self.job.grade(item, partial(self._grade_answer, item, thing))
         return _Submitted("submitted for grading")
 

@@ -127,3 +127,24 @@ def test_task_that_cannot_start_is_flagged(tmp_path):
     write_files(tmp_path, {"week3/setting.yaml": broken})
     rows = grade(tmp_path, ITEM, {"ada.yaml": WRONG, "bob.py": start(), "cy.py": start() + SOLVE})
     assert [row["review"] for row in rows.values()] == [ITEM] * 3
+
+
+def test_answer_that_cannot_be_checked_is_flagged_instead_of_missing(tmp_path):
+    def make_lesson(code):
+        cell = {"cell_type": "code", "metadata": {"exercise": "05.3"}, "source": IMPORTS + code}
+        return json.dumps({"cells": [cell]})
+
+    files = {
+        "exported.html": "<pre>def survives(e): ...</pre>",
+        "unchecked.ipynb": make_lesson("def survives(e): ...\n# check('05.3', survives)"),
+        "untouched.ipynb": make_lesson("check('05.3', ...)"),
+        "truncated.txt": make_link(ITEM)[:-20],
+    }
+    rows = grade(tmp_path, f"05.3,{ITEM}", files)
+    assert {name: row["review"] for name, row in rows.items()} == {
+        "exported": f"05.3, {ITEM}",
+        "unchecked": "05.3",
+        "untouched": "",
+        "truncated": ITEM,
+    }
+    assert "never passed to `check`" in rows["unchecked"]["comments"]

@@ -12,6 +12,7 @@ from dataclasses import replace
 from functools import partial
 
 from kubelab.practice import scripts
+from kubelab.practice.items import QUESTION
 from kubelab.practice.runner import MAX_EVENTS
 from kubelab.practice.session import ACTS, PracticeSession
 from kubelab.practice.source import PackError
@@ -85,7 +86,8 @@ class TaskTerminal:
         limit = self.runner.cluster.history.end
         self.reply = getattr(self.practice, word)(" ".join(args)).plain()
         self.runner.cluster.history.end = limit
-        return "", 0
+        # The explanation of a question is shown next to its options.
+        return "" if self.practice.item.kind == QUESTION else f"{self.reply}\n", 0
 
     def _request(self, word: str, args: list[str], stdin: str) -> tuple[str, int]:
         if word not in self.requests:

@@ -13,6 +13,7 @@ from kubelab.practice.parser import substitute_variables
 from kubelab.practice.selection import select_items
 from kubelab.practice.session import PracticeSession
 from kubelab.practice.stage import Stage
+from kubelab.practice.task_terminal import TaskTerminal
 
 HEAD = """\
 domains:
@@ -98,6 +99,12 @@ def test_doing_nothing_earns_nothing(week3):
         "networking 0 of 6"
         in PracticeSession([packs.resolve_location("cka/refused")]).finish().plain()
     )
+
+
+def test_terminal_prints_whether_the_cause_is_right(week3):
+    terminal = TaskTerminal(PracticeSession([packs.resolve_location("week3/gone")]))
+    terminal.enter("cause configmap/settings")
+    assert terminal.screen.endswith("\n✓ configmap/settings is the root cause.\n")
 
 
 def test_naming_the_cause_earns_the_last_twenty_points(week3):

@@ -7,9 +7,11 @@ import re
 
 import pytest
 
+from kubelab import views
+from kubelab.etcd import EtcdCluster
 from kubelab.learn import guide, predict, slides
 from kubelab.learn.__main__ import main
-from kubelab.learn.decks import execution, markup
+from kubelab.learn.decks import execution, frames, markup
 from tests.tidy import ROOT
 
 NOTEBOOKS = ROOT / "notebooks"
@@ -104,7 +106,8 @@ def test_deck_is_self_contained_and_keeps_text_as_text(tmp_path):
 def test_references_to_the_notebook_stay_in_the_notes(tmp_path):
     text = (
         "The next cell pings it. Use the rule above to predict the result. "
-        "It uses the layer below. Then run the cell again."
+        "It uses the layer below. The function `ping` below waits. Keep `x` below the limit. "
+        "Then run the cell again."
     )
     lesson = write_lesson(tmp_path / "a.ipynb", ("markdown", f"# A\n\nB.\n\n## Ping\n\n{text}"))
     slide = slides.build_slides(lesson)[-1]
@@ -112,6 +115,8 @@ def test_references_to_the_notebook_stay_in_the_notes(tmp_path):
         "This example pings it.",
         "Use the previous rule to predict the result.",
         "It uses the layer below.",
+        "The function <code>ping</code> waits.",
+        "Keep <code>x</code> below the limit.",
     ]
     assert text in slide.notes
 
@@ -138,3 +143,10 @@ def test_the_command_names_the_deck_that_it_wrote(tmp_path, capsys):
     lesson = write_lesson(tmp_path / "mine.ipynb", ("markdown", "# Pods\n\nA pod runs containers."))
     assert main(["slides", str(lesson), str(tmp_path)]) == 0
     assert capsys.readouterr().out == f"{tmp_path / 'mine.html'}: 1 deck of slides\n"
+
+
+def test_view_that_is_rewound_to_the_first_election_shows_its_steps():
+    etcd = EtcdCluster(members=3, seed=3)
+    etcd.run(3)
+    captions = [frame["what"] for frame in frames.record_view(views.raft(etcd).first())]
+    assert re.search("pre-votes.*candidate.*becomes the leader", " ".join(captions))

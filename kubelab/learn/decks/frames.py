@@ -29,7 +29,9 @@ def record_view(view: View) -> list[Frame]:
         return _record_stages(copy) or [_capture(view)]
     if not view.is_past and not any(chapter.kind == ACTION for chapter in copy.chapters):
         return [_capture(view)]
-    frames = [_capture(copy.replay())]
+    if _is_at_ending(copy.replay()) and len(copy.chapters) == 1:
+        return _record_steps(view)
+    frames = [_capture(copy)]
     while len(frames) < MAX_FRAMES and not _is_at_ending(copy) and not copy.step().alert:
         frames.append(_capture(copy))
     return frames
@@ -51,6 +53,15 @@ def record_actions(cluster: Cluster, after: int) -> list[Frame]:
             view.cursor = by_chapter.get_cursor(view, chapter)
             frames.insert(0, _capture(view))
         story = get_story(view.cluster, story.start - 1)
+    return frames
+
+
+def _record_steps(view: View) -> list[Frame]:
+    """Record the steps after a past moment that no chapter tells, such as the first election."""
+    copy = view.copy_for(view.cluster.fork()).jump(view.cursor.event)
+    frames = [_capture(copy)]
+    while len(frames) < MAX_FRAMES and copy.is_past and not copy.step().alert:
+        frames.append(_capture(copy))
     return frames
 
 

@@ -33,6 +33,7 @@ PARTS = "chart|code|diagram|figure|list|manifest|output|rule|table"
 INSTRUCTION = re.compile(
     r"\*\*(Back|Check|Delete|End|Hint|Play|Replay|Step|Submit|Undo|Zoom in|\?)\*\*"
     r"|\b(?:[Rr]un (?:the|a) cell|the (?:next|exercise) cell|Click|by clicking|[Dd]rag the)\b"
+    r"|\bTo follow along\b"
 )
 # References to places in the notebook, and the words that replace them on a slide.
 REWORDINGS = (
@@ -41,6 +42,7 @@ REWORDINGS = (
     (re.compile(r",?(?: and [^,]+)? before you run the cell(?: below(?: it)?)?"), ""),
     (re.compile(rf"\bthe ({PARTS}) above(?=[.,:]| to )"), r"the previous \1"),
     (re.compile(rf"\b([Tt]he (?:{PARTS})) below(?=[.,:]| is )"), r"\1"),
+    (re.compile(r"(`|\bphases) below(?= (?!the |an? |its? )[a-z])"), r"\1"),
 )
 # The lines that drive the notebook, as opposed to the cluster.
 NOTEBOOK_LINE = re.compile(

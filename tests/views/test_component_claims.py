@@ -266,3 +266,54 @@ def test_a_quota_that_is_gone_does_not_reject_pods():
     c = build_cluster("create quota q --hard=pods=0", "create deployment web --image=nginx")
     c.kubectl("delete quota q")
     assert "the last attempt was rejected" in get_head(views.controllers(c))["alt"]
+    assert "cannot create" not in summarize(c, len(c.trace)).describe_troubles()
+
+
+def test_a_pod_is_not_blocked_while_its_container_is_recreated():
+    c = build_cluster()
+    c.kubectl("run crash --image=busybox -- sh -c 'exit 1'")
+    view = views.kubelet(c, "crash")
+    assert any("for restart 2" in view.step().told for _ in range(40))
+    assert not view.frame["waits"]
+
+
+def test_a_long_outage_is_not_blamed_on_a_lease():
+    c = build_cluster(apiservers=2, controller_managers=2, seed=115)
+    c.run(5)
+    c.terminal("partition apiserver-1")
+    c.run(110)
+    titles = " ".join(one.title for one in views.controllers(c).chapters)
+    assert "The scheduler acquires" in titles and "Lease to expire" not in titles
+
+
+def test_a_second_init_container_does_not_finish_again():
+    c, manifest = build_cluster(), deployment("web", 1)
+    manifest["spec"]["template"]["spec"]["initContainers"] = [
+        {"name": name, "image": "busybox", "command": ["sleep", "2"]} for name in ("one", "two")
+    ]
+    c.apply(manifest)
+    c.run(20)
+    assert not any("again" in one.title for one in views.controllers(c).chapters)
+
+
+def test_a_fault_names_the_replica_that_it_affects():
+    c = build_cluster(apiservers=2)
+    c.faults.stop("apiserver-1")
+    c.run(2)
+    assert views.controllers(c).chapters[0].title == "You stop API server 1"
+
+
+def test_a_liveness_loop_is_not_done_while_the_probe_passes():
+    c, manifest = build_cluster(), deployment("web", 1)
+    spec = manifest["spec"]["template"]["spec"]
+    spec["terminationGracePeriodSeconds"] = 1
+    spec["containers"][0] = {
+        "name": "main",
+        "image": "busybox",
+        "command": ["sh", "-c", "touch /ok; sleep 10; rm /ok; sleep 600"],
+        "livenessProbe": {"exec": {"command": ["cat", "/ok"]}, "periodSeconds": 2},
+    }
+    c.apply(manifest)
+    c.run_until(lambda c: "2 (" in str(c.kubectl("get pods")), 90)
+    c.run(5)
+    assert summarize(c, len(c.trace)).problems == ["the liveness probe keeps failing in 1 pod"]

@@ -224,6 +224,8 @@ class PodLifecycle:
             row["facts"]["restarts"] = compute("or zero", cite(event, "attempt"))
             row["image"] = str(detail.get("image") or "")
             row["state"], row["word"] = "working", "created"
+            if self.waits.startswith(f"container {row['name']}: "):
+                self.station, self.waits, self.failing = "create", "", False
             # The probes start over with each new container.
             for ticks in row["ticks"].values():
                 ticks[-1]["is_old"] = True

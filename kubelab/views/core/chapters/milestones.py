@@ -30,6 +30,12 @@ BOOT_NS = 10 * SECOND
 UNCOMPACTED_NS = 300 * SECOND
 MAX_CAUSES = 60
 NODE_COMMAND_VERBS = ("shell", "login", "login_input")
+# A fault calls the first replica of these "the scheduler", as if there were no other.
+REPLICATED_COMPONENTS = {
+    "apiserver": "API server",
+    "controller-manager": "controller manager",
+    "scheduler": "scheduler",
+}
 ACTION_LABELS = {"halt": "Stop", "begin": "Start", "curl": "Request", "resolve": "Lookup"}
 
 
@@ -103,6 +109,10 @@ def describe_action(cluster: ClusterLike, event: Event) -> Milestone:
     elif event.verb in NODE_COMMAND_VERBS:
         label = "Command"
     text = "You enlarge the cluster" if event.verb == "join" else cluster.tell(event)
+    if event.target == "faults":
+        for role, name in REPLICATED_COMPONENTS.items():
+            if f"{role}-2" in cluster.world.components:
+                text = text.replace(f"the {name}", f"{name} 1")
     return Milestone(event.id, event.ns, Transition(label, "{notes}", text.rstrip("."), USER))
 
 

@@ -15,6 +15,7 @@ from kubelab.api.status_conditions import get_condition
 from kubelab.sim.kernel import SECOND, Event, World, to_datetime
 from kubelab.sim.links import Links, get_role
 from kubelab.sim.templates import format_subject
+from kubelab.sim.times import format_timestamp
 from kubelab.views.core.chapters import transitions
 from kubelab.views.core.chapters.milestones import get_workload, is_well_formed
 from kubelab.views.core.chapters.titles import shorten_note, to_lower
@@ -151,7 +152,11 @@ def summarize(cluster: ClusterLike, event: int) -> Summary:
     if not problems:
         problems += _iter_missing_pods(cluster, event, pods, has_faults=bool(faults))
     if not problems and event >= len(cluster.trace):
-        if failing := sum(_is_in_liveness_loop(cluster.world, pod) for pod in own):
+        world = cluster.world
+        if failing := sum(
+            _is_in_liveness_loop(world, pod) or _was_just_killed_again(snapshot, pod, world.now)
+            for pod in own
+        ):
             problems.append(f"the liveness probe keeps failing in {plural(failing, 'pod')}")
     for scaler in _list(snapshot, "HorizontalPodAutoscaler"):
         active = get_condition(scaler, "ScalingActive")
@@ -212,6 +217,17 @@ def _is_in_liveness_loop(world: World, pod: Obj, restarts: int = 2) -> bool:
             if probe and probe.last == "failure":
                 return True
     return False
+
+
+def _was_just_killed_again(snapshot: SnapshotLike, pod: Obj, now_ns: int) -> bool:
+    """Check for a liveness loop in which the probe passes for a while after each restart."""
+    statuses = transitions.list_container_statuses(pod)
+    return any(status.get("restartCount", 0) > 1 for status in statuses) and any(
+        " failed liveness probe" in str(event.get("message"))
+        and event.get("count", 1) > 1
+        and str(event.get("lastTimestamp") or "") >= format_timestamp(now_ns - 60 * SECOND)
+        for event in _list_events(snapshot, pod)
+    )
 
 
 def _has_running_pod(snapshot: SnapshotLike, component: str) -> bool:
@@ -426,12 +442,21 @@ def _iter_missing_pods(
                 continue
             if refusal := _find_refusal(cluster, event, obj):
                 reason = shorten_note(refusal.rpartition(" is forbidden: ")[2])
-                yield _attach(f"{kind} {name_of(obj)} cannot create pods ({reason})", kind, obj)
+                yield _describe_refusal(snapshot, kind, obj, reason)
             elif has_faults:
                 amount = "no pods" if kind == "Job" else f"{count} of its {plural(wanted, 'pod')}"
                 is_stale = get(obj, "status", "replicas") == wanted
                 note = ", and its status is out of date" if is_stale else ""
                 yield f"{kind} {name_of(obj)} has {amount}{note}"
+
+
+def _describe_refusal(snapshot: SnapshotLike, kind: str, obj: Obj, reason: str) -> str:
+    """Say why a workload cannot create pods, unless the quota that refused them is gone."""
+    quota = reason.partition(" quota: ")[2].partition(" ")[0].rstrip(",:")
+    quotas = {name_of(one) for one in snapshot.list("ResourceQuota", namespace_of(obj))}
+    if quota and quota not in quotas:
+        return _attach(f"{kind} {name_of(obj)} has yet to retry creating pods", kind, obj)
+    return _attach(f"{kind} {name_of(obj)} cannot create pods ({reason})", kind, obj)
 
 
 def _describe_finalizers(obj: Obj) -> str:
@@ -442,8 +467,7 @@ def _describe_finalizers(obj: Obj) -> str:
 def _iter_other_problems(snapshot: SnapshotLike) -> Iterator[str]:
     for obj in _list(snapshot, "ReplicaSet"):
         if reason := get_replica_failure(obj):
-            text = f"ReplicaSet {name_of(obj)} cannot create pods ({shorten_note(reason)})"
-            yield _attach(text, "ReplicaSet", obj)
+            yield _describe_refusal(snapshot, "ReplicaSet", obj, shorten_note(reason))
     for kind in ("Deployment", "StatefulSet", "DaemonSet"):
         for obj in _list(snapshot, kind):
             if get(obj, "metadata", "generation") != get(obj, "status", "observedGeneration"):

@@ -57,7 +57,8 @@ def write_outcomes(milestones: Sequence[Milestone], known: Container[object]) ->
         previous = latest.get(one.subject)
         if previous is not None and previous.transition.label in ("Failed", "Completed"):
             # A pod that is cleaned up still counts among those that have ended.
-            latest[(*one.subject, "ended")] = previous
+            ended = (*one.subject, "ended")
+            latest[ended] = previous
         # A restart says more about a crash loop than the state in which it was last seen.
         is_looping = previous is not None and previous.transition.label == "Restart"
         if not (is_looping and one.transition.topic == "containers"):
@@ -70,6 +71,8 @@ def write_outcomes(milestones: Sequence[Milestone], known: Container[object]) ->
             is_scaling = group[0].transition.label.startswith("Scaled")
             # A clause that consists of a note can say something new, such as another result.
             is_new = is_scaling or group[0].transition.text == "{note}"
+            # Each init container finishes only once.
+            is_new |= group[0].transition.label == "Init done"
             clauses.append(clause if is_new else f"{clause} again")
         else:
             is_continued = any((one.key, one.series) in known for one in group)

@@ -221,6 +221,9 @@ def find_past_wait(cluster: ClusterLike, since_ns: int, ended_by: Event) -> Wait
         detail, controller = event.detail, str(event.detail.get("controller", ""))
         set_ns = trace[event.cause - 1].ns if event.cause else event.ns
         timer = {"take over": LEASE, "stop leading": RENEWAL}.get(str(detail.get("act")))
+        if timer is LEASE and event.ns - since_ns > 2 * leaderelection.LEASE_SECONDS * SECOND:
+            # The Lease expired long before, so something else held up the candidate.
+            break
         if "short_of" in detail and event.ns - since_ns <= event.ns - set_ns:
             timer = EVICTION
         elif event.verb == "report_node" and any(

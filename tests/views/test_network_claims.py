@@ -185,3 +185,26 @@ def test_the_lookups_of_a_load_are_not_attributed_to_a_pod(c):
     c.load.start("http://web/", rps=10)
     c.run(1)
     assert not views.dns(c).frame["asked"]
+
+
+def test_a_former_leader_restarts_as_a_follower():
+    etcd = led()
+    former = etcd.leader
+    etcd.faults.stop(former)
+    etcd.run(3)
+    etcd.faults.start(former)
+    etcd.run(0.5)
+    text = repr(views.raft(etcd).replay())
+    assert f"You start {former}" in text and f"{former} leads" not in text
+
+
+def test_the_rules_chapter_of_a_large_cluster_singles_out_no_nodes():
+    c = Cluster(nodes=60)
+    c.kubectl("run web --image=nginx")
+    c.settle()
+    c.kubectl("expose pod web --port=80")
+    c.run(3)
+    c.kubectl("delete pod web")
+    c.run(3)
+    [title] = [one.title for one in views.dashboard(c).chapters if "its rules" in one.title]
+    assert title.endswith("kube-proxy updates its rules")

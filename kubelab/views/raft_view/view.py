@@ -7,7 +7,7 @@ replaying the simulation (see `core/past.py`).
 
 from __future__ import annotations
 
-from collections.abc import Callable
+from collections.abc import Callable, Collection
 from dataclasses import replace
 from typing import Any
 
@@ -126,6 +126,8 @@ def build_frame(cluster: ClusterLike, cursor: Cursor, options: dict[str, Any]) -
     event = cluster.trace[cursor.focus - 1] if cursor.focus else None
     message = _describe_message(event) if event is not None and _involves_etcd(event) else None
     group = inspect_at(cluster, cursor.event, get_members)
+    if event is not None and event.target == "faults" and cursor.event == cursor.focus:
+        group = _forget_roles(group, event.detail.get("started", ()))
     previous = None
     if message is not None and cursor.since and cursor.event == cursor.focus:
         previous = inspect_at(cluster, cursor.since, get_members)
@@ -151,6 +153,17 @@ def build_frame(cluster: ClusterLike, cursor: Cursor, options: dict[str, Any]) -
         "was": previous,
         "stand_in": get_stand_in_name(cluster, "raft", cursor.event),
     }
+
+
+def _forget_roles(group: dict[str, Any], started: Collection[str]) -> dict[str, Any]:
+    """Show members that are about to run their first event without the role that they once had."""
+    fresh: dict[str, object] = {"role": "follower", "votes": [], "timer": "", "share": 0}
+    members = [
+        one | fresh if one["name"] in started and one["role"] != "stopped" else one
+        for one in group["members"]
+    ]
+    leader = "" if group["leader"] in started else group["leader"]
+    return group | {"members": members, "leader": leader}
 
 
 def _involves_etcd(event: Event) -> bool:

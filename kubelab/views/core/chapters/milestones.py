@@ -282,7 +282,9 @@ def _read_other_event(cluster: ClusterLike, event: Event) -> Milestone | None:
         result = Transition("Image pull", "{who} pull{s} {notes}", image, is_minor=True)
     elif verb == "sync" and detail.get("changed") and event.target.startswith("kube-proxy"):
         node = event.target.partition("/")[2]
-        result = Transition("Rules", "kube-proxy updates its rules on {notes}", node, NETWORK, True)
+        # Hollow nodes have no kube-proxy of their own, so a list of nodes would leave them out.
+        where = "" if "kubelets" in cluster.world.components else " on {notes}"
+        result = Transition("Rules", f"kube-proxy updates its rules{where}", node, NETWORK, True)
     elif verb == "halt" and event.actor == "faults" and detail.get("node"):
         kind, name = "Node", detail["node"]
         result = Transition("Power off", "{who} power{s} off")

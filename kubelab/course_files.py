@@ -86,6 +86,27 @@ def fingerprint(name: str, data: bytes) -> str:
     return hashlib.sha256(data.replace(b"\r\n", b"\n")).hexdigest()[:20]
 
 
+def _fingerprint_sources(data: bytes) -> str | None:
+    """Hash the text of a notebook's cells, without their outputs. Return None for other files."""
+    with suppress(ValueError, LookupError, TypeError, RecursionError):
+        sources = ["".join(cell["source"]) for cell in json.loads(data)["cells"]]
+        # Running the last cell adds an empty one.
+        return fingerprint("", json.dumps([source for source in sources if source]).encode())
+    return None
+
+
+def find_only_run(folder: Path, files: Mapping[str, bytes]) -> set[str]:
+    """Return the notebooks among `files` whose cells have the text that kubelab shipped."""
+    with suppress(OSError, ValueError, LookupError, TypeError, AttributeError, RecursionError):
+        shipped = json.loads((folder / RECORD_NAME).read_bytes())["sources"]
+        return {
+            name
+            for name, value in shipped.items()
+            if value and name in files and _fingerprint_sources(files[name]) == value
+        }
+    return set()
+
+
 def _join_lines(fields: dict[str, object]) -> dict[str, object]:
     """Normalize text, which a notebook may store as a string or as a list of lines."""
     return {
@@ -119,7 +140,12 @@ def write_record(folder: Path, files: Mapping[str, bytes] | None = None) -> None
         files = {name: (folder / name).read_bytes() for name in _iter_files(folder)}
     fingerprints = {name: fingerprint(name, data) for name, data in files.items()}
     if fingerprints != read_record(folder):
-        record = {"version": RECORD_VERSION, "files": fingerprints}
+        sources = {
+            name: _fingerprint_sources(data)
+            for name, data in files.items()
+            if name.endswith(".ipynb")
+        }
+        record = {"version": RECORD_VERSION, "files": fingerprints, "sources": sources}
         storage.write_file(folder / RECORD_NAME, json.dumps(record, indent=1) + "\n")
 
 

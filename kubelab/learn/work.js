@@ -85,9 +85,11 @@ async function updateCopy(model) {
 function keepCopy(model, el, signal, showProblem) {
   const context = model.widget_manager?.context;
   let timer = null;
-  const update = () => {
+  const update = async () => {
     timer = null;
     if (signal.aborted || context?.isDisposed) return;
+    // The copy is made from the files, and Jupyter saves a notebook only every two minutes.
+    if (context?.model.dirty) await context.save().catch(console.warn);
     updateCopy(model).then(
       () => showProblem(""),
       (error) => showProblem(`This browser could not update its copy completely. ${error.message}`),

@@ -193,10 +193,11 @@ class WorkButtons:
         action = request.get("do")
         try:
             if action == "save":
-                work = work_file.collect_work(course.find_work_folder())
+                folder = course.find_work_folder()
+                work = work_file.collect_work(folder)
                 data = work_file.format_work(work)
                 reply["digest"] = _digest(data)
-                reply["summary"] = _summarize(work) if work.files or work.entries else ""
+                reply["summary"] = "" if work_file.is_empty(work, folder) else _summarize(work)
                 files = [] if reply["digest"] == request.get("digest") else [data]
                 report = _report(work, f"Downloaded {_summarize(work)} as {DEFAULT_NAME}.")
             elif action == "upload":

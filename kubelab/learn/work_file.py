@@ -79,6 +79,11 @@ def collect_work(folder: Path) -> Work:
     return work
 
 
+def is_empty(work: Work, folder: Path) -> bool:
+    """Return whether the student has done nothing but run cells of the course."""
+    return not work.entries and set(work.files) == course_files.find_only_run(folder, work.files)
+
+
 def _list_edited_files(folder: Path, left_out: dict[str, str]) -> dict[str, Path]:
     if (folder / "kubelab").resolve() == course.PACKAGE:
         raise ValueError("this is kubelab's source folder; work in its `notebooks` folder instead")
@@ -191,8 +196,10 @@ def restore_files(work: Work, folder: Path) -> dict[str, str]:
     """Write the files into a folder, and add those that cannot be written to `work.left_out`.
 
     Returns the name of the second copy for each file that the student has changed in the meantime.
+    A notebook that was only run is not worth a second copy, so it is removed from `work.files`.
     """
     unedited = _find_unedited(folder)
+    only_run = course_files.find_only_run(folder, work.files)
     copies = {}
     # Second copies from an earlier restore have longer names, and must get those names back first.
     for name in sorted(work.files, key=len, reverse=True):
@@ -202,6 +209,9 @@ def restore_files(work: Work, folder: Path) -> dict[str, str]:
             if target.is_file() and target.read_bytes() == data:
                 continue
             is_taken = target.exists() and not (name in unedited or _is_original(target.stat()))
+            if is_taken and name in only_run:
+                del work.files[name]
+                continue
             if is_taken:
                 target = storage.choose_free_name(target, "restored", data)
             target.parent.mkdir(parents=True, exist_ok=True)

@@ -87,3 +87,19 @@ def test_work_comes_back_from_the_browser_and_from_the_download(lab, tmp_path):
     page = lab.open("tuesday/lesson.restored.ipynb", run=False)
     wait_for_text(page, ".kubelab-still", COMMAND)
     wait_for_text(page, ".kubelab-still", "✎ your answer")
+
+
+def test_an_edit_is_saved_for_the_copy_without_waiting_for_autosave(lab):
+    page = launch(lab, "sunday")
+    wait_for_text(page, "[data-work]", "This Binder session is temporary")
+    page.locator(".jp-Cell .cm-content").nth(1).click()
+    page.keyboard.press("End")
+    page.keyboard.type("  # mine")
+    page.keyboard.press("Shift+Enter")
+    notebook = lab.folder / "sunday/lesson.ipynb"
+    for _ in range(60_000 // POLL_MS):
+        if "# mine" in notebook.read_text("utf-8"):
+            break
+        page.wait_for_timeout(POLL_MS)
+    assert "# mine" in notebook.read_text("utf-8")
+    page.close()

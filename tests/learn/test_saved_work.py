@@ -216,3 +216,19 @@ def test_a_repacked_file_is_restored_without_hidden_files_or_following_links(tmp
     assert learn.restore_work("../work.zip").plain().count("Left out") == 2
     assert Path("notes.md").exists()
     assert not Path(".profile").exists() and not (tmp_path / "outside").exists()
+
+
+@pytest.mark.parametrize(("source", "is_work"), [("shipped", False), ("mine", True)])
+def test_a_notebook_that_was_only_run_is_not_offered_or_copied(source, is_work):
+    def write_tour(source, count):
+        cell = {"source": source, "metadata": {}, "execution_count": count}
+        write({"tour.ipynb": json.dumps({"cells": [cell]})})
+
+    write_tour("shipped", None)
+    make_course()
+    write_tour(source, 1)
+    assert work_file.is_empty(work_file.collect_work(Path()), Path()) != is_work
+    assert learn.save_work("../work.zip")
+    write_tour("shipped", 2)
+    assert learn.restore_work("../work.zip")
+    assert Path("tour.restored.ipynb").exists() == is_work

@@ -19,6 +19,7 @@ import html
 import re
 import shlex
 import sys
+from collections.abc import Mapping
 from itertools import takewhile
 from typing import Any
 
@@ -80,10 +81,12 @@ def announce_choice(variables: dict[str, Any]) -> None:
         sys.stderr.write(notice)
 
 
-def run_kubectl(variables: dict[str, Any], line: str, cell: str | None = None) -> int:
+def run_kubectl(
+    variables: dict[str, Any], line: str, cell: str | None = None, cluster: Cluster | None = None
+) -> int:
     """Run kubectl, print its output and errors without a traceback, and return its exit code."""
     try:
-        cluster = find_current_cluster(variables)
+        cluster = find_current_cluster(variables) if cluster is None else cluster
     except LookupError as error:
         sys.stderr.write(f"{error}\n")
         return 1
@@ -256,6 +259,7 @@ def register_magics(shell: Any) -> None:
         line_cell_magic,
         line_magic,
         magics_class,
+        needs_local_scope,
         no_var_expand,
     )
 
@@ -265,11 +269,16 @@ def register_magics(shell: Any) -> None:
     class KubelabMagics(Magics):
         """The magics, bound to the shell's variables."""
 
+        @needs_local_scope
         @line_cell_magic
-        def kubectl(self, line: str, cell: str | None = None) -> None:
+        def kubectl(
+            self, line: str, cell: str | None = None, local_ns: Mapping[str, object] | None = None
+        ) -> None:
             """Run kubectl: `%kubectl get pods`. With `%%kubectl`, the cell is its input."""
             announce_choice(shell.user_ns)
-            run_kubectl(shell.user_ns, line, cell)
+            # Inside a function, `c` is the function's own variable, as it is for `c.kubectl`.
+            local = (local_ns or {}).get("c")
+            run_kubectl(shell.user_ns, line, cell, local if isinstance(local, Cluster) else None)
 
         @no_var_expand
         @line_cell_magic

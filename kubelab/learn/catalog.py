@@ -236,7 +236,9 @@ def find_by_id(what: object) -> PredictionQuestion | Exercise:
             if item.id == text:
                 return item
             choices.append(item.id)
-    near = difflib.get_close_matches(text, choices, n=1, cutoff=0) or choices[:1]
+    # A missing leading zero, as in "1.1", is more likely than any other missing digit.
+    wanted = f"0{text}" if f"0{text}" in choices else text
+    near = difflib.get_close_matches(wanted, choices, n=1, cutoff=0) or choices[:1]
     raise UnknownIdError(f"there is no question {text!r}; did you mean {near[0]!r}?")
 
 

@@ -8,6 +8,7 @@ omitted. Bugs in the learner's own code, and bugs in kubelab, keep their normal 
 from __future__ import annotations
 
 import difflib
+import re
 from pathlib import Path
 from types import TracebackType
 from typing import Any
@@ -21,10 +22,17 @@ PACKAGE_DIR = str(Path(__file__).parents[1])
 USAGE_ERRORS = (ValueError, TypeError, LookupError, OSError, EtcdError)
 # These subclasses of LookupError indicate a bug in kubelab instead.
 INTERNAL_ERRORS = (KeyError, IndexError)
+# A kubectl command as it is typed in a terminal, or copied from one together with the prompt.
+SHELL_COMMAND = re.compile(r"\s*(?:\$ *)?(?:kubectl|k) +(?P<arguments>[a-z-].*)")
 
 
 def explain_error(error: BaseException, trace: TracebackType | None) -> str:
     """Explain why a cell failed, or return an empty string if the traceback is more useful."""
+    if isinstance(error, SyntaxError) and (command := SHELL_COMMAND.match(error.text or "")):
+        return (
+            f"In line {error.lineno} of this cell: a kubectl command needs a percent sign in a "
+            f"notebook. Next: change the line to `%kubectl {command['arguments'].strip()}`."
+        )
     places = []
     while trace is not None:
         places.append((trace.tb_frame.f_code.co_filename, trace.tb_lineno))
@@ -69,6 +77,8 @@ def install_exception_handler(shell: Any) -> None:
         if message:
             # IPython calls this method to get the lines to display.
             error._render_traceback_ = [message].copy
+            # It does not do so for a syntax error.
+            kind = Exception if isinstance(error, SyntaxError) else kind
         shell.showtraceback((kind, error, trace), tb_offset=tb_offset)
 
     shell.set_custom_exc((Exception,), on_exception)

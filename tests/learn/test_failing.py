@@ -2,9 +2,13 @@
 
 from __future__ import annotations
 
+import subprocess
+import sys
+from pathlib import Path
+
 import pytest
 
-from kubelab import Cluster
+from kubelab import Cluster, learn
 from kubelab.learn import errors
 
 
@@ -56,3 +60,39 @@ def test_extension_can_be_loaded_twice_silently(capsys):
         assert shell.run_cell("%load_ext kubelab").success
     assert capsys.readouterr().out == ""
     shells.InteractiveShell.clear_instance()
+
+
+@pytest.mark.parametrize("line", ["kubectl get pods", "$ kubectl get pods", "k get pods"])
+def test_a_command_without_a_percent_sign_is_corrected(line):
+    shells = pytest.importorskip("IPython.core.interactiveshell")
+    shell, shown = shells.InteractiveShell(), []
+    shell._showtraceback = lambda kind, error, lines: shown.append(lines)
+    shell.run_line_magic("load_ext", "kubelab")
+    assert not shell.run_cell(f"# Add your fix here.\n{line}\nprint(1)").success
+    assert shown[0][0].startswith("In line 2") and "`%kubectl get pods`" in shown[0][0]
+
+
+def test_the_magic_in_a_function_uses_the_cluster_of_that_function(c):
+    shells = pytest.importorskip("IPython.core.interactiveshell")
+    other = c.fork()
+    shell = shells.InteractiveShell(user_ns={"c": c, "_other": other})
+    shell.run_line_magic("load_ext", "kubelab")
+    shell.run_cell("def fix(c):\n    %kubectl create configmap mine\nfix(_other)").raise_error()
+    assert "mine" in other.kubectl("get configmaps") and "mine" not in c.kubectl("get configmaps")
+
+
+def test_an_id_without_its_leading_zero_is_corrected():
+    assert "did you mean '01.1'" in learn.check("1.1").plain()
+
+
+@pytest.mark.native
+def test_a_new_kernel_on_binder_names_the_next_step():
+    pytest.importorskip("IPython")
+    startup = Path(__file__).parents[2] / "binder/next_step.py"
+    cells = [startup.read_text("utf-8"), "%kubectl get pods", "c.settle()", "import kubelab", "c"]
+    script = (
+        "from IPython import InteractiveShell\n"
+        f"for cell in {cells!r}: InteractiveShell.instance().run_cell(cell)"
+    )
+    result = subprocess.run([sys.executable, "-c", script], capture_output=True, check=True)
+    assert result.stderr.count(b"run the first code cell") == 2

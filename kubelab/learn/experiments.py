@@ -29,6 +29,7 @@ REPLACES_CLUSTER = re.compile(r"^c = |\bexperiment\(|--experiment\b", re.M)
 USES_CLUSTER = re.compile(
     r"^(%%?(kubectl|terminal|step|run_for)|(?!def |check\(|\s|#).*\bc[.,)])", re.M
 )
+RUNS_REAL_KUBECTL = re.compile(r"^\s*! *kubectl\b", re.M)
 
 
 class SkippedCellError(LookupError):
@@ -182,6 +183,18 @@ def _on_cell_started(info: ExecutionInfo) -> None:
         sys.stderr.write(
             "The current cluster is not the one that this cell was written for. "
             f"Next: run {cell.describe()}, and then this one.\n"
+        )
+    shell = _get_shell()
+    current = shell.user_ns.get("c") if shell else None
+    if (
+        RUNS_REAL_KUBECTL.search(info.raw_cell or "")
+        and ".serve(" not in (info.raw_cell or "")
+        and isinstance(current, Cluster)
+        and is_provided(current)
+        and not current.history.is_served
+    ):
+        sys.stderr.write(
+            "`!kubectl` does not use this lesson's cluster. For that, use `%kubectl`.\n"
         )
 
 

@@ -9,7 +9,7 @@ from pathlib import Path
 import pytest
 
 from kubelab import Cluster, learn
-from kubelab.learn import errors
+from kubelab.learn import errors, experiments
 
 
 @pytest.fixture(scope="module")
@@ -96,3 +96,16 @@ def test_a_new_kernel_on_binder_names_the_next_step():
     )
     result = subprocess.run([sys.executable, "-c", script], capture_output=True, check=True)
     assert result.stderr.count(b"run the first code cell") == 2
+
+
+def test_the_real_kubectl_is_not_mistaken_for_the_magic(c, capsys, monkeypatch):
+    shells = pytest.importorskip("IPython.core.interactiveshell")
+    shell = shells.InteractiveShell(user_ns={"c": c.fork()})
+    monkeypatch.setattr(experiments, "_get_shell", lambda: shell)
+    shell.system = lambda command: None
+    shell.run_line_magic("load_ext", "kubelab")
+    shell.run_cell("!kubectl get pods")
+    assert not capsys.readouterr().err
+    experiments._provided.add(shell.user_ns["c"])
+    shell.run_cell("!kubectl get pods")
+    assert "use `%kubectl`" in capsys.readouterr().err

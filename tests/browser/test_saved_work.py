@@ -19,10 +19,10 @@ CELLS = (
     "learn.practice('cka/refused', 2)",
 )
 COMMAND = "kubectl create configmap mine --from-literal=a='<b>$1</b>'"
-COPIES = """() => new Promise(done => {
+COPY = """() => new Promise(done => {
   indexedDB.open('kubelab-work').onsuccess = ({target}) => {
     const all = target.result.transaction('copies').objectStore('copies').getAll();
-    all.onsuccess = () => done(all.result.map(copy => copy.summary).join());
+    all.onsuccess = async () => done([...new Uint8Array(await all.result[0]?.file.arrayBuffer())]);
   };
 })"""
 
@@ -54,10 +54,18 @@ def test_work_comes_back_from_the_browser_and_from_the_download(lab, tmp_path):
     saved = [attempts.Attempt("cka/refused", 2, (COMMAND,))]
     assert attempts.read_progress(work.entries) == saved
     assert attempts.read_notebook(work.files["lesson.ipynb"].decode()) == saved
+    # An edit is saved for the copy without waiting for Jupyter's autosave.
+    page.locator(".jp-Cell .cm-content").nth(1).click()
+    page.keyboard.press("End")
+    page.keyboard.type("  # mine\n")
     for _ in range(120_000 // POLL_MS):
-        if "2 items" in page.evaluate(COPIES):
-            break
+        if data := bytes(page.evaluate(COPY)):
+            copy = work_file.read_work(data, "the copy")
+            if len(copy.entries) == 2 and b"# mine" in copy.files["lesson.ipynb"]:
+                break
         page.wait_for_timeout(POLL_MS)
+    assert b"# mine" in copy.files["lesson.ipynb"]
+    assert attempts.read_notebook(copy.files["lesson.ipynb"].decode()) == saved
     page.evaluate("() => jupyterapp.shell.currentWidget.context.sessionContext.shutdown()")
     page.get_by_role("button", name="Save my work").click()
     with page.expect_download() as download:
@@ -87,19 +95,3 @@ def test_work_comes_back_from_the_browser_and_from_the_download(lab, tmp_path):
     page = lab.open("tuesday/lesson.restored.ipynb", run=False)
     wait_for_text(page, ".kubelab-still", COMMAND)
     wait_for_text(page, ".kubelab-still", "✎ your answer")
-
-
-def test_an_edit_is_saved_for_the_copy_without_waiting_for_autosave(lab):
-    page = launch(lab, "sunday")
-    wait_for_text(page, "[data-work]", "This Binder session is temporary")
-    page.locator(".jp-Cell .cm-content").nth(1).click()
-    page.keyboard.press("End")
-    page.keyboard.type("  # mine")
-    page.keyboard.press("Shift+Enter")
-    notebook = lab.folder / "sunday/lesson.ipynb"
-    for _ in range(60_000 // POLL_MS):
-        if "# mine" in notebook.read_text("utf-8"):
-            break
-        page.wait_for_timeout(POLL_MS)
-    assert "# mine" in notebook.read_text("utf-8")
-    page.close()

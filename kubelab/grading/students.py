@@ -48,10 +48,17 @@ def match_students(
         if student.submissions or not (is_canvas and student.name in CANVAS_TEST_STUDENT)
     ]
     students = sorted([*enrolled, *unlisted], key=lambda one: fold_name(one.name))
+    # A Canvas ID that is not in the gradebook is that of a student who has left the course.
+    has_unknown_owner = any(
+        not (is_canvas and one.submissions[0].lms_id.isdecimal()) for one in unlisted
+    )
+    namesakes = [member for one in unlisted if roster for member in roster.find(one.name)]
     for student in students:
         if any(submission.is_late for submission in student.submissions):
             student.warnings.append("Canvas marks this hand-in as LATE.")
-        student.may_be_unmatched = bool(unlisted) and not student.submissions
+        student.may_be_unmatched = not student.submissions and (
+            has_unknown_owner or student.member in namesakes
+        )
         if roster and seeds and student.member:
             member = student.member
             student.seed = member.seed if seeds is roster else _find_seed(member, roster, seeds)

@@ -242,3 +242,20 @@ def test_unusable_files_are_explained(monkeypatch, capsys, tables, message):
     monkeypatch.setattr(submissions, "MAX_EXPORT_BYTES", 1000)
     assert run({"ada.yaml": RIGHT}, tables, "--roster", "a.csv") == 1
     assert message in capsys.readouterr().err
+
+
+@pytest.mark.parametrize(
+    ("stray", "needs_review"),
+    [
+        ("droppeddan_1999_7_a.yaml", False),
+        ("linklu_1999_7_a.yaml", True),
+        ("anon_a1B2c_7_a.yaml", True),
+    ],
+)
+def test_a_dropped_student_does_not_put_others_under_review(stray, needs_review):
+    export = {"unélodie_1001_70001_a.yaml": RIGHT, stray: RIGHT}
+    tables = {"book.csv": CANVAS.format("", "", "", "")}
+    run(export, tables, "--gradebook", "book.csv", "--column", "Week 3")
+    rows = Path("grades/grades.csv").read_text("utf-8").splitlines()
+    row = next(row for row in rows if row.startswith('"Link, Lu'))
+    assert ("could belong to this student" in row) == needs_review

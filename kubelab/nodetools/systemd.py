@@ -22,7 +22,7 @@ from kubelab.runtime.shell.options import NotSimulated, Syntax
 from kubelab.runtime.shell.processes import get_process_title
 from kubelab.runtime.shell.shell import Script
 from kubelab.sim import logbook
-from kubelab.sim.kernel import SECOND, Event, to_datetime
+from kubelab.sim.kernel import SECOND, Component, Event, to_datetime
 
 UNITS = {
     "kubelet": ("kubelet: The Kubernetes Node Agent", "https://kubernetes.io/docs/", 812),
@@ -191,12 +191,13 @@ def _format_status(script: Any, unit: str, component: Any) -> str:
     systemd = get_systemd(script) if unit == "kubelet" else None
     failure = systemd.failure if systemd is not None else None
     pid = systemd.process if systemd is not None else pid
-    since = failure.since_ns if failure else _get_last_transition_ns(script, component)
-    moment = to_datetime(since)
-    ago = _format_duration((script.process.now - since) // 10**9)
+    since = failure.since_ns if failure else _get_last_transition_ns(component)
     mark, state = ("○", "inactive (dead)") if component.stopped else ("●", "active (running)")
     if failure:
         mark, state = "●", "activating (auto-restart) (Result: exit-code)"
+    if since is not None:
+        ago = _format_duration((script.process.now - since) // SECOND)
+        state += f" since {to_datetime(since):%a %Y-%m-%d %H:%M:%S} UTC; {ago} ago"
     enabled = "enabled" if systemd is None or systemd.enabled else "disabled"
     file = f"/usr/lib/systemd/system/{unit}.service"
     lines = [
@@ -214,7 +215,7 @@ def _format_status(script: Any, unit: str, component: Any) -> str:
             "             └─10-kubeadm.conf",
         ]
     lines += [
-        f"     Active: {state} since {moment:%a %Y-%m-%d %H:%M:%S} UTC; {ago} ago",
+        f"     Active: {state}",
         f"       Docs: {docs}",
     ]
     if failure:
@@ -228,14 +229,18 @@ def _format_status(script: Any, unit: str, component: Any) -> str:
     return "\n".join([*lines, *(["", *last] if last else [])]) + "\n"
 
 
-def _get_last_transition_ns(script: Any, component: Any) -> int:
-    """Return when a service was last started or stopped."""
-    verbs = ("halt", "begin", "shell", "login", "login_input") if component.stopped else ("start",)
-    trace = script.process.runtime.world.trace
-    for event in trace.iter_recent(MAX_JOURNAL_EVENTS):
-        if event.verb in verbs and (event.target == component.name or component.stopped):
-            return int(event.ns)
-    return int(script.process.runtime.world.epoch)
+def _get_last_transition_ns(component: Component) -> int | None:
+    """Return when a service was last started or stopped, or None if the history does not say."""
+    world = component.world
+    switch = world.switches.get(component.name, (-1,))[-1]
+    if switch == world.current:
+        return world.now
+    for event in world.trace.iter_recent(MAX_JOURNAL_EVENTS):
+        is_start = event.verb == "start" and event.target == component.name
+        if event.id == switch if component.stopped else is_start:
+            # An opened cluster begins by repeating its saved faults, which are older than that.
+            return None if component.stopped and event.ns == world.trace[0].ns else event.ns
+    return None
 
 
 def _format_duration(seconds: int) -> str:

@@ -25,6 +25,10 @@ UNLOGGED_VERBS = (
     "cri_answered",
     "elect",
     "follow",
+    "login",
+    "login_input",
+    "login_reply",
+    "logout",
     "page",
     "probe",
     "program_timer",
@@ -36,6 +40,7 @@ UNLOGGED_VERBS = (
     "requeue",
     "response",
     "refetch",
+    "shell",
     "watched",
 )
 # The parts of the simulation that are not programs of the cluster.

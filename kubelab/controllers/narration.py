@@ -221,6 +221,10 @@ ACTS: dict[str, Acts] = {
                 "{who} scales old ReplicaSet {name} from {before} to {after} because its "
                 "pods are unavailable."
             ),
+            "recreates": (
+                "{who} scales old ReplicaSet {name} from {before} to {after} because the "
+                "strategy is Recreate."
+            ),
             "retired": (
                 "{who} scales old ReplicaSet {name} from {before} to {after} because "
                 "{available:pod} {available:is|are} available and the minimum is {least}."

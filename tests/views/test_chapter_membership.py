@@ -234,3 +234,29 @@ def test_a_hook_is_not_the_program_of_its_container():
     for seconds in (1, 20):
         c.run(seconds)
         assert_tells(views.cluster(c), "for a lifecycle hook to finish")
+
+
+@pytest.mark.parametrize(
+    ("strategy", "reason"),
+    [
+        ({"rollingUpdate": {"maxSurge": 0}}, "because 2 pods are available and the minimum is 1"),
+        ({"type": "Recreate"}, "because the strategy is Recreate"),
+    ],
+)
+def test_an_old_replica_set_that_shrinks_first_says_why(strategy, reason):
+    c = build_node()
+    web = deployment("web", 2)
+    web["spec"]["strategy"] = strategy
+    c.apply(web)
+    c.settle()
+    start = len(c.trace)
+    c.kubectl("rollout restart deployment web")
+    c.run(0.2)
+    assert reason in next(c.tell(one) for one in c.trace[start:] if " 2 → " in str(one.detail))
+
+
+def test_the_cluster_view_numbers_a_stopped_replica():
+    c = build_web(1, schedulers=2, controller_managers=2)
+    c.faults.stop("scheduler")
+    c.faults.stop("controller-manager")
+    assert "Stopped: Controller manager 1 and Scheduler 1." in repr(views.cluster(c))

@@ -389,11 +389,13 @@ class DeploymentController(Controller):
         others = any(
             rolling.get_desired_replicas(item) for item in sets if name_of(item) != step.name
         )
-        if others and rolling.is_rolling(deployment):
-            desired, (surge, unavailable) = (
-                rolling.get_desired_replicas(deployment),
-                rolling.resolve_fenceposts(deployment),
-            )
+        desired = rolling.get_desired_replicas(deployment)
+        # Without a surge, the old ReplicaSet shrinks while the new one is still empty.
+        makes_room = not step.up and step.after < desired
+        if makes_room and not rolling.is_rolling(deployment):
+            self.note(recreates=True)
+        elif (others or makes_room) and rolling.is_rolling(deployment):
+            surge, unavailable = rolling.resolve_fenceposts(deployment)
             if step.up:
                 self.note(surge=True, most=desired + surge)
             else:

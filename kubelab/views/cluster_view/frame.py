@@ -383,7 +383,7 @@ def _list_control_plane(
     return [
         {
             "name": name,
-            "label": stand_ins.get(get_role(name)) or _get_display_name(name, names),
+            "label": stand_ins.get(get_role(name)) or _get_display_name(name, cluster),
             "actor": get_actor(name),
             "stopped": name in down,
             "fact": cite_state(event, name, name in down, "stopped"),
@@ -392,9 +392,9 @@ def _list_control_plane(
     ]
 
 
-def _get_display_name(name: str, names: list[str]) -> str:
+def _get_display_name(name: str, cluster: ClusterLike) -> str:
     """Return a component's display name, which is numbered if there are several instances."""
-    several = name.endswith("-1") and f"{name[:-1]}2" in names
+    several = f"{name.removesuffix('-1')}-2" in cluster.world.components
     return get_label(name) + (" 1" if several else "")
 
 

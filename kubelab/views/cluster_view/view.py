@@ -63,12 +63,7 @@ def describe_frame(data: dict[str, Any]) -> Words:
     alt = f"{ready} of {plural(len(nodes), 'node')} ready, {plural(len(pods), 'pod')} on nodes"
     alt += f" ({join_names(caption, 5)})" if caption else ""
     alt += f", {waiting} without a node." if data["tray"] else "."
-    stopped = [
-        # Another replica has taken over the controllers.
-        part["label"] + " 1" * (part["name"] == "controller-manager" and "manager" in data)
-        for part in data["components"]
-        if part["stopped"]
-    ]
+    stopped = [part["label"] for part in data["components"] if part["stopped"]]
     if stopped:
         alt += f" Stopped: {join_names(stopped)}."
     silent = [

@@ -163,10 +163,13 @@ def test_old_results_and_samples_of_a_load_are_not_presented_as_current_totals()
     c = break_cluster("")
     c.load.start("http://web/", 2)
     c.run(12.5)
-    assert "ago" in views.load(c).state()["head"]["sentence"]["why"]
+    assert "ago" not in views.load(c).state()["head"]["sentence"]["why"]
     assert (
         "answered 1×" in views.traffic(c, "client", "http://web/").step(3).state()["picture"].svg()
     )
+    c.load.stop()
+    c.run(30)
+    assert "ago" in views.load(c).state()["head"]["sentence"]["why"]
 
 
 def test_old_actions_in_small_rows_are_marked():

@@ -260,3 +260,20 @@ def test_the_cluster_view_numbers_a_stopped_replica():
     c.faults.stop("scheduler")
     c.faults.stop("controller-manager")
     assert "Stopped: Controller manager 1 and Scheduler 1." in repr(views.cluster(c))
+
+
+def test_the_cluster_view_shows_every_replica_of_the_scheduler():
+    c = build_web(1, schedulers=2)
+    c.faults.stop("scheduler")
+    c.run(20)
+    start = len(c.trace)
+    c.kubectl("run late --image=nginx")
+    c.run(2)
+    view, drawn = views.cluster(c), set()
+    for cursor in frames(view, start):
+        picture = view.state()["picture"]
+        assert not list(find_problems(c, picture, cursor.event))
+        drawn |= {piece.key for piece in picture.pieces}
+    assert {"actor/scheduler", "actor/scheduler-2"} <= drawn
+    c.faults.stop("scheduler-2")
+    assert "Stopped: Scheduler 1 and Scheduler 2." in repr(views.cluster(c))

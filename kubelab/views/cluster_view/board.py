@@ -12,6 +12,7 @@ from dataclasses import dataclass, replace
 from itertools import pairwise
 from typing import Any
 
+from kubelab.sim.links import get_role
 from kubelab.views.cluster_view import mosaic, nodes
 from kubelab.views.cluster_view.story import (
     get_actor_label,
@@ -293,8 +294,13 @@ def _draw_actors(picture: Picture, form: Layout, data: dict[str, Any]) -> None:
     active = {data["acts"], *data["also"]}
     full = {name: get_actor_label(name) for name in places}
     # A scheduler that was replaced is labeled with the name of its class.
-    full |= {
-        part["name"]: part["label"] for part in data["components"] if part["name"] == "scheduler"
+    schedulers = [part for part in data["components"] if get_role(part["name"]) == "scheduler"]
+    full |= {part["name"]: part["label"] for part in schedulers}
+    # The number in a replica's label is its position among the schedulers.
+    numbers = {
+        part["name"]: (compute("count", *(one["fact"] for one in schedulers[:number])),)
+        for number, part in enumerate(schedulers, 1)
+        if len(schedulers) > 1
     }
     widths = {name: measure_chip(caption, size) for name, caption in full.items()}
     # If the row is too wide, first drop the components that are not involved in this step.
@@ -333,6 +339,7 @@ def _draw_actors(picture: Picture, form: Layout, data: dict[str, Any]) -> None:
             state="stopped" if is_stopped else "ready",
             ring=name in active,
             label=get_actor_label(name),
+            facts=numbers.get(name, ()),
         )
         if name.startswith("controller/"):
             boxes.append(piece)

@@ -373,7 +373,8 @@ def _list_control_plane(
     names = [
         name
         for name in cluster.world.components
-        if name in ("you", "controller-manager", "scheduler")
+        if name == "you"
+        or get_role(name) in ("controller-manager", "scheduler")
         or name.startswith(("apiserver-", "etcd-", "operator/", "outside/"))
     ]
     order = ("you", "apiserver", "etcd", "controller-manager", "operator", "scheduler", "outside")
@@ -394,8 +395,11 @@ def _list_control_plane(
 
 def _get_display_name(name: str, cluster: ClusterLike) -> str:
     """Return a component's display name, which is numbered if there are several instances."""
-    several = f"{name.removesuffix('-1')}-2" in cluster.world.components
-    return get_label(name) + (" 1" if several else "")
+    role = get_role(name)
+    if f"{role}-2" not in cluster.world.components:
+        return get_label(name)
+    first = role if role in ("controller-manager", "scheduler") else f"{role}-1"
+    return f"{get_label(first)} {name[len(role) + 1 :] or 1}"
 
 
 def build_pod_row(pod: Any) -> dict[str, Any]:

@@ -251,7 +251,11 @@ class InspectionMixin(Timeline):
             return self.at(event=value).revision
         if value is None:
             return default
-        return arguments.check_integer(value, name, self._get_first_revision(), self.revision)
+        first = self._get_first_revision()
+        if isinstance(value, int) and 1 <= value < first:
+            # This raises an error that explains why the revision is gone.
+            return self.at(revision=value).revision
+        return arguments.check_integer(value, name, first, self.revision)
 
     @property
     def machines(self) -> list[str]:

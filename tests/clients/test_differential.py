@@ -26,7 +26,6 @@ UNORDERED = "Go sorts equal times as it likes"
 OTHERWISE = {
     "get events --sort-by=.lastTimestamp": UNORDERED, "events": UNORDERED, "events -A": UNORDERED,
     "events --types=Warning": UNORDERED, "events --no-headers": UNORDERED,
-    "drain node-2": "Go walks through maps as it likes",
     "~drain node-2 --ignore-daemonsets --delete-emptydir-data --force --timeout=90s":
         "pods are evicted side by side there",
     "apply -f broken.yaml": "another YAML parser has other words",
@@ -44,6 +43,8 @@ OTHERWISE = {
 }  # fmt: skip
 # The real kubectl warns about each key while it ranges over a Go map, whose order is random.
 WARNS_IN_ANY_ORDER = {"set env deploy/web --from=cm/conf --dry-run=client -o jsonpath={..env}"}
+# It also keeps the reasons that block a drain in a map.
+DRAIN_REASON = re.compile(r"cannot delete [^:]+: [\w.-]+/[\w.-]+(?:, [\w.-]+/[\w.-]+)*")
 # Objects that are updated after a delay, and commands during which only one clock advances.
 MOVING = ("/registry/resourcequotas/", "/registry/events/", "/registry/leases/")
 PASSING = ("delete", "scale", "replace --force", "apply -k")
@@ -63,6 +64,16 @@ def told(said: Said) -> tuple[int, str, str]:
     code, out, err = said
     texts = (OWN.sub("<own>", AGE.sub("<age>", text)) for text in (out, err))
     return code, *(re.sub(" +", " ", text) for text in texts)
+
+
+def sort_drain_reasons(said):
+    """Sort the reasons in both of the lists that a blocked drain prints."""
+
+    def sort(text):
+        reasons = iter(sorted(DRAIN_REASON.findall(text)))
+        return DRAIN_REASON.sub(lambda _: next(reasons), text)
+
+    return said._replace(err="".join(map(sort, said.err.partition("continuing command"))))
 
 
 @pytest.fixture(scope="module")
@@ -93,6 +104,7 @@ def differing(pair: Pair, commands: list[str], *, changing: bool = False) -> lis
         real, ours, left = pair.run(command)
         if command in WARNS_IN_ANY_ORDER:
             real = real._replace(err="".join(sorted(real.err.splitlines(keepends=True))))
+        real, ours = sort_drain_reasons(real), sort_drain_reasons(ours)
         left = [text for text in left if not text.startswith(MOVING)]
         if told(real) != told(ours) or (left and not command.startswith(PASSING)):
             objects = "".join(f"\n  {text}" for text in left)

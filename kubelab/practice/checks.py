@@ -144,8 +144,9 @@ def _describe_state(runner: Runner, what: str) -> str:
 
 def _check_kubectl(runner: Runner, spec: CheckSpec, _: InitialState) -> None:
     status, out, err = runner.kubectl(runner.substitute_commands(spec.what))
-    # `kubectl auth can-i` prints "no" and exits with status 1, so output counts as a result.
-    if "fails" not in spec.wants and out.strip():
+    # `kubectl auth can-i` prints "no" and exits with status 1, so a check that has expectations
+    # about the output is decided by those alone.
+    if spec.wants and "fails" not in spec.wants and out.strip():
         status = 0
     _check_command_output(f"kubectl {spec.what}", spec.wants, status, out, err)
 
@@ -180,7 +181,7 @@ def _check_command_output(
         )
         return
     expected = wants.get("says") or "the command to succeed"
-    require(not status, what, err or f"exit status {status}", expected)
+    require(not status, what, err or out or f"exit status {status}", expected)
     saw = out or "no output"
     if "says" in wants:
         require(out == wants["says"].strip(), what, saw, wants["says"].strip() or "no output")

@@ -84,3 +84,16 @@ def test_a_manifest_written_in_a_nodes_shell_starts_and_stops_a_static_pod():
     c.shell("node-1", "rm /etc/kubernetes/manifests/web.yaml")
     c.run(40)
     assert not c.list("Pod", "default")
+
+
+@pytest.mark.parametrize(("image", "passes"), [("nginx", True), ("nginx:missing", False)])
+def test_a_command_without_expectations_must_succeed(tmp_path, image, passes):
+    check = "{that: t, kubectl: rollout status deployment/web --timeout=5s}"
+    failure = run_check(tmp_path, check, f"kubectl create deployment web --image={image}")
+    assert (failure is None) == passes
+
+
+def test_a_denied_permission_passes_only_if_that_is_expected(tmp_path):
+    check = "that: t\n  kubectl: auth can-i get pods --as=ann"
+    assert run_check(tmp_path, check, "settle").saw == "no"
+    assert run_check(tmp_path, f"{check}\n  says: 'no'", "settle") is None

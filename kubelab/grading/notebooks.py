@@ -20,6 +20,7 @@ from kubelab.diy.catalog import find_lab
 from kubelab.diy.tester import submit_class
 from kubelab.grading import checks
 from kubelab.grading.assignment import GradedItem, is_mentioned
+from kubelab.grading.handins import is_named_after
 from kubelab.grading.job import Job
 from kubelab.grading.limits import limit_time
 from kubelab.grading.results import Mark, flag_item
@@ -33,6 +34,9 @@ from kubelab.practice.stage import Stage
 
 WIDGET_MIME_TYPE = "application/vnd.jupyter.widget-view+json"
 OPENS_TASK = re.compile(r"(?:practice|challenge)\(")
+# Code that may answer an exercise, and code that says which exercise, task or lab it is for.
+POSSIBLE_ANSWER = re.compile(r"\b(?:def|lambda|apiVersion|kubectl)\b")
+STATES_PURPOSE = re.compile(r"\b(?:check|practice|challenge)\(|\bdiy\b")
 
 
 class Cell(NamedTuple):
@@ -104,7 +108,20 @@ class CodeGrader:
             is_opened = any(OPENS_TASK.search(c.source) and item.id in c.source for c in self.cells)
             if item.kind == "task" and is_opened and item not in self.stages.values():
                 self.job.flag(f"{item.id} could not be started", [item], is_fallback=True)
-        unchecked = {cell.exercise.lower() for cell in self.cells} - self.attempted
+        self._flag_unchecked_answers()
+
+    def _flag_unchecked_answers(self) -> None:
+        """Flag the exercises that the file may answer without passing the answer to `check`."""
+        answered = {cell.exercise.lower() for cell in self.cells if cell.exercise}
+        answered |= {
+            key for key, one in self.items.items() if is_named_after(self.job.files[0], one)
+        }
+        code = "\n".join(cell.source for cell in self.cells)
+        if not answered and POSSIBLE_ANSWER.search(code) and not STATES_PURPOSE.search(code):
+            problem = "it never calls `check`, so it is unclear which exercise it answers"
+            if exercises := [item for item in self.job.items if item.kind == "exercise"]:
+                self.job.flag(problem, exercises, is_fallback=True)
+        unchecked = answered - self.attempted
         for key, item in self.items.items():
             if item.kind == "exercise" and key in unchecked:
                 problem = f"the answer to {item.id} is never passed to `check`"

@@ -7,6 +7,7 @@ from collections.abc import Sequence
 from dataclasses import dataclass, field
 
 from kubelab.grading.roster import Member, Roster, fold_name
+from kubelab.grading.sheets import get_cell
 from kubelab.grading.submissions import Submission
 
 # Canvas adds this student to the gradebook when a teacher opens Student View.
@@ -56,6 +57,11 @@ def match_students(
     for student in students:
         if any(submission.is_late for submission in student.submissions):
             student.warnings.append("Canvas marks this hand-in as LATE.")
+        if roster and roster.lms == "Moodle" and student.member:
+            sheet = roster.sheet
+            status = get_cell(sheet.rows[student.member.line], sheet.find_column("status"))
+            if "late" in status.split():
+                student.warnings.append(f"Moodle reports: {status}.")
         student.may_be_unmatched = not student.submissions and (
             has_unknown_owner or student.member in namesakes
         )

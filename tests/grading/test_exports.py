@@ -259,3 +259,16 @@ def test_a_dropped_student_does_not_put_others_under_review(stray, needs_review)
     rows = Path("grades/grades.csv").read_text("utf-8").splitlines()
     row = next(row for row in rows if row.startswith('"Link, Lu'))
     assert ("could belong to this student" in row) == needs_review
+
+
+def test_a_late_moodle_hand_in_is_reported_without_a_penalty():
+    book = (
+        "Identifier,Full name,Status,Grade,Maximum grade\n"
+        "Participant 1,Ann,Submitted for grading - 2 hours late,,100.00\n"
+        "Participant 2,Bo,Submitted for grading,,100.00\n"
+    )
+    export = {f"{who}_assignsubmission_file/a.yaml": RIGHT for who in ("Ann_1", "Bo_2")}
+    assert run(export, {"book.csv": book}, "--gradebook", "book.csv") == 0
+    rows = read_grades(Path("grades"))
+    assert "2 hours late" in rows["Ann"]["comments"] and rows["Ann"]["points"] == "1"
+    assert not rows["Bo"]["comments"]

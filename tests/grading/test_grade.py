@@ -289,3 +289,20 @@ def test_the_table_aligns_names_with_wide_characters(tmp_path, capsys, in_proces
     rows = [line for line in capsys.readouterr().out.splitlines() if line.startswith(("ada", "王"))]
     assert len(rows) == 2
     assert len({row.replace("王小明", "x" * 6).index(" of ") for row in rows}) == 1
+
+
+def test_code_that_never_calls_check_needs_review(tmp_path, in_process):
+    answer = "def desired(now, used, target):\n    return now"
+    files = {
+        "named/16.3.py": answer,
+        "script/homework.py": answer,
+        "notebook/Untitled.ipynb": make_notebook(answer),
+        "lab/mine.py": f"from kubelab import diy\n{answer}",
+        "wrong/16.3.py": answer,
+        "wrong/run.py": f"from kubelab.learn import check\n{answer}\ncheck('16.3', desired)",
+    }
+    rows = grade(tmp_path, "16.2,16.3", files)
+    flagged = {name: [n for n in ("16.2", "16.3") if not row[n]] for name, row in rows.items()}
+    both = ["16.2", "16.3"]
+    assert flagged == {"named": ["16.3"], "script": both, "notebook": both, "lab": [], "wrong": []}
+    assert "never passed to `check`" in rows["named"]["comments"]

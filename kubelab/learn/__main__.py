@@ -32,7 +32,7 @@ def main(args: list[str] | None = None) -> int:
         "--keep", action="store_true", help="reuse the existing answers instead of computing them"
     )
     decks = commands.add_parser("slides", help="write slides for a lesson, or for all lessons")
-    decks.add_argument("source", type=Path, help="a notebook, or the directory of the notebooks")
+    decks.add_argument("source", type=Path, nargs="+", help="notebooks, or their directory")
     decks.add_argument("target", type=Path, help="the directory to write the slides to")
     options = parser.parse_args(args)
     try:
@@ -42,11 +42,7 @@ def main(args: list[str] | None = None) -> int:
             count = guide.write_pages(options.notebooks, options.pages, options.keep)
             sys.stdout.write(f"{options.pages}: {count} questions\n")
         elif options.command == "slides":
-            count = slides.write_decks(options.source, options.target)
-            written = options.target
-            if not options.source.is_dir():
-                written /= f"{options.source.stem}.html"
-            sys.stdout.write(f"{written}: {format_count(count, 'deck')} of slides\n")
+            _write_slides(options.source, options.target)
         else:
             count = teaching.write_assignment(options.notebook, options.target)
             sys.stdout.write(f"{options.target}: {count} exercises to grade\n")
@@ -54,6 +50,17 @@ def main(args: list[str] | None = None) -> int:
         sys.stderr.write(f"error: {error}\n")
         return 1
     return 0
+
+
+def _write_slides(sources: list[Path], target: Path) -> None:
+    if target.is_file():
+        raise ValueError(
+            f"{target} is a file; the last argument must be a directory for the slides"
+        )
+    for source in sources:
+        count = slides.write_decks(source, target)
+        written = target if source.is_dir() else target / f"{source.stem}.html"
+        sys.stdout.write(f"{written}: {format_count(count, 'deck')} of slides\n")
 
 
 if __name__ == "__main__":

@@ -12,6 +12,8 @@ from kubelab.etcd import EtcdCluster
 from kubelab.learn import guide, predict, slides
 from kubelab.learn.__main__ import main
 from kubelab.learn.decks import execution, frames, markup
+from kubelab.learn.decks.outline import Outline
+from kubelab.learn.decks.records import Cell
 from tests.tidy import ROOT
 
 NOTEBOOKS = ROOT / "notebooks"
@@ -150,3 +152,59 @@ def test_view_that_is_rewound_to_the_first_election_shows_its_steps():
     etcd.run(3)
     captions = [frame["what"] for frame in frames.record_view(views.raft(etcd).first())]
     assert re.search("pre-votes.*candidate.*becomes the leader", " ".join(captions))
+
+
+def outline_code(*cells):
+    """Return the HTML for code cells that are given as a source and any outputs."""
+    outline = Outline(NOTEBOOKS, slides.DEFAULT_LABELS)
+    for source, *outputs in cells:
+        outline.add_cell(Cell(True, source, frozenset(), frozenset(), tuple(outputs)))
+    return "".join(slide.body for slide in outline.slides)
+
+
+@pytest.mark.parametrize(
+    "source",
+    [
+        "%%terminal\ncat > app.py <<'EOF'\nimport SUBJECT\nEOF",
+        "%%writefile app.py\nimport SUBJECT",
+        "class SUBJECT:\n    pass",
+        'policy = """\napiVersion: v1\nkind: SUBJECT\n"""',
+    ],
+)
+def test_a_silent_cell_is_shown_if_it_defines_a_file_class_or_manifest(source):
+    html = outline_code(("c.settle()",), (source,))
+    assert "SUBJECT" in html and "settle" not in html
+
+
+def test_a_return_to_an_earlier_cluster_is_shown():
+    steps = ("web", "empty"), ("no hook", "web"), ("with hook", "web")
+    cells = [(f'c = experiment("{a}", start="{b}")\nprint(1)', {"text": "1"}) for a, b in steps]
+    html = outline_code(*cells)
+    assert "with hook" in html and "no hook" not in html
+
+
+def test_an_experiment_with_a_chart_is_not_also_shown_on_the_map():
+    question = {"id": "a", "text": "?", "options": ["x"], "first_label": "1"}
+    frame = dict.fromkeys(("label", "svg", "alt", "clock", "what", "why"), "")
+    answer = {"question": question, "correct": 0, "reason": "", "evidence": "", "feedback": [""]}
+    ask, check = ("", {"question": question}), ("", {"answer": answer | {"story": [frame]}})
+    chart = "", {"image": "data:,"}
+    assert "<figure>" not in outline_code(ask, chart, check)
+    assert "<figure>" in outline_code(chart, ask, check)
+
+
+def test_the_command_takes_several_lessons(tmp_path, capsys):
+    lessons = [str(write_lesson(tmp_path / f"{n}.ipynb", ("markdown", "# A"))) for n in "ab"]
+    assert main(["slides", *lessons, str(tmp_path)]) == 0
+    assert sorted(path.stem for path in tmp_path.glob("*.html")) == ["a", "b"]
+    assert main(["slides", *lessons]) == 1
+    assert "the last argument" in capsys.readouterr().err
+
+
+def test_a_lecture_comes_after_the_lectures_that_it_builds_on():
+    syllabus = (ROOT / "docs/teaching/syllabus.md").read_text("utf-8")
+    order = ", ".join(re.findall(r"(?m)^\| \d+ \| [^|]+ \| ([\d, ]+) \|", syllabus)).split(", ")
+    for at, number in enumerate(order):
+        cells = execution.read_cells(next(NOTEBOOKS.glob(f"{number}-*.ipynb")))
+        objectives = "".join(cell.source for cell in cells if "objectives" in cell.tags)
+        assert not set(re.findall(r"\((\d+)-", objectives)) & set(order[at:]), number

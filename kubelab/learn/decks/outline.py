@@ -46,10 +46,15 @@ REWORDINGS = (
 )
 # The lines that drive the notebook, as opposed to the cluster.
 NOTEBOOK_LINE = re.compile(
-    r"^(?:import |from \S+ import |%load_ext |%%terminal|\w+ = experiment\((?!.*Cluster)"
+    r"^(?:import |from \S+ import |%load_ext |\w+ = experiment\((?!.*Cluster)"
     r"|(?:learn\.)?(?:challenge|check|predict|recall|report|show_manifest)\(|views\.)"
     r"(?:.*[^(,\n])?$\n?",
     re.M,
+)
+# Code that defines a file, a class or a manifest, which later slides are likely to discuss.
+DEFINITION = re.compile(r"^(?:%%writefile |class |cat .*<<)|\bapiVersion\b", re.M)
+EXPERIMENT = re.compile(
+    r'^\w+ = experiment\("(?P<name>[^"]+)"(?:, start="(?P<start>[^"]+)"\))?', re.M
 )
 # The characters of prose that fit on a slide of their own, and above a figure or a listing.
 MAX_PROSE_LENGTH = 620
@@ -79,6 +84,9 @@ class Outline:
         self.notes: list[str] = []
         # The number of slides up to the question that is waiting for its answer, if there is one.
         self.question_end = 0
+        # Whether a cell has drawn a chart since the last question.
+        self.has_chart = False
+        self.last_experiment = ""
         self.exercises: list[str] = []
 
     def add_cell(self, cell: Cell) -> None:
@@ -147,11 +155,17 @@ class Outline:
         self.notes.append(paragraph)
 
     def _add_code(self, cell: Cell) -> None:
-        code = NOTEBOOK_LINE.sub("", cell.source).strip("\n")
+        code = _remove_notebook_lines(cell.source).strip("\n")
+        if experiment := EXPERIMENT.search(cell.source):
+            # Without this line, the code would seem to continue from the previous slide. A question
+            # describes its own starting point.
+            if experiment["start"] not in (None, self.last_experiment) and not self.question_end:
+                code = f"{experiment[0]}\n{code}"
+            self.last_experiment = experiment["name"]
         text = "".join(output.get("text", "") for output in cell.outputs).strip("\n")
         has_picture = any("image" in output or "frames" in output for output in cell.outputs)
         # A class needs to see what an experiment does, but not how it is set up or plotted.
-        is_code_shown = text or (self.question_end and not has_picture)
+        is_code_shown = text or ((self.question_end or DEFINITION.search(code)) and not has_picture)
         pages = markup.render_listing(code, "code") if is_code_shown else []
         results = markup.render_listing(text, "output")
         if (
@@ -174,10 +188,11 @@ class Outline:
         elif "question" in output:
             title = self._format_title("predict", output["question"])
             self._add_slide(markup.render_question(output["question"]), title)
-            self.question_end = len(self.slides)
+            self.question_end, self.has_chart = len(self.slides), False
         elif "answer" in output:
             self._add_answer(output["answer"])
         elif "image" in output:
+            self.has_chart = True
             self._add_slide(markup.render_image(output["image"], self.caption or self.heading))
         elif "rows" in output:
             for page in markup.render_table(output["rows"]):
@@ -192,7 +207,7 @@ class Outline:
         question = answer["question"]
         body = markup.render_question(question, answer["correct"])
         body += f'<p class="reason">{escape(answer["reason"] or answer["evidence"])}</p>'
-        if answer["story"]:
+        if answer["story"] and not self.has_chart:
             # The story comes before the experiment's printed results, which give away its ending.
             story = Slide(self.heading, markup.render_frames(answer["story"]))
             self.slides.insert(self.question_end or len(self.slides), story)
@@ -231,6 +246,13 @@ class Outline:
         if self.slides:
             last = self.slides[-1]
             self.slides[-1] = last._replace(notes="\n\n".join([last.notes, *notes]))
+
+
+def _remove_notebook_lines(source: str) -> str:
+    # An import in one of these cells belongs to a file that the cell writes.
+    if source.startswith("%%terminal"):
+        return source.partition("\n")[2]
+    return source if source.startswith("%%writefile") else NOTEBOOK_LINE.sub("", source)
 
 
 def _has_room_for_caption(body: str) -> bool:

@@ -3,11 +3,15 @@
 from __future__ import annotations
 
 from kubelab.api.clusterlike import ClusterLike
-from kubelab.api.objects import Obj, get, name_of, namespace_of
+from kubelab.api.objects import Obj, get, labels_of, name_of, namespace_of
 from kubelab.api.podstatus import is_true
 from kubelab.api.selectors import parse_labels
+from kubelab.network.policy import parse_policy
 from kubelab.oncall import coverage
 from kubelab.oncall.answer import Answer, format_age, format_count, join_names
+
+# The conditions that are False on a healthy object.
+NEGATIVE_CONDITIONS = ("ScalingLimited", "Degraded", "Stalled", "Failed", "Denied", "Dangling")
 
 
 def diagnose_terminating(obj: Obj, about: str, now: int) -> Answer | None:
@@ -150,18 +154,26 @@ def diagnose_service(cluster: ClusterLike, service: Obj) -> Answer:
         f"service {space}/{name} has {len(ready)} of {format_count(len(selected), 'endpoint')} "
         "ready."
     )
-    return Answer(about, "Healthy", headline)
+    policies = [
+        policy.key
+        for policy in map(parse_policy, cluster.moment().list("NetworkPolicy", space))
+        if policy.ingress is not None and any(policy.pods.matches(labels_of(pod)) for pod in ready)
+    ]
+    note = f"NetworkPolicies decide which clients can reach them: {join_names(policies)}."
+    return Answer(about, "Healthy", headline, notes=(note,) if policies else ())
 
 
 def diagnose_generic(cluster: ClusterLike, obj: Obj, about: str) -> Answer:
-    """Report the conditions of any other object that are not True."""
+    """Report the conditions of any other object that indicate a problem."""
     rows = get(obj, "status", "conditions", default=())
     wrong = tuple(
         f"{row['type']} is {row['status']}: {row.get('message') or row.get('reason') or ''}"
         for row in rows
-        if isinstance(row, dict) and row.get("status") not in ("True", None)
+        if isinstance(row, dict)
+        and row.get("status")
+        not in ("False" if row.get("type") in NEGATIVE_CONDITIONS else "True", None)
     )
     name = about.replace("/", " ", 1)
     if wrong:
-        return Answer(about, "Conditions", f"{name} has conditions that are not True:", wrong)
+        return Answer(about, "Conditions", f"{name} has conditions that may need attention:", wrong)
     return Answer(about, "Healthy", f"{name} exists and reports no problems.")

@@ -59,6 +59,11 @@ def diagnose_workload(
     )
     parts = _diagnose_pods(there, of_pod)
     missing = count - len(there)
+    if missing <= 0 and owner["kind"] == "Deployment" and get_replica_failure(owner):
+        # The old pods keep running while those of a rollout are rejected.
+        missing = count - get(owner, "status", "updatedReplicas", default=0)
+        if missing > 0:
+            headline += " Its rollout is incomplete."
     ordered = (
         owner["kind"] == "StatefulSet"
         and get(owner, "spec", "podManagementPolicy", default="OrderedReady") == "OrderedReady"

@@ -193,15 +193,23 @@ def _diagnose_starting(cluster: ClusterLike, about: str, pod: Obj, now: int) -> 
     if hindrance:
         headline = f"{name} is scheduled on {node}, but has been unable to start for {ago}."
         return Answer(about, "ContainerCreating", headline, (hindrance,))
+    sidecars = [
+        container["name"]
+        for container in get(pod, "spec", "initContainers", default=())
+        if container.get("restartPolicy") == "Always"
+    ]
     busy = [
         row["name"]
         for row in get(pod, "status", "initContainerStatuses", default=())
-        if get(row, "state", "running") and row.get("started") is not True
+        if get(row, "state", "running") and not (row["name"] in sidecars and row.get("started"))
     ]
     activity = (
         f"the init container {busy[0]} is running" if busy else "its containers are being created"
     )
-    return Answer(about, "Starting", f"{name} has been starting on {node} for {ago}: {activity}.")
+    headline = f"{name} has been starting on {node} for {ago}: {activity}."
+    logs = f"kubectl logs {name_of(pod)} -n {namespace_of(pod)}"
+    advice = (f"Check the logs: {logs} -c {busy[0]}",) if busy else ()
+    return Answer(about, "Starting", headline, advice=advice)
 
 
 def _diagnose_unready(cluster: ClusterLike, about: str, pod: Obj, now: int) -> Answer:

@@ -162,3 +162,61 @@ def test_new_scheduling_reasons_are_not_dated_to_the_first_failure():
     answer = str(c.diagnose("deploy/web"))
     assert "reported the same reasons" in answer
     assert "minutes ago" not in answer
+
+
+@pytest.fixture
+def web():
+    c = Cluster(nodes=1)
+    c.kubectl("create deployment web --image=nginx --port=80")
+    c.kubectl("set resources deployment web --requests=cpu=100m")
+    c.kubectl("expose deployment web")
+    c.settle()
+    return c
+
+
+@pytest.mark.parametrize(
+    ("command", "reason"),
+    [
+        ("label ns default pod-security.kubernetes.io/enforce=restricted", "violates PodSecurity"),
+        ("create quota small --hard=pods=1", "exceeded quota"),
+    ],
+)
+def test_a_rejected_rollout_is_reported_while_the_old_pods_are_ready(web, command, reason):
+    web.kubectl(command)
+    web.run(2)
+    assert web.diagnose("deploy/web").state == "Healthy"
+    web.kubectl("rollout restart deployment web")
+    web.run(5)
+    text = str(web.diagnose("deploy/web"))
+    assert "Its rollout is incomplete" in text and reason in text
+
+
+def test_a_running_init_container_is_named_instead_of_a_started_sidecar(web):
+    web.apply("""
+    {apiVersion: v1, kind: Pod, metadata: {name: slow}, spec: {
+      initContainers: [{name: proxy, image: nginx, restartPolicy: Always},
+                       {name: wait, image: busybox, command: [sleep, "999"]}],
+      containers: [{name: a, image: redis}]}}""")
+    web.run(30)
+    text = str(web.diagnose("slow"))
+    assert "the init container wait is running" in text and "-c wait" in text
+
+
+def test_an_autoscaler_needs_attention_only_at_its_limit(web):
+    web.kubectl("autoscale deployment web --max=2")
+    web.run(60)
+    assert web.diagnose("hpa/web").state == "Healthy"
+    web.kubectl("annotate pod --all kubelab.io/usage-cpu=900m")
+    web.run(90)
+    assert "ScalingLimited is True" in str(web.diagnose("hpa/web"))
+
+
+@pytest.mark.parametrize(
+    ("app", "side", "is_named"),
+    [("web", "Ingress", True), ("web", "Egress", False), ("db", "Ingress", False)],
+)
+def test_a_service_names_the_policies_that_isolate_its_pods(web, app, side, is_named):
+    spec = {"podSelector": {"matchLabels": {"app": app}}, "policyTypes": [side]}
+    kind = {"apiVersion": "networking.k8s.io/v1", "kind": "NetworkPolicy"}
+    web.apply({**kind, "metadata": {"name": "deny"}, "spec": spec})
+    assert ("default/deny" in str(web.diagnose("svc/web"))) == is_named

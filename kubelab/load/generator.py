@@ -457,7 +457,8 @@ class LoadGenerator(Component):
         load.timer, load.ticks = None, load.ticks + 1
         self.router.expire()
         self.requested_nodes = {}
-        route = self.get_route(load) if load.is_running else None
+        # The servers are still measured while the last requests of a stopped load finish.
+        route = self.get_route(load) if load.is_running or load.client else None
         servers = self._measure_servers(load, route) if route is not None else ServerUsage()
         failed_edges = load.recorder.failed_edges
         second = load.recorder.close_second(self.seconds, self.world.current or 0, servers)

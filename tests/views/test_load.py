@@ -4,7 +4,7 @@ import json
 
 import pytest
 
-from kubelab import views
+from kubelab import Cluster, views
 from kubelab.views.core.arguments import Misuse
 from tests.load.apps import URL, pods, web
 from tests.views.truth import Audit
@@ -147,3 +147,25 @@ def test_an_outage_of_several_nodes_is_labeled_even_with_little_room(quiet):
     fault, lost = ({m["label"]: m for m in view.frame["markers"]}[k] for k in ("fault", "NotReady"))
     frame = {**view.frame, "markers": [fault, {**lost, "time": fault["time"] + 7}]}
     assert ">2 off<" in view.kind.draw(frame, 800).piece(f"marker/{fault['event']}").body
+
+
+def test_stopping_a_load_does_not_empty_the_pool(quiet):
+    c = quiet.fork()
+    c.load.start(URL, 50)
+    c.run(5.5)
+    c.load.stop()
+    c.run(10)
+    columns = views.load(c).frame["columns"]
+    assert {column["pods"] for column in columns} == {1}
+    assert columns[6]["cpu"] == pytest.approx(0.5, abs=0.05)
+
+
+def test_the_time_axis_of_an_opened_cluster_starts_over_like_the_clock(quiet, tmp_path):
+    c = quiet.fork()
+    c.load.start(URL, 5)
+    c.run(30)
+    c = Cluster.open(c.save(tmp_path / "day.kubelab").path)
+    c.run(10.5)
+    frame = views.load(c).frame
+    times = frame["start"], frame["markers"][0]["time"], frame["columns"][-1]["to"]
+    assert times == pytest.approx((0, 0, 10), abs=0.5)

@@ -52,6 +52,11 @@ def _get_started_load(event: Event) -> str:
     return str(event.detail["load"]) if (event.target, event.verb) == ("load", "begin") else ""
 
 
+def to_view_time(cluster: ClusterLike, seconds: float) -> float:
+    """Convert a load's time to the clock of views, which starts over when a cluster is opened."""
+    return seconds - (cluster.trace[0].ns - cluster.world.epoch) / SECOND
+
+
 def build_frame(cluster: ClusterLike, cursor: Cursor, options: dict[str, Any]) -> Frame:
     """Return the data for the moment that a cursor points to."""
     loads = get_loads(cluster.world)
@@ -89,9 +94,9 @@ def build_frame(cluster: ClusterLike, cursor: Cursor, options: dict[str, Any]) -
             # Not every second is a step, but the sentence must agree with the numbers next to it.
             data["sentence"] = cluster.tell(tick)
     return data | {
-        "start": start,
+        "start": to_view_time(cluster, start),
         "span": span,
-        "columns": [_summarize_column(group) for group in groups.values()],
+        "columns": [_summarize_column(cluster, group) for group in groups.values()],
         "latest": {field: cite(tick, field) for field in LATEST},
         "markers": _list_markers(cluster, index, cursor, start, name),
         "focus": cursor.focus,
@@ -101,14 +106,14 @@ def build_frame(cluster: ClusterLike, cursor: Cursor, options: dict[str, Any]) -
     }
 
 
-def _summarize_column(seconds: Sequence[SecondStats]) -> Frame:
+def _summarize_column(cluster: ClusterLike, seconds: Sequence[SecondStats]) -> Frame:
     """Summarize the seconds of one column of the charts."""
     count = len(seconds)
     histogram = get_merged_histogram(seconds[:: math.ceil(count / MAX_MERGED_SECONDS)])
     failed = _count_failures(seconds)
     return {
-        "from": seconds[0].time - 1,
-        "to": seconds[-1].time,
+        "from": to_view_time(cluster, seconds[0].time - 1),
+        "to": to_view_time(cluster, seconds[-1].time),
         "requests": sum(second.requests for second in seconds) / count,
         "errors": failed.total() / count,
         "failure": failed.most_common(1)[0][0] if failed else None,
@@ -137,7 +142,7 @@ def _list_markers(
     return [
         {
             "event": event.id,
-            "time": (event.ns - epoch) / SECOND,
+            "time": to_view_time(cluster, (event.ns - epoch) / SECOND),
             "label": markers.get_marker_label(event),
             "text": markers.get_marker_text(event),
             "texts": markers.list_marker_texts(event, recent, name),

@@ -23,7 +23,7 @@ from kubelab.views.load_view.drawing import (
     format_latency,
     round_up,
 )
-from kubelab.views.load_view.frame import Frame, build_frame, get_shown_name
+from kubelab.views.load_view.frame import Frame, build_frame, get_shown_name, to_view_time
 
 MAX_SECONDS = 86_400
 # With steps by decision, the view also stops once in this many seconds.
@@ -157,7 +157,7 @@ def build_details(
         [
             "requests",
             f"{row['requests']:,} in the period shown, the first at "
-            f"{format_elapsed_time(failure.time)}",
+            f"{format_elapsed_time(to_view_time(cluster, failure.time))}",
         ],
     ]
     for position, hop in enumerate(failure.exchange.hops, 1):

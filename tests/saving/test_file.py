@@ -88,3 +88,14 @@ def test_a_wrong_value_either_opens_or_is_reported_as_damage(path, data):
             assert str(error).startswith(f"{path} is damaged")
             refused += 1
     assert refused > 20
+
+
+def test_a_missing_file_or_folder_is_explained_without_a_traceback(tmp_path):
+    c = Cluster(nodes=1)
+    c.save(tmp_path / "day1.kubelab")
+    with pytest.raises(FileNotFoundError, match=r"its folder has day1\.kubelab"):
+        Cluster.open(tmp_path / "day1")
+    with pytest.raises(FileNotFoundError) as caught:
+        c.save(tmp_path / "results" / "day2.kubelab")
+    expected = f"{tmp_path / 'results'}: No such folder; create it first."
+    assert caught.value._render_traceback_() == [expected]

@@ -5,11 +5,12 @@ import gzip
 
 import pytest
 
-from kubelab import DEMO_SHOP, Cluster, views
+from kubelab import DEMO_SHOP, Cluster, KubectlError, views
 from kubelab.api import token_stamps
 from kubelab.diy.solutions import store
 from tests.fuzz.saving import check_round_trip
 from tests.fuzz.scenarios import boot
+from tests.load import apps
 
 APP = """
 from http.server import *
@@ -306,3 +307,13 @@ def test_the_tokens_in_a_file_do_not_open_the_served_cluster(c, path):
     token = opened.shell("node-1", "cat /root/token").strip()
     assert not token_stamps.is_stamped(secret, token)
     assert "serviceaccount" in opened.terminal(f"kubectl auth whoami --token={token}")
+
+
+def test_a_pod_under_load_is_never_reported_as_idle(tmp_path):
+    c = apps.web(nodes=1)
+    apps.measure(c, 35, rps=100)
+    opened = Cluster.open(c.save(tmp_path / "busy.kubelab").path)
+    with pytest.raises(KubectlError, match="not available"):
+        apps.top(opened)
+    opened.run(15)
+    assert apps.top(opened) == pytest.approx(apps.top(c), rel=0.15)

@@ -47,6 +47,9 @@ class PendingRequest(NamedTuple):
 class MetricsServer(Client):
     """The `metrics-server` process. It is also the base class of the adapter."""
 
+    # Scrapes that are due before this time have no results.
+    first_results_ns = 0
+
     def __init__(
         self,
         servers: tuple[str, ...] = ("apiserver-1",),
@@ -83,7 +86,8 @@ class MetricsServer(Client):
 
     def on_nodes_listed(self, response: Response) -> None:
         """Scrape the kubelet of every node."""
-        items = response.body.get("items") if response.ok else None
+        has_results = response.ok and self.round_ns >= self.first_results_ns
+        items = response.body.get("items") if has_results else None
         self.nodes = {name_of(node): node for node in items or NOTHING}
         self.rows = {}
         self.waiting = dict.fromkeys(self.nodes)

@@ -2,9 +2,11 @@
 
 from __future__ import annotations
 
+import errno
 import os
 import sys
 from dataclasses import dataclass
+from difflib import get_close_matches
 from pathlib import Path
 from typing import TYPE_CHECKING
 
@@ -50,6 +52,14 @@ class SaveReport:
         return "\n".join([f"Saved the cluster to {self.path}.", *lines])
 
 
+class MissingPath(FileNotFoundError):
+    """A cluster file, or the folder for a new one, does not exist."""
+
+    def _render_traceback_(self) -> list[str]:
+        """Make IPython show only the message, without a traceback."""
+        return [f"{self.filename}: {self.strerror}."]
+
+
 def _to_path(path: storage.StrPath) -> Path:
     if not isinstance(path, (str, os.PathLike)) or not os.fspath(path):
         raise arguments.WrongType(f"path must be a file name such as 'lab.kubelab', got {path!r}")
@@ -58,6 +68,8 @@ def _to_path(path: storage.StrPath) -> Path:
 
 def save_cluster(cluster: Cluster, path: storage.StrPath) -> SaveReport:
     target = _to_path(path)
+    if not target.parent.exists():
+        raise MissingPath(errno.ENOENT, "No such folder; create it first", str(target.parent))
     if cluster.followed:
         cluster = cluster.fork()
     with cluster.lock:
@@ -77,6 +89,11 @@ def save_cluster(cluster: Cluster, path: storage.StrPath) -> SaveReport:
 def open_cluster(kind: type[Cluster], path: storage.StrPath, *, allow_code: bool) -> Cluster:
     source = _to_path(path)
     arguments.validate_flag(allow_code, "allow_code")
+    if not source.exists():
+        names = sorted(other.name for other in source.parent.glob("*.kubelab"))
+        nearest = get_close_matches(source.name, names, cutoff=0)
+        hint = f"; its folder has {', '.join(nearest)}" if nearest else ""
+        raise MissingPath(errno.ENOENT, f"No such file or directory{hint}", str(source))
     with pause_gc():
         document = file.read(source)
         saved, needs_consent = file.parse(source, document, SavedCluster, allow_code=allow_code)

@@ -71,6 +71,9 @@ class WorldRestorer:
         self.world.now = min(map(self._get_start_ns, apps), default=saved.now_ns)
         self._start_machines()
         self._give_head_start(apps)
+        if saved.loads and (metrics := self.world.components.get("metrics-server")):
+            # The file has no past CPU usage, so the first scrape would show busy pods as idle.
+            metrics.first_results_ns = saved.now_ns + SECOND
         self._start_components()
 
     def _is_off(self, node: str) -> bool:

@@ -5,8 +5,10 @@ from __future__ import annotations
 import inspect
 import math
 import re
+import sys
 from collections import Counter
-from collections.abc import Callable, Iterable, Mapping
+from collections.abc import Callable, Iterable, Iterator, Mapping
+from contextlib import contextmanager
 from itertools import islice, product
 from numbers import Integral, Real
 from statistics import fmean, stdev
@@ -29,6 +31,8 @@ C = TypeVar("C", bound=ClusterLike)
 Histories = dict[str, list[list[float]]]
 
 MAX_SEEDS = 1000
+# Runs under load get a note if their durations differ by more than this share.
+MAX_DURATION_SPREAD = 0.1
 SETTLED = "settled after"
 AXIS_LABELS = {SETTLED: "time to settle (simulated seconds)", "events": "number of events"}
 
@@ -65,6 +69,8 @@ class Future(_Fields):
     _position = 0
     # Whether the pods' statuses at the end differ from those at the time of settling.
     _has_changed_later = False
+    # How long the fork ran after the change had returned.
+    _seconds_left = 0.0
 
 
 class Futures(Tabular, list[Future]):
@@ -114,7 +120,7 @@ class Futures(Tabular, list[Future]):
         return list(groups.values())
 
     def _list_notes(self, spread: str) -> list[str]:
-        """Explain how the runs were combined, and how many of their requests were sampled."""
+        """Explain how the runs were combined, and what limits the comparison of their loads."""
         count = max(map(len, self._group_runs()), default=0)
         notes = [f"{spread} of {count} runs with different seeds."] if count > 1 else []
         seconds = [
@@ -129,6 +135,12 @@ class Futures(Tabular, list[Future]):
             notes.append(describe_sampling(sampled, sum(second.requests for second in seconds)))
         if any(second.reaches_stand_in for second in seconds):
             notes.append(STAND_IN_NOTE)
+        left = [row._seconds_left for row in self if row.measures]
+        if seconds and left and max(left) - min(left) > max(1, MAX_DURATION_SPREAD * max(left)):
+            notes.append(
+                f"The runs continued for {min(left):.0f} to {max(left):.0f} s after the change, "
+                "because seconds= includes the time that it takes."
+            )
         return notes
 
     def _build_table(self) -> Table:
@@ -227,6 +239,9 @@ class Futures(Tabular, list[Future]):
         measures = {measure: measure for row in self for measure in row.measures}
         columns = {_remove_unit(measure): measure for measure in measures}
         columns |= {"settled": SETTLED, SETTLED: SETTLED, "events": "events", **measures}
+        # A load's statistics have short names for its latencies, such as `p95`.
+        if name not in columns and f"{name} latency" in columns:
+            name = f"{name} latency"
         if name not in columns:
             charts.check_state(name, (*measures, "settled", "events"))
         return columns.get(name)
@@ -375,6 +390,17 @@ def _name_values(change: Callable[..., object]) -> str:
     return name.replace("_", " ").strip() or "value"
 
 
+@contextmanager
+def _report_failed_run(label: str, value: object, seed: int | str | None) -> Iterator[None]:
+    """Say which run raised an exception, without changing the exception."""
+    try:
+        yield
+    except Exception:
+        run = f"{label} = {value!r}" + ("" if seed is None else f", seed {seed}")
+        sys.stderr.write(f"kubelab: the sweep stopped at {run}.\n")
+        raise
+
+
 def run_sweep(
     cluster: C,
     change: Callable[[C, Any], object],
@@ -405,8 +431,10 @@ def run_sweep(
         if seed is not None:
             fork.act("you", "reseed", seed)
         start_ns, first_event = fork.world.now, len(fork.trace)
-        change(fork, value)
-        settled = fork.settle(max(seconds - (fork.world.now - start_ns) / SECOND, 0))
+        with _report_failed_run(label, value, seed):
+            change(fork, value)
+        seconds_left = max(seconds - (fork.world.now - start_ns) / SECOND, 0)
+        settled = fork.settle(seconds_left)
         elapsed = (fork.world.now - start_ns) / SECOND
         settled_pods = _count_pods(fork, only)
         fork.run(max(seconds - elapsed, 0))
@@ -417,8 +445,9 @@ def run_sweep(
             len(fork.trace) - first_event,
             fork,
         )
-        row.measures = _collect_measurements(fork, measure) if measure else {}
-        row.seed, row._position = seed, position
+        with _report_failed_run(label, value, seed):
+            row.measures = _collect_measurements(fork, measure) if measure else {}
+        row.seed, row._position, row._seconds_left = seed, position, seconds_left
         row._has_changed_later = settled and row.pods != settled_pods
         rows.append(row)
     return Futures(rows, len(cluster.trace), cluster.world.now, only, label)

@@ -38,7 +38,12 @@ def draw_results(values: Sequence[object], results: Sequence[Sequence[float]]) -
     else:
         places = list(range(len(values)))
         labels = [charts.escape_label(str(value)) for value in values]
-        axes.bar(places, list(map(fmean, results)), 0.6, tick_label=labels, color=color, alpha=0.7)
+        means = list(map(fmean, results))
+        axes.bar(places, means, 0.6, tick_label=labels, color=color, alpha=0.7)
+        for x, mean in zip(places, means, strict=True):
+            # A bar without height would look like a missing result.
+            if mean == 0:
+                axes.text(x, 0, "0", ha="center", va="bottom", color=LIGHT["ink"], fontsize=11)
     for x, runs in zip(places, results, strict=True):
         if len(runs) > 1:
             ends = [min(runs), max(runs)]

@@ -9,6 +9,7 @@ import pytest
 
 from kubelab import Cluster
 from tests.browser.cast import pod
+from tests.load import apps
 from tests.views.test_owners import web
 
 
@@ -144,3 +145,32 @@ def test_a_chart_over_time_shades_the_range_between_seeds() -> None:
     axes = runs.chart("Ready").axes[0]
     assert 0 < axes.lines[0].get_ydata()[-1] == fmean(ready) < 1
     assert {y for x, y in axes.collections[0].get_paths()[0].vertices if x > 14} == {0, 1}
+
+
+@pytest.fixture(scope="module")
+def loaded() -> Any:
+    """A sweep in which one value starts its load six seconds late."""
+
+    def start(fork: Cluster, is_late: bool) -> None:
+        fork.run(6 * is_late)
+        fork.load.start(apps.URL)
+
+    return apps.web(nodes=1).sweep(start, [False, True], 10, measure=lambda f: f.load.stats())
+
+
+def test_a_latency_is_charted_by_its_name_in_the_statistics(loaded: Any) -> None:
+    assert loaded.chart("p95").axes[0].get_ylabel() == "p95 latency (ms)"
+
+
+def test_loads_of_different_lengths_get_a_note(loaded: Any) -> None:
+    assert "continued for 4 to 10 s after the change" in str(loaded)
+
+
+def test_a_bar_of_zero_is_labeled(loaded: Any) -> None:
+    assert [text.get_text() for text in loaded.chart("errors").axes[0].texts] == ["0", "0"]
+
+
+def test_a_failed_sweep_names_the_value(c: Cluster, capsys: pytest.CaptureFixture[str]) -> None:
+    with pytest.raises(ZeroDivisionError):
+        c.sweep(lambda fork, share: 1 / share, [1, 0], 1)
+    assert capsys.readouterr().err == "kubelab: the sweep stopped at share = 0.\n"

@@ -252,7 +252,11 @@ def _read_step(
         "heard": notifications,
         "acts": acts,
         "also": [story.get_actor_name(trace, other) for other in same[1:]],
-        "same": [story.name_decision_subject(other) for other in same[1:]],
+        "same": [
+            story.name_decision_subject(other)
+            for other in same[1:]
+            if "key" not in other.detail or other.detail["key"] != event.detail.get("key")
+        ],
         "doing": actions,
         "doing_facts": cite_fields(event, "status") if event.target.startswith("tools/") else [],
         "hands": story.list_fault_targets(event),

@@ -11,6 +11,7 @@ from collections.abc import Callable
 from typing import Any
 
 from kubelab.sim.kernel import Event
+from kubelab.sim.trace import Trace
 from kubelab.views.core.decisions import is_decision
 
 # The maximum number of events to search after a decision.
@@ -99,12 +100,26 @@ class DecisionEffects:
 
 def are_alike(trace: Any, one: Event, other: Event) -> bool:
     """Check whether two decisions do the same thing to different objects, for the same reason."""
-    if not _is_same_action(one, other):
+    if not _is_same_action(one, other) or _get_act_verb(one) != _get_act_verb(other):
+        return False
+    if _is_effect_of(trace, other, one):
         return False
     causes = [_find_causing_decision(trace, event) for event in (one, other)]
     if other.id > one.id > causes[1]:
         return True
     return causes[0] > 0 and _is_same_action(*(trace[cause - 1] for cause in causes))
+
+
+def _is_effect_of(trace: Trace, event: Event, earlier: Event) -> bool:
+    cause = event.cause or 0
+    while cause > earlier.id:
+        cause = trace[cause - 1].cause or 0
+    return cause == earlier.id
+
+
+def _get_act_verb(event: Event) -> str:
+    """Return what a controller decided to do, such as `create` or `wait`."""
+    return str(event.detail.get("act", "")).partition(" ")[0]
 
 
 def _is_same_action(one: Event, other: Event) -> bool:

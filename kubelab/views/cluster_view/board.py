@@ -370,8 +370,18 @@ def _get_preferred_positions(form: Layout, data: dict[str, Any]) -> dict[str, fl
     if _is_in_top_row(data["acts"]):
         middles.setdefault(data["acts"], [_get_slot_center(form, 2)])
     middles.setdefault("scheduler", [_get_slot_center(form, 3)])
+    # A stopped replica on its own would suggest that the cluster has no scheduler.
+    running = [
+        part["name"]
+        for part in data["components"]
+        if get_role(part["name"]) == "scheduler" and not part["stopped"]
+    ]
+    if running and middles.keys().isdisjoint(running):
+        middles[running[0]] = [_get_slot_center(form, 3)]
     best = {name: sum(positions[:1]) for name, positions in middles.items()}
-    order = sorted(best, key=lambda name: (name != "you", name == "scheduler", best[name], name))
+    order = sorted(
+        best, key=lambda name: (name != "you", get_role(name) == "scheduler", best[name], name)
+    )
     return {name: best[name] for name in order}
 
 

@@ -115,6 +115,17 @@ def flatten_value(kv: Any) -> dict[str, str]:
     return out
 
 
+def _name_item(item: object) -> object:
+    """Identify a list item, so that it does not seem to change when it only moves."""
+    if not isinstance(item, dict):
+        return None
+    target, names = item.get("targetRef"), item.get("names")
+    pod = isinstance(target, dict) and target.get("name")
+    if "sizeBytes" in item and isinstance(names, list) and names:
+        return str(names[-1]).removeprefix("docker.io/library/")
+    return item.get("type") or item.get("name") or pod
+
+
 def _collect_fields(value: Any, path: str, out: dict[str, str]) -> None:
     if isinstance(value, (dict, Obj)):
         for key, item in value.items():
@@ -122,7 +133,6 @@ def _collect_fields(value: Any, path: str, out: dict[str, str]) -> None:
                 _collect_fields(item, f"{path}.{key}" if path else str(key), out)
     elif isinstance(value, list):
         for number, item in enumerate(value):
-            named = isinstance(item, dict) and (item.get("type") or item.get("name"))
-            _collect_fields(item, f"{path}[{named or number}]", out)
+            _collect_fields(item, f"{path}[{_name_item(item) or number}]", out)
     elif value is not None:
         out[path] = value if isinstance(value, str) else json.dumps(value)

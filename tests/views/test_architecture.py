@@ -213,7 +213,7 @@ def test_objects_that_do_not_fit_are_counted():
     picture = view.select("Deployment", "default/web").picture()
     assert sum(piece.key.startswith("object/Pod/") for piece in picture.pieces) == 30
     assert any("and 4 more Pods" in piece.body for piece in picture.pieces)
-    assert "30 more not shown" in picture.piece("objects").body
+    assert "30 more rows" in picture.piece("objects").body
     assert not list(find_problems(c, picture, view.cursor.event))
 
 

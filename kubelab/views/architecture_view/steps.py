@@ -175,6 +175,8 @@ def get_display_name(component: str) -> str:
     role, _, place = component.partition("/")
     if role == "outside":
         return place
+    if role == "kubelets":
+        return "the kubelet"
     if role == "operator":
         return f"operator {place}"
     if get_role(role) in ("kubelet", "scheduler", "controller-manager", "apiserver"):
@@ -240,7 +242,8 @@ def get_api_stages(trace: Trace, event: Event, messages: list[Event]) -> tuple[s
         if "binding" in gates:
             # This one stage covers both the admission and the validation of a binding.
             passed.add("validation")
-        if gates - {"authorization", "validation", "nothing to change"}:
+        # A deletion records no admission plugins, but is stored only if they admit it.
+        if gates - {"authorization", "validation", "nothing to change"} or "stores" in cause.detail:
             passed.add("admission")
         if cause.verb == "request":
             authorized = bool(cause.detail.get("authorized_by"))

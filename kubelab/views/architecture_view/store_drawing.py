@@ -74,6 +74,7 @@ def draw_store(picture: Picture, layout: Layout, data: Frame) -> None:
         row_height=ROW_HEIGHT,
         add_row=add_row,
         reveal=_choose_row(rows, data["selection"], size),
+        has_summary_rows=any(not row["name"] for row in rows),
     )
 
 

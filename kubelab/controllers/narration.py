@@ -151,7 +151,7 @@ ACTS: dict[str, Acts] = {
             "": "{who} deletes {count:pod} because {resource} wants {desired} and has {existing}.",
         },
         "wait {seconds} s after a failure": (
-            "{who} backs off for {seconds} s before creating another pod for Job {key} "
+            "{who} backs off for another {seconds} s before creating a new pod for Job {key} "
             "because the last one failed."
         ),
         "complete": {

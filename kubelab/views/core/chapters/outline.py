@@ -67,6 +67,7 @@ def _order_kinds(milestones: list[Milestone]) -> list[list[Milestone]]:
             if is_later:
                 place = at
         ordered.insert(place, kind)
+    ordered = _put_scaling_first(ordered)
     # The user's actions come first. However, writes that preceded a fault must not seem to defy it.
     effects = [one.event for one in milestones if one.transition.topic != USER]
 
@@ -75,6 +76,22 @@ def _order_kinds(milestones: list[Milestone]) -> list[list[Milestone]]:
         return kind[0].transition.topic == USER and not is_late_fault
 
     return sorted(ordered, key=lambda kind: not is_told_first(kind))
+
+
+def _put_scaling_first(kinds: list[list[Milestone]]) -> list[list[Milestone]]:
+    """Tell the creation of pods after all the scaling that it took.
+
+    A rollout creates some pods, makes room by scaling down, and then scales up to create the rest.
+    """
+    labels = [kind[0].transition.label for kind in kinds]
+    if "Pods created" not in labels or "Scaled up" not in labels:
+        return kinds
+    start, end = labels.index("Pods created"), labels.index("Scaled up")
+    if not start < end or kinds[start][-1].event < kinds[end][-1].event:
+        return kinds
+    between = kinds[start : end + 1]
+    between.sort(key=lambda kind: not kind[0].transition.label.startswith("Scaled"))
+    return [*kinds[:start], *between, *kinds[end + 1 :]]
 
 
 def _split_kinds(milestones: list[Milestone]) -> list[list[Milestone]]:

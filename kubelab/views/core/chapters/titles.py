@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Container, Iterable, Sequence
 
 from kubelab.views.core.chapters.milestones import Milestone
-from kubelab.views.core.chapters.transitions import NETWORK
+from kubelab.views.core.chapters.transitions import NETWORK, USER
 from kubelab.views.core.words import get_natural_sort_key, join_names, plural
 
 MAX_NOTE_LENGTH = 130
@@ -54,6 +54,9 @@ def write_outcomes(milestones: Sequence[Milestone], known: Container[object]) ->
     """
     latest: dict[tuple[str, ...], Milestone] = {}
     for one in (one for one in milestones if one.transition.topic != NETWORK):
+        if one.transition.topic == USER:
+            # The outcome of an action must not seem to have come about by itself.
+            latest[(*one.subject, USER)] = one
         previous = latest.get(one.subject)
         if previous is not None and previous.transition.label in ("Failed", "Completed"):
             # A pod that is cleaned up still counts among those that have ended.

@@ -112,7 +112,11 @@ TIMERS = {
     "horizontalpodautoscaler": STABILIZATION,
     "wake": RETRY,
     "deadline": Timer("Pod deadline", "for the pod's activeDeadlineSeconds"),
-    "probe": Timer("Probe", "for the result of its probes", "Probes run at fixed intervals."),
+    "probe": Timer(
+        "Probe",
+        "for its probes to reach a success or failure threshold",
+        "Probes run at fixed intervals.",
+    ),
     "hook_over": HOOK,
     "kill_now": GRACE,
     "end": GRACE,

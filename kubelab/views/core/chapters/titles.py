@@ -56,7 +56,8 @@ def write_outcomes(milestones: Sequence[Milestone], known: Container[object]) ->
     for one in (one for one in milestones if one.transition.topic != NETWORK):
         if one.transition.topic == USER:
             # The outcome of an action must not seem to have come about by itself.
-            latest[(*one.subject, USER)] = one
+            action = (*one.subject, USER)
+            latest[action] = one
         previous = latest.get(one.subject)
         if previous is not None and previous.transition.label in ("Failed", "Completed"):
             # A pod that is cleaned up still counts among those that have ended.

@@ -36,6 +36,10 @@ from kubelab.runtime.shell.options import Syntax
 from kubelab.sim.tables import Printer, format_printable
 
 NO_CLUSTER = "there is no cluster yet; create one with: c = Cluster(nodes=3)"
+NO_ARGUMENTS = (
+    "%%kubectl needs a command on its first line, as in `%%kubectl apply -f -`, and the rest of "
+    "the cell is that command's input. To run several commands, begin each line with `%kubectl`.\n"
+)
 TERMINAL_USAGE = (
     "%%terminal [--echo] [--pause SECONDS] [--timeout SECONDS] [--files PATH] "
     "[--experiment NAME --start NAME]"
@@ -89,6 +93,9 @@ def run_kubectl(
         cluster = find_current_cluster(variables) if cluster is None else cluster
     except LookupError as error:
         sys.stderr.write(f"{error}\n")
+        return 1
+    if cell and not line.strip():
+        sys.stderr.write(NO_ARGUMENTS)
         return 1
     arguments = _find_plain_arguments(variables, line)
     if arguments is None:

@@ -24,6 +24,8 @@ USAGE_ERRORS = (ValueError, TypeError, LookupError, OSError, EtcdError)
 INTERNAL_ERRORS = (KeyError, IndexError)
 # A kubectl command as it is typed in a terminal, or copied from one together with the prompt.
 SHELL_COMMAND = re.compile(r"\s*(?:\$ *)?(?:kubectl|k) +(?P<arguments>[a-z-].*)")
+# IPython takes a cell magic for a line magic if anything precedes it.
+MISPLACED_MAGIC = re.compile(r"Line magic function `(?P<name>%%\w+)` not found")
 
 
 def explain_error(error: BaseException, trace: TracebackType | None) -> str:
@@ -32,6 +34,11 @@ def explain_error(error: BaseException, trace: TracebackType | None) -> str:
         return (
             f"In line {error.lineno} of this cell: a kubectl command needs a percent sign in a "
             f"notebook. Next: change the line to `%kubectl {command['arguments'].strip()}`."
+        )
+    if type(error).__name__ == "UsageError" and (magic := MISPLACED_MAGIC.match(str(error))):
+        return (
+            f"`{magic['name']}` must be the first line of its cell. "
+            "Next: move it to the top, above any comments."
         )
     places = []
     while trace is not None:
@@ -66,19 +73,20 @@ def explain_error(error: BaseException, trace: TracebackType | None) -> str:
 
 def install_exception_handler(shell: Any) -> None:
     """Install the exception handler in an IPython shell."""
+    from IPython.core.error import UsageError
 
     def on_exception(
         shell: Any, kind: Any, error: Any, trace: Any, tb_offset: int | None = None
     ) -> None:
         message = explain_error(error, trace)
-        if not message and find_needed_cell():
+        if not message and not isinstance(error, UsageError) and find_needed_cell():
             # The warning above the cell's output has already named the cause.
             message = f"On the current cluster, this cell fails with {kind.__name__}: {error}"
         if message:
             # IPython calls this method to get the lines to display.
             error._render_traceback_ = [message].copy
-            # It does not do so for a syntax error.
-            kind = Exception if isinstance(error, SyntaxError) else kind
+            # It does not do so for a syntax error or a misused magic.
+            kind = Exception if isinstance(error, (SyntaxError, UsageError)) else kind
         shell.showtraceback((kind, error, trace), tb_offset=tb_offset)
 
     shell.set_custom_exc((Exception,), on_exception)

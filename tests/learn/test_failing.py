@@ -72,6 +72,17 @@ def test_a_command_without_a_percent_sign_is_corrected(line):
     assert shown[0][0].startswith("In line 2") and "`%kubectl get pods`" in shown[0][0]
 
 
+def test_a_misused_cell_magic_is_corrected(c, capsys):
+    shells = pytest.importorskip("IPython.core.interactiveshell")
+    shell, shown = shells.InteractiveShell(user_ns={"c": c}), []
+    shell._showtraceback = lambda kind, error, lines: shown.extend(lines)
+    shell.run_line_magic("load_ext", "kubelab")
+    assert not shell.run_cell("# Add your fix here.\n%%terminal\nls").success
+    assert shown[0].startswith("`%%terminal` must be the first line")
+    shell.run_cell("%%kubectl\nget pods")
+    assert "needs a command on its first line" in capsys.readouterr().err
+
+
 def test_the_magic_in_a_function_uses_the_cluster_of_that_function(c):
     shells = pytest.importorskip("IPython.core.interactiveshell")
     other = c.fork()

@@ -4,8 +4,10 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
-from kubelab.learn.work import WorkReport
+from kubelab.learn import page
+from kubelab.learn.work import WorkConnection, WorkReport
 from kubelab.practice.rendering import is_static
+from kubelab.views.core.bundling import bundle_module
 
 if TYPE_CHECKING:
     from IPython.core.interactiveshell import ExecutionInfo, ExecutionResult
@@ -39,6 +41,26 @@ def show_notice() -> None:
     shell.events.register("post_run_cell", on_cell_end)
     shell.events.register("pre_run_cell", on_cell_start)
     display(NOTICE)  # type: ignore[no-untyped-call]
+    _start_autosave()
+
+
+def _start_autosave() -> None:
+    """Keep the browser's copy up to date, with a widget that is never displayed.
+
+    The notice cannot do this, because its output can be cleared, and because Jupyter does not
+    render the widgets of a restored notebook, which is untrusted, when the page is reloaded.
+    """
+    try:
+        import anywidget
+        import traitlets
+    except ImportError:
+        return
+
+    class Autosave(anywidget.AnyWidget):
+        _esm = bundle_module(page.HERE / "autosave.js")
+        whole = traitlets.Dict().tag(sync=True)
+
+    page.register_widget(WorkConnection(Autosave, NOTICE).widget, "autosave", is_permanent=True)
 
 
 def _identify_cell(info: ExecutionInfo) -> str | None:

@@ -2,29 +2,19 @@
 // on Binder. The kernel (work.py) creates and reads the zip file.
 
 import { element } from "./element.js";
+import {
+  deleteCopy,
+  listCopies,
+  PROBLEM_EVENT,
+  request,
+  SAVE_EVENT,
+  updateCopy,
+  useCopies,
+} from "./work_copies.js";
 
 // Jupyter's server limits a WebSocket message to 10 MB.
 const CHUNK_BYTES = 1_000_000;
-const COPY_DELAY_MS = 5000;
 const SLOW_REPLY_MS = 5000;
-const MAX_COPIES = 5;
-// Every set of buttons answers this event by saving its notebook.
-const SAVE_EVENT = "kubelab-save-notebooks";
-
-function request(model, message, buffers = []) {
-  const id = Math.random().toString(36);
-  return new Promise((resolve) => {
-    const onReply = (reply, files) => {
-      if (reply.id !== id) return;
-      model.off("msg:custom", onReply);
-      resolve({ ...reply, file: files?.length ? new Blob(files) : null });
-    };
-    model.on("msg:custom", onReply);
-    model.send({ ...message, id }, undefined, buffers);
-  }).catch(() => {
-    throw new Error("The kernel has stopped. Start it and run this cell again.");
-  });
-}
 
 // Save the open notebooks that have these buttons, and return a warning if anything is still unsaved.
 async function saveNotebooks() {
@@ -38,77 +28,6 @@ async function saveNotebooks() {
     results.every(({ status }) => status === "fulfilled") &&
     !document.querySelector(".lm-TabBar-tab.jp-mod-dirty:not(.jp-mod-current)");
   return isComplete ? "" : "\nUnsaved changes are not included. Save all open files and try again.";
-}
-
-// Run one operation on the browser's copies. Each launch has its own, so that a new and empty
-// session never replaces the work of an earlier one.
-function useCopies(operate) {
-  return new Promise((resolve, reject) => {
-    const opening = indexedDB.open("kubelab-work", 1);
-    opening.onupgradeneeded = () =>
-      opening.result.createObjectStore("copies", { keyPath: "launch" });
-    opening.onerror = () => reject(opening.error);
-    opening.onsuccess = () => {
-      const transaction = opening.result.transaction("copies", "readwrite");
-      const operation = operate(transaction.objectStore("copies"));
-      transaction.oncomplete = () => resolve(operation.result);
-      transaction.onabort = () => reject(transaction.error);
-      opening.result.close();
-    };
-  });
-}
-
-async function listCopies() {
-  const copies = await useCopies((store) => store.getAll());
-  return copies.sort((a, b) => b.time - a.time);
-}
-
-const deleteCopy = (copy) => useCopies((store) => store.delete(copy.launch));
-
-// Bring this launch's copy up to date. Throws an error if the copy is not complete.
-async function updateCopy(model) {
-  const { launch } = model.get("whole");
-  const previous = await useCopies((store) => store.get(launch));
-  const reply = await request(model, { do: "save", digest: previous?.digest });
-  const { file, digest, summary } = reply;
-  if (file && summary) {
-    await useCopies((store) => store.put({ launch, file, digest, summary, time: Date.now() }));
-    // A few short visits must not push out the copy with the most work in it.
-    const copies = await listCopies();
-    const largest = copies.reduce((a, b) => (b.file.size > a.file.size ? b : a));
-    for (const copy of copies.slice(MAX_COPIES)) if (copy !== largest) await deleteCopy(copy);
-  }
-  if (!reply.succeeded) throw new Error(reply.text.split("\n")[0]);
-}
-
-// Update the copy after the student does something. Polling would keep an idle session alive.
-function keepCopy(model, el, signal, showProblem) {
-  const context = model.widget_manager?.context;
-  let timer = null;
-  const update = async () => {
-    timer = null;
-    if (signal.aborted || context?.isDisposed) return;
-    // The copy is made from the files, and Jupyter saves a notebook only every two minutes.
-    if (context?.model.dirty) await context.save().catch(console.warn);
-    updateCopy(model).then(
-      () => showProblem(""),
-      (error) => showProblem(`This browser could not update its copy completely. ${error.message}`),
-    );
-  };
-  const schedule = () => {
-    if (timer === null) timer = setTimeout(update, COPY_DELAY_MS);
-  };
-  const onInput = (event) => {
-    const notebook = event.target.closest?.(".jp-NotebookPanel");
-    // Another notebook has its own notice.
-    if (notebook && el.isConnected && !notebook.contains(el)) return;
-    if (event.type === "click" || event.key === "Enter") schedule();
-  };
-  for (const type of ["click", "keyup"])
-    document.addEventListener(type, onInput, { capture: true, signal });
-  context?.fileChanged.connect(schedule);
-  signal.addEventListener("abort", () => context?.fileChanged.disconnect(schedule));
-  schedule();
 }
 
 function download(file, name) {
@@ -224,7 +143,10 @@ function render({ model, el }) {
   const { signal } = lifetime;
   if (context)
     window.addEventListener(SAVE_EVENT, (event) => event.detail.add(context), { signal });
-  if (isNotice) keepCopy(model, el, signal, (message) => problem.replaceChildren(message));
+  const onProblem = ({ detail }) => {
+    if (detail.context === context) problem.replaceChildren(detail.message);
+  };
+  if (isNotice) window.addEventListener(PROBLEM_EVENT, onProblem, { signal });
   drawOffers();
   return () => lifetime.abort();
 }

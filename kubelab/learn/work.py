@@ -38,9 +38,11 @@ class WorkReport(Renderable):
 
     def _repr_mimebundle_(self, **_: object) -> dict[str, str]:
         still = super()._repr_mimebundle_()
-        if is_static() or page.load_widget_class("work.js") is None:
+        if is_static() or (widget_class := page.load_widget_class("work.js")) is None:
             return still
-        return Still(WorkButtons(self).widget, still.copy).show()
+        widget = WorkConnection(widget_class, self).widget
+        page.register_widget(widget, f"work {self.plain()}", is_permanent=self.is_notice)
+        return Still(widget, still.copy).show()
 
 
 def save_work(path: str | os.PathLike[str] = DEFAULT_NAME) -> WorkReport:
@@ -120,7 +122,11 @@ def _restore(data: bytes, name: str) -> WorkReport:
         work.left_out["your progress"] = store.error
     lines = [f"Restored {_summarize(work)} from {name}."]
     lines += _shorten(
-        [f"{file} has changed here, so your saved version is {to}." for file, to in copies.items()]
+        [
+            f"{file} has been {'run or ' if file.endswith('.ipynb') else ''}edited here, so your "
+            f"saved version is {to}. Open that file to continue."
+            for file, to in copies.items()
+        ]
     )
     if work.seed:
         unused = f"The file's seed, {work.seed}, was not restored, because you have set another."
@@ -128,7 +134,10 @@ def _restore(data: bytes, name: str) -> WorkReport:
     if work.entries:
         lines.append("Run the cell of a question or task again to see your earlier answers.")
     if any(file.endswith(".ipynb") and file not in copies for file in work.files):
-        lines.append("If a restored notebook is open, choose File > Reload Notebook from Disk.")
+        lines.append(
+            "If a restored notebook is already open, choose File > Reload Notebook from Disk. If "
+            "Jupyter says that it has changed, choose Revert, because Overwrite discards your work."
+        )
     if not work.left_out:
         _KNOWN_FILES.add(_digest(data))
     return _report(work, *lines)
@@ -167,12 +176,12 @@ def _warn(report: WorkReport) -> WorkReport:
     return report
 
 
-class WorkButtons:
-    """The kernel's side of `work.js`, which replies to each of its requests."""
+class WorkConnection:
+    """The kernel's side of `work.js` or `autosave.js`, which replies to each of its requests."""
 
-    def __init__(self, report: WorkReport) -> None:
+    def __init__(self, widget_class: type, report: WorkReport) -> None:
         self.upload = bytearray()
-        self.widget = page.load_widget_class("work.js")()
+        self.widget = widget_class()
         # Every launch on Binder has its own URL prefix and host name.
         launch = f"{os.environ.get('JUPYTERHUB_SERVICE_PREFIX', '')} {platform.node()}"
         self.widget.whole = {
@@ -183,7 +192,6 @@ class WorkButtons:
             "launch": f"{launch} {course.find_work_folder().absolute()}",
         }
         self.widget.on_msg(self.on_message)
-        page.register_widget(self.widget, f"work {report.plain()}", is_permanent=report.is_notice)
 
     def on_message(
         self, _: object, request: Mapping[str, object], buffers: Sequence[memoryview]

@@ -173,7 +173,9 @@ def read_work(data: bytes, name: str) -> Work:
     try:
         members = archives.read_files(name, data, "work file")
     except DownloadError as error:
-        raise ValueError(str(error)) from None
+        is_notebook = name.endswith(".ipynb")
+        remedy = "; upload a single notebook in Jupyter's file browser" if is_notebook else ""
+        raise ValueError(f"{error}{remedy}") from None
     for path in members:
         if not paths.is_plain_name(path):
             raise ValueError(f"{name} is damaged: {path[:200]!r} is not a path inside a folder")

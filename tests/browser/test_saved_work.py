@@ -19,12 +19,22 @@ CELLS = (
     "learn.practice('cka/refused', 2)",
 )
 COMMAND = "kubectl create configmap mine --from-literal=a='<b>$1</b>'"
-COPY = """() => new Promise(done => {
+COPY = """(name) => new Promise(done => {
   indexedDB.open('kubelab-work').onsuccess = ({target}) => {
     const all = target.result.transaction('copies').objectStore('copies').getAll();
-    all.onsuccess = async () => done([...new Uint8Array(await all.result[0]?.file.arrayBuffer())]);
+    all.onsuccess = async () => {
+      const copy = all.result.find(({launch}) => launch.endsWith(name));
+      done([...new Uint8Array(await copy?.file.arrayBuffer())]);
+      target.result.close();
+    };
   };
 })"""
+
+
+@pytest.fixture(autouse=True)
+def _visit(lab):
+    with lab.visit():
+        yield
 
 
 def launch(lab, name):
@@ -38,6 +48,16 @@ def launch(lab, name):
 
 def wait_for_text(page, selector, text):
     page.locator(selector, has_text=text).wait_for()
+
+
+def wait_for_copy(page, name, text, entries=0):
+    for _ in range(120_000 // POLL_MS):
+        if data := bytes(page.evaluate(COPY, name)):
+            copy = work_file.read_work(data, "the copy")
+            if len(copy.entries) >= entries and text.encode() in copy.files["lesson.ipynb"]:
+                return copy
+        page.wait_for_timeout(POLL_MS)
+    pytest.fail(f"the browser's copy does not contain {text!r}")
 
 
 def test_work_comes_back_from_the_browser_and_from_the_download(lab, tmp_path):
@@ -58,13 +78,7 @@ def test_work_comes_back_from_the_browser_and_from_the_download(lab, tmp_path):
     page.locator(".jp-Cell .cm-content").nth(1).click()
     page.keyboard.press("End")
     page.keyboard.type("  # mine\n")
-    for _ in range(120_000 // POLL_MS):
-        if data := bytes(page.evaluate(COPY)):
-            copy = work_file.read_work(data, "the copy")
-            if len(copy.entries) == 2 and b"# mine" in copy.files["lesson.ipynb"]:
-                break
-        page.wait_for_timeout(POLL_MS)
-    assert b"# mine" in copy.files["lesson.ipynb"]
+    copy = wait_for_copy(page, "monday", "# mine", entries=2)
     assert attempts.read_notebook(copy.files["lesson.ipynb"].decode()) == saved
     page.evaluate("() => jupyterapp.shell.currentWidget.context.sessionContext.shutdown()")
     page.get_by_role("button", name="Save my work").click()
@@ -95,3 +109,18 @@ def test_work_comes_back_from_the_browser_and_from_the_download(lab, tmp_path):
     page = lab.open("tuesday/lesson.restored.ipynb", run=False)
     wait_for_text(page, ".kubelab-still", COMMAND)
     wait_for_text(page, ".kubelab-still", "✎ your answer")
+
+
+def test_the_copy_is_updated_without_the_notice_and_in_a_new_page(lab):
+    page = launch(lab, "wednesday")
+    wait_for_text(page, "[data-work]", "This Binder session is temporary")
+    page.evaluate("() => jupyterapp.commands.execute('notebook:clear-all-cell-outputs')")
+    for edit in ("# cleared", "# reopened"):
+        page.locator(".jp-Cell .cm-content").nth(1).click()
+        page.keyboard.press("Control+End")
+        page.keyboard.type(f"  {edit}\n")
+        wait_for_copy(page, "wednesday", edit)
+        if edit == "# cleared":
+            page.close()
+            page = lab.open("wednesday/lesson.ipynb", run=False)
+    page.evaluate("() => { indexedDB.deleteDatabase('kubelab-work'); }")

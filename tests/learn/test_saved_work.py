@@ -232,3 +232,11 @@ def test_a_notebook_that_was_only_run_is_not_offered_or_copied(source, is_work):
     write_tour("shipped", 2)
     assert learn.restore_work("../work.zip")
     assert Path("tour.restored.ipynb").exists() == is_work
+
+
+def test_the_report_says_how_to_get_to_restored_notebooks():
+    write({"a.ipynb": "run"})
+    Path("../work.zip").write_bytes(make_zip({**MANIFEST, "a.ipynb": "mine", "b.ipynb": "mine"}))
+    report = learn.restore_work("../work.zip").plain()
+    assert "a.restored.ipynb. Open that file" in report and "choose Revert" in report
+    assert "file browser" in learn.restore_work("a.ipynb").plain()

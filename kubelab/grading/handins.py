@@ -11,10 +11,11 @@ from typing import Literal, NamedTuple
 from kubelab import course_files
 from kubelab.api import manifests
 from kubelab.grading.assignment import GradedItem, is_mentioned
-from kubelab.grading.results import Outcome, flag_item
+from kubelab.grading.results import Mark, Outcome, flag_item
 from kubelab.grading.roster import fold_name
 from kubelab.grading.submissions import Files
-from kubelab.practice import attempts, packs
+from kubelab.practice import attempts, packs, progress
+from kubelab.storage import NewerVersionError
 
 MAX_HAND_INS = 200
 COURSE = course_files.SOURCE / "notebooks"
@@ -57,6 +58,8 @@ def plan_hand_ins(files: Files, items: Sequence[GradedItem]) -> tuple[list[HandI
         format_ = _detect_format(name, text)
         if tasks and (format_ == "attempts" or attempts.MIME_TYPE in text):
             hand_ins.insert(0, HandIn("attempts", (name,), tasks))
+        if _is_progress(name, text):
+            rest.marks.extend(_flag_unrecorded_tasks(data, tasks))
         if not text.strip():
             unplanned["empty"].append(name)
         elif format_ == "notebook" or format_ == "script":
@@ -91,6 +94,20 @@ def plan_hand_ins(files: Files, items: Sequence[GradedItem]) -> tuple[list[HandI
         reason = f"Only the first {MAX_HAND_INS} hand-ins were graded."
         rest.marks.extend(flag_item(item, reason) for item in skipped.items)
     return hand_ins[:MAX_HAND_INS], rest
+
+
+def _flag_unrecorded_tasks(data: bytes, tasks: Sequence[GradedItem]) -> list[Mark]:
+    """Flag the tasks for which a progress file has a score, but no commands to replay."""
+    try:
+        entries = progress.parse_entries(data)
+    except (ValueError, NewerVersionError):
+        return []
+    reason = "The progress file has a score but no commands, as after `kubelab practice`."
+    return [
+        flag_item(item, reason, is_fallback=True)
+        for item in tasks
+        if (entry := entries.get(item.id, {})).get("score") and not entry.get("attempts")
+    ]
 
 
 def _list(names: list[str]) -> str:

@@ -306,3 +306,14 @@ def test_code_that_never_calls_check_needs_review(tmp_path, in_process):
     both = ["16.2", "16.3"]
     assert flagged == {"named": ["16.3"], "script": both, "notebook": both, "lab": [], "wrong": []}
     assert "never passed to `check`" in rows["named"]["comments"]
+
+
+def test_a_task_that_was_solved_in_a_terminal_needs_review(tmp_path, in_process):
+    files = {}
+    for name, score in (("solved", 100), ("failed", 0)):
+        entries = {"ckad/cron-job": {"score": score, "tries": 1}}
+        files[f"{name}/kubelab-progress.json"] = json.dumps({"version": 1, "entries": entries})
+        files[f"{name}/notes.ipynb"] = make_notebook("1 + 1")
+    rows = grade(tmp_path, "ckad/cron-job", files)
+    assert "a score but no commands" in rows["solved"]["comments"] and not rows["solved"]["points"]
+    assert not rows["failed"]["review"] and rows["failed"]["points"] == "0"

@@ -130,6 +130,8 @@ class FaultInjector(LinkFaultInjector):
             if part is not None:
                 self.world.stop_component(name, alone=not node)
                 if not node:
+                    # In an opened cluster it has never run, but a later start must end this outage.
+                    self.world.switches.setdefault(name, (self.world.current or 0,))
                     self._move_manifest(name, "manifests/", "")
 
     def begin(self, names: tuple[str, ...], node: str = "") -> None:

@@ -1,5 +1,7 @@
 """Steps and titles that combine several events must still be true of each one."""
 
+import pytest
+
 from kubelab import Cluster, views
 from kubelab.views.architecture_view.steps import get_api_stages, get_step_messages
 from kubelab.views.core.changes import diff_fields, read_key_at
@@ -126,3 +128,17 @@ def test_a_stopped_scheduler_is_drawn_beside_a_running_one():
     c.kubectl("create configmap settings")
     picture = views.cluster(c).picture()
     assert picture.piece("actor/scheduler") and picture.piece("actor/scheduler-2")
+
+
+@pytest.mark.parametrize(("role", "unit"), [("kubelet", "kubelet"), ("runtime", "containerd")])
+def test_systemctl_ends_an_outage_that_was_saved(tmp_path, role, unit):
+    c = Cluster(nodes=2, dns=False)
+    c.settle()
+    c.faults.stop(f"{role}/node-2")
+    c.run(5)
+    c.save(tmp_path / "broken.kubelab")
+    c = Cluster.open(tmp_path / "broken.kubelab")
+    assert "node-2 is stopped" in repr(views.architecture(c))
+    c.terminal(f"ssh node-2 sudo systemctl start {unit}")
+    c.run(30)
+    assert "node-2 is stopped" not in repr(views.architecture(c))

@@ -22,7 +22,7 @@ from kubelab.views.core.widget import LiveView
 from tests.views.stories import PREPARED_STORIES, STORIES, build_cluster, node_group_grows
 from tests.views.test_stage import Page
 
-LARGE = STORIES if os.environ.get("KUBELAB_EVERY") else ("rollout", "power cut")
+LARGE = STORIES if os.environ.get("KUBELAB_EVERY") else ("rollout", "power cut", "full disk")
 
 
 def begin(name, replicas=3, by="chapter"):

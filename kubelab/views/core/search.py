@@ -14,7 +14,7 @@ from kubelab.sim.kernel import SECOND
 from kubelab.views.core import idle
 from kubelab.views.core.chapters.chapter import ENDING, REPEAT, WAIT, Position
 from kubelab.views.core.chapters.story import Story, get_story
-from kubelab.views.core.chapters.waits import DEADLINE, MIN_WAIT_NS, list_pending_waits
+from kubelab.views.core.chapters.waits import DEADLINE, EVICTION, MIN_WAIT_NS, list_pending_waits
 
 Search = Iterator[None]
 
@@ -92,8 +92,9 @@ def find_next_chapter(cluster: ClusterLike, position: Position) -> Search:
     shown = [one for one in story.list_chapters(cluster)[-1:] if one.position <= position]
     # The wait that the user has seen, and has now asked to cross.
     crossed_ns = shown[0].wait.until_ns + SECOND if shown and shown[0].wait else 0
-    cycle = (one for one in story.list_waits(cluster) if one.timer.recurs and one.timer != DEADLINE)
-    next_round_ns = next((wait.until_ns for wait in cycle), time_skip.FAR_NS)
+    # A step covers one round of an endless cycle. Evictions end when the node has no pods left.
+    cycle = (one for one in story.list_waits(cluster) if one.timer not in (DEADLINE, EVICTION))
+    next_round_ns = next((wait.until_ns for wait in cycle if wait.timer.recurs), time_skip.FAR_NS)
     while len(cluster.trace) - size < MAX_CHAPTER_EVENTS:
         yield from finish_wave(cluster)
         world, story = cluster.world, get_story(cluster, len(cluster.trace))

@@ -80,20 +80,21 @@ def check_item(
 
 
 def _run_seed(report: SelfTestResult, item: Item, seed: int, is_verbose: bool) -> None:
-    began = time.process_time()
+    # In Pyodide, process_time overflows and raises an error after 36 minutes.
+    began = time.perf_counter()
     stage = Stage(item, seed)
-    report.start = max(report.start, time.process_time() - began)
+    report.start = max(report.start, time.perf_counter() - began)
     if item.kind == QUESTION:
-        began = time.process_time()
+        began = time.perf_counter()
         true = stage.find_true_options()
-        report.check = max(report.check, time.process_time() - began)
+        report.check = max(report.check, time.perf_counter() - began)
         if len(true) != 1:
             problem = f"options {' and '.join(true)} are true" if true else "no option is true"
             report.problems.append(f"seed {seed}: {problem}; exactly one must be true")
         return
-    began = time.process_time()
+    began = time.perf_counter()
     untouched = stage.run_checks()
-    report.check = max(report.check, time.process_time() - began)
+    report.check = max(report.check, time.perf_counter() - began)
     report.failed |= {number for number, result in enumerate(untouched) if not result.holds}
     if all(result.holds for result in untouched):
         report.problems.append(f"seed {seed}: every check passes before the task is solved")

@@ -38,7 +38,12 @@ for label, cls in (("EtcdCluster", EtcdCluster), ("etcd.Call", Call), ("etcd.Wat
         for name in dir(cls)
         if name[0] != "_" and not hasattr(Etcd, name)
     }
-OPTIONAL = {"chart": "matplotlib", "graph": "networkx", "to_pandas": "pandas"}
+OPTIONAL = {
+    "chart": "matplotlib",
+    "graph": "networkx",
+    "draw_graph": "networkx",
+    "to_pandas": "pandas",
+}
 
 
 @pytest.mark.parametrize("name", PUBLIC)

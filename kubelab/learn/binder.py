@@ -7,7 +7,6 @@ from typing import TYPE_CHECKING
 from kubelab.learn import page
 from kubelab.learn.work import WorkConnection, WorkReport
 from kubelab.practice.rendering import is_static
-from kubelab.views.core.bundling import bundle_module
 
 if TYPE_CHECKING:
     from IPython.core.interactiveshell import ExecutionInfo, ExecutionResult
@@ -50,17 +49,10 @@ def _start_autosave() -> None:
     The notice cannot do this, because its output can be cleared, and because Jupyter does not
     render the widgets of a restored notebook, which is untrusted, when the page is reloaded.
     """
-    try:
-        import anywidget
-        import traitlets
-    except ImportError:
-        return
-
-    class Autosave(anywidget.AnyWidget):
-        _esm = bundle_module(page.HERE / "autosave.js")
-        whole = traitlets.Dict().tag(sync=True)
-
-    page.register_widget(WorkConnection(Autosave, NOTICE).widget, "autosave", is_permanent=True)
+    if widget_class := page.load_autosave_class():
+        page.register_widget(
+            WorkConnection(widget_class, NOTICE).widget, "autosave", is_permanent=True
+        )
 
 
 def _identify_cell(info: ExecutionInfo) -> str | None:

@@ -73,20 +73,20 @@ def explain_error(error: BaseException, trace: TracebackType | None) -> str:
 
 def install_exception_handler(shell: Any) -> None:
     """Install the exception handler in an IPython shell."""
-    from IPython.core.error import UsageError
 
     def on_exception(
         shell: Any, kind: Any, error: Any, trace: Any, tb_offset: int | None = None
     ) -> None:
         message = explain_error(error, trace)
-        if not message and not isinstance(error, UsageError) and find_needed_cell():
+        is_misused_magic = type(error).__name__ == "UsageError"
+        if not message and not is_misused_magic and find_needed_cell():
             # The warning above the cell's output has already named the cause.
             message = f"On the current cluster, this cell fails with {kind.__name__}: {error}"
         if message:
             # IPython calls this method to get the lines to display.
             error._render_traceback_ = [message].copy
             # It does not do so for a syntax error or a misused magic.
-            kind = Exception if isinstance(error, (SyntaxError, UsageError)) else kind
+            kind = Exception if isinstance(error, SyntaxError) or is_misused_magic else kind
         shell.showtraceback((kind, error, trace), tb_offset=tb_offset)
 
     shell.set_custom_exc((Exception,), on_exception)

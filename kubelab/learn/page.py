@@ -107,3 +107,18 @@ def register_widget(widget: Any, name: str, is_permanent: bool = False) -> None:
     while len(_SHOWN) > MAX_OPEN_WIDGETS:
         for old in _SHOWN.pop(next(iter(_SHOWN))):
             old.close()
+
+
+def load_autosave_class() -> type | None:
+    """Return the class of the widget that runs `autosave.js`, or None without anywidget."""
+    try:
+        import anywidget
+        import traitlets
+    except ImportError:
+        return None
+
+    class Autosave(anywidget.AnyWidget):
+        _esm = bundle_module(HERE / "autosave.js")
+        whole = traitlets.Dict().tag(sync=True)
+
+    return Autosave

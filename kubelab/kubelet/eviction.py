@@ -176,6 +176,7 @@ class EvictionManager:
             return
         shortage = due[0]
         resource = SIGNALS[shortage.threshold.signal][1]
+        kubelet.follows(kubelet.runtime.shortage_causes.get(resource))
         kubelet.note(short_of=resource, available=shortage.available)
         kubelet.node.recorder.event(
             kubelet.node.reference,

@@ -4,6 +4,8 @@ from __future__ import annotations
 
 from typing import Any
 
+import pytest
+
 from tests.nodes.lines import cluster, line, pod, status, told
 
 NODE = {
@@ -129,3 +131,16 @@ def test_exceeding_an_empty_dir_limit_evicts_the_pod() -> None:
     )
     c.run(25)
     assert status(c, "web")["message"] == 'Usage of EmptyDir volume "v" exceeds the limit "32". '
+
+
+@pytest.mark.parametrize("fault", ["fill_disk", "take_pids"])
+def test_an_eviction_is_traced_to_the_fault_that_caused_the_shortage(fault) -> None:
+    c = cluster()
+    c.apply(pod("one"))
+    c.apply(pod("two"))
+    c.run(6)
+    before = len(c.trace)
+    getattr(c.faults, fault)("node-1")
+    c.run(40)
+    roots = [c.why(event.id)[0] for event in c.trace if "evicts" in event.detail]
+    assert [(root.target, root.id > before) for root in roots] == [("faults", True)] * 2

@@ -28,6 +28,7 @@ class NodeEventsMixin(Component):
     sandboxes: dict[str, Sandbox]
     disk: Disk
     pids_gone: bool
+    shortage_causes: dict[str, int | None]
 
     if TYPE_CHECKING:
 
@@ -67,11 +68,13 @@ class NodeEventsMixin(Component):
     def fill_disk(self, full: bool = True) -> None:
         """Mark the disk as full or not full. The kubelet notices at its next check."""
         self.disk.full = full
+        self.shortage_causes["ephemeral-storage"] = self.world.current if full else None
         self.note(disk="full" if full else "free")
 
     def take_pids(self, gone: bool = True) -> None:
         """Exhaust the node's PIDs, or make them available again."""
         self.pids_gone = gone
+        self.shortage_causes["pids"] = self.world.current if gone else None
         self.note(pids="gone" if gone else "free")
 
     def write_file(self, path: str, text: str | None) -> None:

@@ -94,6 +94,8 @@ class Runtime(
         self.programs: dict[str, type] = {} if programs is None else programs
         self.disk = Disk(self.node, self)
         self.pids_gone = False
+        # The ID of the fault that has exhausted each resource.
+        self.shortage_causes: dict[str, int | None] = {}
         # The CPU time of the containers that have exited.
         self.ended_cpu_seconds = 0.0
         self.private: dict[str, str] = {}

@@ -1569,9 +1569,10 @@ class Cluster(InspectionMixin):
             raise ValueError(f"a cluster whose store is a real etcd cannot be {done}")
 
     def __repr__(self) -> str:
-        seconds = (self.world.now - self.world.epoch) / SECOND
+        trace = self.world.trace
+        seconds = (self.world.now - trace[0].ns) / SECOND if len(trace) else 0
         return (
-            f"<kubelab cluster: {len(self.world.trace)} events, t+{seconds:.3f} s, "
+            f"<kubelab cluster: {len(trace)} events, t+{seconds:.3f} s, "
             f"revision {self.moment().revision}>"
         )
 

@@ -317,3 +317,13 @@ def test_a_pod_under_load_is_never_reported_as_idle(tmp_path):
         apps.top(opened)
     opened.run(15)
     assert apps.top(opened) == pytest.approx(apps.top(c), rel=0.15)
+
+
+def test_an_opened_cluster_counts_time_from_the_same_moment_as_its_views(tmp_path):
+    c = Cluster(nodes=1)
+    c.run(100)
+    c.save(tmp_path / "c.kubelab")
+    opened = Cluster.open(tmp_path / "c.kubelab")
+    opened.run(7)
+    assert "t+7.250 s" in repr(opened)
+    assert "t+00:07.250" in str(views.architecture(opened).state()["head"])

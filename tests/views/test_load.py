@@ -169,3 +169,13 @@ def test_the_time_axis_of_an_opened_cluster_starts_over_like_the_clock(quiet, tm
     frame = views.load(c).frame
     times = frame["start"], frame["markers"][0]["time"], frame["columns"][-1]["to"]
     assert times == pytest.approx((0, 0, 10), abs=0.5)
+
+
+def test_the_text_alternative_dates_the_last_second_of_a_stopped_load(quiet):
+    c = quiet.fork()
+    c.load.start(URL, 5)
+    c.run(5)
+    c.load.stop()
+    c.run(120)
+    words = views.load(c).state()["words"]
+    assert f"In the second up to {words.tables[0].rows[-1][0]}, " in words.alt

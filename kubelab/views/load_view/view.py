@@ -174,7 +174,8 @@ def describe_frame(data: Frame) -> Words:
     latest = {field: fact["value"] for field, fact in data["latest"].items()}
     median = f"The median latency of the responses was {format_latency(latest['p50'])}. "
     alt = (
-        f"Charts of the load on {data['url']}. {describe_caveats(data, '. ')}In the last second, "
+        f"Charts of the load on {data['url']}. {describe_caveats(data, '. ')}"
+        f"In the second up to {format_elapsed_time(data['columns'][-1]['to'])}, "
         f"{plural(latest['requests'], 'request')} finished with {plural(latest['errors'], 'error')}"
         f". {median if latest['p50'] else ''}"
         f"The backend pool had {plural(latest['pods'], 'replica')}, "

@@ -92,6 +92,9 @@ class Grid:
             for column in writes:
                 if read["key"] in column["changes"] and column["revision"] <= read["revision"]:
                     self.current = {**column, "key": read["key"]}
+        placed = zip(self.columns, self.xs, strict=True)
+        edges = (x - self.pitch / 2 for column, x in placed if self.is_current(column))
+        self.current_left = max(min(edges, default=self.right), self.left)
 
     def is_current(self, column: dict[str, Any]) -> bool:
         """Return whether a column is the one that the step is about."""
@@ -252,15 +255,7 @@ def _add_folder(
     if omitted := row.get("omitted"):
         words += f" (+{omitted['value']} more)"
     # A folder has no dots, so its name may extend into the grid, up to the current column.
-    room = min(
-        (
-            x - grid.pitch / 2
-            for c, x in zip(grid.columns, grid.xs, strict=True)
-            if grid.is_current(c)
-        ),
-        default=grid.right,
-    )
-    body = draw_label(12, 14, words, max(room, grid.left) - 16, size=11, mono=True, fill="muted")
+    body = draw_label(12, 14, words, grid.current_left - 16, size=11, mono=True, fill="muted")
     facts = (constant(folder), *filter(None, (count, omitted)))
     key = f"{'folded' if count else 'folder'}/{folder}"
     picture.put(key, 0, y, grid.left, KEY_HEIGHT, body, kind="folder", name=folder, facts=facts)

@@ -2,10 +2,12 @@
 
 from __future__ import annotations
 
+from pathlib import Path
 from typing import Any
 
 import pytest
 
+from kubelab import Cluster
 from kubelab.runtime.process import Process, Program
 from tests.runtime.machine import Machine
 
@@ -188,3 +190,59 @@ def test_second_container_on_the_same_port_fails() -> None:
     assert machine.log(two) == [
         "nginx: [emerg] bind() to 0.0.0.0:80 failed (98: Address already in use)"
     ]
+
+
+def start_redis_with_a_key(*args: str, config: str = "") -> Cluster:
+    c = Cluster(nodes=1)
+    c.settle()
+    script = f"printf '{config}' > /tmp/redis.conf; exec redis-server /tmp/redis.conf"
+    container = {
+        "name": "redis",
+        "image": "redis",
+        "args": ["sh", "-c", script] if config else ["redis-server", *args],
+        "volumeMounts": [{"name": "data", "mountPath": "/data"}],
+    }
+    spec = {"containers": [container], "volumes": [{"name": "data", "emptyDir": {}}]}
+    c.apply({"apiVersion": "v1", "kind": "Pod", "metadata": {"name": "redis"}, "spec": spec})
+    c.run(10)
+    c.kubectl("exec redis -- redis-cli set color red")
+    return c
+
+
+def has_key_after_a_crash(c: Cluster) -> bool:
+    c.faults.kill_container("redis", "redis")
+    c.run(30)
+    return c.kubectl("exec redis -- redis-cli get color") == "red\n"
+
+
+@pytest.mark.parametrize(
+    ("args", "seconds", "survives"),
+    [
+        ((), 400, False),
+        ((), 3700, True),
+        (("--save", "60", "1"), 70, True),
+        (("--save", "60", "2"), 70, False),
+        (("--save", ""), 3700, False),
+        (("--appendonly", "yes"), 0, True),
+    ],
+)
+def test_a_redis_crash_loses_only_unsaved_keys(
+    args: tuple[str, ...], seconds: int, survives: bool
+) -> None:
+    c = start_redis_with_a_key(*args)
+    c.run(seconds)
+    assert has_key_after_a_crash(c) == survives
+
+
+def test_redis_combines_the_save_lines_of_its_configuration() -> None:
+    c = start_redis_with_a_key(config=r"save 30 1\nsave 10 500\n")
+    assert c.kubectl("exec redis -- redis-cli config get save") == "save\n30 1 10 500\n"
+    c.run(40)
+    assert has_key_after_a_crash(c)
+
+
+def test_redis_saves_the_keys_of_an_opened_cluster(tmp_path: Path) -> None:
+    start_redis_with_a_key("--save", "200", "1").save(tmp_path / "c.kubelab")
+    c = Cluster.open(tmp_path / "c.kubelab")
+    c.run(210)
+    assert has_key_after_a_crash(c)

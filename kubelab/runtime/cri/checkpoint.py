@@ -192,5 +192,5 @@ def restore_contents(runtime: Runtime, saved: SavedContainer) -> None:
         process.started_ns, process.startup_ns = saved.status.started_ns, saved.startup_ns
         if isinstance(program, WithheldApp):
             process.log(program.describe(process))
-    if isinstance(program, Redis):
-        program.load_keys(saved.redis_keys)
+    if process is not None and isinstance(program, Redis):
+        program.restore_keys(process, saved.redis_keys)

@@ -1,8 +1,8 @@
 """Databases and message queues. All accept connections, and Redis also stores data.
 
-Redis supports its most common commands. On SIGTERM it saves its data to its working directory,
-`/data`, and it loads the data again on startup, so the data lasts as long as that directory. If
-Redis is killed, it loses everything written since it started.
+Redis supports its most common commands. It saves its data to its working directory, `/data`, at its
+save points and on SIGTERM, or after every write with `appendonly yes`. It loads the data again on
+startup. If Redis is killed, it loses everything written since it last saved.
 
 PostgreSQL, MySQL, MariaDB and MongoDB create their users from the environment when they first
 start, and check logins against them. On a volume, those users outlast a change of the environment.
@@ -28,6 +28,8 @@ from kubelab.runtime.programs.redis_protocol import SimpleString, decode, with_p
 from kubelab.runtime.programs.redis_protocol import encode as encoded
 
 DUMP_FILE = "dump.rdb"
+# Redis saves after this many seconds if there were that many writes, for each pair of numbers.
+DEFAULT_SAVE_POINTS = "3600 1 300 100 60 10000"
 # The key under which a dump holds the expiration times.
 DEADLINES = "\0deadlines"
 ACCOUNTS_FILE = ".kubelab-accounts"
@@ -232,22 +234,55 @@ class Redis(TcpServer):
         # When each temporary key expires, and the time of the current command, in nanoseconds.
         self.deadlines: dict[str, int] = {}
         self.now = 0
+        self.saved_ns = self.unsaved_writes = 0
+        # When the next snapshot is due, if one is scheduled.
+        self.snapshot_ns: int | None = None
         self.settings = {"maxmemory": "0", "maxmemory-policy": "noeviction", "appendonly": "no"}
 
     def start(self, process: Process) -> None:
         self._load_settings(process)
-        self.load_keys(process.files.text(f"{process.working_dir}/{DUMP_FILE}") or "")
+        self.saved_ns = process.now
+        self.load_keys(_read_dump(process))
         super().start(process)
 
     def signal(self, process: Process, name: str) -> None:
-        if name == "SIGTERM":
-            path = f"{process.working_dir}/{DUMP_FILE}"
-            if self.held or process.files.text(path):
-                try:
-                    process.files.write(path, self.dump_keys())
-                except OSError:
-                    process.log(f"Failed opening the RDB file {DUMP_FILE} for saving")
+        if name == "SIGTERM" and self._list_save_points():
+            self._save(process)
         super().signal(process, name)
+
+    def timer(self, process: Process, name: str) -> None:
+        self._save(process)
+
+    def _save(self, process: Process) -> None:
+        self.saved_ns, self.unsaved_writes, self.snapshot_ns = process.now, 0, None
+        if self.held or _read_dump(process):
+            try:
+                process.files.write(f"{process.working_dir}/{DUMP_FILE}", self.dump_keys())
+            except OSError:
+                process.log(f"Failed opening the RDB file {DUMP_FILE} for saving")
+
+    def _list_save_points(self) -> list[tuple[int, int]]:
+        """Return the seconds and the number of writes of each save point."""
+        pairs = re.findall(r"([0-9]{1,9}) +([0-9]{1,9})", self.settings["save"])
+        return [(int(seconds), int(writes)) for seconds, writes in pairs]
+
+    def _record_write(self, process: Process) -> None:
+        """Save now, or schedule a snapshot for the first save point that has enough writes."""
+        if self.settings["appendonly"] == "yes":
+            self._save(process)
+            return
+        self.unsaved_writes += 1
+        points = self._list_save_points()
+        waits = [seconds for seconds, writes in points if self.unsaved_writes >= writes]
+        if waits and (due := self.saved_ns + min(waits) * 10**9) != self.snapshot_ns:
+            self.snapshot_ns = due
+            process.after(max(0, due - process.now) / 1e9, "snapshot", background=True)
+
+    def restore_keys(self, process: Process, dump: str) -> None:
+        """Put back the keys of a saved cluster, which Redis may not have written to disk yet."""
+        self.load_keys(dump)
+        if self.dump_keys() != (_read_dump(process) or "{}"):
+            self._record_write(process)
 
     def dump_keys(self) -> str:
         return json.dumps({**self.held, DEADLINES: self.deadlines} if self.deadlines else self.held)
@@ -274,7 +309,11 @@ class Redis(TcpServer):
             else:
                 for line in (process.files.text(word) or "").splitlines():
                     key, _, value = line.strip().partition(" ")
-                    settings[key] = value.strip().strip('"')
+                    value = value.strip().strip('"')
+                    # Each `save` line adds a save point, and an empty one removes them all.
+                    earlier = settings.get(key, "") if key == "save" and value else ""
+                    settings[key] = f"{earlier} {value}".strip()
+        settings.setdefault("save", DEFAULT_SAVE_POINTS)
         settings["maxmemory"] = _parse_size(settings["maxmemory"])
 
     def get_port(self, process: Process) -> int:
@@ -323,18 +362,22 @@ class Redis(TcpServer):
             return f"-kubelab: the Redis command {name.upper()} is not simulated\r\n"
         if command is None:
             return f"-ERR unknown command '{words[0]}'\r\n"
-        if self.primary and name not in ("ping", "info"):
-            if name in READ_COMMANDS.split():
-                return Deferred
+        is_write = name not in ("ping", "info", *READ_COMMANDS.split())
+        if self.primary and is_write:
             return "-READONLY You can't write against a read only replica.\r\n"
+        if self.primary and name in READ_COMMANDS.split():
+            return Deferred
         try:
-            return encoded(command(*args))
+            reply = encoded(command(*args))
         except WrongType:
             return "-WRONGTYPE Operation against a key holding the wrong kind of value\r\n"
         except TypeError:
             return f"-ERR wrong number of arguments for '{name}' command\r\n"
         except ValueError:
             return "-ERR value is not an integer or out of range\r\n"
+        if is_write:
+            self._record_write(process)
+        return reply
 
     def setting(self, process: Process, name: str) -> list[str]:
         """Handle CONFIG GET."""
@@ -493,6 +536,10 @@ class Redis(TcpServer):
         if self.primary:
             return f"# Replication\r\nrole:slave\r\nmaster_host:{self.primary[0]}\r\n"
         return "# Replication\r\nrole:master\r\nconnected_slaves:0\r\n"
+
+
+def _read_dump(process: Process) -> str:
+    return process.files.text(f"{process.working_dir}/{DUMP_FILE}") or ""
 
 
 def _split_request(text: str) -> tuple[str | None, list[str]]:

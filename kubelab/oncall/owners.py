@@ -14,6 +14,7 @@ from kubelab.imported.rejections import get_replica_failure
 from kubelab.oncall import coverage
 from kubelab.oncall.answer import LIKELY, Answer, format_age, format_count
 from kubelab.oncall.rejected import diagnose_rejection
+from kubelab.oncall.running import build_ready_answer
 from kubelab.oncall.templates import get_desired_pod_count, get_owner_uid, list_workload_pods
 
 KINDS = ("Deployment", "ReplicaSet", "StatefulSet", "DaemonSet", "ReplicationController", "Job")
@@ -75,7 +76,7 @@ def diagnose_workload(
             f"{format_count(missing, 'more pod')} will be created in order, once these are ready.",
         )
     if not parts:
-        return Answer(about, "Healthy", f"{headline} No problems found.", notes=notes)
+        return build_ready_answer(cluster, about, headline, there, notes)
     return Answer(about, "Degraded", headline, parts=tuple(parts[:MAX_PROBLEMS]), notes=notes)
 
 

@@ -32,6 +32,8 @@ IMAGE_PULL_REASONS = (
     "ImageInspectError",
     "RegistryUnavailable",
 )
+# The kubelet considers a container stable, and resets its back-off, after it has run this long.
+RECENT_RESTART_SECONDS = 600
 
 
 def diagnose_scheduled_pod(cluster: ClusterLike, pod: Obj) -> Answer:
@@ -63,8 +65,35 @@ def diagnose_scheduled_pod(cluster: ClusterLike, pod: Obj) -> Answer:
     notes = (
         (f"Its containers have restarted {format_count(restarts, 'time')}.",) if restarts else ()
     )
-    headline = f"{name} has been running on {node} for {ago} and is ready. No problems found."
-    return Answer(about, "Healthy", headline, notes=notes)
+    headline = f"{name} has been running on {node} for {ago} and is ready."
+    return build_ready_answer(cluster, about, headline, [pod], notes)
+
+
+def build_ready_answer(
+    cluster: ClusterLike, about: str, headline: str, pods: list[Obj], notes: tuple[str, ...]
+) -> Answer:
+    """Build the answer for pods that are ready now, but may have been restarted recently."""
+    now = cluster.world.now
+    restarts = [
+        (parse_timestamp(finished), pod, status)
+        for pod in pods
+        for status in get(pod, "status", "containerStatuses", default=())
+        if (finished := get(status, "lastState", "terminated", "finishedAt"))
+        and now - parse_timestamp(finished) < RECENT_RESTART_SECONDS * SECOND
+    ]
+    if not restarts:
+        return Answer(about, "Healthy", f"{headline} No problems found.", notes=notes)
+    _, pod, status = max(restarts, key=lambda restart: restart[0])
+    ended = _describe_termination(status["name"], status["lastState"]["terminated"], now)
+    reasons = [f"{name_of(pod)}: {ended}"]
+    if message := format_latest_event_message(cluster, pod, ("Killing",)):
+        reasons.append(f"the kubelet reported: {message}")
+    headline += (
+        f" However, {format_count(len(restarts), 'container')} restarted in the last "
+        f"{format_duration(RECENT_RESTART_SECONDS * SECOND)}."
+    )
+    advice = (_get_logs_hint(pod, status["name"], previous=True),)
+    return Answer(about, "Healthy", headline, tuple(reasons), advice=advice, notes=notes)
 
 
 def _explain_why_node_lost(cluster: ClusterLike, name: str, now: int) -> str:

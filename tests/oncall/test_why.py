@@ -220,3 +220,22 @@ def test_a_service_names_the_policies_that_isolate_its_pods(web, app, side, is_n
     kind = {"apiVersion": "networking.k8s.io/v1", "kind": "NetworkPolicy"}
     web.apply({**kind, "metadata": {"name": "deny"}, "spec": spec})
     assert ("default/deny" in str(web.diagnose("svc/web"))) == is_named
+
+
+def test_diagnosis_of_ready_pods_reports_recent_restarts() -> None:
+    c = Cluster(nodes=1)
+    c.kubectl("create deployment web --image=nginx")
+    probe = {"httpGet": {"path": "/", "port": 80}, "failureThreshold": 1}
+    spec = {"containers": [{"name": "nginx", "livenessProbe": probe}]}
+    c.kubectl(f"patch deployment web -p '{json.dumps({'spec': {'template': {'spec': spec}}})}'")
+    c.run(30)
+    c.kubectl("exec deployment/web -- rm /usr/share/nginx/html/index.html")
+    c.run(60)
+    names = ("deployment/web", c.list("Pod", "default")[0]["metadata"]["name"])
+    for name in names:
+        text = c.diagnose(name).text()
+        assert "1 container restarted in the last 10 minutes" in text
+        assert "failed liveness probe" in text
+        assert "No problems found" not in text
+    c.run(600)
+    assert all("No problems found" in c.diagnose(name).text() for name in names)

@@ -179,3 +179,24 @@ def test_the_text_alternative_dates_the_last_second_of_a_stopped_load(quiet):
     c.run(120)
     words = views.load(c).state()["words"]
     assert f"In the second up to {words.tables[0].rows[-1][0]}, " in words.alt
+
+
+def test_a_stopped_load_says_when_its_results_end_and_marks_no_later_event(quiet):
+    c = quiet.fork()
+    c.load.start(URL, 5)
+    c.run(5)
+    assert not any("results end" in p.body for p in pieces(views.load(c), "note/"))
+    c.load.stop()
+    c.run(120)
+    c.faults.stop_node("node-1")
+    c.run(1)
+    view = views.load(c)
+    assert any("results end" in p.body for p in pieces(view, "note/"))
+    assert {marker["label"] for marker in view.frame["markers"]} == {"rate"}
+
+
+def test_the_table_of_events_prefers_decisions_to_endpoint_updates(spike):
+    view = views.load(spike.fork())
+    rows = view.state()["words"].tables[-1].rows
+    decisions = [m["sentence"] for m in view.frame["markers"] if m["label"] in ("rate", "HPA")]
+    assert set(decisions) <= {sentence for _, sentence in rows}

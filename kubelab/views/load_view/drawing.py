@@ -95,6 +95,9 @@ def draw(data: Frame, width: float) -> Picture:
         return picture
     is_narrow = width < STACK_BELOW
     left = 96 if is_narrow else 124
+    caveats = describe_caveats(data)
+    if "ended" in data:
+        caveats = f"the results end at {format_elapsed_time(data['ended'])}; {caveats}"
     y, charts = TOP, {}
     for name, height in HEIGHTS.items():
         chart = Chart(left, y, width - left - 52, height, data["start"], data["span"])
@@ -102,10 +105,10 @@ def draw(data: Frame, width: float) -> Picture:
             note = draw_label(
                 0,
                 8,
-                describe_caveats(data) + "answered requests only, not timeouts",
+                caveats + "answered requests only, not timeouts",
                 width - left - 4,
                 size=11,
-                fill="ink" if describe_caveats(data) else "muted",
+                fill="ink" if caveats else "muted",
             )
             picture.add("note/latency", left + 4, y, note)
             chart = chart._replace(y=y + NOTE_HEIGHT, h=height - NOTE_HEIGHT)

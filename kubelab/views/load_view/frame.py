@@ -93,12 +93,14 @@ def build_frame(cluster: ClusterLike, cursor: Cursor, options: dict[str, Any]) -
         if (focus.target, focus.verb) == ("load", "tick"):
             # Not every second is a step, but the sentence must agree with the numbers next to it.
             data["sentence"] = cluster.tell(tick)
+    if cluster.trace[cursor.event - 1].ns - tick.ns > 2 * SECOND:
+        data["ended"] = to_view_time(cluster, seconds[-1].time)
     return data | {
         "start": to_view_time(cluster, start),
         "span": span,
         "columns": [_summarize_column(cluster, group) for group in groups.values()],
         "latest": {field: cite(tick, field) for field in LATEST},
-        "markers": _list_markers(cluster, index, cursor, start, name),
+        "markers": _list_markers(cluster, index, cursor, start, start + span + 1, name),
         "focus": cursor.focus,
         **({"sampled": sampled / sum(second.requests for second in seconds)} if sampled else {}),
         **({"stand_in": True} if any(second.reaches_stand_in for second in seconds) else {}),
@@ -132,12 +134,13 @@ def _count_failures(seconds: Sequence[SecondStats]) -> Counter[int]:
 
 
 def _list_markers(
-    cluster: ClusterLike, index: Index, cursor: Cursor, start: float, name: str
+    cluster: ClusterLike, index: Index, cursor: Cursor, start: float, end: float, name: str
 ) -> list[Frame]:
-    """List the marked events since a time, the oldest first."""
+    """List the marked events between two times, the oldest first."""
     epoch = cluster.world.epoch
     events = (cluster.trace[number - 1] for number in index.iter_backward("marker", cursor.event))
-    recent = list(takewhile(lambda event: (event.ns - epoch) / SECOND >= start - 1e-3, events))
+    since = takewhile(lambda event: (event.ns - epoch) / SECOND >= start - 1e-3, events)
+    recent = [event for event in since if (event.ns - epoch) / SECOND <= end]
     recent.sort(key=lambda event: markers.PRIORITY.index(markers.get_marker_label(event)))
     return [
         {

@@ -195,9 +195,11 @@ def describe_frame(data: Frame) -> Words:
     )
     heads = ("time", "requests/s", "errors/s", "p50", "p95", "p99", "CPU cores", "replicas")
     failures = tuple((f["error"], str(f["requests"]), f["reason"]) for f in data["failures"])
-    events = tuple(
-        (format_elapsed_time(m["time"]), m["sentence"]) for m in data["markers"][-MAX_TABLE_ROWS:]
+    ranked = sorted(
+        data["markers"], key=lambda m: (markers.PRIORITY.index(m["label"]), -m["event"])
     )
+    listed = sorted(ranked[:MAX_TABLE_ROWS], key=lambda m: m["event"])
+    events = tuple((format_elapsed_time(m["time"]), m["sentence"]) for m in listed)
     tables = (
         Table("Results", heads, series),
         Table("Failures", ("error", "requests", "reason"), failures),

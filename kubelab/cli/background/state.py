@@ -165,7 +165,10 @@ class StateFolder:
             _rename_safely(self.get_file(old.stem), ".replaced")
         self._write_cluster(old.stem, contents, PrivateState(secrets, port))
         backup = _rename_safely(old, BACKUP_SUFFIX)
-        notice = f"{old.stem} was converted to a new file format. The old file is now {backup}."
+        notice = (
+            f"the cluster {old.stem} was converted to a new file format. "
+            f"The old file is now {backup}."
+        )
         self._notices.append(" ".join([notice, *problems]))
 
     # Saving.

@@ -19,6 +19,7 @@ from kubelab.views.architecture_view.nodes import get_pod_style
 from kubelab.views.cluster_view.frame import get_pod_state
 from kubelab.views.core import causes, diagram
 from kubelab.views.core.arguments import Misuse, require_cluster
+from kubelab.views.core.chapters.transitions import PRESSURES
 from kubelab.views.core.cursor import Cursor
 from kubelab.views.core.diagram import draw_label, get_deep_shade, get_tint
 from kubelab.views.core.evidence import (
@@ -38,7 +39,7 @@ from kubelab.views.core.words import Table, Words, get_natural_sort_key, plural
 from kubelab.views.core.workload_colors import get_workload_colors
 from kubelab.views.outages import list_stopped_components
 
-KINDS = ("Deployment", "StatefulSet", "DaemonSet", "Service")
+KINDS = ("Deployment", "StatefulSet", "DaemonSet", "CronJob", "Job", "Service")
 UNSCHEDULED = "without a node"
 GUTTER, HEADER, FOOTER, GAP = 28, 26, 20, 4
 
@@ -121,6 +122,7 @@ def _read_cells(cluster: ClusterLike, event: int, side: str) -> dict[tuple[str, 
         for obj in snapshot.list(kind):
             _, namespace, name = store.get_identity(obj)
             status, facts = store.summarize_object(obj)
+            status = "exists" if status == kind else status
             cell = _make_cell(status, cite_name(kind, f"{namespace}/{name}"))
             cell["facts"] = [mark_side(fact, side, event) for fact in facts]
             cells[kind, f"{namespace}/{name}"] = cell
@@ -128,9 +130,10 @@ def _read_cells(cluster: ClusterLike, event: int, side: str) -> dict[tuple[str, 
         name = node["metadata"]["name"]
         status = "Ready" if get_condition(node, "Ready").get("status") == "True" else "NotReady"
         status = "powered off" if f"kernel/{name}" in stopped else status
-        cordoned = ", cordoned" if node["spec"].get("unschedulable") else ""
+        notes = [one for one in PRESSURES if get_condition(node, one).get("status") == "True"]
+        notes += ["cordoned"] if node["spec"].get("unschedulable") else []
         cells["Node", name] = _make_cell(
-            status + cordoned, cite_name("Node", name), failed=status != "Ready"
+            ", ".join([status, *notes]), cite_name("Node", name), failed=status != "Ready"
         )
     for pod in snapshot.list("Pod"):
         node_name = pod["spec"].get("nodeName")
@@ -327,6 +330,20 @@ def _summarize_cell(cell: Cell) -> str:
     return "; ".join(filter(None, (cell["status"], ", ".join(pods))))
 
 
+def _describe_difference(kind: str, name: str, left: Cell, right: Cell) -> str:
+    name = name.removeprefix("default/")
+    if kind == "Pod" and len(left["pods"]) != len(right["pods"]):
+        return f"Pods without a node: {len(left['pods'])} → {len(right['pods'])}."
+    if left["status"] != right["status"]:
+        name = f"{kind} {name}" if kind in KINDS else name
+        return f"{name}: {left['status']} → {right['status']}."
+    if left["pods"].keys() != right["pods"].keys():
+        return "Different pods have no node." if kind == "Pod" else f"{name} has different pods."
+    changed = sum(state != right["pods"][pod] for pod, state in left["pods"].items())
+    where = UNSCHEDULED if kind == "Pod" else f"on {name}"
+    return f"The status of {plural(changed, 'pod')} {where} differs."
+
+
 def describe_frame(data: dict[str, Any]) -> Words:
     """List the differences."""
     differing = sorted((row for row in data["rows"] if row["differs"]), key=_get_row_sort_key)
@@ -342,19 +359,9 @@ def describe_frame(data: dict[str, Any]) -> Words:
         sentence = "The two futures have the same nodes, pods and workloads."
         return Words(alt=sentence, sentence=sentence, actor="you")
     sentence = f"The two futures differ in {plural(len(differing), 'place')}."
-    reasons = []
-    for row in differing[:3]:
-        left, right = (cell["status"] for cell in row["cells"])
-        name = row["name"].removeprefix("default/")
-        name = f"{row['kind']} {name}" if row["kind"] in KINDS else name
-        if row["kind"] == "Pod":
-            before, after = (len(cell["pods"]) for cell in row["cells"])
-            reasons.append(f"Pods without a node: {before} → {after}.")
-        else:
-            reasons.append(
-                f"{name}: {left} → {right}." if left != right else f"{name} has different pods."
-            )
-    why = " ".join(reasons)
+    why = " ".join(
+        _describe_difference(row["kind"], row["name"], *row["cells"]) for row in differing[:3]
+    )
     return Words(alt=f"{sentence} {why}", sentence=sentence, why=why, actor="you", tables=(table,))
 
 

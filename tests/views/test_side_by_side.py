@@ -58,3 +58,32 @@ def test_invalid_arguments(cluster):
         views.side_by_side(cluster, cluster, names="ab")
     with pytest.raises(ValueError, match="cluster"):
         views.side_by_side("c", cluster)
+
+
+@pytest.mark.parametrize(
+    ("command", "reason"),
+    [
+        ("create job sum --image=busybox -- true", "Job sum: does not exist → "),
+        ("create cronjob sum --image=busybox --schedule=@daily", "CronJob sum: does not exist → "),
+    ],
+)
+def test_jobs_are_compared(cluster, command, reason):
+    fork = cluster.fork()
+    fork.kubectl(command)
+    assert reason in views.side_by_side(cluster, fork).state()["words"].why
+
+
+def test_node_pressure_is_compared(cluster):
+    fork = cluster.fork()
+    fork.faults.fill_disk("node-2")
+    fork.run(15)
+    assert "node-2: Ready → Ready, DiskPressure." in repr(views.side_by_side(cluster, fork))
+
+
+def test_a_pod_in_another_state_is_not_a_different_pod(cluster):
+    fork = cluster.fork()
+    victim = fork.list("Pod", selector="app=web")[0]
+    fork.kubectl(f"set image pod {victim['metadata']['name']} *=nginx:1.161")
+    fork.run(10)
+    why = views.side_by_side(cluster, fork).state()["words"].why
+    assert f"The status of 1 pod on {victim['spec']['nodeName']} differs." in why

@@ -228,7 +228,7 @@ def find_past_wait(cluster: ClusterLike, since_ns: int, ended_by: Event) -> Wait
         if timer is LEASE and event.ns - since_ns > 2 * leaderelection.LEASE_SECONDS * SECOND:
             # The Lease expired long before, so something else held up the candidate.
             break
-        if "short_of" in detail and event.ns - since_ns <= event.ns - set_ns:
+        if "short_of" in detail and set_ns - since_ns <= BRIEF_NS:
             timer = EVICTION
         elif event.verb == "report_node" and any(
             one in str(detail.get("event")) for one in RELIEFS

@@ -110,7 +110,7 @@ FAULTS: Table = {
         "": "You free up process IDs on {node_of}.",
     },
     "shut_down": {
-        "": "You start a graceful shutdown of {node}, which will power off in {grace_seconds} s."
+        "": "You start a graceful shutdown of {node} with a grace period of {grace_seconds} s."
     },
 }
 

@@ -381,3 +381,58 @@ def test_a_watcher_that_has_exited_is_not_just_behind():
     c.kubectl("scale deployment coredns -n kube-system --replicas=0")
     c.run(8)
     assert "Behind: CoreDNS ×2 (stopped)" in repr(views.etcd(c))
+
+
+def test_a_fast_rollout_does_not_seem_to_exceed_its_surge():
+    c = Cluster(nodes=3)
+    c.kubectl("create deployment web --image=nginx --replicas=40")
+    c.settle()
+    c.run(5)
+    c.kubectl("set image deployment web nginx=nginx:1.27")
+    c.run(30)
+    view = views.architecture(c)
+    assert not any("40 new pods" in chapter.title for chapter in view.chapters)
+    assert_tells(view, "Ready|The same steps repeat|more new pods of web become Ready")
+
+
+def test_a_coredns_pod_that_has_ended_is_no_alternative():
+    c = Cluster(nodes=3)
+    c.settle()
+    server = c.list("Pod", "kube-system", selector="k8s-app=kube-dns")[0]
+    c.faults.shutdown_node(server["spec"]["nodeName"])
+    c.run(40)
+    c.kubectl("run client --image=busybox -- sleep infinity")
+    c.run(10)
+    c.dns.resolve("kubernetes", pod="client")
+    assert "one of 2 ready pods" in views.dns(c, "kubernetes", pod="client").picture().svg()
+
+
+def test_a_container_that_exits_at_once_is_not_marked_as_pending():
+    c = break_cluster("")
+    c.kubectl("run once --image=busybox --restart=Never -- sh -c 'exit 1'")
+    c.run(10)
+    event = find_last(c, lambda one: one.detail.get("call") == "start_container")
+    view = views.cluster(c, by="message").jump(event.id)
+    assert view.frame["doing"] == {"default/once": "reports Error"}
+
+
+def test_a_finished_shutdown_is_not_announced_as_future():
+    view = views.architecture(break_cluster("shutdown_node node-1", 60))
+    assert_tells(view, "shutdown of node-1 with a grace period of 30 s|powers off")
+
+
+@pytest.mark.parametrize("fault", ["fill_disk", "take_pids"])
+def test_the_wait_before_the_first_eviction_is_named(fault):
+    c = Cluster(nodes=2)
+    c.kubectl("create deployment web --image=nginx --replicas=2")
+    c.run(21)
+    getattr(c.faults, fault)("node-1")
+    c.run(15)
+    assert_tells(views.architecture(c), "next eviction check|Pressure")
+
+
+def test_a_successful_comparison_is_told_as_before_the_write():
+    c = break_cluster("")
+    c.kubectl("label deployment shop tier=front")
+    view = views.etcd(c, "/registry/deployments/", by="decision").replay()
+    assert "the key had not changed since" in view.told

@@ -138,7 +138,12 @@ def describe_action(event: Event) -> tuple[str, str]:
         # The only thing that the taint eviction controller plans is an eviction.
         return str(detail["act"]), _get_counted_noun(event)
     if role == "kubelet" and detail.get("status") and event.verb != "start":
-        return f"reports {detail['status'].get('phase', '')}".rstrip(), pod
+        status = detail["status"]
+        # The phase lags behind a container that exits as soon as it starts.
+        ended = status.get("ended", {}) if detail.get("call") == "start_container" else {}
+        if status.get("phase") == "Pending" and ended and "Initialized" in status.get("true", ()):
+            return f"reports {list(ended.values())[-1]}", pod
+        return f"reports {status.get('phase', '')}".rstrip(), pod
     if role == "kube-proxy" and event.verb == "sync":
         return "writes rules", ""
     if role == "runtime" and event.verb in RUNTIME_WORDS:

@@ -114,7 +114,7 @@ def _describe_step(data: dict[str, Any]) -> str:
     if transaction["type"] == "compare":
         _, succeeded, expected, _ = (fact["value"] for fact in transaction["facts"])
         if succeeded and expected:
-            reason += f", and the key has not changed since revision {expected}"
+            reason += f", and the key had not changed since revision {expected}"
     return f"{text}: {reason}."
 
 

@@ -94,10 +94,12 @@ def add_coredns(
 def _add_header(picture: Picture, path: QueryPath, servers: list[CoreDnsPod], box: Box) -> None:
     pod = next((row for row in servers if row["address"] == path["address"] != ""), None)
     name = path["server"].partition("/")[2] or (pod["name"] if pod else "")
-    count = compute("count", *(row["fact"] for row in servers))
-    pods = plural(count["value"], "pod")
+    # The query could only have gone to another pod that is ready.
+    peers = [row for row in servers if row["ready"]] if pod and pod["ready"] else servers
+    count = compute("count", *(row["fact"] for row in peers))
+    pods = plural(count["value"], "pod" if peers == servers else "ready pod")
     if pod is not None:
-        details = [f"one of {pods}" if len(servers) > 1 else "", pod["address"], pod["node"]]
+        details = [f"one of {pods}" if len(peers) > 1 else "", pod["address"], pod["node"]]
     else:
         details = [path["address"] or pods]
     is_down = not (path["server"] or any(row["ready"] for row in servers))

@@ -149,11 +149,30 @@ class Outline:
         self._limit = start
         self._repeats: list[Milestone] = []
         for wave in waves:
-            self._add_wave(wave.milestones, wave.pause, wave.limit)
+            milestones, pause = wave.milestones, wave.pause
+            if cut := self._find_next_round(milestones):
+                self._add_wave(milestones[:cut], pause, milestones[cut].event - 1)
+                milestones, pause = milestones[cut:], None
+            self._add_wave(milestones, pause, wave.limit)
         self._add_repeats()
         # Leave room for the ending.
         while len(self.chapters) >= MAX_CHAPTERS:
             self._merge_closest()
+
+    def _find_next_round(self, wave: list[Milestone]) -> int:
+        """Find where a wave starts to replace more pods after the first have become Ready, or 0.
+
+        Told as one wave, all the new pods of a fast rollout would seem to precede the removals.
+        """
+        first_ready: set[str] = set()
+        ready = {one.name for one in wave if one.transition.label == "Ready"}
+        for at, one in enumerate(wave):
+            if one.transition.label == "Ready" and one.key not in self._keys:
+                first_ready.add(one.group)
+            elif one.transition.label == "Pods created" and one.key in self._keys:
+                if one.group in first_ready and one.name in ready:
+                    return at
+        return 0
 
     def _add_wave(self, wave: list[Milestone], pause: Chapter | None, limit: int) -> None:
         ready = {one.name for one in wave if one.transition.label == "Ready"}

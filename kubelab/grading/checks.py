@@ -95,7 +95,11 @@ def doubt_failure(item: GradedItem, mark: Mark, doubt: str) -> Mark:
 
 def describe_exception(error: BaseException) -> str:
     """Return an exception's type and the start of its message."""
-    message = truncate_value(str(error), 200)
+    text = str(error)
+    if isinstance(error, SyntaxError) and (error.filename or "").startswith("<"):
+        # The name under which a cell was compiled means nothing to a student.
+        text = f"{error.msg} (line {error.lineno})"
+    message = truncate_value(text, 200)
     return f"{type(error).__name__}: {message}" if message else type(error).__name__
 
 

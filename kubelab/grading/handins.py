@@ -33,6 +33,10 @@ FORMATS: dict[str, Format] = {
 }
 PACK_ITEM = re.compile(r"(?m)^kind: *(?:Task|Question|Incident)\s*$")
 COURSE_SUBFOLDER = re.compile(r"(?:^|/)((?:manifests|apps|figures|teaching)/.+)")
+NOTE_SUFFIXES = (".txt", ".md", ".html")
+# Code that may answer an exercise, and a link or a shell command that may answer a task.
+POSSIBLE_ANSWER = re.compile(r"\b(?:def|lambda|apiVersion|kubectl)\b")
+LINK_OR_COMMAND = re.compile(r"://|\.html#|(?:^|[>$`]) *(?:k|ssh|sudo|helm|answer) ", re.M)
 
 
 class HandIn(NamedTuple):
@@ -67,6 +71,13 @@ def plan_hand_ins(files: Files, items: Sequence[GradedItem]) -> tuple[list[HandI
                 unplanned["other lesson"].append(name)
             else:
                 hand_ins.append(HandIn(format_, (name,), tuple(items)))
+        elif len(files) > 1 and _is_note(name, text):
+            rest.notes.append(f"{name} was not graded, because it has no link or code.")
+            rest.marks.extend(
+                flag_item(item, f"{name} may have an answer in words.", is_fallback=True)
+                for item in items
+                if is_named_after(name, item) or item.id in text
+            )
         elif format_ == "links" and tasks:
             hand_ins.append(HandIn("links", (name,), tuple(items)))
         elif format_ == "manifest":
@@ -125,6 +136,13 @@ def _detect_format(name: str, text: str) -> Format | None:
         if re.search(r"""\bapiVersion["']? *:""", text) and ".html#" not in text:
             return "manifest"
     return FORMATS.get(suffix)
+
+
+def _is_note(name: str, text: str) -> bool:
+    """Recognize prose, such as a message to the teacher."""
+    return name.lower().endswith(NOTE_SUFFIXES) and not (
+        POSSIBLE_ANSWER.search(text) or LINK_OR_COMMAND.search(text)
+    )
 
 
 def _is_progress(name: str, text: str) -> bool:

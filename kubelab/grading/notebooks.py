@@ -20,7 +20,7 @@ from kubelab.diy.catalog import find_lab
 from kubelab.diy.tester import submit_class
 from kubelab.grading import checks
 from kubelab.grading.assignment import GradedItem, is_mentioned
-from kubelab.grading.handins import is_named_after
+from kubelab.grading.handins import POSSIBLE_ANSWER, is_named_after
 from kubelab.grading.job import Job
 from kubelab.grading.limits import limit_time
 from kubelab.grading.results import Mark, flag_item
@@ -34,8 +34,7 @@ from kubelab.practice.stage import Stage
 
 WIDGET_MIME_TYPE = "application/vnd.jupyter.widget-view+json"
 OPENS_TASK = re.compile(r"(?:practice|challenge)\(")
-# Code that may answer an exercise, and code that says which exercise, task or lab it is for.
-POSSIBLE_ANSWER = re.compile(r"\b(?:def|lambda|apiVersion|kubectl)\b")
+# Code that says which exercise, task or lab it is for.
 STATES_PURPOSE = re.compile(r"\b(?:check|practice|challenge)\(|\bdiy\b")
 
 

@@ -112,6 +112,7 @@ def format_overview(assignment: Assignment, results: Sequence[StudentResult]) ->
     items, title = assignment.items, _escape(assignment.title)
     graded = [result for result in results if not result.needs_review]
     average = sum(result.sum_points(items) for result in graded) / max(len(graded), 1)
+    waiting = format_count(len(results) - len(graded), "student")
     flags = [
         f"<b>{_escape(result.name)}</b>, {_escape(ids)}: {_escape(reason)}"
         for result in results
@@ -130,7 +131,8 @@ def format_overview(assignment: Assignment, results: Sequence[StudentResult]) ->
         '<meta name="viewport" content="width=device-width">',
         f"<title>Results: {title}</title><style>{STYLE}</style><h1>Results: {title}</h1>",
         f"<p>{format_count(len(graded), 'student')} earned an average of {format_points(average)} "
-        f"out of {format_points(possible)} points.</p>",
+        f"out of {format_points(possible)} points."
+        + (f" This leaves out {waiting} whose work needs your review.</p>" if flags else "</p>"),
         f"<h2>Needs your review</h2>{_format_list(flags)}" if flags else "",
         "<h2>What the class got wrong</h2>",
         *(_format_item(items[i], [(one.name, one.marks[i]) for one in results]) for i in order),

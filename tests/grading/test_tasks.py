@@ -148,3 +148,44 @@ def test_answer_that_cannot_be_checked_is_flagged_instead_of_missing(tmp_path):
         "truncated": ITEM,
     }
     assert "never passed to `check`" in rows["unchecked"]["comments"]
+
+
+@pytest.mark.parametrize("assignment", [f"07.2,{ITEM}", "07.2,07.3"])
+@pytest.mark.parametrize("name", ["notes.txt", "README.md", "onlinetext.html"])
+def test_note_beside_an_answer_does_not_hold_up_the_mark(tmp_path, assignment, name):
+    files = {"ada/07.2.yaml": NAMESPACE, f"ada/{name}": "Sorry, I ran out of time."}
+    row = grade(tmp_path, assignment, files)["ada"]
+    assert (row["points"], row["review"]) == ("0", "")
+    assert name in row["comments"]
+
+
+@pytest.mark.parametrize(
+    ("name", "text", "review"),
+    [
+        ("notes.txt", f"kubectl {CREATE}plum", f"07.3, {ITEM}"),
+        ("notes.txt", f"I typed:\n$ k {CREATE}plum", f"07.3, {ITEM}"),
+        ("notes.md", "My work is at https://example.org/ada", f"07.3, {ITEM}"),
+        ("notes.txt", "For 07.3, compare the request with what is free.", "07.3"),
+        ("setting.txt", "plum", ITEM),
+    ],
+)
+def test_text_that_may_hold_an_answer_is_flagged(tmp_path, name, text, review):
+    files = {"ada/07.2.yaml": NAMESPACE, f"ada/{name}": text}
+    assert grade(tmp_path, f"07.2,07.3,{ITEM}", files)["ada"]["review"] == review
+
+
+def test_notes_alone_are_flagged(tmp_path):
+    files = {"ada/a.txt": "I was sick.", "ada/b.txt": "I will send it tomorrow."}
+    assert grade(tmp_path, ITEM, files)["ada"]["review"] == ITEM
+
+
+def test_average_says_whom_it_leaves_out(tmp_path):
+    grade(tmp_path, ITEM, {"ada.yaml": make_config_map(0), "bob.pdf": "%PDF"})
+    page = (tmp_path / "out/overview.html").read_text("utf-8")
+    assert "average of 1 out of 1 points. This leaves out 1 student whose work needs" in page
+
+
+def test_syntax_error_is_reported_by_its_line(tmp_path):
+    notebook = make_notebook(IMPORTS, "x = 1\ndef why_not()\ncheck('07.3', why_not)")
+    comments = grade(tmp_path, "07.3", {"ada.ipynb": notebook})["ada"]["comments"]
+    assert "SyntaxError: expected ':' (line 2)" in comments

@@ -208,3 +208,22 @@ def test_a_lecture_comes_after_the_lectures_that_it_builds_on():
         cells = execution.read_cells(next(NOTEBOOKS.glob(f"{number}-*.ipynb")))
         objectives = "".join(cell.source for cell in cells if "objectives" in cell.tags)
         assert not set(re.findall(r"\((\d+)-", objectives)) & set(order[at:]), number
+
+
+def test_a_class_is_shown_before_the_chart_that_uses_it():
+    html = outline_code(("class Solar:\n    pass\nviews.plot(data)", {"image": "data:,"}))
+    assert html.index("class Solar") < html.index("<img") and "views.plot" not in html
+
+
+@pytest.mark.parametrize("name", ["solo.yaml", "08-spread.yaml"])
+def test_a_long_manifest_is_split_between_its_sections(name):
+    text = f"# {name}\n" + (NOTEBOOKS / "manifests" / name).read_text("utf-8")
+    columns = re.findall(r"(?s)<pre.*?>(.*?)</pre>", "".join(markup.render_listing(text, "code")))
+    assert len(columns) == 2 and columns[1].startswith("  template:")
+
+
+def test_a_challenge_does_not_refer_to_controls_that_a_slide_lacks(tmp_path):
+    text = "# A\n\nB.\n\n## Challenge\n\nSolve this one with the controls around the picture."
+    lesson = write_lesson(tmp_path / "a.ipynb", ("markdown", f"{text}\n\n- Find a node."))
+    slide = slides.build_slides(lesson)[-1]
+    assert "Find a node" in slide.body and "controls" not in slide.body

@@ -88,8 +88,20 @@ def _find_page_break(lines: list[str], ends: list[int]) -> int:
     for at in range(fitting, fitting // 3, -1):
         if lines[at].startswith(("---", "$ ")) or (lines[at][:1].strip() and not lines[at - 1]):
             return at
-    even_share = math.ceil(ends[-1] / math.ceil(ends[-1] / MAX_COLUMN_LINES))
-    return max(bisect_right(ends, even_share), 1)
+    page_count = math.ceil(ends[-1] / MAX_COLUMN_LINES)
+    even = max(bisect_right(ends, math.ceil(ends[-1] / page_count)), 1)
+    # Break before the least indented line nearby, unless that would take another page.
+    room = (page_count - 1) * MAX_COLUMN_LINES
+    nearby = [
+        at
+        for at in range(even // 2 + 1, min(even + even // 2, fitting) + 1)
+        if ends[-1] - ends[at - 1] <= room and lines[at].strip()
+    ]
+    return min(
+        nearby,
+        key=lambda at: (len(lines[at]) - len(lines[at].lstrip()), abs(at - even)),
+        default=even,
+    )
 
 
 def _split_evenly(lines: list[str], limit: int) -> list[list[str]]:

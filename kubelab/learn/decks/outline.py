@@ -33,7 +33,7 @@ PARTS = "chart|code|diagram|figure|list|manifest|output|rule|table"
 INSTRUCTION = re.compile(
     r"\*\*(Back|Check|Delete|End|Hint|Play|Replay|Step|Submit|Undo|Zoom in|\?)\*\*"
     r"|\b(?:[Rr]un (?:the|a) cell|the (?:next|exercise) cell|Click|by clicking|[Dd]rag the)\b"
-    r"|\bTo follow along\b"
+    r"|\b(?:To follow along|the controls around)\b"
 )
 # References to places in the notebook, and the words that replace them on a slide.
 REWORDINGS = (
@@ -165,7 +165,7 @@ class Outline:
         text = "".join(output.get("text", "") for output in cell.outputs).strip("\n")
         has_picture = any("image" in output or "frames" in output for output in cell.outputs)
         # A class needs to see what an experiment does, but not how it is set up or plotted.
-        is_code_shown = text or ((self.question_end or DEFINITION.search(code)) and not has_picture)
+        is_code_shown = text or DEFINITION.search(code) or (self.question_end and not has_picture)
         pages = markup.render_listing(code, "code") if is_code_shown else []
         results = markup.render_listing(text, "output")
         if (

@@ -20,14 +20,14 @@ function renderButtons(item, say) {
     ["hint", "Hint"],
     ["next", item.last ? "Finish" : "Next"],
     ["again", "Start over"],
-    ["solution", "Solution"],
+    ["solution", "Solution", "A hand-in earns no points if you open this before solving the task."],
     ["story", "What you did"],
   ];
   return buttons
     .filter(([what]) => !item.options.length || !["check", "hint", "solution"].includes(what))
-    .map(([what, text]) => {
+    .map(([what, text, title = ""]) => {
       const onclick = () => say({ do: what });
-      return element("button", { class: what === "check" ? "klq-main" : "", onclick }, text);
+      return element("button", { class: what === "check" ? "klq-main" : "", title, onclick }, text);
     });
 }
 

@@ -248,7 +248,10 @@ class PracticeSession:
             return Note("there are no hints in an exam", "type `next` to continue")
         if entry.hints >= len(hints):
             word = "no more hints" if hints else "no hints for this task"
-            return Note(f"there are {word}", "type `solution` to see a solution")
+            return Note(
+                f"there are {word}",
+                "type `solution` to see a solution, but a hand-in that uses it earns no points",
+            )
         entry.hints += 1
         kept = get_progress_store().get_entry(self.item.id)
         kept["hints"] = max(entry.hints, kept.get("hints", 0))

@@ -40,6 +40,8 @@ def test_a_task_is_solved_on_the_page(notebook: Notebook) -> None:
     line.press("Tab")
     line.press("Enter")
     expect(cell.get_by_role("log")).to_contain_text("WRONG PORT")
+    warning = cell.get_by_role("button", name="Solution", exact=True).get_attribute("title")
+    assert "earns no points" in warning
     solution = press("Solution")
     cell.get_by_label("Command line").fill(solution)
     cell.get_by_label("Command line").press("Enter")

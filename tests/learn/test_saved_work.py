@@ -240,3 +240,10 @@ def test_the_report_says_how_to_get_to_restored_notebooks():
     report = learn.restore_work("../work.zip").plain()
     assert "a.restored.ipynb. Open that file" in report and "choose Revert" in report
     assert "file browser" in learn.restore_work("a.ipynb").plain()
+
+
+def test_the_last_hint_says_what_the_solution_costs():
+    task = learn.practice(TASK)
+    for _ in task.sitting.item.hints:
+        task.hint()
+    assert "earns no points" in task.hint().plain()

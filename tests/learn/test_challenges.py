@@ -46,6 +46,25 @@ def test_built_in_challenge_accepts_only_its_solutions(id):
     assert selftest.check_item(*packs.resolve_location(id), seeds=1).problems == []
 
 
+@pytest.mark.parametrize(
+    ("id", "commands", "line"),
+    [
+        (
+            "01/for-good",
+            ["kubectl scale deployment report --replicas=0"],
+            "✗ that pod has no owner",
+        ),
+        ("01/for-good", [], "-7zxx8 (owned by a ReplicaSet)"),
+        ("07/pending", [], "✗ it runs neither on"),
+    ],
+)
+def test_a_check_about_a_pod_needs_that_pod_and_names_it(id, commands, line):
+    challenge = learn.challenge(id, resume=False)
+    for command in commands:
+        challenge.journal.run([command])
+    assert line in str(challenge.check())
+
+
 def test_reopening_repeats_steps_and_commands_but_not_what_was_undone(task):
     assert not task.check()
     task.journal.run(["kubectl delete deployment web"])

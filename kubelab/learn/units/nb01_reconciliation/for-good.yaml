@@ -12,10 +12,11 @@ checks:
   kubectl: get deployment report -o jsonpath={.spec.replicas}
   says: "0"
 - that: exactly one of its former pods is still running
-  kubectl: get pods --field-selector=status.phase=Running -o jsonpath={.items[*].metadata.generateName}
-  matches: ^report-[a-z0-9]+-$
+  kubectl: get pods --field-selector=status.phase=Running -o 'jsonpath={.items[?(@.metadata.generateName)].metadata.name}'
+  matches: ^report-[a-z0-9]+-[a-z0-9]+$
 - that: that pod has no owner
-  kubectl: get pods -o jsonpath={.items[*].metadata.ownerReferences[*].kind}
+  kubectl: get pods -o 'jsonpath={range .items[?(@.metadata.generateName)]}{.metadata.name}{range .metadata.ownerReferences[*]} (owned by a {.kind}){end} {end}'
+  matches: ^report-
   lacks: ReplicaSet
 hints:
 - A deleted pod is replaced, so change the desired state. But first, how does a ReplicaSet recognize its pods?

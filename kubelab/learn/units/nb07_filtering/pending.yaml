@@ -18,6 +18,7 @@ checks:
   wait: deployment/database jsonpath={.status.readyReplicas}=1
 - that: it runs neither on the node without an SSD nor on the GPU node
   kubectl: get pods -l app=database -o jsonpath={.items[*].spec.nodeName}
+  matches: .+
   lacks: node-[13]
 - that: the Deployment is unchanged
   same: deployment/database

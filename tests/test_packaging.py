@@ -90,14 +90,16 @@ def test_binder_installs_the_lab_and_kubectl():
 def test_a_binder_terminal_starts_where_work_is_saved(tmp_path, opened_in, expected):
     config = json.loads((ROOT / "binder/jupyter_lab_config.json").read_text("utf-8"))
     (tmp_path / expected).mkdir()
-    subprocess.run(
+    terminal = subprocess.run(
         config["ServerApp"]["terminado_settings"]["shell_command"],
         input=b"touch mine.yaml",
         cwd=tmp_path / opened_in,
         env={"PATH": os.environ["PATH"], "HOME": str(tmp_path)},
         check=True,
+        capture_output=True,
     )
     assert (tmp_path / expected / "mine.yaml").exists()
+    assert b"their own cluster" in terminal.stdout and b"%kubectl" in terminal.stdout
 
 
 @pytest.mark.slow

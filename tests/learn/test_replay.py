@@ -14,7 +14,7 @@ import pytest
 from kubelab import ApiError, Cluster, KubectlError
 from kubelab.learn import catalog, experiments, lab, predict
 from kubelab.learn.challenge_widget import Challenge
-from kubelab.learn.lessons.solutions import Solution
+from kubelab.learn.lessons.solutions import CHECK_CALL, Solution
 from kubelab.views.core.view import View
 from tests.learn.hint_commands import run_hints
 from tests.learn.student_shell import open_shell
@@ -100,12 +100,11 @@ class Student:
         errors = run_hints(hints, cluster, self.shell.names)
         self.expect(not errors, "has a hint that fails", number, "\n".join(errors))
 
-    def solve(self, number, solution):
+    def solve(self, number, solution, call):
         incident = lab.parse_number(number)
         item = lab.INCIDENTS[incident] if incident else catalog.find_by_id(number)
         self.follow_hints(number, item.hints, self.cluster)
-        argument = "c" if incident else "answer"
-        code = f'{Solution.from_markdown(solution).code}\ncheck("{number}", {argument})'
+        code = f"{Solution.from_markdown(solution).code}\n{call}"
         text, verdict, _ = self.shell.run(code)
         points = lab.REPAIRED + lab.UNHURT if incident else item.points
         self.expect(verdict and verdict.points == points, "is not solved", number, text)
@@ -125,16 +124,18 @@ class Student:
 
 @pytest.mark.parametrize("path", LESSONS, ids=lambda path: path.stem)
 def test_lesson_can_be_repeated_and_played_with(path):
-    sources, exercises = [], set()
+    sources, calls = [], {}
     with open_shell(path.parent) as shell:
         student = Student(shell)
         for cell in json.loads(path.read_text("utf-8"))["cells"]:
             source, tags = "".join(cell["source"]), cell["metadata"].get("tags", ())
             if "solution" in tags:
-                student.solve(cell["metadata"]["exercise"], source)
+                number = cell["metadata"]["exercise"]
+                student.solve(number, source, calls[number])
             elif "exercise" in tags:
-                exercises.add(number := cell["metadata"]["exercise"])
-                assert f'check("{number}"' in source
+                number = cell["metadata"]["exercise"]
+                calls[number] = CHECK_CALL.search(source)[0]
+                assert f'check("{number}"' in calls[number]
                 # Checking is the expensive part, and the solution repeats it anyway.
                 student.run(source.rpartition("check(")[0])
                 student.expect(not student.run(source).value, "passes unsolved", number, "")
@@ -147,5 +148,5 @@ def test_lesson_can_be_repeated_and_played_with(path):
         pytest.fail("\n".join(student.problems), pytrace=False)
     number = path.name.partition("-")[0]
     if number in catalog.list_numbers():
-        assert exercises >= {one.id for one in catalog.load_unit(number).exercises}
-    assert student.solved == exercises
+        assert set(calls) >= {one.id for one in catalog.load_unit(number).exercises}
+    assert student.solved == set(calls)

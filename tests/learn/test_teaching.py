@@ -38,7 +38,7 @@ def test_assignment_has_graded_cells_and_no_solutions(tmp_path):
     # Folded explanations stay. Solutions appear only between the markers that nbgrader strips.
     text = "\n".join("".join(cell["source"]) for cell in cells)
     text = re.sub(r"BEGIN SOLUTION.*?END SOLUTION", "", text, flags=re.S)
-    assert "<summary>Solution" not in text and "answer = " not in text
+    assert "<summary>Solution" not in text and "tolerationSeconds: 30" not in text
     assert not any("solution" in cell["metadata"].get("tags", ()) for cell in cells)
 
 

@@ -370,15 +370,15 @@ ACTS: dict[str, Acts] = {
     },
     "horizontalpodautoscaler": {
         "resize to {size}": {
+            "stabilized": (
+                "{who} scales the target of HPA {key} from {current} to {desired} because the "
+                "highest recommendation in its stabilization window is {steadied}."
+            ),
             "below": (
                 "{who} scales the target of HPA {key} from {current} to {desired} because "
                 "all metrics are below target."
             ),
-            "why": "{who} scales the target of HPA {key} from {current} to {desired}: {why:…}.",
-            "": (
-                "{who} scales the target of HPA {key} from {current} to {desired} to stay within "
-                "its limits."
-            ),
+            "": "{who} scales the target of HPA {key} from {current} to {desired}: {why:…}.",
         },
         "no scale": "{who} cannot find the scale target of HPA {key}.",
         "no metrics": (

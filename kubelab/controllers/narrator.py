@@ -110,6 +110,8 @@ def _derive_values(detail: Any) -> dict[str, Any]:
     }
     if type(desired) is int and type(current) is int:
         values["late"] = desired - current
+        # An HPA can scale up on an earlier recommendation that its metrics no longer call for.
+        values["stabilized"] = detail.get("proposed", desired) <= current < desired
     several = len(detail.get("added") or detail.get("removed") or ()) > 1
     values["taint"] = "the taints" if several else "the taint"
     for taint in detail.get("added", ())[:1]:

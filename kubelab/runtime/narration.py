@@ -122,6 +122,10 @@ RUNTIME: Table = {
         "": "Container {container} in pod {pod} receives a request on port {port}.",
     },
     "finished": {
+        "ended": (
+            "Container {container} in pod {pod} receives a response from the network, and exits "
+            "with code {exit_code}."
+        ),
         "": "Container {container} in pod {pod} receives a response from the network.",
     },
     "kill": {

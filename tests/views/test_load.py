@@ -200,3 +200,30 @@ def test_the_table_of_events_prefers_decisions_to_endpoint_updates(spike):
     rows = view.state()["words"].tables[-1].rows
     decisions = [m["sentence"] for m in view.frame["markers"] if m["label"] in ("rate", "HPA")]
     assert set(decisions) <= {sentence for _, sentence in rows}
+
+
+@pytest.mark.parametrize("later", [50, 10])
+def test_a_scale_up_from_an_earlier_recommendation_names_that_cause(later):
+    """The first step is limited to 4 replicas, and the second follows although usage has fallen."""
+    c = Cluster(nodes=2)
+    c.kubectl("create deployment web --image=nginx")
+    c.kubectl("set resources deployment web --requests=cpu=100m")
+    c.settle()
+    c.kubectl("annotate pod -l app=web kubelab.io/usage-cpu=300m")
+    c.kubectl("autoscale deployment web --cpu=50% --max=10")
+    assert c.run_until("deployment/web jsonpath={.status.readyReplicas}=4")
+    c.kubectl(f"annotate pod -l app=web kubelab.io/usage-cpu={later}m --overwrite")
+    c.run(60)
+    (resize,) = [event for event in c.trace if event.detail.get("act") == "resize to 6"]
+    assert c.tell(resize).endswith(
+        "from 4 to 6 because the highest recommendation in its stabilization window is 6."
+    )
+
+
+def test_the_marker_of_an_exit_after_a_response_mentions_the_exit(quiet):
+    c = quiet.fork()
+    c.load.start(URL, 1)
+    c.kubectl(f"run check --image=busybox --restart=Never -- wget -qO- {URL}")
+    c.run(10)
+    (marker,) = [one for one in views.load(c).frame["markers"] if one["label"] == "exit"]
+    assert "exits with code 0" in marker["sentence"]

@@ -323,7 +323,7 @@ def _format_settled(cells: list[float | None]) -> str:
     times = _select_numbers(cells)
     if not times:
         return "not yet"
-    text = f"{fmean(times):.1f}" + (f" ± {stdev(times):.1f} s" if len(times) > 1 else " s")
+    text = f"{fmean(times):.1f}" + (f" ± {stdev(times):.1f} s" if len(set(times)) > 1 else " s")
     return text if len(times) == len(cells) else f"{text} ({len(times)} of {len(cells)})"
 
 

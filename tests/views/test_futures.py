@@ -174,3 +174,7 @@ def test_a_failed_sweep_names_the_value(c: Cluster, capsys: pytest.CaptureFixtur
     with pytest.raises(ZeroDivisionError):
         c.sweep(lambda fork, share: 1 / share, [1, 0], 1)
     assert capsys.readouterr().err == "kubelab: the sweep stopped at share = 0.\n"
+
+
+def test_equal_settling_times_have_no_deviation(c: Cluster) -> None:
+    assert c.sweep(lambda *_: None, [1], 0, seeds=2).table()[1][1] == "0.0 s"

@@ -1,9 +1,40 @@
 // Update the browser's copy after the student does something. Polling would keep an idle session alive.
 
-import { PROBLEM_EVENT, SAVE_EVENT, updateCopy } from "./work_copies.js";
+import { element } from "./element.js";
+import {
+  describeCopy,
+  download,
+  PROBLEM_EVENT,
+  SAVE_EVENT,
+  saveNotebook,
+  updateCopy,
+  useCopies,
+} from "./work_copies.js";
 
 const COPY_DELAY_MS = 5000;
 const START_EVENT = "kubelab-start-autosave";
+
+// Once the server is gone, Jupyter keeps opening dialogs that block the page, so offer the copy in them.
+async function offerCopyInDialog(model, context) {
+  const body = document.querySelector(".jp-Dialog-body");
+  if (!body) return;
+  const { baseUrl } = context.sessionContext.sessionManager.serverSettings;
+  const response = await fetch(`${baseUrl}api`, { cache: "no-store" }).catch(() => null);
+  if (response?.ok) return;
+  const { launch, fileName } = model.get("whole");
+  const copy = await useCopies((store) => store.get(launch));
+  // Every open notebook gets here.
+  if (!copy || body.parentNode.querySelector("[data-work-copy]")) return;
+  const onclick = () => download(copy.file, fileName);
+  body.after(
+    element(
+      "div",
+      { "data-work-copy": true, role: "alert" },
+      element("p", {}, `Binder may have ended this session. ${describeCopy(copy)}`),
+      element("button", { class: "jp-mod-styled jp-mod-accept", onclick }, "Download my work"),
+    ),
+  );
+}
 
 function initialize({ model }) {
   const context = model.widget_manager?.context;
@@ -20,7 +51,7 @@ function initialize({ model }) {
     if (!isStale && !context?.model.dirty) return;
     isStale = false;
     // The copy is made from the files, and Jupyter saves a notebook only every two minutes.
-    if (context?.model.dirty) await context.save().catch(console.warn);
+    if (context) await saveNotebook(context).catch(console.warn);
     updateCopy(model).then(
       () => showProblem(""),
       (error) => showProblem(`This browser could not update its copy completely. ${error.message}`),
@@ -50,6 +81,11 @@ function initialize({ model }) {
     document.addEventListener(type, onInput, { capture: true, signal });
   if (context) {
     window.addEventListener(SAVE_EVENT, (event) => event.detail.add(context), { signal });
+    const dialogs = new MutationObserver(() =>
+      offerCopyInDialog(model, context).catch(console.warn),
+    );
+    dialogs.observe(document.body, { childList: true });
+    signal.addEventListener("abort", () => dialogs.disconnect());
     context.fileChanged.connect(markStale);
     signal.addEventListener("abort", () => context.fileChanged.disconnect(markStale));
   }

@@ -4,10 +4,13 @@
 import { element } from "./element.js";
 import {
   deleteCopy,
+  describeCopy,
+  download,
   listCopies,
   PROBLEM_EVENT,
   request,
   SAVE_EVENT,
+  saveNotebook,
   updateCopy,
   useCopies,
 } from "./work_copies.js";
@@ -20,20 +23,13 @@ const SLOW_REPLY_MS = 5000;
 async function saveNotebooks() {
   const contexts = new Set();
   window.dispatchEvent(new CustomEvent(SAVE_EVENT, { detail: contexts }));
-  const unsaved = [...contexts].filter((context) => !context.isDisposed && context.model.dirty);
-  const results = await Promise.allSettled(unsaved.map((context) => context.save()));
+  const results = await Promise.allSettled([...contexts].map(saveNotebook));
   await new Promise((resolve) => setTimeout(resolve, 100));
   const isComplete =
     contexts.size &&
     results.every(({ status }) => status === "fulfilled") &&
     !document.querySelector(".lm-TabBar-tab.jp-mod-dirty:not(.jp-mod-current)");
   return isComplete ? "" : "\nUnsaved changes are not included. Save all open files and try again.";
-}
-
-function download(file, name) {
-  const href = URL.createObjectURL(new Blob([file], { type: "application/zip" }));
-  element("a", { href, download: name }).click();
-  setTimeout(() => URL.revokeObjectURL(href), 60_000);
 }
 
 async function restore(model, file, name) {
@@ -97,19 +93,14 @@ function render({ model, el }) {
     if (confirm(`Delete the copy with ${copy.summary}?`)) await deleteCopy(copy);
     return "";
   };
-  const renderOffer = (copy) => {
-    const time = new Date(copy.time).toLocaleString([], {
-      dateStyle: "medium",
-      timeStyle: "short",
-    });
-    return element(
+  const renderOffer = (copy) =>
+    element(
       "p",
       {},
-      `This browser kept ${copy.summary} (${time}). `,
+      `${describeCopy(copy)} `,
       button("Restore this copy", () => restoreCopy(copy), "klq-main"),
       button("Delete", () => discardCopy(copy)),
     );
-  };
   const drawOffers = async () => {
     const copies = isNotice ? await listCopies().catch(() => []) : [];
     offers.replaceChildren(...copies.filter((copy) => copy.launch !== launch).map(renderOffer));

@@ -1,10 +1,22 @@
 // The copies of a student's work that the browser keeps on Binder, and the requests to work.py.
 
+import { element } from "./element.js";
+
 const MAX_COPIES = 5;
 // Each listener adds its notebook to the set of those to save.
 export const SAVE_EVENT = "kubelab-save-notebooks";
 // Says why a notebook could not update the copy. The message is empty if it could.
 export const PROBLEM_EVENT = "kubelab-copy-problem";
+
+// Each widget has its own copy of this module, so they share the last save through the notebook.
+const LAST_SAVE = Symbol.for("kubelab-last-save");
+
+// Save a notebook if it has changed. If two saves overlap, Jupyter reports a conflict on disk.
+export function saveNotebook(context) {
+  const save = () => (!context.isDisposed && context.model.dirty ? context.save() : null);
+  context[LAST_SAVE] = Promise.resolve(context[LAST_SAVE]).then(save, save);
+  return context[LAST_SAVE];
+}
 
 export function request(model, message, buffers = []) {
   const id = Math.random().toString(36);
@@ -45,6 +57,17 @@ export async function listCopies() {
 }
 
 export const deleteCopy = (copy) => useCopies((store) => store.delete(copy.launch));
+
+export function describeCopy({ summary, time }) {
+  const date = new Date(time).toLocaleString([], { dateStyle: "medium", timeStyle: "short" });
+  return `This browser kept ${summary} (${date}).`;
+}
+
+export function download(file, name) {
+  const href = URL.createObjectURL(new Blob([file], { type: "application/zip" }));
+  element("a", { href, download: name }).click();
+  setTimeout(() => URL.revokeObjectURL(href), 60_000);
+}
 
 // Bring this launch's copy up to date. Throws an error if the copy is not complete.
 export async function updateCopy(model) {

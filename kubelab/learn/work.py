@@ -124,7 +124,7 @@ def _restore(data: bytes, name: str) -> WorkReport:
     lines += _shorten(
         [
             f"{file} has been {'run or ' if file.endswith('.ipynb') else ''}edited here, so your "
-            f"saved version is {to}. Open that file to continue."
+            f"saved version is {to}. Open that file if it has your latest work."
             for file, to in copies.items()
         ]
     )

@@ -31,13 +31,14 @@ def get_solution(exercise):
 
 
 def solve(exercise):
-    return f'{get_solution(exercise)}\ncheck("{exercise}", answer)'
+    argument = {"07.1": "c", "07.2": "manifest", "07.3": "why_not"}[exercise]
+    return f'{get_solution(exercise)}\ncheck("{exercise}", {argument})'
 
 
 def get_manifest():
     namespace = {}
     exec(get_solution("07.2"), namespace)
-    return namespace["answer"]
+    return namespace["manifest"]
 
 
 def solve_lesson():

@@ -323,8 +323,8 @@ class RequestPlayer:
         """Put a request in the queue for its target's CPU."""
         done = queue.admit(time, cost, deadline - delay)
         if done is None:
-            needed = queue.get_service_time(cost) + delay
-            reason = workers.explain_timeout(target, needed, deadline - time)
+            needed, wait = queue.get_service_time(cost) + delay, queue.get_wait_time(time)
+            reason = workers.explain_timeout(time, request, target, deadline, caller, needed, wait)
             self.fail_request(time, request, target, deadline, caller, "timeout", reason)
         else:
             self.finish_work(done + delay, request, target, deadline, caller)
@@ -365,9 +365,9 @@ class RequestPlayer:
     ) -> None:
         """End a request without a response. The client notices a timeout only at its deadline."""
         result = RequestResult(0, target.pod, error, reason, (target,))
-        self.schedule_step(
-            max(time, deadline) if error == "timeout" else time, RETURN, request, caller, result
-        )
+        if error == "timeout" or target.is_lookup_unanswered:
+            time = max(time, deadline)
+        self.schedule_step(time, RETURN, request, caller, result)
 
     def drop_request(
         self,

@@ -108,6 +108,7 @@ class RouteTarget(NamedTuple):
         workers: How many requests it handles at a time, or 0 for any number.
         app: What the client asks for, if the target is a Python app.
         is_stand_in: Whether it answers in place of an app that the user has built.
+        is_lookup_unanswered: Whether the `dns` error is a lack of replies, for which clients wait.
     """
 
     path: NetworkPath
@@ -124,6 +125,7 @@ class RouteTarget(NamedTuple):
     workers: int = 0
     app: Destination | None = None
     is_stand_in: bool = False
+    is_lookup_unanswered: bool = False
 
     @property
     def pod(self) -> str:
@@ -370,9 +372,9 @@ class Router:
             )
             if not addresses:
                 reason = f"{client.name} could not resolve {host} ({resolution.reply})"
-                return _build_failing_route(destination, nowhere, "dns", reason)._replace(
-                    lookup=lookup
-                )
+                target = RouteTarget(nowhere, (client.name, ""), "dns", reason)
+                target = target._replace(is_lookup_unanswered=resolution.rcode == "TIMEOUT")
+                return _build_route(destination, [target], [1])._replace(lookup=lookup)
             # Clients use the first address, and CoreDNS shuffles those of a headless Service.
             addresses = tuple(sorted(a for a in addresses if (":" in a) == (":" in addresses[0])))
         paths = [path for a in addresses for path in self._find_paths(client, a, destination.port)]

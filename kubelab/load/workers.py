@@ -91,12 +91,27 @@ def deliver(
     if done is not None and done <= deadline:
         player.finish_work(done, request, target, deadline, caller)
     else:
-        reason = explain_timeout(target, queue.get_service_time(cost) + delay, deadline - time)
+        needed = queue.get_service_time(cost) + delay
+        wait = max(queue.get_wait_time(time), workers.get_wait_time(time) if workers else 0.0)
+        reason = explain_timeout(time, request, target, deadline, caller, needed, wait)
         player.fail_request(time, request, target, deadline, caller, "timeout", reason)
 
 
-def explain_timeout(target: RouteTarget, needed: float, available: float) -> str:
-    if needed > available:
+def explain_timeout(
+    time: float,
+    request: Request,
+    target: RouteTarget,
+    deadline: float,
+    caller: CallFrame | None,
+    needed: float,
+    wait: float,
+) -> str:
+    """Explain why a target that needs `needed` seconds after a `wait` misses the deadline."""
+    # A call that gets only the rest of its caller's time can be too late for a healthy server.
+    has_remainder = caller is not None and caller.call != GATE and deadline >= caller.deadline
+    if has_remainder and time - request[1] > wait + needed:
+        return f"most of the timeout had passed before the call reached {target.pod}"
+    if needed > deadline - time:
         return f"{target.pod} takes longer than the timeout even without a queue"
     what = "a worker" if target.workers else "the CPU"
     return f"{target.pod} is overloaded: its queue for {what} is longer than the timeout"

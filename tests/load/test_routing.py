@@ -227,3 +227,40 @@ def test_a_load_reaches_pods_on_hollow_nodes():
     measure(c, 15, 200)
     assert c.load.stats().errors == 0
     assert_even(c.load.stats(last=10), 4, 0.15)
+
+
+@pytest.fixture
+def voting():
+    """A sample app that connects to Redis for each page, and waits at most two seconds for it."""
+    c = Cluster(2)
+    c.kubectl("run redis --image=redis --port=6379 --expose")
+    c.kubectl(
+        "run vote --image=dockersamples/examplevotingapp_vote --port=80 --expose "
+        "--annotations=kubelab.io/cpu-per-request=50ms"
+    )
+    c.settle()
+    return c
+
+
+def test_an_idle_backend_is_not_blamed_for_time_that_was_spent_before_the_call(voting):
+    voting.kubectl("annotate pod redis kubelab.io/cpu-per-request=5ms")
+    voting.load.start("http://vote/", rps=200)
+    voting.run(20)
+    reasons = [f.reason for f in voting.load.stats().failures if "redis" in f.reason]
+    assert reasons == [
+        "default/vote was waiting for tcp://redis:6379: "
+        "most of the timeout had passed before the call reached default/redis"
+    ]
+
+
+def test_a_call_waits_for_a_dns_server_that_does_not_reply(voting):
+    voting.apply("""
+apiVersion: networking.k8s.io/v1
+kind: NetworkPolicy
+metadata: {name: no-egress}
+spec: {podSelector: {matchLabels: {run: vote}}, policyTypes: [Egress]}
+""")
+    voting.settle()
+    voting.load.start("http://vote/", rps=5)
+    voting.run(15)
+    assert voting.load.stats(last=10).p50 == pytest.approx(2.05, rel=0.05)

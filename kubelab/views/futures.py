@@ -139,7 +139,7 @@ class Futures(Tabular, list[Future]):
         if seconds and left and max(left) - min(left) > max(1, MAX_DURATION_SPREAD * max(left)):
             notes.append(
                 f"The runs continued for {min(left):.0f} to {max(left):.0f} s after the change, "
-                "because seconds= includes the time that it takes."
+                "because the change itself used a different share of seconds= in each."
             )
         return notes
 

@@ -319,15 +319,20 @@ class Kernel(Interfaces, Component):
         elif packet.destination in self.pods or self.is_own(packet.destination):
             self._deliver(packet, before)
         else:
-            self._forward(packet)
+            is_untranslated = local and packet.destination == origin.destination
+            self._forward(packet, is_untranslated=is_untranslated)
 
-    def _forward(self, packet: Packet) -> None:
+    def _forward(self, packet: Packet, *, is_untranslated: bool = False) -> None:
         """Send a packet to the machine that owns its destination."""
         fabric = self.world.components.get(FABRIC)
         flow = (packet.source, packet.source_port)
         target = fabric.lookup(packet.destination, flow) if isinstance(fabric, Fabric) else ""
         if not target or target == self.name:
             why = f"no host has the address {packet.destination}"
+            if is_untranslated and packet.kind == "request" and packet.protocol != "ICMP":
+                # No host ever has a ClusterIP, so what is missing may be the rule for this port.
+                where = addresses.join_host_port(packet.destination, packet.destination_port)
+                why = f"no Service rule or host matches {where}"
             self.note(verdict="lost", why=why)
             socket = self.sockets.get(packet.request) if packet.kind == "request" else None
             if socket is not None:

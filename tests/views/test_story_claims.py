@@ -3,6 +3,7 @@
 import pytest
 
 from kubelab import Cluster, views
+from kubelab.views.architecture_view.frame import build_frame
 from kubelab.views.core.chapters.milestones import Milestone
 from kubelab.views.core.chapters.outline import Outline, Wave
 from kubelab.views.core.chapters.transitions import Transition
@@ -436,3 +437,55 @@ def test_a_successful_comparison_is_told_as_before_the_write():
     c.kubectl("label deployment shop tier=front")
     view = views.etcd(c, "/registry/deployments/", by="decision").replay()
     assert "the key had not changed since" in view.told
+
+
+@pytest.mark.parametrize(
+    ("arguments", "label"),
+    [
+        ("--image=busybox -- sh -c 'sleep 3; exit 1'", "reports Error"),
+        ("--image=ngnix", "reports ErrImagePull"),
+    ],
+)
+def test_a_report_of_a_failed_container_is_not_labeled_with_the_phase(arguments, label):
+    c = break_cluster("")
+    c.kubectl(f"run broken {arguments}")
+    c.run(10)
+    reason = label.removeprefix("reports ")
+    event = find_last(
+        c, lambda one: one.target.startswith("kubelet/") and reason in str(one.detail.get("status"))
+    )
+    assert label in views.timeline(c, by="message").jump(event.id).picture().svg()
+
+
+def test_the_api_is_not_said_to_keep_a_status_that_it_has_replaced():
+    c = break_cluster("")
+    c.kubectl("run late --image=nginx")
+    c.settle()
+    report = find_last(
+        c, lambda one: one.detail.get("pod") == "default/late" and "status" in one.detail
+    )
+    cursor = views.architecture(c).jump(report.id).cursor
+    assert "keeps the earlier status" in build_frame(c, cursor, {})["why"]
+    assert "why" not in build_frame(c, cursor._replace(event=len(c.trace)), {})
+
+
+def test_pending_pods_are_counted_with_their_siblings():
+    c = Cluster(nodes=1)
+    c.kubectl("run client --image=nginx")
+    c.kubectl("create deployment web --image=nginx --replicas=3")
+    c.settle()
+    c.faults.stop("scheduler")
+    c.kubectl("scale deployment web --replicas=5")
+    c.run(5)
+    assert "5 more Pods" in views.cluster(c).picture().svg()
+
+
+def test_a_request_to_the_wrong_port_of_a_service_names_the_missing_rule():
+    c = Cluster(nodes=1)
+    c.kubectl("run web --image=nginx --port=80 --expose")
+    c.kubectl("run client --image=busybox -- sleep infinity")
+    c.settle()
+    address = c.get("Service", "web")["spec"]["clusterIP"]
+    c.curl("client", "http://web:81/")
+    picture = views.traffic(c, "client", "http://web:81/").picture().svg()
+    assert f"no Service rule or host matches {address}:81" in picture

@@ -21,7 +21,7 @@ from kubelab.views.cluster_view.nodes import UNLISTED
 from kubelab.views.core.cursor import Cursor, Index
 from kubelab.views.core.desk import get_desk, index_of
 from kubelab.views.core.evidence import Fact, cite, cite_object, compute
-from kubelab.views.core.facts import split_name
+from kubelab.views.core.facts import find_object, split_name
 from kubelab.views.core.fonts import get_workload_name
 from kubelab.views.core.stand_ins import get_stand_in_names
 from kubelab.views.core.words import get_natural_sort_key
@@ -78,12 +78,21 @@ def build_frame(cluster: ClusterLike, cursor: Cursor, options: dict[str, Any]) -
         data["stand_ins"] = stand_ins
     if event and steps.is_write(event) and (subject := store.find_subject(cluster, event)[0]):
         data["sentence"], data["why"] = steps.describe_write(cluster, event, subject[0], subject[2])
-    elif event and get_role(event.target) == "kubelet" and event.detail.get("status"):
+    elif event and _is_unstored_report(cluster, event, cursor.event):
         data["why"] = "The API keeps the earlier status until the kubelet's report is stored."
     # While its messages travel, a write is shown with the state that it is about to change.
     if event and steps.is_write(event) and messages and cursor.event == event.id:
         data["before"] = _read_state(cluster, index, event.id - 1, event)
     return data
+
+
+def _is_unstored_report(cluster: ClusterLike, event: Event, moment: int) -> bool:
+    """Check for a kubelet's report on a pod whose stored status has not changed by a moment."""
+    if get_role(event.target) != "kubelet" or not event.detail.get("status"):
+        return False
+    key = str(event.detail.get("pod"))
+    then, now = (find_object(cluster.at(event=at), "Pod", key) for at in (event.id, moment))
+    return now is not None and get(then, "status") == get(now, "status")
 
 
 def _list_leaderless(data: Frame, index: Index, moment: int) -> list[str]:

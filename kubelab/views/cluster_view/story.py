@@ -14,7 +14,7 @@ from collections.abc import Mapping, Sequence
 from typing import Any, NamedTuple
 
 from kubelab.api.clusterlike import ClusterLike
-from kubelab.api.objects import get
+from kubelab.api.objects import Obj, get
 from kubelab.api.podstatus import PodSummary, is_true
 from kubelab.api.status_conditions import get_condition
 from kubelab.controllers.narration import ACTORS
@@ -442,7 +442,7 @@ def choose_objects(
     known: set[Any] = set()
     for (kind, _), obj in list(involved.items()):
         # Pods with the same owner have the same relatives.
-        owner = next((ref.get("uid") for ref in obj["metadata"].get("ownerReferences") or ()), None)
+        owner = _get_owner_uid(obj)
         if kind == "Pod" and owner in known:
             continue
         known.add(owner)
@@ -451,9 +451,12 @@ def choose_objects(
         for other_kind, other in _list_relatives(moment, kind, obj):
             family.setdefault((other_kind, get_full_name(other)), other)
     unrelated = {("Pod", name) for name in unscheduled} - family.keys()
-    for pod in moment.list("Pod") if unrelated else ():
-        if (key := ("Pod", get_full_name(pod))) in unrelated:
-            family[key] = pod
+    pods = {("Pod", get_full_name(pod)): pod for pod in moment.list("Pod")} if unrelated else {}
+    # Counting only the unscheduled pods of an owner that is drawn would hide its other pods.
+    owners = {_get_owner_uid(pod) for key, pod in pods.items() if key in unrelated}
+    owners &= {obj["metadata"].get("uid") for obj in family.values()} - {None}
+    unrelated |= {key for key, pod in pods.items() if _get_owner_uid(pod) in owners} - family.keys()
+    family |= {key: pod for key, pod in pods.items() if key in unrelated}
     names = sorted(family, key=lambda key: _sort_key(key, family[key]))
     room = MAX_CARDS if len(names) <= MAX_CARDS else MAX_CARDS - 1
     # Prefer the written object, then owners, then the step's other objects, then relatives.
@@ -496,6 +499,10 @@ def summarize_objects(
         "facts": [compute("sum", *counts), *counts[:2]],
         "names": [f"{kind} {name}" for kind, name, _ in left],
     }
+
+
+def _get_owner_uid(obj: Obj) -> str | None:
+    return next((ref.get("uid") for ref in obj["metadata"].get("ownerReferences") or ()), None)
 
 
 def _get_kind_order(kind: str) -> int:

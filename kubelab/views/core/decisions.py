@@ -22,6 +22,8 @@ RUNTIME_WORDS = {
     "stop_container": "stops",
     "kill": "kills",
 }
+# The reasons for which a container waits or ends without having failed.
+ROUTINE_REASONS = ("", "ContainerCreating", "PodInitializing", "Completed")
 METHOD_VERBS = {"POST": "create", "PUT": "change", "PATCH": "change", "DELETE": "delete"}
 # The noun for the objects that each controller counts in actions such as `create 3`.
 COUNTED_NOUNS = {
@@ -138,12 +140,7 @@ def describe_action(event: Event) -> tuple[str, str]:
         # The only thing that the taint eviction controller plans is an eviction.
         return str(detail["act"]), _get_counted_noun(event)
     if role == "kubelet" and detail.get("status") and event.verb != "start":
-        status = detail["status"]
-        # The phase lags behind a container that exits as soon as it starts.
-        ended = status.get("ended", {}) if detail.get("call") == "start_container" else {}
-        if status.get("phase") == "Pending" and ended and "Initialized" in status.get("true", ()):
-            return f"reports {list(ended.values())[-1]}", pod
-        return f"reports {status.get('phase', '')}".rstrip(), pod
+        return f"reports {_get_reported_status(event)}".rstrip(), pod
     if role == "kube-proxy" and event.verb == "sync":
         return "writes rules", ""
     if role == "runtime" and event.verb in RUNTIME_WORDS:
@@ -157,6 +154,22 @@ def describe_action(event: Event) -> tuple[str, str]:
         about = detail["subresource"]
     verb = str(detail.get("verb") or event.verb).replace("_", " ")
     return verb, str(about or detail.get("kind") or "")
+
+
+def _get_reported_status(event: Event) -> str:
+    """Return one word for a kubelet's report. The phase alone would hide a failing container."""
+    status = event.detail["status"]
+    phase, conditions = str(status.get("phase", "")), status.get("true", ())
+    if phase not in ("Pending", "Running"):
+        return phase
+    ended = status.get("ended", {}).values()
+    for reason in (*status.get("waiting", {}).values(), *ended):
+        if reason not in ROUTINE_REASONS:
+            return str(reason)
+    if phase == "Running":
+        return phase if "Ready" in conditions else "unready"
+    # The phase lags behind a container that completes as soon as it starts.
+    return "Completed" if ended and event.detail.get("call") == "start_container" else phase
 
 
 def find_collection_request(trace: Trace, request: Event) -> Event:

@@ -174,3 +174,9 @@ def test_the_widget_shares_the_session_and_restores_its_screen(c):
     assert view.handle({"type": "tick", "seconds": 1})["output"] == "namespace/default\n"
     assert view.handle({"type": "tick", "seconds": "x"})["output"].startswith("kubelab: ")
     assert "\n5\nnamespace/default\n" in view.handle({"type": "open"})["output"]
+
+
+def test_time_runs_its_command_and_says_that_it_measures_nothing(c):
+    output = type_line(c.terminal_session, "time expr 6 + 7").output
+    assert "kubelab: time is not simulated" in output
+    assert output.endswith("13\n")

@@ -157,6 +157,8 @@ def nohup(script: Script, args: list[str], name: str = "nohup") -> int:
     from kubelab.runtime.shell import commands
 
     words = WRAPPERS[name].parse(args).operands
+    if name == "time":
+        script.error("kubelab: time is not simulated, so the command runs without being timed")
     return commands.splice_command(script, words) if words else 0
 
 

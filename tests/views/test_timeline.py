@@ -6,7 +6,7 @@ from itertools import pairwise
 
 import pytest
 
-from kubelab import views
+from kubelab import Cluster, views
 from tests.views.test_owners import made
 
 
@@ -110,3 +110,11 @@ def test_lines_join_only_rows_that_exchanged_a_message() -> None:
     assert view.picture().piece("caption/indirect")
     for cause, effect in frame["arcs"]:
         assert cause in [event.id for event in cluster.why(effect)][:-1]
+
+
+def test_a_hollow_node_reports_a_pod_as_a_kubelet_does():
+    c = Cluster(nodes=50)
+    c.settle()
+    c.kubectl("run web --image=nginx")
+    c.run(10)
+    assert "reports Running" in views.timeline(c, "web").picture().svg()

@@ -141,6 +141,8 @@ def describe_action(event: Event) -> tuple[str, str]:
         return str(detail["act"]), _get_counted_noun(event)
     if role == "kubelet" and detail.get("status") and event.verb != "start":
         return f"reports {_get_reported_status(event)}".rstrip(), pod
+    if event.verb == "show" and detail.get("phase"):
+        return f"reports {detail['phase']}", pod
     if role == "kube-proxy" and event.verb == "sync":
         return "writes rules", ""
     if role == "runtime" and event.verb in RUNTIME_WORDS:

@@ -117,4 +117,5 @@ def test_a_hollow_node_reports_a_pod_as_a_kubelet_does():
     c.settle()
     c.kubectl("run web --image=nginx")
     c.run(10)
-    assert "reports Running" in views.timeline(c, "web").picture().svg()
+    report = [event for event in c.trace if event.verb == "show"][-1]
+    assert "reports Running" in str(views.timeline(c, "web").jump(report.id).frame)

@@ -227,3 +227,9 @@ def test_the_marker_of_an_exit_after_a_response_mentions_the_exit(quiet):
     c.run(10)
     (marker,) = [one for one in views.load(c).frame["markers"] if one["label"] == "exit"]
     assert "exits with code 0" in marker["sentence"]
+
+
+def test_the_table_of_events_counts_those_that_it_leaves_out(spike):
+    view = views.load(spike)
+    *listed, last = view.state()["words"].tables[-1].rows
+    assert last == ("", f"and {len(view.frame['markers']) - len(listed)} other events")

@@ -200,6 +200,8 @@ def describe_frame(data: Frame) -> Words:
     )
     listed = sorted(ranked[:MAX_TABLE_ROWS], key=lambda m: m["event"])
     events = tuple((format_elapsed_time(m["time"]), m["sentence"]) for m in listed)
+    if omitted := len(ranked) - len(listed):
+        events += (("", f"and {plural(omitted, 'other event')}"),)
     tables = (
         Table("Results", heads, series),
         Table("Failures", ("error", "requests", "reason"), failures),

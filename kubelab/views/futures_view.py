@@ -11,12 +11,13 @@ from bisect import bisect_right
 from typing import Any, TypedDict
 
 from kubelab.api.clusterlike import ClusterLike
+from kubelab.api.objects import Obj
 from kubelab.api.status_conditions import get_condition
 from kubelab.sim.kernel import SECOND, Event
 from kubelab.views.architecture_view import steps, store
 from kubelab.views.architecture_view.layout import fit_grid
 from kubelab.views.architecture_view.nodes import get_pod_style
-from kubelab.views.cluster_view.frame import get_pod_state
+from kubelab.views.cluster_view.frame import build_pod_row
 from kubelab.views.core import causes, diagram
 from kubelab.views.core.arguments import Misuse, require_cluster
 from kubelab.views.core.chapters.transitions import PRESSURES
@@ -49,18 +50,33 @@ _COPIES = weakref.WeakKeyDictionary()
 
 
 class Cell(TypedDict):
-    """One side of a row. `pods` maps each pod's name to its state and its status in kubectl."""
+    """One side of a row."""
 
     status: str
     failed: bool
-    pods: dict[str, tuple[str, str]]
+    # Each pod's state, its status in kubectl and its number of restarts.
+    pods: dict[str, tuple[str, str, int]]
+    # The object's labels and the fields of its spec, which are compared but not drawn.
+    settings: dict[str, object]
     facts: list[Fact]
     # What shows that the row exists on this side, or None if it does not.
     source: Fact | None
 
 
 def _make_cell(status: str, source: Fact | None, *, failed: bool = False) -> Cell:
-    return {"status": status, "failed": failed, "pods": {}, "facts": [], "source": source}
+    return {
+        "status": status,
+        "failed": failed,
+        "pods": {},
+        "settings": {},
+        "facts": [],
+        "source": source,
+    }
+
+
+def _read_settings(obj: Obj) -> dict[str, object]:
+    spec = {f"spec.{field}": value for field, value in (obj.get("spec") or {}).items()}
+    return spec | {"metadata.labels": obj["metadata"].get("labels") or {}}
 
 
 def side_by_side(
@@ -125,6 +141,7 @@ def _read_cells(cluster: ClusterLike, event: int, side: str) -> dict[tuple[str, 
             status = "exists" if status == kind else status
             cell = _make_cell(status, cite_name(kind, f"{namespace}/{name}"))
             cell["facts"] = [mark_side(fact, side, event) for fact in facts]
+            cell["settings"] = _read_settings(obj)
             cells[kind, f"{namespace}/{name}"] = cell
     for node in snapshot.list("Node"):
         name = node["metadata"]["name"]
@@ -135,13 +152,15 @@ def _read_cells(cluster: ClusterLike, event: int, side: str) -> dict[tuple[str, 
         cells["Node", name] = _make_cell(
             ", ".join([status, *notes]), cite_name("Node", name), failed=status != "Ready"
         )
+        cells["Node", name]["settings"] = _read_settings(node)
     for pod in snapshot.list("Pod"):
         node_name = pod["spec"].get("nodeName")
         key = ("Node", node_name) if ("Node", node_name) in cells else ("Pod", UNSCHEDULED)
         name = "/".join(store.get_identity(pod)[1:])
         if key not in cells:
             cells[key] = _make_cell("", cite_name("Pod", name))
-        cells[key]["pods"][name] = get_pod_state(pod)
+        row = build_pod_row(pod)
+        cells[key]["pods"][name] = row["state"], row["word"], row["restarts"]
         cells[key]["facts"].append(mark_side(cite_name("Pod", name), side, event))
     for name in stopped:
         if not name.startswith("coredns/") and f"kernel/{name.partition('/')[2]}" not in stopped:
@@ -174,7 +193,9 @@ def build_frame(cluster: ClusterLike, cursor: Cursor, options: dict[str, Any]) -
     for kind, name in keys:
         status = {"component": "running", "Pod": "none"}.get(kind, "does not exist")
         cells = [side.get((kind, name), _make_cell(status, None)) for side in (left, right)]
-        one, other = ((cell["status"], cell["failed"], cell["pods"]) for cell in cells)
+        one, other = (
+            (cell["status"], cell["failed"], cell["pods"], cell["settings"]) for cell in cells
+        )
         tones = [
             {name: side.get_tone(kind, name)}
             | {pod: side.get_tone("Pod", pod) for pod in cell["pods"]}
@@ -298,9 +319,9 @@ def _draw_cell(row: dict[str, Any], side: int, w: float, h: float) -> str:
     for at, name in enumerate(names):
         if name not in cell["pods"]:
             continue
-        state, status = cell["pods"][name]
+        state, status, _ = cell["pods"][name]
         x0, y0 = 6 + at % columns * pitch, 27 + at // columns * size
-        if other["pods"].get(name) != (state, status):
+        if other["pods"].get(name) != cell["pods"][name]:
             box_width = pitch - 4 if is_named else size
             body += draw_rect(
                 x0,
@@ -326,7 +347,10 @@ def _draw_cell(row: dict[str, Any], side: int, w: float, h: float) -> str:
 
 
 def _summarize_cell(cell: Cell) -> str:
-    pods = [f"{name.partition('/')[2]} ({status})" for name, (_, status) in cell["pods"].items()]
+    pods = []
+    for name, (_, status, restarts) in cell["pods"].items():
+        note = f", {plural(restarts, 'restart')}" if restarts else ""
+        pods.append(f"{name.partition('/')[2]} ({status}{note})")
     return "; ".join(filter(None, (cell["status"], ", ".join(pods))))
 
 
@@ -334,14 +358,20 @@ def _describe_difference(kind: str, name: str, left: Cell, right: Cell) -> str:
     name = name.removeprefix("default/")
     if kind == "Pod" and len(left["pods"]) != len(right["pods"]):
         return f"Pods without a node: {len(left['pods'])} → {len(right['pods'])}."
+    name = f"{kind} {name}" if kind in KINDS else name
     if left["status"] != right["status"]:
-        name = f"{kind} {name}" if kind in KINDS else name
         return f"{name}: {left['status']} → {right['status']}."
     if left["pods"].keys() != right["pods"].keys():
         return "Different pods have no node." if kind == "Pod" else f"{name} has different pods."
-    changed = sum(state != right["pods"][pod] for pod, state in left["pods"].items())
+    pairs = [(state, right["pods"][pod]) for pod, state in left["pods"].items()]
     where = UNSCHEDULED if kind == "Pod" else f"on {name}"
-    return f"The status of {plural(changed, 'pod')} {where} differs."
+    if changed := sum(one[:2] != other[:2] for one, other in pairs):
+        return f"The status of {plural(changed, 'pod')} {where} differs."
+    if changed := sum(one != other for one, other in pairs):
+        return f"The restart count of {plural(changed, 'pod')} {where} differs."
+    before, after = left["settings"], right["settings"]
+    fields = [field for field in before | after if before.get(field) != after.get(field)]
+    return f"{name} differs in {', '.join(fields)}."
 
 
 def describe_frame(data: dict[str, Any]) -> Words:

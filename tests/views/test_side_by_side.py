@@ -87,3 +87,27 @@ def test_a_pod_in_another_state_is_not_a_different_pod(cluster):
     fork.run(10)
     why = views.side_by_side(cluster, fork).state()["words"].why
     assert f"The status of 1 pod on {victim['spec']['nodeName']} differs." in why
+
+
+@pytest.mark.parametrize(
+    ("command", "reason"),
+    [
+        ("set image deployment web *=nginx:nope", "Deployment web differs in spec.template."),
+        ("taint node node-1 gpu=yes:NoSchedule", "node-1 differs in spec.taints."),
+        ("label node node-1 disk=ssd", "node-1 differs in metadata.labels."),
+    ],
+)
+def test_a_change_that_leaves_the_status_alone_is_a_difference(cluster, command, reason):
+    fork = cluster.fork()
+    fork.kubectl(command)
+    assert reason in views.side_by_side(cluster, fork).state()["words"].why
+
+
+def test_a_restart_is_a_difference_after_the_pod_has_recovered(cluster):
+    fork = cluster.fork()
+    victim = fork.list("Pod", selector="app=web")[0]
+    fork.faults.kill_container(victim["metadata"]["name"], victim["spec"]["containers"][0]["name"])
+    fork.run(20)
+    words = views.side_by_side(cluster, fork).state()["words"]
+    assert words.why == f"The restart count of 1 pod on {victim['spec']['nodeName']} differs."
+    assert "(Running, 1 restart)" in words.tables[0].rows[0][2]

@@ -493,4 +493,4 @@ def test_controllers_are_not_drawn_as_stopped_after_a_failover(kind, state):
 
 def test_a_stopped_api_server_is_not_said_to_be_notifying():
     view = views.etcd(break_cluster("stop apiserver-1", 3))
-    assert "WHO WAS NOTIFIED" in view.state()["picture"].svg()
+    assert "LATEST NOTIFICATION" in view.state()["picture"].svg()

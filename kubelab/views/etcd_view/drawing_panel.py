@@ -358,7 +358,7 @@ def _add_path(box: PanelBuilder, data: dict[str, Any]) -> None:
     messages = [data["notification"]] if is_watch else current["messages"]
     is_write = current is not None and current["verb"] == "write"
     box.add_heading(
-        "Who was notified" if is_watch else "Who wrote it" if is_write else "Who requested it"
+        "Latest notification" if is_watch else "Who wrote it" if is_write else "Who requested it"
     )
     names = (
         [messages[0][0]["value"], *(message[1]["value"] for message in messages)]

@@ -47,11 +47,13 @@ def get_running_source() -> str:
 def find_cells_above(matches: Callable[[str], object]) -> list[Cell]:
     """Return the nearest cell whose source matches, above each copy of the running cell.
 
-    A cell that the learner has just typed or edited is not in the file, so nothing is above it.
+    An edited cell is recognized by its ID, if the front end sends one. A cell that the learner has
+    just added is not in the file, so nothing is above it.
     """
     cells, found, nearest = read_current_notebook(), [], None
     for cell in cells:
-        is_running = cell.source == _recent[-1].source and _recent[-1].id in ("", cell.id)
+        running = _recent[-1]
+        is_running = cell.id == running.id if running.id else cell.source == running.source
         if is_running and nearest:
             found.append(nearest)
         if matches(cell.source):

@@ -28,7 +28,7 @@ SPREAD = 'run the cell under “Spread” that begins with `c = experiment("08.a
 @pytest.fixture
 def shell(tmp_path):
     cells = [
-        {"cell_type": kind, "source": source}
+        {"cell_type": kind, "source": source, "id": f"{kind}-{heading}"}
         for heading, code in CELLS.items()
         for kind, source in (("markdown", f"## {heading}"), ("code", code))
     ]
@@ -46,6 +46,18 @@ def test_whatever_depends_on_a_skipped_cell_names_it(shell):
     assert "Next" not in shell.run("%kubectl get nodes").text
     shell.run(CELLS["Spread"])
     assert shell.run(CELLS["Look"]).text.startswith("NAME")
+
+
+def test_an_edited_cell_names_the_experiment_that_it_was_written_for(shell):
+    def run_edited(id):
+        edited = "c.settle()"
+        return shell.run(f"get_ipython().run_cell({edited!r}, cell_id={id!r});").text
+
+    shell.run(CELLS["Spread"])
+    assert SPREAD not in run_edited("code-Look")
+    shell.run(CELLS["Cordon"])
+    assert SPREAD in run_edited("code-Look")
+    assert SPREAD not in run_edited("added-by-the-learner")
 
 
 def test_a_question_is_checked_against_its_own_experiment(shell):

@@ -201,8 +201,19 @@ def build_frame(cluster: ClusterLike, cursor: Cursor, options: dict[str, Any]) -
             | {pod: side.get_tone("Pod", pod) for pod in cell["pods"]}
             for side, cell in zip(colors, cells, strict=True)
         ]
+        # The first replica has no number in its name, so it would seem to be the only one.
+        is_replica = kind == "component" and any(
+            f"{name}-2" in side.world.components for side in sides.values() if "/" not in name
+        )
         rows.append(
-            {"kind": kind, "name": name, "cells": cells, "differs": one != other, "tones": tones}
+            {
+                "kind": kind,
+                "name": name,
+                "title": f"{name}-1" if is_replica else name,
+                "cells": cells,
+                "differs": one != other,
+                "tones": tones,
+            }
         )
     return {
         "names": options["names"],
@@ -292,7 +303,7 @@ def _draw_cell(row: dict[str, Any], side: int, w: float, h: float) -> str:
     body = draw_rect(
         0, 0, w, h, radius=8, fill=fill, stroke=edge, width=1.5 if row["differs"] else 1
     )
-    x, title = 10, row["name"].removeprefix("default/")
+    x, title = 10, row["title"].removeprefix("default/")
     if row["kind"] in KINDS:
         tone = row["tones"][side][row["name"]]
         body, x = body + diagram.draw_heptagon(18, 16.5, row["kind"], r=13, tone=tone), 37
@@ -381,7 +392,7 @@ def describe_frame(data: dict[str, Any]) -> Words:
         "Differences",
         ("what", *data["names"]),
         tuple(
-            (f"{row['kind']} {row['name']}", *map(_summarize_cell, row["cells"]))
+            (f"{row['kind']} {row['title']}", *map(_summarize_cell, row["cells"]))
             for row in differing
         ),
     )
@@ -390,7 +401,7 @@ def describe_frame(data: dict[str, Any]) -> Words:
         return Words(alt=sentence, sentence=sentence, actor="you")
     sentence = f"The two futures differ in {plural(len(differing), 'place')}."
     why = " ".join(
-        _describe_difference(row["kind"], row["name"], *row["cells"]) for row in differing[:3]
+        _describe_difference(row["kind"], row["title"], *row["cells"]) for row in differing[:3]
     )
     return Words(alt=f"{sentence} {why}", sentence=sentence, why=why, actor="you", tables=(table,))
 

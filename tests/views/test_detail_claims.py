@@ -1,8 +1,9 @@
-"""The details of the DNS, etcd and load views agree with the cluster."""
+"""The details of the views agree with the cluster."""
 
 import pytest
 
 from kubelab import Cluster, views
+from kubelab.views.core.causes import split_sentence
 from kubelab.views.etcd_view.writes import find_writer
 from tests.load.apps import URL, web
 from tests.views.truth import frames
@@ -97,3 +98,42 @@ def test_a_retry_does_not_take_the_server_for_the_name(alpine):
     c = alpine.fork()
     c.faults.stop("coredns")
     assert "sends the query again to all servers" in look_up(c)
+
+
+def test_the_load_view_dates_a_failure_that_has_stopped():
+    c = web()
+    c.load.start(URL, 20, timeout=1)
+    c.kubectl("scale deployment web --replicas=0")
+    c.run(10)
+    assert views.load(c).frame["failures"][0]["ended"] is None
+    c.kubectl("scale deployment web --replicas=1")
+    c.run(20)
+    view = views.load(c)
+    last = max(column["to"] for column in view.frame["columns"] if column["errors"])
+    assert max(row["ended"] for row in view.frame["failures"]) == last
+    labels = [piece.label for piece in view.picture().pieces if piece.key.startswith("failure/")]
+    assert labels and all("last seen at 0:" in label for label in labels)
+
+
+def test_side_by_side_numbers_a_stopped_replica():
+    c = Cluster(nodes=1, controller_managers=2)
+    c.settle()
+    fork = c.fork()
+    fork.faults.stop("controller-manager")
+    fork.faults.stop("scheduler")
+    why = views.side_by_side(c, fork).state()["words"].why
+    assert why == "controller-manager-1: running → stopped. scheduler: running → stopped."
+
+
+def test_the_owners_view_says_what_is_owned(alpine):
+    c = alpine.fork()
+    c.kubectl("expose pod web --name=other --port=80")
+    c.run(1)
+    view = views.owners(c, by="message").replay()
+    reasons = [view.step().state()["words"].why for _ in range(3)]
+    assert "The new EndpointSlice is owned by Service other." in reasons
+
+
+def test_a_caption_that_is_split_at_because_loses_its_comma():
+    parts = split_sentence("No kubelet has pod big, because no node fits it.")
+    assert parts == {"what": "No kubelet has pod big.", "why": "Because no node fits it."}

@@ -150,7 +150,7 @@ def split_sentence(text: str) -> dict[str, str]:
             named = named or any(word.startswith(first) for word in what.split())
             named = not first or (named and first not in COMMON_WORDS)
             why = begin + why if begin or named else why[:1].upper() + why[1:]
-            return {"what": f"{what}.", "why": why}
+            return {"what": f"{what.removesuffix(',')}.", "why": why}
     return {"what": text, "why": ""}
 
 

@@ -130,6 +130,13 @@ def describe_caveats(data: Frame, ending: str = "; ") -> str:
     return text
 
 
+def describe_failure(failure: Frame) -> str:
+    """Give the reason for a kind of failure, with the time of the last one if it has stopped."""
+    ended = failure["ended"]
+    prefix = "" if ended is None else f"last seen at {format_elapsed_time(ended)}: "
+    return f"{prefix}{failure['reason']}"
+
+
 def _draw_hint(picture: Picture, data: Frame) -> None:
     w, h = picture.width, picture.height
     if data["name"]:
@@ -396,7 +403,7 @@ def _draw_failures(picture: Picture, y: float, data: Frame, rows: int) -> None:
         x = diagram.measure_pill(failure["error"], bold=True) + 10
         body = draw_rect(0, 0, w, h, fill=get_tint("alarm"), radius=6)
         body += diagram.draw_pill(1, 1, failure["error"], tone="alarm", solid=True)
-        reason = failure["reason"].replace("default/", "")
+        reason = describe_failure(failure).replace("default/", "")
         room = w - x - (66 if more else 6)
         body += diagram.draw_paragraph(x, 15, reason, room, max_lines=int(h // 15), size=11)[0]
         if more:

@@ -166,6 +166,7 @@ def _list_failures(
     selected = next((n for n in counts if (kind, name) == ("failure", f"{load.name}/{n}")), None)
     latest = _count_failures(seconds[-1:])
     order = sorted(counts, key=lambda n: (n != selected, -latest[n], -counts[n]))
+    last_times = {number: second.time for second in seconds for number, _ in second.failures}
     rows = []
     for number in order[:MAX_FAILURES]:
         failure = load.recorder.failures[number]
@@ -176,6 +177,7 @@ def _list_failures(
                 "error": failure.error,
                 "reason": failure.reason,
                 "requests": counts[number],
+                "ended": None if latest[number] else to_view_time(cluster, last_times[number]),
                 "event": event if event <= moment else 0,
             }
         )

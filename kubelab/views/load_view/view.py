@@ -18,6 +18,7 @@ from kubelab.views.core.words import Table, Words, plural
 from kubelab.views.load_view import markers
 from kubelab.views.load_view.drawing import (
     describe_caveats,
+    describe_failure,
     draw,
     format_elapsed_time,
     format_latency,
@@ -153,7 +154,7 @@ def build_details(
             "the client saw",
             failure.error + (f" after {format_latency(elapsed)}" if elapsed else ""),
         ],
-        ["because", failure.reason],
+        ["because", describe_failure(row)],
         [
             "requests",
             f"{row['requests']:,} in the period shown, the first at "
@@ -194,7 +195,9 @@ def describe_frame(data: Frame) -> Words:
         for column in columns
     )
     heads = ("time", "requests/s", "errors/s", "p50", "p95", "p99", "CPU cores", "replicas")
-    failures = tuple((f["error"], str(f["requests"]), f["reason"]) for f in data["failures"])
+    failures = tuple(
+        (f["error"], str(f["requests"]), describe_failure(f)) for f in data["failures"]
+    )
     ranked = sorted(
         data["markers"], key=lambda m: (markers.PRIORITY.index(m["label"]), -m["event"])
     )

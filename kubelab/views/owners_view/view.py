@@ -241,7 +241,7 @@ def _describe_writer(
 
 
 def _describe_write(step: Step) -> list[str]:
-    """Return a phrase for the write and, for a new object, the name of its owner."""
+    """Return a phrase for the write and, for a new object, a sentence about its owner."""
     write, obj = step.write, step.new or step.old
     what = f"{write.kind} {split_name(write.name)[1]}"
     if write.kind == "EndpointSlice":
@@ -253,7 +253,8 @@ def _describe_write(step: Step) -> list[str]:
         verb, what = "removes", f"the last finalizer of {what}, which completes its deletion"
     if story.get_actor_label(write.who) == "You":
         verb = verb.removesuffix("s")
-    return [f"{verb} {what}", _name_controller(obj) if write.text == "create" else ""]
+    owner = _name_controller(obj) if write.text == "create" else ""
+    return [f"{verb} {what}", owner and f"The new {write.kind} is owned by {owner}."]
 
 
 def _name_controller(obj: Obj) -> str:
@@ -598,12 +599,12 @@ def describe_frame(data: dict[str, Any]) -> Words:
     who = data["who"]
     description: dict[str, str] = {}
     if who is not None:
-        done, owner = who["said"]
+        done, why = who["said"]
         description = {
             "sentence": f"{who['subject']} {done}.",
             "actor": who["actor"],
             "who": who["label"],
-            "why": f"It is owned by {owner}." if owner else "",
+            "why": why,
         }
     return Words(alt=alt, tables=tuple(table for table in tables if table.rows), **description)
 

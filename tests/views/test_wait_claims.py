@@ -243,3 +243,16 @@ def test_a_grace_period_that_begins_after_a_partition_is_awaited():
     c.faults.heal()
     c.run(29)
     assert "for the grace period to end" in get_sentence(views.architecture(c))
+
+
+def test_a_node_counts_down_the_rest_of_its_shutdown():
+    c = Cluster(nodes=1)
+    c.run(20)
+    c.kubectl("scale deployment coredns -n kube-system --replicas=0")
+    c.run(40)
+    c.faults.shutdown_node("node-1", grace_seconds=60, critical_seconds=45)
+    c.run(40)
+    assert "node-1 waits another 20 s for the shutdown's grace" in repr(views.architecture(c))
+    c.run(21)
+    titles = [chapter.title for chapter in views.architecture(c).chapters]
+    assert "for the shutdown's grace period to end" in titles[titles.index("node-1 powers off") - 1]

@@ -129,7 +129,9 @@ def _draw_waits(picture: Picture, layout: Layout, data: Frame) -> None:
         w = min(diagram.measure_pill(words, bold=True), room)
         x = min(max(x - w / 2, CAPTION_END * (y == layout.network)), picture.width - w)
         body = diagram.draw_pill(x, y - 10, words, tone=tone, solid=True, room=w + 1)
-        share, top = wait["left"] / (wait["total"] or 1), box.bottom - (16 if box.h > 60 else 3)
+        # The bottom of a node is taken by its taints and its requests.
+        has_room = box.h > 60 and not box.key.startswith("node/")
+        share, top = wait["left"] / (wait["total"] or 1), box.bottom - (16 if has_room else 3)
         body += diagram.draw_meter(box.x + 6, top, box.w - 12, share, tone=get_deep_shade(tone))
         picture.add(f"wait/{holder}", 0, 0, body, label=words, facts=(constant(words),))
 

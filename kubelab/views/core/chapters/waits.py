@@ -63,6 +63,7 @@ RENEWAL = Timer(
 DEADLINE = Timer("Deadline", "for the rollout's progress deadline", recurs=True)
 REQUEUE = Timer("Requeue", "before it reconciles again", recurs=True)
 MIN_READY = Timer("minReadySeconds", "for new pods to stay Ready (minReadySeconds)")
+POWER_OFF = Timer("Power-off", "for the shutdown's grace period to end")
 GRACE = Timer(
     "Grace period", "for the grace period to end", "A container that still runs is then killed."
 )
@@ -125,6 +126,7 @@ TIMERS = {
         "before it terminates any critical pods",
         "The first part of a graceful shutdown is reserved for regular pods.",
     ),
+    "halt": POWER_OFF,
     "pulled": Timer("Download", "for an image to download"),
     "program_timer": Timer("Program", "for the container's program"),
     "deliver": Timer("Provisioning", "for the cloud to start a node"),
@@ -265,7 +267,8 @@ def find_past_wait(cluster: ClusterLike, since_ns: int, ended_by: Event) -> Wait
                 if node != MONITOR_KEY and not _had_condition(cluster, event, str(node), "Ready"):
                     timer = HEARTBEAT._replace(why="")
         if timer is not None:
-            return Wait(timer, event.target, controller, since_ns, event.ns)
+            holder = f"kernel/{detail['node']}" if timer is POWER_OFF else event.target
+            return Wait(timer, holder, controller, since_ns, event.ns)
     return Wait(UNNAMED, "", "", since_ns, ended_by.ns)
 
 
@@ -314,7 +317,9 @@ def list_pending_waits(world: World) -> list[Wait]:
                 origin = 0 if is_polled else cause or 0
                 if origin and until - world.trace[origin - 1].ns <= BRIEF_NS:
                     continue
-                waits.append(Wait(timer, target, controller, world.now, until, origin))
+                # A fault's timer stands for the operating system of the node that shuts down.
+                name = f"kernel/{args[1]}" if timer is POWER_OFF else target
+                waits.append(Wait(timer, name, controller, world.now, until, origin))
     return sorted(waits, key=lambda wait: (wait.until_ns, wait.holder))
 
 

@@ -43,6 +43,7 @@ def test_a_filter_drops_the_nodes_with_their_numbers(notebook: Notebook) -> None
     assert message.startswith("0/3 nodes are available: 3 Insufficient cpu.")
     rows = notebook.thing(view, kind="answer").locator("text").all_text_contents()
     assert " ".join(rows) == f"No node fits. {message}"
+    assert "undefined" not in notebook.thing(view, kind="answer").get_attribute("aria-label")
 
 
 def test_a_pending_pod_is_explained_by_one_click(notebook: Notebook) -> None:

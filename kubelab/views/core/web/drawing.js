@@ -23,7 +23,8 @@ function dress(group, piece) {
   if (piece.glides) group.dataset.glides = "true";
   if (piece.name) {
     group.setAttribute("role", "button");
-    group.setAttribute("aria-label", piece.label || `${piece.kind} ${piece.name} ${piece.state}`);
+    const label = piece.label || [piece.kind, piece.name, piece.state].filter(Boolean).join(" ");
+    group.setAttribute("aria-label", label);
     group.setAttribute("tabindex", tab);
   }
 }

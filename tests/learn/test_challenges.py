@@ -55,7 +55,7 @@ def test_built_in_challenge_accepts_only_its_solutions(id):
             "✗ that pod has no owner",
         ),
         ("01/for-good", [], "-7zxx8 (owned by a ReplicaSet)"),
-        ("07/pending", [], "✗ it runs neither on"),
+        ("07/pending", [], "✗ it runs on a node that has an SSD"),
     ],
 )
 def test_a_check_about_a_pod_needs_that_pod_and_names_it(id, commands, line):

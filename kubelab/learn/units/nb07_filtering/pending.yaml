@@ -16,7 +16,7 @@ start:
 checks:
 - that: the pod is ready
   wait: deployment/database jsonpath={.status.readyReplicas}=1
-- that: it runs neither on the node without an SSD nor on the GPU node
+- that: it runs on a node that has an SSD and is not the GPU node
   kubectl: get pods -l app=database -o jsonpath={.items[*].spec.nodeName}
   matches: .+
   lacks: node-[13]

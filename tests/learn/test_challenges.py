@@ -58,7 +58,8 @@ def test_built_in_challenge_accepts_only_its_solutions(id):
         ("07/pending", [], "✗ it runs on a node that has an SSD"),
     ],
 )
-def test_a_check_about_a_pod_needs_that_pod_and_names_it(id, commands, line):
+def test_a_check_about_a_pod_needs_that_pod_and_names_it(tmp_path, monkeypatch, id, commands, line):
+    monkeypatch.chdir(tmp_path)
     challenge = learn.challenge(id, resume=False)
     for command in commands:
         challenge.journal.run([command])

@@ -11,6 +11,7 @@ from kubelab.practice import packs, progress
 
 @pytest.mark.parametrize("encoding", ["utf-8-sig", "utf-16"])
 def test_a_progress_file_with_a_byte_order_mark_is_read(tmp_path, monkeypatch, encoding):
+    monkeypatch.chdir(tmp_path)
     monkeypatch.delenv("KUBELAB_STILL", raising=False)
     path = tmp_path / "progress.json"
     path.write_text('{"version": 1, "entries": {"cka/refused": {"passed": true}}}', encoding)

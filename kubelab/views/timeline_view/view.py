@@ -30,6 +30,9 @@ from kubelab.views.timeline_view import score
 
 # The maximum numbers of causes and effects to collect.
 MAX_CAUSES, MAX_EFFECTS = 100, 30
+UNLINKED_EFFECTS = (
+    "This can have effects that are not drawn: the trace links a timeout only to its timer."
+)
 ACTORS = (
     "apiserver",
     "etcd",
@@ -133,6 +136,9 @@ def build_frame(cluster: ClusterLike, cursor: Cursor, options: dict[str, Any]) -
         if number > first and number not in related and (not only or test(trace[number - 1]))
     ]
     start = trace[0].ns if len(trace) else 0
+    sentence = ""
+    if focus and focus == cursor.focus and trace[focus - 1].target == "faults" and not after:
+        sentence = f"{narrate(cluster, trace[focus - 1])} {UNLINKED_EFFECTS}"
     shown = sorted(related)
     marks = [_describe_mark(trace[number - 1], start, focus) for number in shown]
     arcs = [
@@ -153,6 +159,7 @@ def build_frame(cluster: ClusterLike, cursor: Cursor, options: dict[str, Any]) -
         "causes": list(before),
         "other_events": others,
         "followed": list(after),
+        **({"sentence": sentence} if sentence else {}),
         "sentences": [
             {
                 "event": number,
@@ -283,7 +290,9 @@ def describe_frame(data: dict[str, Any]) -> Words:
     )
     hint = score.explain_empty(data) if not marks else ""
     return Words(
-        alt=alt or hint, sentence=hint, tables=tuple(table for table in tables if table.rows)
+        alt=alt or hint,
+        sentence=data.get("sentence", hint),
+        tables=tuple(table for table in tables if table.rows),
     )
 
 

@@ -125,6 +125,9 @@ class MilestoneReader:
         # The pods that the story has created, as opposed to those that it found.
         self.new_pods: set[str] = set()
         self.growing_workloads: set[str] = set()
+        # The priority of each pod that is nominated for a node, by UID.
+        self.nominated: dict[str, int] = {}
+        self.has_fault = False
 
     def read(self, cluster: ClusterLike, event: Event) -> list[Milestone]:
         """Return the milestones in an event. Most events have none."""
@@ -133,8 +136,12 @@ class MilestoneReader:
             writes = (*detail.get("earlier", ()), detail)
             return [one for write in writes for one in self._read_write(cluster, event, write)]
         if is_action(event) and event.verb not in ("act", "ask", "call", "relay"):
+            self.has_fault |= event.target == "faults"
             return [describe_action(cluster, event)]
         milestone = _read_other_event(cluster, event) if detail else None
+        if milestone and milestone.transition.label == "Election" and self.has_fault:
+            # An election's causes lead back to the boot, even if it replaces a stopped leader.
+            return [milestone]
         if milestone is None or self._is_boot(cluster.trace, event):
             return []
         # Opening a saved cluster is its first action, after which its components boot again.
@@ -168,8 +175,9 @@ class MilestoneReader:
             request = _find_request(trace, event)
             if obj := new or old:
                 subject = self._identify(cluster, revision, obj, is_new=old is None)
+                self._track_nomination(obj, is_deleted=new is None)
                 for transition in _list_transitions(obj, old, new, request):
-                    yield Milestone(event.id, event.ns, transition, *subject)
+                    yield Milestone(event.id, event.ns, self._qualify(transition, obj), *subject)
             elif write.get("expired"):
                 expiry = Transition("Expired", "{who} expire{s} with the lease")
                 yield Milestone(event.id, event.ns, expiry, "Key", key)
@@ -177,6 +185,21 @@ class MilestoneReader:
                 verb = str(write["change"])
                 edit = Transition(verb.title(), f"You {verb} {{who}}", topic=USER)
                 yield Milestone(event.id, event.ns, edit, "Key", key)
+
+    def _track_nomination(self, obj: Obj, *, is_deleted: bool) -> None:
+        uid = str(obj["metadata"].get("uid"))
+        self.nominated.pop(uid, None)
+        if obj["kind"] == "Pod" and get(obj, "status", "nominatedNodeName"):
+            if not (is_deleted or get(obj, "spec", "nodeName")):
+                self.nominated[uid] = _get_priority(obj)
+
+    def _qualify(self, transition: Transition, obj: Obj) -> Transition:
+        """Mention a nomination, which takes up room on a node where no picture shows a pod."""
+        if transition.label == "No node":
+            if any(priority > _get_priority(obj) for priority in self.nominated.values()):
+                text = f"{transition.text}, counting the room reserved for higher-priority pods"
+                return transition._replace(text=text)
+        return transition
 
     def _identify(
         self, cluster: ClusterLike, revision: int, obj: Obj, *, is_new: bool
@@ -197,6 +220,11 @@ class MilestoneReader:
             return "new Pod", name, workload
         is_old = workload in self.growing_workloads and _is_outdated(cluster, revision, obj)
         return "old Pod" if is_old else "Pod", name, workload
+
+
+def _get_priority(pod: Obj) -> int:
+    priority = get(pod, "spec", "priority")
+    return priority if isinstance(priority, int) else 0
 
 
 def _is_outdated(cluster: ClusterLike, revision: int, pod: Obj) -> bool:
@@ -308,8 +336,9 @@ def _read_other_event(cluster: ClusterLike, event: Event) -> Milestone | None:
         result = Transition("Refused", text, note, is_minor=True)
     elif detail.get("outcome") == "failure" and detail.get("in_a_row") == detail.get("threshold"):
         kind, name = "Pod", str(detail.get("pod")).rpartition("/")[2]
-        text = "{who} fail{s} the {notes} probe"
-        result = Transition("Probe fails", text, str(detail.get("probe")), is_minor=True)
+        # With the probe in the text, a liveness failure is no repeat of a readiness failure.
+        text = f"{{who}} fail{{s}} the {detail.get('probe')} probe"
+        result = Transition("Probe fails", text, is_minor=True)
     elif detail.get("waits_for") and event.target.startswith("kubelet"):
         kind, name = "Pod", str(detail.get("pod")).rpartition("/")[2]
         reasons = detail["waits_for"]

@@ -5,6 +5,7 @@ from __future__ import annotations
 from kubelab.api.clusterlike import ClusterLike
 from kubelab.api.objects import get
 from kubelab.api.status_conditions import is_ready
+from kubelab.sim.kernel import Event
 from kubelab.sim.trace import Trace
 from kubelab.views.core.chapters.chapter import ENDING, Chapter
 from kubelab.views.core.chapters.milestones import (
@@ -58,12 +59,17 @@ def list_pod_chapters(cluster: ClusterLike, story: Story, pod: str) -> list[Chap
     return chapters
 
 
+def find_causing_pod(trace: Trace, event: Event) -> str:
+    """Return the pod that an event or its nearest cause refers to, or an empty string."""
+    return next(filter(None, map(get_pod, iter_causes(trace, event))), "")
+
+
 def _concerns_pod(trace: Trace, milestone: Milestone, pod: str, node: str) -> bool:
     transition, event = milestone.transition, trace[milestone.event - 1]
     if transition.topic == USER:
         return True
     if transition.label == "Image pull":
-        return next(filter(None, map(get_pod, iter_causes(trace, event))), "") == pod
+        return find_causing_pod(trace, event) == pod
     if transition.label == "Refused":
         return event.target == "you" or get_pod(event) == pod
     if milestone.kind == "Node":

@@ -139,6 +139,8 @@ class PodLifecycle:
             self._call(event, verb)
         elif verb == "cri_answered" and detail.get("call") in COMPLETED_STAGES:
             self._record_response(event)
+        elif detail.get("pulls") and self.station == "sandbox, address":
+            self.station = "pull"
         elif detail.get("outcome"):
             self._record_probe(event)
         self._record_wait(event)

@@ -31,7 +31,7 @@ from kubelab.views.core.view import Kind, View
 from kubelab.views.core.words import Table, Words, plural
 from kubelab.views.core.workload_colors import get_workload_colors
 from kubelab.views.kubelet_view import lives, station, strip
-from kubelab.views.kubelet_view.chapters import list_pod_chapters
+from kubelab.views.kubelet_view.chapters import find_causing_pod, list_pod_chapters
 from kubelab.views.kubelet_view.life import (
     CALLS,
     CREATE_HINT,
@@ -169,6 +169,7 @@ def build_frame(cluster: ClusterLike, cursor: Cursor, options: dict[str, Any]) -
         }
     numbers = index_of(cluster, "pods", get_pod).list_until(pod, cursor.event)
     numbers = _select_on_one_node(cluster.trace, numbers, cursor)
+    numbers = sorted([*numbers, *_list_pull_starts(cluster, pod, numbers, cursor.event)])
     life = _replay_lifecycle(cluster, pod, numbers, cursor.event)
     obj = find_object(moment, "Pod", pod)
     data = {
@@ -217,6 +218,24 @@ def _select_on_one_node(trace: Trace, numbers: Sequence[int], cursor: Cursor) ->
     marks += [one for one in events if one.id == cursor.focus and cursor.shows == STEP]
     node = marks[-1].target.partition("/")[2] if marks else ""
     return [one.id for one in events if node in ("", one.target.partition("/")[2])]
+
+
+def _list_pull_starts(
+    cluster: ClusterLike, pod: str, numbers: Sequence[int], until: int
+) -> list[int]:
+    """Find the events that begin a pull for a pod. They name only the image."""
+    if not numbers:
+        return []
+    trace, index = cluster.trace, index_of(cluster, "pulls", _get_pulling_node)
+    return [
+        number
+        for number in index.list_until(trace[numbers[0] - 1].target.partition("/")[2], until)
+        if number > numbers[0] and find_causing_pod(trace, trace[number - 1]) == pod
+    ]
+
+
+def _get_pulling_node(event: Event) -> str:
+    return event.target.partition("/")[2] if event.detail.get("pulls") else ""
 
 
 def _describe_outage(

@@ -489,6 +489,9 @@ def _add_footer(picture: Picture, data: dict[str, Any], y: float, max_lines: flo
         y, max_lines = y + legend_height, max_lines - 1
         facts = [points["lead"], points["tied"], *points["gaps"].values()]
         notes.append(("lead", explain_lead(points), "ink", facts))
+        if data.get("has_default_requests"):
+            words = "ResourcesFit counts each missing request as 100m CPU or 200Mi of memory."
+            notes.append(("defaults", words, "muted", [constant(words)]))
         equal = (
             f"Every total includes {points['equal']['value']} points from plugins that score "
             "these nodes equally."

@@ -14,6 +14,7 @@ from typing import Any
 from kubelab.api.clusterlike import ClusterLike
 from kubelab.api.objects import EMPTY, Obj, get, key_of
 from kubelab.api.origins import was_bound_before_history
+from kubelab.scheduler.framework.pod_info import PodInfo, parse_pod
 from kubelab.sim.kernel import Event
 from kubelab.sim.templates import format_subject
 from kubelab.views.core.arguments import find_similar_pods
@@ -440,6 +441,11 @@ def _describe_outcome(
         # A plugin with a weight of 0 does not run, but you can still raise its weight again.
         disabled = [name for name, n in record.changes.get("weights", {}).items() if not n]
         result["scale"] += [{"plugin": name, "weight": 0, "cells": {}} for name in disabled]
+        fits = record.get("scores", "NodeResourcesFit") or {}
+        if len({tuple(fits[name]) for name in names if name in fits}) > 1:
+            pods = (parse_pod(pod) for name in names for pod in scene.pods.get(name, ()))
+            if any(map(_lacks_requests, pods)):
+                result["has_default_requests"] = True
     elif data["victims"] and data["next"] == ("", ""):
         result["preemption"] = describe_preemption(scene, record, data["resource"], search)
     elif data["done"] and not data["winner"] and not record.changes:
@@ -456,6 +462,10 @@ def _describe_outcome(
             node: facts[node] for node, remedy in record.remedies if facts[node]["value"] == remedy
         }
     return result
+
+
+def _lacks_requests(pod: PodInfo) -> bool:
+    return (pod.nonzero_cpu, pod.nonzero_memory) != (pod.requests.cpu, pod.requests.memory)
 
 
 def describe_score(raw: int, normalized: int, weight: int) -> dict[str, int]:

@@ -1,0 +1,98 @@
+"""A frame mentions a reason that decided its outcome, even if the picture has no mark for it."""
+
+from __future__ import annotations
+
+from kubelab import Cluster, views
+from tests.views.test_chapters import assert_tells
+
+
+def deploy(cluster, name, replicas, container, **spec):
+    labels = {"app": name}
+    spec["containers"] = [{"name": "app", "image": "nginx", **container}]
+    cluster.apply(
+        {
+            "apiVersion": "apps/v1",
+            "kind": "Deployment",
+            "metadata": {"name": name},
+            "spec": {
+                "replicas": replicas,
+                "selector": {"matchLabels": labels},
+                "template": {"metadata": {"labels": labels}, "spec": spec},
+            },
+        }
+    )
+
+
+def start(**options):
+    cluster = Cluster(**options)
+    cluster.settle()
+    return cluster
+
+
+def test_a_restart_follows_the_liveness_probe_even_if_readiness_failed_first():
+    cluster = start(nodes=2)
+    container = {
+        "image": "kubelab/http",
+        "env": [{"name": "FAIL_AFTER", "value": "15"}],
+        "livenessProbe": {"httpGet": {"path": "/healthz", "port": 8080}, "periodSeconds": 5},
+        "readinessProbe": {"httpGet": {"path": "/ready", "port": 8080}, "periodSeconds": 3},
+    }
+    deploy(cluster, "api", 1, container)
+    cluster.run(45)
+    assert_tells(views.architecture(cluster), "readiness probe|liveness probe|is restarted")
+
+
+def stop_etcd_leader():
+    cluster = start(nodes=2, etcd=3)
+    elections = [event for event in cluster.trace if event.detail.get("role") == "leader"]
+    cluster.faults.stop(elections[-1].target)
+    cluster.run(30)
+    return cluster
+
+
+def test_an_election_is_told_if_the_leader_stops_soon_after_the_boot():
+    assert_tells(views.raft(stop_etcd_leader()), "You stop etcd-|is elected as the etcd leader")
+
+
+def test_the_timeline_does_not_claim_that_a_fault_had_no_effects():
+    view = views.timeline(stop_etcd_leader(), by="outcome").replay()
+    assert "You stop etcd-" in repr(view)
+    assert "effects that are not drawn" in repr(view)
+
+
+def test_a_pod_that_seems_to_fit_is_told_about_the_nominated_pod():
+    cluster = start(nodes=2)
+    cluster.kubectl("create priorityclass high --value=1000")
+    deploy(cluster, "low", 4, {"resources": {"requests": {"cpu": "1700m"}}})
+    cluster.settle()
+    cluster.run(2)
+    deploy(cluster, "vip", 1, {"resources": {"requests": {"cpu": "2"}}}, priorityClassName="high")
+    cluster.run(50)
+    titles = [chapter.title for chapter in views.cluster(cluster).chapters]
+    vip, low = (title for title in titles if title.startswith("No node fits"))
+    assert "reserved" not in vip
+    assert "reserved for higher-priority pods" in low
+
+
+def test_only_the_pod_that_needs_an_image_is_shown_pulling_it():
+    cluster = start(nodes=1)
+    cluster.kubectl("run other --image=redis")
+    cluster.settle()
+    cluster.kubectl("run web --image=nginx")
+    cluster.settle()
+    view = views.kubelet(cluster, "web", by="chapter").replay().step(2)
+    assert "pulls nginx" in repr(view)
+    assert "is at stage pull." in repr(view)
+    assert "is at stage ready." in repr(views.kubelet(cluster, "other"))
+
+
+def test_scores_that_differ_because_of_missing_requests_say_so():
+    cluster = start(nodes=3)
+    cluster.kubectl("run first --image=nginx")
+    cluster.settle()
+    assert "missing request" not in views.scheduler(cluster, "first").picture().svg()
+    cluster.kubectl("create deployment web --image=nginx --replicas=3")
+    cluster.settle()
+    cluster.kubectl("run last --image=nginx")
+    cluster.settle()
+    assert "missing request" in views.scheduler(cluster, "last").picture().svg()

@@ -159,6 +159,7 @@ def loaded() -> Any:
 
 
 def test_a_latency_is_charted_by_its_name_in_the_statistics(loaded: Any) -> None:
+    pytest.importorskip("matplotlib")
     assert loaded.chart("p95").axes[0].get_ylabel() == "p95 latency (ms)"
 
 
@@ -167,6 +168,7 @@ def test_loads_of_different_lengths_get_a_note(loaded: Any) -> None:
 
 
 def test_a_bar_of_zero_is_labeled(loaded: Any) -> None:
+    pytest.importorskip("matplotlib")
     assert [text.get_text() for text in loaded.chart("errors").axes[0].texts] == ["0", "0"]
 
 

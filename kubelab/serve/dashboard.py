@@ -26,6 +26,8 @@ UPDATE_SECONDS = 0.25
 MAX_LOAD = 0.1
 # Proxies close a connection that stays silent.
 PING_SECONDS = 20
+# How long stopping waits for the open pages to close.
+STOP_SECONDS = 10
 # Behind Jupyter's proxy, the page has Jupyter's origin, so no script but its own may run.
 POLICY = (
     "default-src 'none'; script-src 'nonce-{nonce}'; style-src 'unsafe-inline'; img-src data:; "
@@ -81,10 +83,14 @@ class DashboardServer:
         return http.server_port
 
     def stop(self) -> None:
+        """Stop listening, and wait for the pages to close, because the process may exit next."""
         self.stopping.set()
         for http in self._listeners.values():
             http.shutdown()
             http.server_close()
+        deadline = time.monotonic() + STOP_SECONDS
+        for _ in range(MAX_PAGES):
+            self.free_slots.acquire(timeout=max(deadline - time.monotonic(), 0))
 
 
 class _Handler(BodyReader):

@@ -1,6 +1,7 @@
 """The commands, the guards and the protocol of `kubelab dashboard`, without a browser."""
 
 import json
+import select
 import shutil
 import socket
 from contextlib import contextmanager
@@ -12,6 +13,7 @@ from kubelab import Cluster
 from kubelab.cli import standin
 from kubelab.cli.background import served
 from kubelab.client.kubeconfig.registry import Record
+from kubelab.serve import dashboard
 from tests.clients.test_helm import CHART, run_helm
 from tests.serve import test_background
 from tests.serve.test_background import fetch
@@ -167,6 +169,16 @@ def test_both_commands_find_a_served_cluster(server, run, capsys):
     assert capsys.readouterr().out.strip() == get_url(server)
     output = run(f"dashboard --url --port={server.port}")
     assert output.out.strip() == get_url(server) and "is not available" in output.err
+
+
+def test_stopping_closes_the_open_pages_before_it_returns(server, monkeypatch):
+    monkeypatch.setattr(dashboard, "UPDATE_SECONDS", 1)
+    with connect(get_url(server)) as one, connect(get_url(server)) as other:
+        ask(one, "here")
+        ask(other, "here")
+        server.stop()
+        assert len(select.select([one.sock, other.sock], [], [], 0)[0]) == 2
+        assert one.recv() == other.recv() == ""
 
 
 def test_the_dashboard_of_a_background_cluster_ends_and_returns_with_it(home, run):

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from kubelab import Cluster, views
+from kubelab.views.cluster_view.story import summarize_objects
 from tests.views.test_chapters import assert_tells
 
 
@@ -96,3 +97,30 @@ def test_scores_that_differ_because_of_missing_requests_say_so():
     cluster.kubectl("run last --image=nginx")
     cluster.settle()
     assert "missing request" in views.scheduler(cluster, "last").picture().svg()
+
+
+def test_six_nodes_leave_room_for_the_points_that_all_of_them_get():
+    cluster = start(nodes=6)
+    cluster.kubectl("create deployment web --image=nginx --replicas=8")
+    cluster.settle()
+    cluster.kubectl("run last --image=nginx")
+    cluster.settle()
+    svg = views.scheduler(cluster, "last").picture().svg()
+    assert "Every total includes" in svg and "missing request counts as 100m or 200Mi." in svg
+
+
+def test_the_map_shows_pressure_that_no_controller_has_turned_into_a_taint():
+    cluster = start(nodes=2)
+    cluster.faults.stop("controller-manager")
+    cluster.faults.fill_disk("node-2")
+    cluster.run(30)
+    assert "disk-pressure" not in str(cluster.kubectl("get node node-2 -o yaml"))
+    assert ">Ready, DiskPressure<" in views.architecture(cluster).picture().svg()
+
+
+def test_the_lines_of_a_summary_card_add_up_to_its_title():
+    kinds = ("ReplicaSet", "Service", "Service", "ConfigMap")
+    left = [(kind, f"default/a{n}", {}) for n, kind in enumerate(kinds)]
+    card = summarize_objects(left)
+    assert card["title"] == "4 more objects"
+    assert card["fields"] == [["ReplicaSet", "1"], ["others", "3"]]

@@ -18,6 +18,7 @@ from kubelab.views.architecture_view.layout import MAX_DETAILED_NODES
 from kubelab.views.capacity import get_requests
 from kubelab.views.cluster_view.frame import get_pod_state
 from kubelab.views.cluster_view.nodes import UNLISTED
+from kubelab.views.core.chapters.transitions import PRESSURES
 from kubelab.views.core.cursor import Cursor, Index
 from kubelab.views.core.desk import get_desk, index_of
 from kubelab.views.core.evidence import Fact, cite, cite_object, compute
@@ -249,6 +250,10 @@ def _describe_node(
     taints = list(effects)
     if not has_failed and (is_cordoned or taints):
         status = "cordoned" if is_cordoned else f"Ready, taint {', '.join(taints)}"
+    elif not has_failed and (pressures := _list_pressures(node)):
+        # The kubelet reports the condition before the node lifecycle controller adds its taint.
+        status = f"Ready, {', '.join(pressures)}"
+        short = [status, "Ready, pressure"]
     pods = sorted(pods, key=lambda pod: str(pod["metadata"].get("creationTimestamp")))
     row = {
         "name": name,
@@ -272,6 +277,13 @@ def _describe_node(
             "shares": _compute_shares(node, running, colors),
         }
     return row
+
+
+def _list_pressures(node: Obj) -> list[str]:
+    conditions = get(node, "status", "conditions") or ()
+    return [
+        c["type"] for c in conditions if c.get("type") in PRESSURES and c.get("status") == "True"
+    ]
 
 
 def _describe_restrictions(effects: dict[str, str], *, is_cordoned: bool) -> list[str]:

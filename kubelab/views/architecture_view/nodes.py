@@ -208,7 +208,8 @@ def _draw_node_status(node: Frame, w: float, h: float) -> str:
     title = shorten_host_name(node["name"], end - 76, 12, True)
     x = 15 + measure_text(title, 12, True)
     body = draw_label(8, y, title, w, bold=True)
-    statuses = [node["status"], *node["short_statuses"]] if has_failed else ["Ready"]
+    short = node["short_statuses"]
+    statuses = [node["status"], *short] if has_failed else [*short, "Ready"]
     status = _choose_wording(statuses, end - x - 6)
     body += draw_label(x, y, status, w, size=11, fill="deep-alarm" if has_failed else "muted")
     room = end - x - measure_text(status, 11) - 10

@@ -489,14 +489,17 @@ def summarize_objects(
     for kind, name, obj in left:
         fact = cite_name(kind, name, read_at.get(f"{kind} {name}", read_at[""]))
         groups.setdefault(_status(obj) if noun == "Pod" else kind, []).append(fact)
-    counts = [compute("count", *group) for group in groups.values()]
+    lines = [
+        (word + "s" * (len(group) > 1 and noun != "Pod"), group) for word, group in groups.items()
+    ]
+    if lines[2:]:
+        # The card has room for two lines.
+        lines[1:] = [("others", [fact for _, group in lines[1:] for fact in group])]
+    counts = [compute("count", *group) for _, group in lines]
     return {
         "title": f"{len(left)} more {noun}{'s' if len(left) > 1 else ''}",
-        "fields": [
-            [word + "s" * (len(group) > 1 and noun != "Pod"), str(len(group))]
-            for word, group in groups.items()
-        ][:2],
-        "facts": [compute("sum", *counts), *counts[:2]],
+        "fields": [[word, str(len(group))] for word, group in lines],
+        "facts": [compute("sum", *counts), *counts],
         "names": [f"{kind} {name}" for kind, name, _ in left],
     }
 

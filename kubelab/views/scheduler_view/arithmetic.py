@@ -13,12 +13,18 @@ from kubelab.api.nodeaffinity import term_matches
 from kubelab.scheduler.backend.cache import NodeInfo
 from kubelab.scheduler.framework.interface import CycleState
 from kubelab.scheduler.framework.pod_info import parse_pod
+from kubelab.scheduler.framework.resources import DEFAULT_CPU_MILLI, DEFAULT_MEMORY_BYTES
 from kubelab.scheduler.plugins import imagelocality, interpodaffinity
 from kubelab.scheduler.plugins.balancedallocation import compute_balance_score
 from kubelab.scheduler.plugins.podtopologyspread import PodTopologySpread
 from kubelab.views.core.words import plural
 from kubelab.views.scheduler_view.record import DecisionRecord
 from kubelab.views.scheduler_view.requirements import format_amount, format_selector, name_domain
+
+DEFAULT_REQUESTS = (
+    f"a missing request counts as {DEFAULT_CPU_MILLI}m "
+    f"or {format_amount('memory', DEFAULT_MEMORY_BYTES)}"
+)
 
 RAW_MEANINGS = {
     "TaintToleration": "untolerated PreferNoSchedule taints",
@@ -80,7 +86,7 @@ def _explain_fit(record: DecisionRecord, node: str, raw: int) -> str:
     memory = added.memory + sum(pod.nonzero_memory for pod in others)
     requests = record.get("requests")
     has_defaults = (cpu, memory) != (usage[0] + requests[0], usage[2] + requests[1])
-    note = " (a missing request counts as 100m or 200Mi)" if has_defaults else ""
+    note = f" ({DEFAULT_REQUESTS})" if has_defaults else ""
     # These are the LeastAllocated and the MostAllocated strategies.
     for word in ("free", "requested"):
         parts, shares = [], []

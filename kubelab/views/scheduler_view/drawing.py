@@ -32,6 +32,7 @@ from kubelab.views.core.picture import (
 )
 from kubelab.views.core.words import join_names, plural
 from kubelab.views.scheduler_view import queue
+from kubelab.views.scheduler_view.arithmetic import DEFAULT_REQUESTS
 from kubelab.views.scheduler_view.drawing_preemption import add_preemption
 from kubelab.views.scheduler_view.parts import (
     MAX_HEIGHT,
@@ -489,14 +490,14 @@ def _add_footer(picture: Picture, data: dict[str, Any], y: float, max_lines: flo
         y, max_lines = y + legend_height, max_lines - 1
         facts = [points["lead"], points["tied"], *points["gaps"].values()]
         notes.append(("lead", explain_lead(points), "ink", facts))
+        equal, facts = f"Every total includes {points['equal']['value']} points", [points["equal"]]
         if data.get("has_default_requests"):
-            words = "ResourcesFit counts each missing request as 100m CPU or 200Mi of memory."
-            notes.append(("defaults", words, "muted", [constant(words)]))
-        equal = (
-            f"Every total includes {points['equal']['value']} points from plugins that score "
-            "these nodes equally."
-        )
-        notes.append(("equal", equal, "muted", [points["equal"]]))
+            # Both fit on one line, which is all that is left with six nodes.
+            equal += f" that all nodes get. In ResourcesFit, {DEFAULT_REQUESTS}."
+            facts.append(constant(DEFAULT_REQUESTS))
+        else:
+            equal += " from plugins that score these nodes equally."
+        notes.append(("equal", equal, "muted", facts))
     elif data["done"] and not data["winner"]:
         words = f"No node fits. {data['message']}"
         notes.append(("message", words, get_deep_shade("alarm"), [data["message_source"]]))

@@ -116,7 +116,12 @@ FAULTS: Table = {
 
 METRICS: Table = {
     "serve_api": {"": "{who} receives a request for {path} from {by}."},
-    "measured": {"": "{who} receives the resource usage of {pods:pod} from {by}."},
+    "measured": {
+        "": (
+            "{who} receives the resource usage of {pods:pod} from {by}; a real one would already "
+            "have it from its last periodic scrape."
+        )
+    },
     "give_up": {"": "{who} times out waiting for metrics from {nodes:node}."},
     "received": {"": "{who} responds to a health check from the kubelet."},
 }

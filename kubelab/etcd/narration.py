@@ -187,6 +187,7 @@ RAFT: Table = {
     },
     "append_result": {
         "reject": "{who} learns that {by}'s log did not match its own at entry {index}.",
+        "duplicate": "{who} gets a reply from {by}, which has already acknowledged entry {index}.",
         "": "{who} learns that {by} has stored entry {index}.",
     },
     "apply": {

@@ -233,6 +233,10 @@ class Peer(PendingCalls):
         elif message.kind in (kinds.APPEND_RESULT, kinds.FORWARD, kinds.READ):
             if not self.is_leader:
                 self.note(not_leader=True)
+            elif message.kind == kinds.APPEND_RESULT and not message.reject:
+                follower = raft.progress.get(message.sender)
+                if follower and message.index <= follower.match:
+                    self.note(duplicate=True)
         last_index = raft.log.last_index
         raft.step(message, self._read_clock())
         if message.kind == kinds.APPEND and raft.outbox:

@@ -221,7 +221,8 @@ START_REASONS = {
     "stop_container": "the old container has stopped",
     "start_container": "the previous container has started",
     "relist": "a container in the pod has exited",
-    "wake": "its backoff has expired",
+    # This timer also fires during an image's back-off, which the kubelet checks only afterward.
+    "retry": "its retry timer has fired",
 }
 RESOURCE_NAMES = {"pids": "process IDs", "ephemeral-storage": "disk space"}
 SKIP_REASONS = {
@@ -279,7 +280,7 @@ def _derive_values(event: Event) -> dict[str, Any]:
         "image_back_off": detail.get("reason") == "ImagePullBackOff",
         "restarts": event.verb == "relist" and detail.get("starts") in status.get("ended", ()),
         "ready_for_start": START_REASONS.get(call)
-        or START_REASONS.get(event.verb)
+        or START_REASONS.get(str(detail.get("why")) if event.verb == "wake" else event.verb)
         or "it is next in line",
         "sandboxes": does == "makes a sandbox",
         "registers": does == "registers the node",

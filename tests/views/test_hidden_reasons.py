@@ -2,8 +2,14 @@
 
 from __future__ import annotations
 
+import re
+
+import pytest
+
 from kubelab import Cluster, views
+from kubelab.api.objects import freeze
 from kubelab.views.cluster_view.story import summarize_objects
+from kubelab.views.core.chapters.transitions import summarize_update
 from tests.views.test_chapters import assert_tells
 
 
@@ -124,3 +130,109 @@ def test_the_lines_of_a_summary_card_add_up_to_its_title():
     card = summarize_objects(left)
     assert card["title"] == "4 more objects"
     assert card["fields"] == [["ReplicaSet", "1"], ["others", "3"]]
+
+
+def test_a_group_of_kubelets_says_which_of_them_saw_a_write():
+    cluster = start(nodes=3)
+    cluster.kubectl("label node node-2 disk=ssd")
+    cluster.settle()
+    view = views.etcd(cluster, "/registry/minions/")
+    (row,) = (row for row in view.frame["readers"] if row["label"] == "kubelet ×3")
+    assert row["state"] == "seen (only kubelet on node-2)"
+    assert row["partial"] == row["seen"] and "◐" in view.picture().svg()
+
+
+def test_progress_postpones_the_countdown_to_the_deadline():
+    cluster = start(nodes=2)
+    container = {
+        "image": "kubelab/http",
+        "env": [{"name": "START_DELAY", "value": "120"}],
+        "resources": {"requests": {"cpu": "3"}},
+        "readinessProbe": {"httpGet": {"path": "/ready", "port": 8080}},
+    }
+    deploy(cluster, "slow", 3, container)
+    cluster.run(200)
+    left = re.search(r"another (\d+) s for the rollout", repr(views.architecture(cluster)))[1]
+    before = cluster.now
+    assert cluster.run_until("deployment/slow condition=Progressing=False", timeout=900)
+    assert (cluster.now - before).total_seconds() == pytest.approx(int(left), abs=1)
+
+
+def test_a_sync_during_a_back_off_does_not_say_that_it_has_expired():
+    cluster = start(nodes=1)
+    cluster.kubectl("run web --image=nginx:bad-tag")
+    cluster.run(90)
+    wakes = [one for one in cluster.trace if one.verb == "wake" and "starts" in one.detail]
+    assert wakes and all("retry timer" in cluster.tell(one) for one in wakes)
+
+
+def test_a_leader_learns_only_once_that_a_follower_has_an_entry():
+    cluster = start(nodes=1, etcd=3)
+    sentences = [cluster.tell(one) for one in cluster.trace if one.verb == "append_result"]
+    news = [one for one in sentences if " has stored entry " in one]
+    assert len(set(news)) == len(news) > 10
+    assert any("has already acknowledged" in one for one in sentences)
+
+
+def request_web(cluster, target_port):
+    deploy(cluster, "web", 1, {})
+    cluster.kubectl(f"expose deployment web --port=80 --target-port={target_port}")
+    cluster.kubectl("run client --image=busybox -- sleep infinity")
+    cluster.settle()
+    cluster.run(5)
+    cluster.curl("client", "http://web/")
+
+
+def test_a_refused_request_names_the_closed_port():
+    cluster = start(nodes=3)
+    request_web(cluster, 8080)
+    assert_tells(
+        views.architecture(cluster), "resolves web|nothing is listening on port 8080|fails"
+    )
+    assert ">refuses<" in views.timeline(cluster).replay().step(2).picture().svg()
+
+
+def test_a_dropped_request_names_the_policy():
+    cluster = start(nodes=3)
+    cluster.apply(
+        {
+            "apiVersion": "networking.k8s.io/v1",
+            "kind": "NetworkPolicy",
+            "metadata": {"name": "no-egress"},
+            "spec": {"podSelector": {}, "policyTypes": ["Egress"]},
+        }
+    )
+    request_web(cluster, 80)
+    assert_tells(views.architecture(cluster), "starts fetching|default/no-egress|could not resolve")
+
+
+def test_a_story_does_not_end_before_an_autoscaler_has_seen_the_action():
+    cluster = start(nodes=2)
+    deploy(cluster, "web", 1, {"resources": {"requests": {"cpu": "100m"}}})
+    cluster.kubectl("autoscale deployment web --max=4")
+    cluster.run(40)
+    cluster.kubectl("annotate pod -l app=web kubelab.io/usage-cpu=300m")
+    view = views.architecture(cluster, by="chapter").replay().step()
+    assert "Done" not in [chapter.label for chapter in view.chapters]
+    assert_tells(view.step(), "Deployment web is scaled up to 4 by its autoscaler")
+
+
+def test_a_changed_condition_is_named_with_its_status():
+    progressing = {"type": "Progressing", "status": "True", "reason": "NewReplicaSetCreated"}
+    available = {"type": "Available", "status": "False"}
+    old, new = (
+        freeze({"kind": "Deployment", "metadata": {}, "status": {"conditions": conditions}})
+        for conditions in ([progressing], [available, progressing])
+    )
+    assert summarize_update(old, new) == "the change is status.conditions[Available]=False"
+
+
+def test_the_evicted_pods_of_a_dead_node_are_all_terminating():
+    cluster = start(nodes=3)
+    node = cluster.list("Pod", "kube-system")[0]["spec"]["nodeName"]
+    deploy(cluster, "db", 1, {}, nodeName=node)
+    cluster.settle()
+    cluster.faults.stop_node(node)
+    cluster.run(420)
+    (row,) = (one for one in views.architecture(cluster).frame["nodes"] if one["name"] == node)
+    assert [pod["status"] for pod in row["pods"][:2]] == ["Terminating"] * 2

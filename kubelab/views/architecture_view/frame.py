@@ -335,7 +335,7 @@ def _describe_pod(pod: Obj, outages: Outages, colors: WorkloadColors) -> Frame:
     is_coredns = get(pod, "metadata", "labels", "k8s-app") == "kube-dns"
     component = f"coredns/{metadata['name']}" if is_coredns else ""
     hosts = _find_hosted_component(pod, outages.cluster.world)
-    if (component or hosts) in outages.stopped and state not in ("unknown", "failed"):
+    if (component or hosts) in outages.stopped and state not in ("unknown", "failed", "leaving"):
         state, word = "failed", "stopped"
     elif state == "working" and word == "Running":
         state, word = "unready", "not ready"

@@ -68,6 +68,11 @@ VERB_LABELS = {
     "transmit": "sends", "packet": "forwards", "received": "answers", "resolved": "continues",
     "start": "starts", "halt": "stop", "begin": "start",
 }  # fmt: skip
+# Labels for what a kernel does with a packet that it does not forward.
+VERDICT_LABELS = {
+    "rejected": "rejects", "dropped": "drops", "lost": "cannot deliver", "late": "discards",
+    "delivered": "delivers", "answered": "delivers", "refused": "delivers a refusal",
+}  # fmt: skip
 
 
 def format_clock(cluster: ClusterLike, cursor: Cursor) -> str:
@@ -214,6 +219,12 @@ def _label_verb(event: Event) -> str:
         return "misses a message"
     if event.verb == "answered" and event.detail.get("error"):
         return "gets an error"
+    if event.verb in ("packet", "transmit"):
+        verdict = str(event.detail.get("verdict"))
+        if verdict in ("forwarded", "refused") and event.detail.get("why"):
+            return "refuses"
+        if verdict in VERDICT_LABELS and (event.verb == "packet" or event.detail.get("why")):
+            return VERDICT_LABELS[verdict]
     return VERB_LABELS.get(event.verb) or event.verb.replace("_", " ")
 
 

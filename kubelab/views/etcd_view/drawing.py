@@ -381,6 +381,8 @@ def _add_watchers(picture: Picture, grid: Grid, data: dict[str, Any], y: float) 
     hidden = sum(len(row["names"]) for row in data["readers"] if row["hidden"])
     body = draw_heading(4, 11, f"Watchers (+{hidden})" if hidden else "Watchers", 126)
     words = "● seen  ○ not seen yet" if rows else "None of these keys has a watcher."
+    if any(row["partial"] for row in rows):
+        words += "  ◐ only some watch it"
     body += draw_label(grid.left, 11, words, grid.width - grid.left, size=11, fill="muted")
     picture.put("watchers", 0, y, grid.width, 14, body, facts=(constant(hidden),))
     y += 15
@@ -430,8 +432,12 @@ def _add_watcher(
     else:
         for column, x in zip(grid.columns, grid.xs, strict=True):
             if column["verb"] == "write" and column["revision"] in missed.union(row["seen"]):
-                fill = "paper" if column["revision"] in missed else ink
+                is_missed = column["revision"] in missed
+                is_partial = column["revision"] in row["partial"] and not is_missed
+                fill = "paper" if is_missed or is_partial else ink
                 body += draw_rect(x - 4, middle - 4, 8, 8, radius=4, fill=fill, stroke=ink)
+                if is_partial:
+                    body += draw_path(f"M{x:.1f} {middle - 4}a4 4 0 0 0 0 8Z", fill=ink)
         body += draw_path(f"M{reached - 3:.1f} {middle - 5}l7 5l-7 5Z", fill=ink)
         status = "stopped" if row["stopped"] else "behind" if missed else ""
         color = get_deep_shade("alarm") if row["stopped"] else "muted"

@@ -26,6 +26,7 @@ from kubelab.views.core.changes import read_key_at
 from kubelab.views.core.evidence import Fact, cite, compute
 from kubelab.views.core.facts import find_object
 from kubelab.views.core.palette import get_actor, get_label
+from kubelab.views.core.words import join_names
 from kubelab.views.etcd_view.journal import (
     TOO_OLD,
     USER_CLIENT,
@@ -254,6 +255,8 @@ def _describe_group(cluster: ClusterLike, group: list[Watcher], current: int) ->
     first, trace = group[0], cluster.trace
     missed = sorted({revision for watcher in group for revision in watcher.missed})
     seen = sorted({revision for watcher in group for revision in watcher.seen} - set(missed))
+    # Each kubelet watches only its own node and pods, so a write rarely reaches a whole group.
+    partial = [revision for revision in seen if any(revision not in one.seen for one in group)]
     label = name_component(first.name)
     if replica := REPLICA.fullmatch(first.name):
         role, number = replica.groups()
@@ -264,12 +267,16 @@ def _describe_group(cluster: ClusterLike, group: list[Watcher], current: int) ->
         label = f"{name_component(first.name.partition('/')[0])} ×{len(group)}"
         facts = [compute("count", *facts)]
     state = "waiting" if current in missed else "seen" if current in seen else "not selected"
+    if current in (*partial, *missed):
+        names = [name_component(one.name) for one in group if current in one.seen | one.missed]
+        state += f" (only {join_names(names, 2)})" if len(names) < len(group) else ""
     return {
         "name": first.name,
         "names": [watcher.name for watcher in group],
         "label": label,
         "actor": get_actor(first.name),
         "seen": seen,
+        "partial": partial,
         "missed": missed,
         "state": "expired" if first.expired else state,
         "stopped": first.is_stopped,

@@ -3,12 +3,14 @@
 from __future__ import annotations
 
 import json
+import re
 from collections.abc import Iterator
 from typing import NamedTuple
 
 from kubelab.api.clusterlike import ClusterLike
 from kubelab.api.objects import Obj, freeze, get, namespace_of
 from kubelab.controllers.deployment.rolling import REVISION
+from kubelab.controllers.podautoscaler.horizontal import HorizontalController
 from kubelab.sim.kernel import SECOND, Event
 from kubelab.sim.templates import format_subject
 from kubelab.sim.trace import Trace
@@ -256,6 +258,13 @@ def _list_transitions(
     if is_custom and old and new:
         return [transitions.describe_edit(old, new)]
     results = list(transitions.iter_transitions(kind, old, new))
+    if str(request.detail.get("user")).endswith(f":{HorizontalController.account}"):
+        return [
+            one._replace(text=f"{one.text} by its autoscaler")
+            if request.detail.get("subresource") == "scale"
+            else one
+            for one in results
+        ]
     if not request.actor.startswith(("operator/", "outside/")):
         return results
     if not results and old and new:
@@ -348,14 +357,25 @@ def _read_other_event(cluster: ClusterLike, event: Event) -> Milestone | None:
     elif "mistake" in detail:
         result = Transition("Error", "{note}", cluster.tell(event).rstrip("."), is_minor=True)
     elif event.target.startswith("tools/") and verb in ("answered", "resolved"):
-        origins = (one for one in iter_causes(cluster.trace, event) if one.actor in ("you", "load"))
-        if not any(is_action(one) and one.target == event.target for one in origins):
+        if _find_user_tool(cluster.trace, event) != event.target:
             return None
         label = "Response" if verb == "answered" else "DNS"
         result = Transition(label, "{note}", cluster.tell(event).rstrip("."))
+    elif verb in ("packet", "transmit") and detail.get("why") and detail.get("verdict") != "late":
+        if not _find_user_tool(cluster.trace, event):
+            return None
+        # Without the source address, the title has room for the reason.
+        note = re.sub(r"packet \S+ > ", "a packet to ", cluster.tell(event)).rstrip(".")
+        result = Transition("Not delivered", "{note}", note, is_minor=True)
     else:
         return None
     return Milestone(event.id, event.ns, result, kind, name)
+
+
+def _find_user_tool(trace: Trace, event: Event) -> str:
+    """Return the component that runs the user's request or lookup behind an event, if any."""
+    actions = filter(is_action, iter_causes(trace, event))
+    return next((one.target for one in actions if one.target.startswith("tools/")), "")
 
 
 def _is_refusal(response: Event) -> bool:

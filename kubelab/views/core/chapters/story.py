@@ -40,6 +40,8 @@ EVICTION_RETRY_NS = 6 * SECOND
 MEMBER_JOIN_NS = 3 * SECOND
 # The periodic checks that notice a fault, such as a full disk, all run within this time.
 FAULT_DETECTION_NS = 11 * SECOND
+# A change in usage waits for the next scrape of the metrics, and then for the autoscaler's check.
+AUTOSCALER_REACTION_NS = 31 * SECOND
 MAX_CACHED_STORIES = 4
 # Chapters that finish together each need a moment of their own, among this many later events.
 SPARE_EVENTS = 6
@@ -187,6 +189,16 @@ class Story:
         """Check for a retry of something that failed before a change that may have fixed it."""
         return wait.timer is waits.RETRY and 0 < wait.cause < self._possible_fix
 
+    def _may_autoscale(self, cluster: ClusterLike) -> bool:
+        """Check whether an action has had no effect yet, but an autoscaler may still react."""
+        return (
+            cluster.world.now < self.quiet_ns + AUTOSCALER_REACTION_NS
+            and len(self.waves) == 1
+            and all(one.transition.topic == USER for one in self.waves[0].milestones)
+            and "apiserver-1" in cluster.world.components
+            and bool(cluster.at(event=self.seen).list("HorizontalPodAutoscaler"))
+        )
+
     def _build_tail(self, cluster: ClusterLike) -> Chapter | None:
         world, trace, patience = cluster.world, cluster.trace, self.quiet_ns + MIN_WAIT_NS
         if world.now < patience and idle.has_work_before(world, patience):
@@ -206,7 +218,7 @@ class Story:
             is_new = wait.until_ns >= patience and wait.timer not in self.outline.timers
             return self._build_pause(trace, wait) if is_new else None
         is_early = world.now < patience and idle.is_disturbed(world)
-        is_early |= _has_recent_fault(cluster)
+        is_early |= _has_recent_fault(cluster) or self._may_autoscale(cluster)
         if is_early or idle.has_work_before(world, world.now + waits.BRIEF_NS + 1):
             return None
         summary = summarize(cluster, self.seen)

@@ -7,7 +7,7 @@ EndpointSlices have rules of their own. All other kinds, including custom ones, 
 from __future__ import annotations
 
 from collections.abc import Iterator
-from typing import NamedTuple
+from typing import NamedTuple, TypeGuard
 
 from kubelab.api.objects import Obj, get
 from kubelab.api.podstatus import PodSummary, is_true
@@ -342,11 +342,33 @@ def _list_changed_fields(old: Obj, new: Obj) -> list[str]:
     return [field.partition("=")[0] for field in fields] if new["kind"] == "Secret" else fields
 
 
+def _is_condition_list(value: object) -> TypeGuard[list[Obj] | None]:
+    return value is None or (
+        isinstance(value, list)
+        and all(isinstance(one, dict) and isinstance(one.get("type"), str) for one in value)
+    )
+
+
+def _iter_condition_differences(old: list[Obj], new: list[Obj]) -> Iterator[str]:
+    """Match conditions by type, because their order changes. A new status comes first."""
+    before, after = ({one["type"]: one for one in rows} for rows in (old, new))
+    details: list[str] = []
+    for name in {**before, **after}:
+        path, status = f"status.conditions[{name}]", get(after, name, "status")
+        if status != get(before, name, "status"):
+            yield f"{path} is removed" if status is None else f"{path}={status}"
+        else:
+            details += _iter_differences(before.get(name), after.get(name), path)
+    yield from details
+
+
 def _iter_differences(old: object, new: object, path: str) -> Iterator[str]:
     """Yield the paths at which two values differ, with the new value if it is short."""
     if old == new:
         return
-    if isinstance(old, list) and isinstance(new, list) and len(old) == len(new):
+    if path == "status.conditions" and _is_condition_list(old) and _is_condition_list(new):
+        yield from _iter_condition_differences(old or [], new or [])
+    elif isinstance(old, list) and isinstance(new, list) and len(old) == len(new):
         for before, after in zip(old, new, strict=True):
             yield from _iter_differences(before, after, path)
     elif isinstance(old, dict | None) and isinstance(new, dict | None):

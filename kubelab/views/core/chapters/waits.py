@@ -17,6 +17,7 @@ from kubelab.api.podstatus import is_true
 from kubelab.api.status_conditions import get_condition
 from kubelab.client import leaderelection
 from kubelab.controllers import podgc
+from kubelab.controllers.deployment import progress
 from kubelab.controllers.narration import ACTORS
 from kubelab.controllers.narrator import format_controller_subject
 from kubelab.controllers.nodelifecycle.node_lifecycle_controller import (
@@ -384,6 +385,12 @@ def _iter_controller_timers(
     elif name == "daemonset":
         if daemon_set := manager.informers["daemonsets"].get(key):
             yield _get_daemon_set_timer(daemon_set), due
+    elif name == "deployment" and _is_effective(manager, name, key):
+        # Progress postpones the deadline, but the queue keeps its earlier timer.
+        deployment = manager.informers["deployments"].get(key)
+        seconds = progress.get_seconds_until_deadline(deployment, deployment["status"], world.now)
+        is_postponed = seconds is not None and not progress.is_timed_out(deployment, due)
+        yield DEADLINE, world.now + round((seconds or 0) * SECOND) if is_postponed else due
     elif name in TIMERS and _is_effective(manager, name, key):
         yield TIMERS[name], due
 

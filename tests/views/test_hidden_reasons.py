@@ -236,3 +236,49 @@ def test_the_evicted_pods_of_a_dead_node_are_all_terminating():
     cluster.run(420)
     (row,) = (one for one in views.architecture(cluster).frame["nodes"] if one["name"] == node)
     assert [pod["status"] for pod in row["pods"][:2]] == ["Terminating"] * 2
+
+
+def run_job(cluster, exit_code, **spec):
+    env = [{"name": "EXIT_CODE", "value": str(exit_code)}]
+    containers = [{"name": "app", "image": "kubelab/job", "env": env}]
+    spec["template"] = {"spec": {"restartPolicy": "Never", "containers": containers}}
+    cluster.apply(
+        {"apiVersion": "batch/v1", "kind": "Job", "metadata": {"name": "render"}, "spec": spec}
+    )
+    cluster.run(60)
+
+
+def step_to(view, words):
+    view.replay()
+    assert any(words in repr(view.step()) for _ in range(100)), words
+    return view
+
+
+def test_the_job_controller_is_the_one_that_fails_a_job():
+    cluster = start(nodes=1)
+    run_job(cluster, 2, backoffLimit=1)
+    view = step_to(views.cluster(cluster, by="chapter"), "render fails (BackoffLimitExceeded)")
+    assert view.frame["acts"] == "controller/job"
+
+
+def test_a_deletion_that_only_sets_a_timestamp_is_not_called_an_update():
+    cluster = start(nodes=1)
+    run_job(cluster, 0, ttlSecondsAfterFinished=20)
+    view = step_to(views.owners(cluster, by="message"), "collector requests the deletion of Pod")
+    assert view.frame["who"]["text"] == "delete"
+
+
+def test_the_retry_delay_of_a_pull_is_the_whole_back_off():
+    cluster = start(nodes=1)
+    cluster.kubectl("run web --image=nginx:bad-tag")
+    cluster.run(100)
+    assert views.kubelet(cluster, "web").frame["waits"].endswith("retry delay 80 s")
+
+
+def test_the_text_of_a_step_says_when_it_holds_back_other_changes():
+    cluster = start(nodes=3)
+    deploy(cluster, "web", 5, {})
+    cluster.settle()
+    cluster.kubectl("drain node-2 --ignore-daemonsets")
+    view = step_to(views.cluster(cluster, by="outcome"), "Other changes made meanwhile")
+    assert any(view.frame["read_at"])

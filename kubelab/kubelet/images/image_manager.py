@@ -162,7 +162,7 @@ class ImagePuller:
             self._record_event(request, "Normal", "BackOff", text)
             if request.field_path:
                 self._record_event(request, "Warning", "Failed", "Error: ImagePullBackOff")
-        self.kubelet.note(left_seconds=left_ns / SECOND)
+        self.kubelet.note(left_seconds=left_ns / SECOND, backoff_seconds=wait_ns / SECOND)
         message = f"{text}: ErrImagePull: {self.errors.get(key, '')}"
         next_ns = min(left_ns, RESYNC_NS - passed_ns % RESYNC_NS)
         self._fail_pull(request, "ImagePullBackOff", message, next_ns)

@@ -39,6 +39,7 @@ def cluster(
     return View(cluster, KIND, {}, by=by, play=play, projector=projector)
 
 
+LATER_CHANGES = "Other changes made meanwhile appear in later steps."
 NODE_COLUMNS = (
     "node",
     "status",
@@ -100,8 +101,9 @@ def describe_frame(data: dict[str, Any]) -> Words:
         else "The same happens on"
     )
     why = f"{how} {join_names(same)}." if same else ""
-    if not why and any(data["read_at"]):
-        why = "Other changes made meanwhile appear in later steps."
+    if any(data["read_at"]):
+        alt += f" {LATER_CHANGES}"
+        why = why or LATER_CHANGES
     return Words(alt=alt, why=why, tables=tuple(table for table in tables if table.rows))
 
 

@@ -68,6 +68,9 @@ def is_decision(event: Event) -> bool:
     if role == "scheduler":
         return verb == "schedule_one" and bool(detail.get("pod")) and not detail.get("skipped")
     if role in ("controller-manager", "operator"):
+        if detail.get("controller") == "job" and detail.get("act") in ("complete", "failed"):
+            # It ends a Job only once its pods' finalizers are gone, and so upon a response.
+            return True
         # The Endpoints controller only duplicates the EndpointSlices for older clients.
         idle = detail.get("act", IDLE) == IDLE or verb == "response"
         return not idle and detail.get("controller") != "endpoints"

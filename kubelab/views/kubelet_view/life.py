@@ -45,7 +45,9 @@ CREATE_HINT = "; you can create it"
 # The number of results to keep for each probe.
 MAX_PROBE_RESULTS = 14
 # The fields of an event from which the reason for a wait is built.
-WAIT_FIELDS = ("message", "waits_for", "left_seconds", "next_try_seconds", "backoff_seconds")
+# During a back-off, the kubelet also wakes up earlier, but only to report the status.
+DELAY_FIELDS = ("waits_seconds", "backoff_seconds", "next_try_seconds")
+WAIT_FIELDS = ("message", "waits_for", *DELAY_FIELDS)
 
 
 def get_pod(event: Event) -> str:
@@ -325,9 +327,7 @@ def _suggest_fix(detail: Any) -> str:
 
 def _describe_retry(detail: Any) -> str:
     """Give the length of the delay before a retry. It does not count down."""
-    # During a back-off, the kubelet also wakes up earlier, but only to report the status.
-    delays = ("left_seconds", "next_try_seconds", "backoff_seconds")
     if detail.get("call") in ("pull_image", "start_container") and "left_seconds" not in detail:
         return ""
-    seconds = next(filter(None, map(detail.get, delays)), 0)
+    seconds = next(filter(None, map(detail.get, DELAY_FIELDS)), 0)
     return f"; retry delay {seconds:.3g} s" if seconds else ""

@@ -191,6 +191,12 @@ class Step(NamedTuple):
     new: Any
 
     @property
+    def begins_deletion(self) -> bool:
+        """Whether the write sets the deletionTimestamp, which is an update only to etcd."""
+        old, new = (get(one, "metadata", "deletionTimestamp") for one in (self.old, self.new))
+        return bool(new and not old)
+
+    @property
     def subject(self) -> tuple[str, str]:
         """The kind and name of the affected card. An EndpointSlice maps to its Service."""
         kind, name = self.write.kind, self.write.name
@@ -219,7 +225,7 @@ def _describe_writer(
     depth = -1 if kind == "Service" else _find_depth(seen["trees"], kind, name)
     if depth is None or (depth < 0 and not any(svc["name"] == name for svc in seen["services"])):
         return None
-    write = step.write
+    write = step.write._replace(text="delete") if step.begins_deletion else step.write
     label = story.get_actor_label(write.who)
     sentence_subject = format_subject(write.who) if write.who.startswith("kubelet/") else label
     if write.who.startswith("controller/") or write.who == "scheduler":
@@ -251,6 +257,8 @@ def _describe_write(step: Step) -> list[str]:
     if step.new is None and get(step.old, "metadata", "finalizers"):
         # The deletion was requested earlier, possibly by another client.
         verb, what = "removes", f"the last finalizer of {what}, which completes its deletion"
+    elif step.begins_deletion and write.kind != "EndpointSlice":
+        verb, what = "requests", f"the deletion of {what}"
     if story.get_actor_label(write.who) == "You":
         verb = verb.removesuffix("s")
     owner = _name_controller(obj) if write.text == "create" else ""

@@ -52,6 +52,10 @@ DECISIONS: Outcomes = {
         "{who} waits {left} s before pulling {image} again because pod {pod} is in "
         "ImagePullBackOff."
     ),
+    "pull_backs_off": (
+        "{who} checks whether the image for container {starts} in pod {pod} is on the node; it "
+        "cannot pull the image before its back-off expires."
+    ),
     "restarts": "{who} restarts container {starts} in pod {pod} because it exited.",
     "starts": "{who} prepares to start container {starts} in pod {pod} because {ready_for_start}.",
     "sandboxes": "{who} asks the container runtime to create a sandbox for pod {pod}.",
@@ -221,7 +225,6 @@ START_REASONS = {
     "stop_container": "the old container has stopped",
     "start_container": "the previous container has started",
     "relist": "a container in the pod has exited",
-    # This timer also fires during an image's back-off, which the kubelet checks only afterward.
     "retry": "its retry timer has fired",
 }
 RESOURCE_NAMES = {"pids": "process IDs", "ephemeral-storage": "disk space"}

@@ -163,7 +163,10 @@ def test_a_sync_during_a_back_off_does_not_say_that_it_has_expired():
     cluster.kubectl("run web --image=nginx:bad-tag")
     cluster.run(90)
     wakes = [one for one in cluster.trace if one.verb == "wake" and "starts" in one.detail]
-    assert wakes and all("retry timer" in cluster.tell(one) for one in wakes)
+    pulls = [one.ns for one in cluster.trace if one.verb == "pull_image"]
+    is_pulling = [any(0 < ns - one.ns < 10**8 for ns in pulls) for one in wakes]
+    assert ["prepares to start" in cluster.tell(one) for one in wakes] == is_pulling
+    assert set(is_pulling) == {False, True}
 
 
 def test_a_leader_learns_only_once_that_a_follower_has_an_entry():
@@ -282,3 +285,20 @@ def test_the_text_of_a_step_says_when_it_holds_back_other_changes():
     cluster.kubectl("drain node-2 --ignore-daemonsets")
     view = step_to(views.cluster(cluster, by="outcome"), "Other changes made meanwhile")
     assert any(view.frame["read_at"])
+
+
+def test_the_pod_that_is_being_filtered_does_not_wait_for_its_turn():
+    cluster = start(nodes=3)
+    cluster.kubectl("run web --image=nginx")
+    cluster.settle()
+    text = repr(views.scheduler(cluster, "web", by="message").replay().step())
+    assert "being scheduled" in text and "waiting for its turn" not in text
+
+
+def test_a_step_by_outcome_does_not_run_the_cluster_for_a_scheduled_pod():
+    cluster = start(nodes=1)
+    cluster.kubectl("run crash --image=kubelab/crash")
+    cluster.run(20)
+    before = cluster.now
+    view = views.scheduler(cluster, "crash", by="outcome").replay().step(3)
+    assert cluster.now == before and "scheduled only once" in view.alert

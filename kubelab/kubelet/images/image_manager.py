@@ -104,6 +104,9 @@ class ImagePuller:
             self._record_event(request, "Warning", "InspectFailed", text)
             self._fail_pull(request, "InvalidImageName", text)
             return
+        key = self._get_backoff_key(request)
+        if self.backoff.get_remaining_ns_since_update(key, self.kubelet.now):
+            self.kubelet.note(pull_backs_off=True)
         request = request._replace(credentials=credentials.lookup_credentials(worker, name))
         call = self._call_runtime("on_image_checked", "image_status", name)
         self.looking[call] = request

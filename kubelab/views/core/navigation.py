@@ -279,15 +279,16 @@ class Navigation:
             # Run the view's action, because the user wants to follow a new one rather than old
             # history.
             self.kind.action[1](self.cluster, self.options)
+        explain_end = None if self.by == SWEEP else self.kind.explain_end
+        if explain_end and (end := explain_end(self.cluster, self.options)):
+            self._now()
+            self.alert, self.searched, self.search = end, 0, None
+            return
         if self.by in ("outcome", SWEEP):
             size = len(self.cluster.trace)
             self._settle()
             if len(self.cluster.trace) == size:
                 self.alert = CHOOSE_RUN if self.by == SWEEP else self._explain_no_result(0)
-            return
-        if self.kind.explain_end and (end := self.kind.explain_end(self.cluster, self.options)):
-            self._now()
-            self.alert, self.searched, self.search = end, 0, None
             return
         start_ns = self.search_began if self.searched else self.cluster.world.now
         stop = None if self.search else self._advance()

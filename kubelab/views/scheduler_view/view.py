@@ -150,7 +150,11 @@ def _describe_preview(data: dict[str, Any]) -> str:
 
 def describe_frame(data: dict[str, Any]) -> Words:
     """Return the alt text, the sentence and the tables for a frame."""
-    waiting = tuple((row["name"], queue.STATES[row["state"]]) for row in data["waiting"])
+    current = (data["pod"], "active") if data["decided"] and not data["recomputed"] else None
+    waiting = tuple(
+        (name, "being scheduled" if (name, state) == current else queue.STATES[state])
+        for name, state in ((row["name"], row["state"]) for row in data["waiting"])
+    )
     tables = [Table("Pods without a node", ("pod", "queue"), waiting)]
     if not data["decided"]:
         alt = (

@@ -369,7 +369,9 @@ PREPARED_STORIES = {
     claims_reclaimed: "db to 1|pods of db are removed|Claims|Released and are removed|Done",
     quota_blocks_surge: "nginx:1.27|to create pods fails (exceeded quota",
     readiness_outage: "Ready|readiness probe|loses|Ready again; Service web gains|Done",
-    idle_scale_down: "autoscaler waits|Deployment web is scaled down to 1 by its autoscaler;|removed|Done",
+    idle_scale_down: (
+        "autoscaler waits|Deployment web is scaled down to 1 by its autoscaler;|removed|Done"
+    ),
     node_group_grows: "No node fits|cloud|added to the cluster|Ready|Done",
     full_disk: "Evicted|Ready|Settled: node-2 is under DiskPressure|still listed",
     partition_heals: "You heal|marked Ready|1 pod of coredns is removed|Done",

@@ -48,7 +48,8 @@ def check_imports(image: CustomImage, installed: Sequence[str]) -> tuple[list[st
                 f"does not simulate, so the app will fail here{when}",
             )
         elif top in packages.PROVIDERS and catalog.is_real(top) and find_spec(top) is None:
-            problems[top] = f"{top} is not installed here; run `pip install 'kubelab[apps]'`"
+            package = packages.PROVIDERS[top]
+            problems[top] = f"{top} is not installed here; run `pip install {package}`"
     for first, *rest in commands:
         name = rest[1] if rest[:1] == ["-m"] and rest[1:] else posixpath.basename(first)
         if name in _LAUNCHERS:

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import sys
 from collections.abc import Callable
-from importlib.util import find_spec
 from itertools import accumulate
 from typing import TYPE_CHECKING
 
@@ -20,6 +19,7 @@ from kubelab.runtime.pyapp.library import (
     threads,
 )
 from kubelab.runtime.pyapp.tasks import NotSimulated
+from kubelab.sim import optional
 
 if TYPE_CHECKING:
     from kubelab.runtime.pyapp.interpreter import Interpreter
@@ -38,8 +38,7 @@ _REFUSED = ("flask.app", "flask.cli", "werkzeug.debug", "werkzeug.serving")
 
 
 def _create_flask(interpreter: Interpreter) -> dict[str, object]:
-    if find_spec("flask") is None:
-        raise NotSimulated("this app needs Flask; install it with `pip install 'kubelab[apps]'`")
+    optional.require("flask", "this app", NotSimulated)
     from kubelab.runtime.pyapp.library import flask_app
 
     return flask_app.build_flask_module(interpreter)

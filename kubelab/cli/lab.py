@@ -104,7 +104,15 @@ def _prepare_copy(folder: Path) -> bool:
 def format_install_command() -> str:
     """Return the command that adds the lab extra, for the tool that installed kubelab."""
     prefix, requirement = Path(sys.prefix), _find_requirement()
-    if (prefix / "uv-receipt.toml").exists():
+    pip = [sys.executable, "-m", "pip", "install"]
+    if find_spec("pip") is None:
+        pip = ["uv", "pip", "install", "--python", sys.executable]
+    if not requirement:
+        # Without a known source, pip would look for kubelab on PyPI, where it is not published.
+        needs = metadata.requires("kubelab") or []
+        packages = [need.partition(";")[0] for need in needs if re.search(r"== .lab.$", need)]
+        command = [*pip, *packages]
+    elif (prefix / "uv-receipt.toml").exists():
         command = ["uv", "tool", "install", "--force", *requirement]
     elif prefix.parent.name.startswith("archive-v"):
         command = ["uvx", "--from", requirement[-1], "kubelab", "lab"]
@@ -112,21 +120,18 @@ def format_install_command() -> str:
         command = ["pipx", "install", "--force", *requirement]
         if prefix.parent.name != "venvs":
             command = ["pipx", "run", "--spec", requirement[-1], "kubelab", "lab"]
-    elif find_spec("pip") is None:
-        command = ["uv", "pip", "install", "--python", sys.executable, *requirement]
     else:
-        command = [sys.executable, "-m", "pip", "install", *requirement]
+        command = [*pip, *requirement]
     return shlex.join(command) if os.name == "posix" else subprocess.list2cmdline(command)
 
 
 def _find_requirement() -> list[str]:
-    """Return the arguments that install the lab extra from where this kubelab came from."""
+    """Return the arguments that install the lab extra from this kubelab's source, if known."""
     if course_files.SOURCE != course_files.PACKAGE:
         return ["-e", f"{course_files.SOURCE}[lab]"]
-    try:
-        origin = json.loads(metadata.distribution("kubelab").read_text("direct_url.json") or "")
-    except (metadata.PackageNotFoundError, ValueError):
-        return ["kubelab[lab]"]
+    origin = json.loads(metadata.distribution("kubelab").read_text("direct_url.json") or "{}")
+    if not origin:
+        return []
     url = origin["url"]
     if repository := origin.get("vcs_info"):
         revision = repository.get("requested_revision")

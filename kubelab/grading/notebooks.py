@@ -132,7 +132,7 @@ class CodeGrader:
         submit_class.set(self._on_test)
         has_magics = any(re.search(r"(?m)^\s*[%!]", cell.source) for cell in self.cells)
         if has_magics and find_spec("IPython") is None:
-            self.job.flag("its magics need IPython; install kubelab[lab]", self.mentioned)
+            self.job.flag("its magics need IPython; run `pip install ipython`", self.mentioned)
         run_cell = make_cell_runner(self.namespace)
         for number, cell in enumerate(self.cells, 1):
             try:

@@ -13,6 +13,7 @@ from typing import Any
 
 from kubelab.learn.rendering import format_widget_states
 from kubelab.practice.progress import get_progress_store
+from kubelab.sim import optional
 from kubelab.views.core.bundling import bundle_module
 from kubelab.views.core.palette import build_theme_css
 from kubelab.views.core.saved_output import WIDGET_MIME_TYPE as WIDGET_MIME_TYPE
@@ -111,11 +112,10 @@ def register_widget(widget: Any, name: str, is_permanent: bool = False) -> None:
 
 def load_autosave_class() -> type | None:
     """Return the class of the widget that runs `autosave.js`, or None without anywidget."""
-    try:
-        import anywidget
-        import traitlets
-    except ImportError:
+    if not optional.can_import("anywidget", "automatic saving"):
         return None
+    import anywidget
+    import traitlets
 
     class Autosave(anywidget.AnyWidget):
         _esm = bundle_module(HERE / "autosave.js")

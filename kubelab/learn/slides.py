@@ -10,12 +10,12 @@ import re
 import sys
 from collections.abc import Mapping
 from html import escape
-from importlib.util import find_spec
 from pathlib import Path
 
 from kubelab import storage
 from kubelab.learn.decks import execution, markup
 from kubelab.learn.decks.outline import Outline, Slide
+from kubelab.sim import optional
 
 DEFAULT_LABELS = {
     "predict": "Predict",
@@ -27,8 +27,8 @@ DEFAULT_LABELS = {
 def build_slides(notebook: Path, labels: Mapping[str, str] = DEFAULT_LABELS) -> list[Slide]:
     """Run a lesson and return its slides. Raise ValueError if the file is not a lesson."""
     cells = execution.read_cells(notebook)
-    if not all(map(find_spec, ("mistune", "nbclient", "ipykernel"))):
-        raise ValueError("slides need Jupyter; install kubelab with its lab extra")
+    for module in ("mistune", "nbclient", "ipykernel"):
+        optional.require(module, "making slides", ValueError)
     outline = Outline(notebook.parent, labels)
     for number, cell in enumerate(execution.run_cells(cells, notebook.parent), 1):
         outline.add_cell(cell)

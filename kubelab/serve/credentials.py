@@ -20,6 +20,7 @@ from typing import Any, NamedTuple
 
 from kubelab.api import signing
 from kubelab.api import x509 as pki
+from kubelab.sim import optional
 
 # The name of the cluster, user and context in the kubeconfig.
 CONTEXT = "kubelab"
@@ -48,14 +49,11 @@ class CertificateAuthority:
     """A certificate authority with a new key, or with a given one. `pem` is its certificate."""
 
     def __init__(self, key: str = "") -> None:
-        try:
-            from cryptography.hazmat.primitives import serialization
-            from cryptography.hazmat.primitives.asymmetric import ec
-        except ImportError:
-            raise RuntimeError(
-                "HTTPS requires the cryptography package. Run `pip install cryptography`, "
-                "or serve plain HTTP with http=True or --http."
-            ) from None
+        instead = "serve plain HTTP with http=True or --http"
+        optional.require("cryptography.x509", "HTTPS", RuntimeError, instead)
+        from cryptography.hazmat.primitives import serialization
+        from cryptography.hazmat.primitives.asymmetric import ec
+
         self._key: Any = (
             serialization.load_pem_private_key(key.encode(), None)
             if key

@@ -10,6 +10,8 @@ from collections.abc import Iterable, Mapping, Sequence
 from html import escape
 from typing import TYPE_CHECKING, NamedTuple, Protocol
 
+from kubelab.sim import optional
+
 if TYPE_CHECKING:
     import pandas
 
@@ -83,12 +85,9 @@ def _format_html_lines(lines: Iterable[str]) -> str:
 
 def to_dataframe(records: Sequence[Mapping[str, object]]) -> pandas.DataFrame:
     """Build a DataFrame. pandas is optional, so it is only imported here."""
-    try:
-        import pandas
-    except ImportError:
-        raise ImportError(
-            "to_pandas() needs pandas: run `pip install pandas`, or use to_records()"
-        ) from None
+    optional.require("pandas", "to_pandas()", instead="use to_records()")
+    import pandas
+
     return pandas.DataFrame(records)
 
 

@@ -19,7 +19,7 @@ from typing import TYPE_CHECKING, Any, NamedTuple, TypeVar
 from kubelab.api.clusterlike import ClusterLike
 from kubelab.api.objects import Obj, controller_of, get, name_of, namespace_of
 from kubelab.api.podstatus import PodSummary, is_true
-from kubelab.sim import arguments
+from kubelab.sim import arguments, optional
 from kubelab.sim.kernel import SECOND
 from kubelab.sim.tables import Printer, Table, format_printable, to_dataframe
 from kubelab.views.capacity import get_node_allocations
@@ -413,12 +413,9 @@ def _choose_styles(names: list[str]) -> list[tuple[str, int]]:
 
 def draw_series(data: Series, since: str, legend_title: str = "") -> MatplotlibFigure:
     """Draw a series as a matplotlib figure."""
-    try:
-        from matplotlib.patheffects import withStroke
-    except ImportError:
-        raise RuntimeError(
-            "a chart needs matplotlib: pip install kubelab[lab]; the numbers are in views.series"
-        ) from None
+    optional.require("matplotlib", "a chart", RuntimeError, "get the numbers from views.series")
+    from matplotlib.patheffects import withStroke
+
     ink = LIGHT["ink"]
     figure: MatplotlibFigure = get_figure_class()(
         figsize=(9, 3.6), facecolor=LIGHT["paper"], layout="constrained"

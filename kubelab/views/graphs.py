@@ -11,6 +11,7 @@ from typing import Any
 from kubelab.api import references
 from kubelab.api.clusterlike import ClusterLike
 from kubelab.api.objects import get
+from kubelab.sim import optional
 from kubelab.sim.kernel import SECOND
 from kubelab.views.core.arguments import Misuse
 
@@ -31,10 +32,9 @@ def build_graph(
 
 
 def _new_graph() -> Any:
-    try:
-        import networkx
-    except ImportError as error:
-        raise ImportError("graphs need networkx: pip install networkx") from error
+    optional.require("networkx", "a graph")
+    import networkx
+
     return networkx.DiGraph()
 
 

@@ -9,11 +9,11 @@ import os
 import textwrap
 from collections.abc import Hashable, Mapping
 from functools import lru_cache
-from importlib.util import find_spec
 from io import BytesIO
 from numbers import Real
 from typing import TYPE_CHECKING, TypeVar
 
+from kubelab.sim import optional
 from kubelab.sim.tables import Table, Tabular
 from kubelab.views.charts import DASHES, OTHERS, escape_label, get_figure_class, style_axes
 from kubelab.views.core.arguments import Misuse
@@ -108,7 +108,7 @@ def plot(
     rows = [_format_row(place, lines) for place in places]
     columns, caption = (x, *map(str, lines)), f"{title} ({y})" if title and y else title or y
     table = Table(columns, rows, (caption,))
-    if not find_spec("matplotlib"):
+    if not optional.can_import("matplotlib", "a plot"):
         return PlotData(table)
     figure = _create_figure(table, 3.6)
     axes, width = figure.subplots(), 0.8 / len(lines)
@@ -204,7 +204,7 @@ def draw_graph(graph: DiGraph, *, title: str = "") -> Figure | Tabular:
     rows = sorted((names[a], how, names[b]) for a, b, how in graph.edges(data="how", default="→"))
     rows += sorted((names[node], "", "") for node in graph if not graph.degree(node))
     table = Table(("from", "edge", "to"), rows, (title,))
-    if not find_spec("matplotlib"):
+    if not optional.can_import("matplotlib", "a plot"):
         return PlotData(table)
     layers = [sorted(layer, key=names.__getitem__) for layer in _list_layers(graph)]
     is_deep, breadth = len(layers) > MAX_COLUMNS, max(map(len, layers))

@@ -5,6 +5,7 @@ import re
 import signal
 import sys
 import tarfile
+from importlib import metadata
 
 import nbformat
 import pytest
@@ -201,3 +202,16 @@ def test_the_advice_without_jupyterlab_fits_the_tool(
     monkeypatch.setitem(sys.modules, "jupyterlab", None)
     assert lab.run_lab(None, []) == 1
     assert re.search(rf"{command} .*\[lab\]", capsys.readouterr().err)
+
+
+def test_without_a_known_source_the_advice_names_the_missing_packages(monkeypatch):
+    monkeypatch.setattr(course_files, "SOURCE", course_files.PACKAGE)
+    read = metadata.PathDistribution.read_text
+    monkeypatch.setattr(
+        metadata.PathDistribution,
+        "read_text",
+        lambda self, name: None if name == "direct_url.json" else read(self, name),
+    )
+    packages = lab.format_install_command().partition(" install ")[2]
+    assert "jupyterlab>=" in packages and "anywidget>=" in packages
+    assert "kubelab[" not in packages and "pytest" not in packages

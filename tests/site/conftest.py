@@ -71,7 +71,7 @@ def built(folder: Path, *parts: str) -> None:
 @pytest.fixture(scope="package")
 def site(tmp_path_factory: pytest.TempPathFactory, node: str, npm: str, fetched: Any) -> Path:
     """The server's root directory, with the front page and the playground under `BELOW`."""
-    pytest.importorskip("zstandard", reason="no zstandard: pip install kubelab[site]")
+    pytest.importorskip("zstandard", reason="no zstandard: pip install zstandard")
     top = tmp_path_factory.mktemp("site")
     if existing := os.environ.get("KUBELAB_TEST_SITE"):
         shutil.copytree(existing, top / BELOW)

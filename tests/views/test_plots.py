@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import sys
 from itertools import combinations
 
 import pytest
@@ -12,7 +13,7 @@ networkx = pytest.importorskip("networkx")
 
 
 def test_without_matplotlib_the_data_is_a_table(monkeypatch):
-    monkeypatch.setattr(plots, "find_spec", lambda name: None)
+    monkeypatch.setitem(sys.modules, "matplotlib", None)
     assert plots.plot({"a": {1: 2}, "b": {3: 4.5}}).to_records()[1] == {"": 3, "a": "", "b": "4.5"}
     table = plots.draw_graph(networkx.DiGraph([("a", "b")]))
     assert table.to_records() == [{"from": "a", "edge": "→", "to": "b"}]

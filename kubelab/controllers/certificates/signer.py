@@ -11,6 +11,7 @@ from __future__ import annotations
 from datetime import timedelta
 
 from kubelab.api import signing, x509
+from kubelab.sim import optional
 from kubelab.sim.kernel import to_datetime
 
 CLIENT, KUBELET = "kube-apiserver-client", "kube-apiserver-client-kubelet"
@@ -92,13 +93,10 @@ def _has_valid_signature(csr: x509.CertificateRequest) -> bool:
     """Verify a request. Only algorithms other than RSA with SHA-256 need `cryptography`."""
     if csr.algorithm == x509.SHA256_RSA:
         return x509.has_valid_rsa_signature(csr)
-    try:
-        from cryptography.exceptions import UnsupportedAlgorithm
-        from cryptography.x509 import load_der_x509_csr
-    except ImportError:
-        raise SigningError(
-            "install the package cryptography, or use an RSA key with SHA-256"
-        ) from None
+    optional.require("cryptography.x509", "this key", SigningError, "use an RSA key with SHA-256")
+    from cryptography.exceptions import UnsupportedAlgorithm
+    from cryptography.x509 import load_der_x509_csr
+
     der = signing.encode_der(
         0x30, csr.signed_part + csr.algorithm + signing.encode_der(0x03, b"\0" + csr.signature)
     )

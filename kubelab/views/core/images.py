@@ -14,6 +14,7 @@ from pathlib import Path
 from typing import Any
 
 from kubelab import storage
+from kubelab.sim import optional
 from kubelab.views.core import diagram
 from kubelab.views.core.arguments import Misuse, require_one_of
 from kubelab.views.core.chapters.story import SAME_STORY_NS
@@ -110,10 +111,9 @@ def save_animation(
         return target
     pictures = _record(view, steps, caption)
     pngs = [rasterize(picture.svg(THEMES[theme]), scale) for picture in pictures]
-    try:
-        from PIL import Image
-    except ImportError:
-        raise ImportError(_format_missing_package("Pillow")) from None
+    optional.require("PIL.Image", "this format", instead="save an .svg file")
+    from PIL import Image
+
     first, *rest = (Image.open(BytesIO(png)).convert("RGB") for png in pngs)
     output, form = BytesIO(), target.suffix[1:]
     first.save(output, form, save_all=True, append_images=rest, duration=seconds * 1000, loop=0)
@@ -241,16 +241,11 @@ def _check_arguments(
     return Path(path)
 
 
-def _format_missing_package(package: str) -> str:
-    return f"this format needs {package}: run `pip install {package}`, or save an .svg file instead"
-
-
 def rasterize(svg: str, scale: float) -> bytes:
     """Render an SVG document as a PNG image."""
-    try:
-        import resvg_py
-    except ImportError:
-        raise ImportError(_format_missing_package("resvg-py")) from None
+    optional.require("resvg_py", "this format", instead="save an .svg file")
+    import resvg_py
+
     # Matplotlib includes the DejaVu fonts, which many servers do not have.
     matplotlib = find_spec("matplotlib")
     folders = (matplotlib.submodule_search_locations or []) if matplotlib else []

@@ -16,6 +16,7 @@ from collections.abc import Callable, Mapping
 from typing import Any
 from zlib import crc32
 
+from kubelab.sim import optional
 from kubelab.views.core import page
 
 Bundle = dict[str, Any]
@@ -35,11 +36,10 @@ def define_widget(module: str, css: str) -> Any:
 
     The module receives its content in the `whole` trait, in custom messages, or in both.
     """
-    try:
-        import anywidget
-        import traitlets
-    except ImportError:
+    if not optional.can_import("anywidget", "a live view"):
         return None
+    import anywidget
+    import traitlets
 
     class Widget(anywidget.AnyWidget):
         _esm = page.build_loader(module)

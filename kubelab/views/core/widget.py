@@ -13,6 +13,7 @@ from __future__ import annotations
 from functools import lru_cache
 from typing import TYPE_CHECKING, Any
 
+from kubelab.sim import optional
 from kubelab.sim.gc_pause import pause_gc
 from kubelab.views.core import causes, commands, page, still
 from kubelab.views.core.controls.control import Refused
@@ -64,8 +65,7 @@ def show(view: View) -> dict[str, str]:
 
 def embed(view: View) -> Any:
     """Return a view's widget for a container. Raises RuntimeError without anywidget."""
-    if get_widget_class() is None:
-        raise RuntimeError("view.widget requires the anywidget package: pip install kubelab[lab]")
+    optional.require("anywidget", "view.widget", RuntimeError)
     return _connect(view).widget
 
 
@@ -279,19 +279,12 @@ class LiveView:
 
 def dock(view: View) -> None:
     """Show a view in a panel next to the notebook. Raises RuntimeError if a package is missing."""
-    try:
-        from sidecar import Sidecar
-    except ImportError:
-        raise RuntimeError(
-            "docking a view requires the sidecar package: pip install kubelab[lab]"
-        ) from None
-    widget_type = get_widget_class()
-    if widget_type is None:
-        raise RuntimeError(
-            "docking a view requires the anywidget package: pip install kubelab[lab]"
-        )
+    optional.require("sidecar", "docking a view", RuntimeError)
+    optional.require("anywidget", "docking a view", RuntimeError)
+    from sidecar import Sidecar
+
     copy = view.copy_for(view.cluster)
-    copy.live = LiveView(copy, widget_type())
+    copy.live = LiveView(copy, get_widget_class()())
     panel = Sidecar(title=view.kind.name, anchor="split-right")
     panel.append_display_data(copy.live.widget)
     copy.live.panel = panel

@@ -29,12 +29,17 @@ MAX_REPLAY_EVENTS = 500_000
 
 
 def step_to(cluster: Cluster, events: int, time: int) -> None:
-    """Repeat the steps of a view, which can stop between two simultaneous events."""
-    world = cluster.world
-    while len(cluster.trace) < events and 0 < (world.next_time() or 0) <= EPOCH_NS + time:
+    """Repeat the steps of a view, up to a time.
+
+    The number of events differs between releases. It only decides where to stop among the events
+    that are due at exactly that time.
+    """
+    world, end = cluster.world, EPOCH_NS + time
+    while (due := world.next_time()) is not None and due <= end:
+        if due == end and len(cluster.trace) >= events:
+            break
         cluster.step(1)
-    if (world.next_time() or 0) > EPOCH_NS + time:
-        world.now = max(world.now, EPOCH_NS + time)
+    world.now = max(world.now, end)
 
 
 def _is_probe(one: ExternalInput) -> bool:

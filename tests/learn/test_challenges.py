@@ -1,5 +1,8 @@
 """Challenges are checked from their cluster, saved, and replayed exactly."""
 
+import json
+from dataclasses import replace
+
 import pytest
 
 from kubelab import learn, views
@@ -126,3 +129,20 @@ def test_an_answer_is_kept_whether_it_was_typed_as_a_command_or_into_its_field(t
     assert reopened.sitting.stage.runner.answer == "web-1"
     reopened.on_command({"do": "check", "answer": " web-2 "})
     assert learn.challenge("week/three").sitting.stage.runner.answer == "web-2"
+
+
+@pytest.mark.parametrize("extra_events", [-10_000, -40, 40, 10_000])
+def test_an_attempt_from_a_release_with_other_events_replays_by_time(task, extra_events):
+    task.cluster.run(20)
+    task.journal.run(["kubectl run client --image=nginx"])
+    task.cluster.run(30)
+    # This command needs a running pod, so it fails if the wait before it is cut short.
+    task.journal.type("feed", f"kubectl exec client -- true && {SCALE}")
+    assert task.check()
+    saved = attempts.load("week/three", 0, in_workbench=True)
+    actions = [json.loads(one) for one in saved.commands]
+    shifted = [["step", a[1] + extra_events, a[2]] if a[0] == "step" else a for a in actions]
+    attempt = replace(saved, commands=tuple(map(json.dumps, shifted)))
+    session = attempts.replay(attempt, *packs.resolve_location("week/three"))
+    assert session.check()
+    assert session.stage.cluster.now == task.cluster.now

@@ -185,6 +185,21 @@ def test_a_damaged_registry_is_replaced_and_a_newer_one_is_left(config, registry
     assert "damaged" in registry.take_notices()[0]
 
 
+def test_the_contexts_that_c517777_left_behind_are_removed_and_remembered(config, tmp_path):
+    registry = Registry(tmp_path / "local")
+    files = {"started.yaml": config, "registry.json": registry.folder / "registry.json"}
+    for name, file in files.items():
+        text = (ROOT / "tests/compat/c517777/contexts" / name).read_text()
+        file.write_text(text.replace("/FOLDER", str(tmp_path)))
+    registry.clean_up()
+    assert get_current() == "prod"
+    assert "kubelab" not in config.read_text()
+    registry.register("kubelab", Endpoint("https://kubelab.invalid"))
+    registry.use("kubelab", [str(config)])
+    assert contexts.get_settings(loader.load().data, "contexts", "kubelab")["namespace"] == "shop"
+    registry.release("kubelab")
+
+
 def test_the_contexts_of_an_earlier_background_process_are_taken_over(config, registry):
     registry.release("kubelab")
     old = registry.folder / "contexts.json"

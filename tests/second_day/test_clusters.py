@@ -48,8 +48,9 @@ def shell(user, script):
     return user.run("kubelab", "shell", "--no-start", "-c", script).stdout
 
 
-def test_a_cluster_from_9db6b6d_is_whole_after_an_upgrade_and_after_a_restart(user, folder):
-    shutil.copytree(ROOT / "tests/compat/9db6b6d/background", folder)
+@pytest.mark.parametrize("release", ["9db6b6d", "c517777"])
+def test_an_old_cluster_is_whole_after_an_upgrade_and_after_a_restart(user, folder, release):
+    shutil.copytree(ROOT / "tests/compat" / release / "background", folder)
     for _ in range(2):
         shell(user, "minikube start")
         output = shell(user, "\n".join(f'echo "$({line})"' for line in RECORDED))
@@ -61,6 +62,15 @@ def test_a_cluster_from_9db6b6d_is_whole_after_an_upgrade_and_after_a_restart(us
         "print(c.curl('keeper', 'http://menu/').body)"
     )
     assert "Menu été" in user.python(code).stdout
+
+
+def test_a_private_file_from_c517777_keeps_the_token_and_the_consent(user, folder):
+    shutil.copytree(ROOT / "tests/compat/c517777/background", folder)
+    token = json.loads((folder / "clusters/kubelab.private.json").read_text())["secrets"]["token"]
+    script = """kubelab start
+kubectl run client --image=busybox --restart=Never --rm -i -- wget -qO- http://answer"""
+    assert "42" in shell(user, script)
+    assert token in (folder / "kubeconfig").read_text()
 
 
 def test_a_cluster_that_cannot_be_saved_keeps_running(user, folder):

@@ -14,7 +14,7 @@ from __future__ import annotations
 import difflib
 import pkgutil
 from collections.abc import Callable
-from dataclasses import dataclass, field, replace
+from dataclasses import dataclass, replace
 from functools import cache
 from importlib import import_module
 from typing import Any
@@ -150,8 +150,6 @@ class Unit:
     """A notebook's title, questions and exercises.
 
     `former` holds questions that appear only in older copies of the notebook. They still work.
-    `reviews` holds reworded questions for `recall`, as a question's ID mapped to its new text and
-    the new text of each option by key.
     """
 
     number: str
@@ -162,7 +160,6 @@ class Unit:
     statements: tuple[str, ...] = ()
     kills: tuple[str, ...] = ()
     former: tuple[PredictionQuestion, ...] = ()
-    reviews: dict[str, tuple[str, dict[str, str]]] = field(default_factory=dict, compare=False)
 
 
 def get_hint_delay(id: str) -> int:

@@ -32,8 +32,10 @@ class ProgressReport(Renderable):
         pack.
         """
         rows = [["notebook", "predictions", "correct", "exercises"]]
-        started_units = [unit for unit in catalog.load_units() if self._is_started(unit)]
-        for unit in started_units:
+        # Loading every lesson would be slow, so only those with entries are considered.
+        numbers = {name.partition(".")[0] for name in self.entries}
+        units = [catalog.load_unit(one) for one in catalog.list_numbers() if one in numbers]
+        for unit in filter(self._is_started, units):
             ids = self._list_question_ids(unit), [one.id for one in unit.exercises]
             rows.append(self._build_row(f"{unit.number} {unit.title}", *ids))
         scores = {

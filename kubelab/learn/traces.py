@@ -180,7 +180,7 @@ def find_last_before_action(cluster: Cluster, since: int) -> int:
 
 
 def find_last_within(cluster: Cluster, since: int, seconds: float) -> int:
-    """Return the ID of the last event within `get_seconds_between` of another event."""
+    """Return the ID of the last event within `seconds` of another event."""
     limit = cluster.trace[since - 1].ns + seconds * 1e9
     later = find_first(cluster, since, lambda event: event.ns > limit)
     return later.id - 1 if later else len(cluster.trace)

@@ -372,10 +372,7 @@ TEXTS: dict[str, Text] = {
 
 def collect_texts() -> dict[str, Text]:
     """Return the text of every review question, including those from the concept inventory."""
-    texts = {one.moment: (one.asks[0], one.options) for one in QUESTIONS} | TEXTS
-    for unit in catalog.load_units():
-        texts |= unit.reviews
-    return texts
+    return {one.moment: (one.asks[0], one.options) for one in QUESTIONS} | TEXTS
 
 
 def again(id: str) -> PredictionQuestion:

@@ -5,7 +5,6 @@ from __future__ import annotations
 import re
 from collections.abc import Callable
 from functools import partial, wraps
-from importlib import import_module
 from pathlib import Path
 from typing import Any, NoReturn
 
@@ -14,7 +13,7 @@ from kubelab.learn import checks
 from kubelab.learn.catalog import ELSE, LETTERS, Exercise, Option, PredictionQuestion, Unit
 from kubelab.learn.lessons import modules
 from kubelab.learn.misconceptions import CLAIMS
-from kubelab.practice import course, source
+from kubelab.practice import source
 from kubelab.practice.fields import Fields
 from kubelab.practice.labels import load_labels
 from kubelab.practice.lesson_file import NAME, LessonFile, get_table, read_lesson_file
@@ -34,13 +33,10 @@ Judge = Callable[[object, int], object]
 
 def load_lesson(folder: Path) -> Unit:
     """Load a lesson folder, which imports the Python files that it names. Raises PackError."""
-    if lesson := read_lesson_file(folder):
-        return _LessonParser(lesson).parse()
-    if folder not in course.list_lesson_folders().values():
+    lesson = read_lesson_file(folder)
+    if lesson is None:
         raise PackError(str(folder), 0, f"there is no {NAME} with `kind: Lesson`")
-    # A built-in lesson may construct the same classes in Python.
-    unit: Unit = import_module(f"{modules.register_package(folder)}.questions").UNIT
-    return unit
+    return _LessonParser(lesson).parse()
 
 
 class _LessonParser:

@@ -43,7 +43,8 @@ def load_function(package: str, fields: Fields, key: str, *parameters: str) -> C
         problem = f"`{key}` must name a file and a function, as in `checks.check_answer`"
         raise fields.build_error(key, problem)
     # Bytecode would hide an edit that is made within a second and keeps the file's size.
-    previous, sys.dont_write_bytecode = sys.dont_write_bytecode, True
+    previous = sys.dont_write_bytecode
+    sys.dont_write_bytecode = previous or not package.startswith(units.__name__)
     try:
         module = importlib.import_module(f"{package}.{file}")
     except SyntaxError as error:

@@ -7,7 +7,6 @@ from typing import Any
 from kubelab.api.objects import get, name_of, owners_of, uid_of
 from kubelab.cluster.cluster import Cluster
 from kubelab.learn import checks, worlds
-from kubelab.learn.catalog import Exercise
 from kubelab.learn.checks import require
 
 
@@ -141,61 +140,3 @@ def _build_stalled_cluster(app: str, seed: int, stopped: str) -> Cluster:
     c.apply(worlds.build_deployment(app, replicas))
     c.run(8)
     return c
-
-
-EXERCISES = (
-    Exercise(
-        "01.1",
-        "change the cluster so that a pod labeled app=solo is always replaced",
-        "cluster",
-        check_survival,
-        (
-            "which controller counts pods here? views.owners(c) shows what owns what",
-            (
-                "a ReplicaSet counts the pods that its selector matches, and every Deployment "
-                "has a ReplicaSet"
-            ),
-            (
-                "apply a ReplicaSet with replicas: 1 and app: solo in its selector and template; "
-                "it adopts the bare pod"
-            ),
-        ),
-        ("V2",),
-        "half",
-    ),
-    Exercise(
-        "01.2",
-        "write take_out(c, pod), which removes the pod from the Service but keeps it running",
-        "function",
-        check_isolation,
-        (
-            "what links a pod to its Service and to its ReplicaSet? Both use the same mechanism",
-            "a label can change while its pod runs: kubectl label pod NAME app=other --overwrite",
-            "change the value of the pod's app label, and the ReplicaSet creates a replacement",
-        ),
-        ("V1", "V4"),
-        "open",
-        ("c", "pod"),
-    ),
-    Exercise(
-        "01.3",
-        (
-            'write next_actor(c), which returns "controller-manager", "scheduler", "kubelet" or '
-            '"nobody"'
-        ),
-        "function",
-        check_next_actor,
-        (
-            "which object shows that something is missing, and which component watches it?",
-            (
-                "if there are fewer pods than replicas, the controllers are next; if a pod has "
-                "no spec.nodeName, the scheduler; if a pod has a node but is not Running, the "
-                "kubelet"
-            ),
-            "compare spec.replicas with the number of pods first, then look at each pod",
-        ),
-        ("V3",),
-        "transfer",
-        ("c",),
-    ),
-)

@@ -5,7 +5,7 @@ from __future__ import annotations
 from kubelab.api.objects import get, name_of
 from kubelab.cluster.cluster import Cluster
 from kubelab.learn import traces, worlds
-from kubelab.learn.catalog import ELSE, Option, PredictionQuestion
+from kubelab.learn.catalog import ELSE
 
 # A restarted controller manager has taken over within this time.
 TAKEOVER_SECONDS = 25
@@ -87,57 +87,3 @@ def stage_stray(seed: int) -> Cluster:
     c.apply(worlds.build_pod("stray", dict(c.list("Pod", "default")[0]["metadata"]["labels"])))
     c.run(10)
     return c
-
-
-QUESTIONS = (
-    PredictionQuestion(
-        "01.d",
-        "web has five pods. While the controller manager is stopped, you scale it to 20, to 1 and "
-        "to 6. How many of the five survive once it is running again?",
-        (
-            Option("latest", "all five, and one pod is added"),
-            Option(
-                "replayed",
-                "one, because the changes are carried out in order",
-                "M03",
-                feedback="The Deployment holds one replica count, not a queue of changes.",
-            ),
-            Option(
-                "none",
-                "none, because a changed Deployment gets new pods",
-                feedback="Only a change to the pod template replaces the pods.",
-            ),
-        ),
-        answer_missed_changes,
-        explain_missed_changes,
-        stage_missed_changes,
-        reason="A controller works toward the latest desired state, and may skip earlier ones.",
-    ),
-    PredictionQuestion(
-        "01.e",
-        "A ReplicaSet has all the pods that it wants. You create the bare pod stray with exactly "
-        "their labels. What happens to stray?",
-        (
-            Option(
-                "ignored",
-                "it runs, because the ReplicaSet counts only the pods that it created",
-                feedback="A ReplicaSet adopts any pod that matches its selector and has no owner.",
-            ),
-            Option(
-                "refused",
-                "the API server rejects it, because the labels are taken",
-                feedback="Any number of objects can have the same labels.",
-            ),
-            Option(
-                "replaces",
-                "it runs, and the oldest pod is deleted to make room",
-                feedback="A ReplicaSet prefers to delete a pod that has not started yet.",
-            ),
-            Option("deleted", "it is created, and then deleted right away"),
-        ),
-        answer_stray,
-        explain_stray,
-        stage_stray,
-        reason="A ReplicaSet finds its pods by their labels, and deletes any that are too many.",
-    ),
-)

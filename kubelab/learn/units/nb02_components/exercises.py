@@ -6,7 +6,6 @@ from typing import Any
 
 from kubelab.cluster.cluster import Cluster
 from kubelab.learn import checks, worlds
-from kubelab.learn.catalog import Exercise
 from kubelab.learn.checks import require
 from kubelab.learn.units.board import is_writable
 
@@ -82,50 +81,3 @@ def check_redundancy(thing: Any, seed: int) -> str:
         f"Each of the {len(parts)} components was stopped in turn, and a write succeeded every "
         "time."
     )
-
-
-EXERCISES = (
-    Exercise(
-        "02.1",
-        (
-            "write culprit(c), which returns the name of the stopped component in the form that "
-            "c.faults.stop accepts"
-        ),
-        "function",
-        check_culprit,
-        (
-            (
-                "try reading, scaling, starting a pod and connecting, in that order; each needs "
-                "different components"
-            ),
-            (
-                "a refused connection (503) points to apiserver-1, and an error from the API "
-                "server to etcd-1. A Deployment without pods points to controller-manager, a pod "
-                "without a node to scheduler, and a NotReady node to kubelet/NODE"
-            ),
-            (
-                "if only one node's client can reach a new Service, the other node's "
-                "kube-proxy/NODE is stopped"
-            ),
-        ),
-        ("V3",),
-        "open",
-        ("c",),
-    ),
-    Exercise(
-        "02.2",
-        "build a cluster in which writes still work when any one control plane component stops",
-        "cluster",
-        check_redundancy,
-        (
-            "which two components does every write need? How many of each are there?",
-            (
-                "etcd needs a majority, so 2 of 3 members are enough. API servers do not need a "
-                "majority"
-            ),
-            "Cluster(…, etcd=3, apiservers=2)",
-        ),
-        ("V2",),
-        "half",
-    ),
-)

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from kubelab.cluster.cluster import Cluster
 from kubelab.learn import traces, worlds
-from kubelab.learn.catalog import ELSE, Option, PredictionQuestion
+from kubelab.learn.catalog import ELSE
 
 SERVICES = ("web", "new")
 
@@ -46,27 +46,3 @@ def stage_proxy_outage(seed: int) -> Cluster:
     c.apply(worlds.build_service("new", selector={"app": "web"}))
     c.run(10)
     return c
-
-
-QUESTION = PredictionQuestion(
-    "02.e",
-    "You stop kube-proxy on every node, and then create a second Service, new, for the pods of "
-    "web. Which Services can the client reach?",
-    (
-        Option("old", "only web"),
-        Option(
-            "neither",
-            "neither, because all Service traffic passes through kube-proxy",
-            feedback="The kernel forwards the packets, and it keeps its rules.",
-        ),
-        Option(
-            "both",
-            "both, because the API server gives each Service its ClusterIP",
-            feedback="A ClusterIP leads nowhere until the client's node has rules for it.",
-        ),
-    ),
-    answer_proxy_outage,
-    explain_proxy_outage,
-    stage_proxy_outage,
-    reason="kube-proxy only writes rules. Without it, the old ones stay and no new ones appear.",
-)

@@ -9,7 +9,6 @@ from typing import Any
 from kubelab.api.objects import get, name_of
 from kubelab.cluster.cluster import Cluster, Watch
 from kubelab.learn import checks, worlds
-from kubelab.learn.catalog import Exercise
 from kubelab.learn.checks import CannotGradeError, require
 
 MAPS = "/api/v1/namespaces/default/configmaps"
@@ -238,66 +237,3 @@ def check_admission(thing: Any, seed: int) -> str:
     return (
         "In both test clusters, the pod was admitted and ran within the quota and the LimitRange."
     )
-
-
-EXERCISES = (
-    Exercise(
-        "03.1",
-        (
-            "write bump(c), which adds 1 to data.n in the ConfigMap counter while other clients "
-            "do the same"
-        ),
-        "function",
-        check_bump,
-        (
-            "how does the server know that you have seen the latest version?",
-            (
-                "send the object back with the resourceVersion that you read, and check the "
-                "status code"
-            ),
-            "on 409, read the object again and retry; on 200, you are done",
-        ),
-        ("V3", "V4"),
-        "half",
-        ("c",),
-    ),
-    Exercise(
-        "03.2",
-        "write mirror(c), which returns the names of the pods using one LIST and a WATCH",
-        "function",
-        check_mirror,
-        (
-            "the LIST response has a resourceVersion. Where must the watch start?",
-            (
-                "GET …/pods?watch=true&resourceVersion=N returns a body with .events; call "
-                "c.run(60) before you read them"
-            ),
-            (
-                "keep a dict of pods by name: ADDED and MODIFIED set an entry, and DELETED "
-                "removes it"
-            ),
-        ),
-        ("V3",),
-        "open",
-        ("c",),
-    ),
-    Exercise(
-        "03.3",
-        "write small, the manifest of one pod that the quota and the LimitRange both admit",
-        "manifest",
-        check_admission,
-        (
-            "read the error message: which number is too large or too small?",
-            (
-                "with this quota, each container must set requests and limits for both CPU and "
-                "memory"
-            ),
-            (
-                "keep requests between min and the quota, keep limits at or below max, and use "
-                "at most twice the CPU request"
-            ),
-        ),
-        ("V1",),
-        "transfer",
-    ),
-)

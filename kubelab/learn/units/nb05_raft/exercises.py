@@ -8,7 +8,6 @@ from typing import Any
 from kubelab.etcd.cluster import EtcdCluster
 from kubelab.etcd.records import EtcdError
 from kubelab.learn import checks, worlds
-from kubelab.learn.catalog import Exercise
 from kubelab.learn.checks import CannotGradeError, CheckFailedError, require
 
 ZONES = ("north", "south", "east", "west", "middle")
@@ -144,58 +143,3 @@ def _build_size_cases(seed: int) -> Iterator[tuple[str, tuple[Any, ...], int]]:
         e = EtcdCluster(count, seed=seed)
         e.run(3)
         yield f"a hidden {count}-member etcd cluster", (e,), (count - 1) // 2
-
-
-EXERCISES = (
-    Exercise(
-        "05.1",
-        (
-            "write places(prices), which takes {zone: price per member} and returns the cheapest "
-            "{zone: number of members} that keeps writes working when any one zone is lost"
-        ),
-        "function",
-        check_placement,
-        (
-            "how many of three members can fail? How many can you therefore put in one zone?",
-            "the cheapest zone is tempting, but what if it is the one that is lost?",
-            "put one member in each of the three cheapest zones",
-        ),
-        ("V2",),
-        "open",
-        ("prices",),
-    ),
-    Exercise(
-        "05.2",
-        (
-            "write cut(members), which splits the members into groups so that no group can write "
-            "during a partition, but writes work once the first two groups are joined"
-        ),
-        "function",
-        check_partition,
-        (
-            "a group can write only if it has more than half of all the members",
-            "no group may have more than half, but the first two together must",
-            "for five members, use groups of two, two and one",
-        ),
-        ("V2",),
-        "open",
-        ("members",),
-    ),
-    Exercise(
-        "05.3",
-        (
-            "write survives(e), which returns how many members of this etcd cluster can fail "
-            "without stopping writes"
-        ),
-        "function",
-        check_fault_tolerance,
-        (
-            "experiment with e.fork(), .faults.stop(name), .run(5) and .put(b'/x', b'1')",
-            "start from len(e.members). How many members make a majority?",
-            "subtract a majority from the number of members",
-        ),
-        ("V3",),
-        "transfer",
-        ("e",),
-    ),
-)

@@ -7,7 +7,6 @@ from typing import Any
 from kubelab.api.objects import get, name_of
 from kubelab.cluster.cluster import Cluster
 from kubelab.learn import checks, traces, worlds
-from kubelab.learn.catalog import Exercise
 from kubelab.learn.checks import require
 
 
@@ -245,76 +244,3 @@ def _list_owner_chain(c: Cluster, thing: Any) -> list[str]:
         if one.get("controller"):
             return chain + _list_owner_chain(c, worlds.find_object(c, one["kind"], one["name"]))
     return chain
-
-
-EXERCISES = (
-    Exercise(
-        "06.1",
-        (
-            "write hand_over(c, pod, to), which moves the pod to the ReplicaSet `to` without "
-            "stopping it"
-        ),
-        "function",
-        check_handover,
-        (
-            (
-                "the new owner ends up with one pod too many and deletes one, usually the "
-                "newest, which is yours"
-            ),
-            "scale the new owner up by one first, or tell it which pod to delete last",
-            (
-                "add the annotation controller.kubernetes.io/pod-deletion-cost=100 to the pod "
-                "before you change its label"
-            ),
-        ),
-        ("V1", "V4"),
-        "half",
-        ("c", "pod", "to"),
-    ),
-    Exercise(
-        "06.2",
-        (
-            "write free(c, name), which lets a namespace that is stuck in Terminating be "
-            "deleted, without changing anything else"
-        ),
-        "function",
-        check_namespace_deletion,
-        (
-            (
-                "what is the namespace waiting for? Read the conditions in kubectl get namespace "
-                "NAME -o yaml"
-            ),
-            (
-                "some of its objects have a finalizer (a marker that blocks deletion until "
-                "cleanup is done), and the program that should remove it is gone"
-            ),
-            (
-                "list the resources that the condition names, and remove metadata.finalizers "
-                "from each object"
-            ),
-        ),
-        ("V1", "V4"),
-        "open",
-        ("c", "name"),
-    ),
-    Exercise(
-        "06.3",
-        (
-            'write blame(c, pod), which returns a list of "Kind/name" strings from the pod up '
-            "through its owners to the object that the user created"
-        ),
-        "function",
-        check_owner_chain,
-        (
-            "metadata.ownerReferences names the owner, which may have an owner of its own",
-            "an object can have several owners, but at most one has controller: true",
-            (
-                "in a loop, find the reference with controller: true and call c.get(kind, name) "
-                "for it"
-            ),
-        ),
-        ("V3",),
-        "transfer",
-        ("c", "pod"),
-    ),
-)

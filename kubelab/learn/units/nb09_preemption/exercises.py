@@ -8,7 +8,6 @@ from kubelab.api.errors import ApiError
 from kubelab.api.objects import get, name_of
 from kubelab.cluster.cluster import Cluster
 from kubelab.learn import checks, traces, worlds
-from kubelab.learn.catalog import Exercise
 from kubelab.learn.checks import CannotGradeError, require
 
 HURRY_SECONDS = 15
@@ -234,64 +233,3 @@ def _check_job_outcome(
         "a container was started",
         "no further starts",
     )
-
-
-EXERCISES = (
-    Exercise(
-        "09.1",
-        (
-            "a manifest for a pod, with a name that starts with keeper, that keeps what it "
-            "writes to /data no matter how often it is deleted"
-        ),
-        "manifest",
-        check_persistence,
-        (
-            "an emptyDir is deleted with its pod. What outlives a pod?",
-            (
-                "a PersistentVolumeClaim outlives a pod; its disk is on one node, so the pod "
-                "must run there"
-            ),
-            "add a separate claim, and mount it instead of the emptyDir",
-        ),
-        ("V2",),
-        "half",
-    ),
-    Exercise(
-        "09.2",
-        (
-            "shop, batch and the pod urgent, configured so that urgent is ready within "
-            f"{HURRY_SECONDS} s in a full cluster and shop loses no pods"
-        ),
-        "manifest",
-        check_preemption,
-        (
-            "a PriorityClass is a separate object, which a pod refers to in priorityClassName",
-            "only pods with a lower priority than urgent can be preempted for it",
-            "a victim can take a long time to terminate; see terminationGracePeriodSeconds",
-        ),
-        ("V2",),
-        "open",
-    ),
-    Exercise(
-        "09.3",
-        (
-            f"a Job named report that either completes or is stopped within {DEADLINE_SECONDS} s "
-            "of its creation"
-        ),
-        "manifest",
-        check_deadline,
-        (
-            "the scheduler ignores deadlines. Which controller manages a Job?",
-            (
-                "a pod's deadline counts from when a kubelet accepts the pod, but a Job's counts "
-                "from when the Job starts"
-            ),
-            (
-                f"set spec.activeDeadlineSeconds: {DEADLINE_SECONDS} on the Job, not on its pod "
-                "template"
-            ),
-        ),
-        ("V1",),
-        "transfer",
-    ),
-)

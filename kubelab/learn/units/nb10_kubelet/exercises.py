@@ -9,7 +9,6 @@ from kubelab.api.objects import get, name_of, uid_of
 from kubelab.cluster.cluster import Cluster
 from kubelab.kubectl.errors import KubectlError
 from kubelab.learn import checks, traces, worlds
-from kubelab.learn.catalog import Exercise
 from kubelab.learn.checks import CannotGradeError, CheckFailedError, require
 
 
@@ -181,63 +180,3 @@ def _require_sidecar(c: Cluster) -> None:
         "it is not running",
         "it is running",
     )
-
-
-EXERCISES = (
-    Exercise(
-        "10.1",
-        "get the pod app running without replacing it",
-        "cluster",
-        check_repair,
-        (
-            "run kubectl describe pod app; the last event says what is missing",
-            "the Secret db exists but has only the key user, and the pod needs password",
-            "use kubectl patch secret db with stringData, or apply the Secret with both keys",
-        ),
-        ("V1", "V4"),
-        "half",
-    ),
-    Exercise(
-        "10.2",
-        (
-            "write rotate(c, password), which changes the password in the Secret labeled "
-            "app=reader so that the running pods see it"
-        ),
-        "function",
-        check_rotation,
-        (
-            'find the Secret with c.list("Secret", "default", "app=reader")',
-            (
-                "you only need to change the Secret, because kubelets update mounted files "
-                "automatically"
-            ),
-            "a merge patch with stringData: {password: …} keeps the other keys",
-        ),
-        ("V2", "V4"),
-        "open",
-        ("c", "password"),
-    ),
-    Exercise(
-        "10.3",
-        (
-            "a Pod named shop whose app starts only once the name db resolves, with a helper "
-            "that starts before the app and runs alongside it"
-        ),
-        "manifest",
-        check_startup_order,
-        (
-            "what runs before the app's containers, and which of those can keep running?",
-            (
-                "initContainers run in order. One with restartPolicy: Always is a sidecar (a "
-                "helper "
-                "that keeps running), and the next one starts as soon as it has started"
-            ),
-            (
-                'put the sidecar first, followed by an init container that runs: sh -c "until '
-                'nslookup db.default.svc.cluster.local; do sleep 2; done"'
-            ),
-        ),
-        ("V1", "V2"),
-        "transfer",
-    ),
-)

@@ -8,7 +8,6 @@ from kubelab.api.errors import ApiError
 from kubelab.api.objects import get, name_of
 from kubelab.cluster.cluster import Cluster
 from kubelab.learn import checks, worlds
-from kubelab.learn.catalog import Exercise
 from kubelab.learn.checks import CannotGradeError, CheckFailedError, require
 
 
@@ -126,46 +125,3 @@ def check_zero_downtime(thing: Any, seed: int) -> str:
         "3 new pods",
     )
     return "All pods were replaced, and all 240 requests succeeded in the meantime."
-
-
-EXERCISES = (
-    Exercise(
-        "11.1",
-        "a Pod that gives its app 40 s to start but restarts it within 20 s of a failure",
-        "manifest",
-        check_probes,
-        (
-            "there are two requirements, and a single liveness probe can hardly meet both",
-            "a startupProbe disables the other probes until it has succeeded once",
-            (
-                "use a startupProbe with periodSeconds 5 and failureThreshold 12, and a "
-                "livenessProbe with periodSeconds 5 and failureThreshold 3"
-            ),
-        ),
-        ("V1",),
-        "half",
-    ),
-    Exercise(
-        "11.2",
-        (
-            "a Deployment named web whose pods can be replaced one at a time under load without "
-            "a single failed request"
-        ),
-        "manifest",
-        check_zero_downtime,
-        (
-            "when does a new pod get its first request, and when does it start listening?",
-            (
-                "a readiness probe makes both the replacement and the Service wait. An old pod "
-                "must also keep serving until every kube-proxy has removed it"
-            ),
-            (
-                "use a readinessProbe with periodSeconds 2, and either the variable "
-                "TERM_DELAY=10 or a preStop hook (a command that runs before the container is "
-                "told to stop) that sleeps for a few seconds"
-            ),
-        ),
-        ("V2",),
-        "open",
-    ),
-)

@@ -8,7 +8,6 @@ from kubelab.api.errors import ApiError
 from kubelab.api.objects import EMPTY, get, name_of
 from kubelab.cluster.cluster import Cluster
 from kubelab.learn import checks, traces, worlds
-from kubelab.learn.catalog import Exercise
 from kubelab.learn.checks import CannotGradeError, RestrictedCluster, require
 
 RUNTIMES = ("containerd", "cri-o", "docker", "rkt")
@@ -133,59 +132,3 @@ def _list_shop_pods(c: Cluster) -> list[Any]:
     return [
         pod for pod in pods if name_of(pod).startswith("shop-") and checks.is_ready_and_active(pod)
     ]
-
-
-EXERCISES = (
-    Exercise(
-        "12.1",
-        (
-            'write runtime_of(c), which queries the API server and returns "containerd", '
-            '"cri-o", "docker" or "rkt"'
-        ),
-        "function",
-        check_runtime_name,
-        (
-            "run kubectl get nodes -o wide. Which column shows the runtime?",
-            (
-                "a node reports it in status.nodeInfo.containerRuntimeVersion, such as "
-                "docker://29.1.0"
-            ),
-            'get a node with c.list("Node")[0], and return the text before ://',
-        ),
-        ("V3",),
-        "half",
-        ("c",),
-    ),
-    Exercise(
-        "12.2",
-        "a Pod named pair with two containers, one of which gets responses from the other",
-        "manifest",
-        check_shared_network,
-        (
-            (
-                "the two containers share a network, so they have one IP address and one set of "
-                "ports"
-            ),
-            "within a pod, the other container is reachable at localhost",
-            "wget -qO- http://localhost:8080/",
-        ),
-        ("V1",),
-        "open",
-    ),
-    Exercise(
-        "12.3",
-        "a Deployment named shop whose pods can be replaced while the registry is unreachable",
-        "manifest",
-        check_without_registry,
-        (
-            "the image is already on the node, so why is the registry needed at all?",
-            (
-                "an image without a tag means :latest, which is looked up in the registry at "
-                "every start"
-            ),
-            "set imagePullPolicy: IfNotPresent; a tag changes the default only for a new object",
-        ),
-        ("V1", "V2"),
-        "transfer",
-    ),
-)

@@ -7,7 +7,6 @@ from typing import Any
 from kubelab.api.objects import get, name_of
 from kubelab.cluster.cluster import Cluster
 from kubelab.learn import checks, traces, worlds
-from kubelab.learn.catalog import Exercise
 from kubelab.learn.checks import CheckFailedError, require
 
 CONNECTIONS = 400
@@ -163,60 +162,3 @@ def _build_mixed_pods(app: str, case: int) -> Any:
     c.request("DELETE", "/api/v1/namespaces/default/pods/leaving")
     c.run(4)
     return c
-
-
-EXERCISES = (
-    Exercise(
-        "13.1",
-        "fix the Service web so that it reaches all pods of both versions",
-        "cluster",
-        check_target_port,
-        (
-            "kubectl get endpointslices shows the addresses and the port that the Service uses",
-            (
-                "the old version listens on 8080 and the new one on 9090, and both name that "
-                "port http"
-            ),
-            "with targetPort: http, the port is looked up by name in each pod",
-        ),
-        ("V1", "V4"),
-        "half",
-    ),
-    Exercise(
-        "13.2",
-        "send a quarter of the connections to version v2 without changing the Service",
-        "cluster",
-        check_canary,
-        (
-            "a Service chooses among its ready endpoints at random, with equal probability",
-            "its selector is just app: shop, and the pods of any Deployment can have that label",
-            (
-                "you need three v1 pods and one v2 pod, so add a second Deployment with one "
-                "replica and the labels app: shop and version: v2"
-            ),
-        ),
-        ("V2",),
-        "open",
-    ),
-    Exercise(
-        "13.3",
-        (
-            "write endpoints(service, pods), which returns a dict that maps each IP address to "
-            "its readiness, as in the Service's EndpointSlices"
-        ),
-        "function",
-        check_endpoints,
-        (
-            (
-                "a pod is an endpoint if it is in the same namespace, matches the whole "
-                "selector, has an IP address, and is neither Succeeded nor Failed"
-            ),
-            "an endpoint is ready if its pod is Ready and not terminating "
-            "(metadata.deletionTimestamp)",
-            "with spec.publishNotReadyAddresses, every endpoint is ready",
-        ),
-        ("V3",),
-        "transfer",
-        ("service", "pods"),
-    ),
-)

@@ -8,7 +8,6 @@ from kubelab.api.errors import ApiError
 from kubelab.api.objects import get, name_of
 from kubelab.cluster.cluster import Cluster
 from kubelab.learn import checks, worlds
-from kubelab.learn.catalog import Exercise
 from kubelab.learn.checks import CannotGradeError, require
 
 REFUSED = "refused"
@@ -247,70 +246,3 @@ def check_late_service(thing: Any, seed: int) -> str:
         last = output.strip().splitlines()[-1:] or ["nothing"]
         require(heard, "the log of the pod app", last[0], "a response from the Service shop")
     return "In both test clusters, the pod reached a Service that was created after it."
-
-
-EXERCISES = (
-    Exercise(
-        "14.1",
-        "write route(rules, packet, draw), which returns where a node's rules send a packet",
-        "function",
-        check_route,
-        (
-            "start in the chain KUBE-SERVICES; a matching rule names the next chain in `then`",
-            (
-                "a rule matches if its `to`, `port` and `protocol` are each None or equal to the "
-                "packet's. If it has a `chance`, it also needs draw() < chance; call draw() "
-                "again for each such rule"
-            ),
-            (
-                'REJECT means "refused", and a `then` with a colon is the new destination. If no '
-                "rule matches, the destination is unchanged"
-            ),
-        ),
-        ("V3",),
-        "half",
-        ("rules", "packet", "draw"),
-    ),
-    Exercise(
-        "14.2",
-        (
-            "a manifest with a Service named web that responds on every node's IP address, and "
-            "whose pods see the client's IP address"
-        ),
-        "manifest",
-        check_node_port,
-        (
-            (
-                "type NodePort opens a port on every node, but a node that forwards a request to "
-                "another node replaces the client's IP address with its own"
-            ),
-            (
-                "externalTrafficPolicy: Local prevents that forwarding, but then every node "
-                "needs its own pod"
-            ),
-            "a DaemonSet runs one pod on every node, including new ones",
-        ),
-        ("V2",),
-        "open",
-    ),
-    Exercise(
-        "14.3",
-        (
-            "a Pod named app that logs responses from the Service shop, even though that Service "
-            "is created later"
-        ),
-        "manifest",
-        check_late_service,
-        (
-            (
-                "run kubectl exec client -- env. Which Services does it list, and when was that "
-                "list made?"
-            ),
-            "the environment is fixed when the container is created. What can a client look up "
-            "later?",
-            "run wget -qO- http://shop/ in a loop",
-        ),
-        ("V1",),
-        "transfer",
-    ),
-)

@@ -8,7 +8,6 @@ from kubelab.api.errors import ApiError
 from kubelab.api.objects import get, name_of
 from kubelab.cluster.cluster import Cluster
 from kubelab.learn import checks, traces, worlds
-from kubelab.learn.catalog import Exercise
 from kubelab.learn.checks import CannotGradeError, CheckFailedError, require
 
 TIMEOUT_SECONDS = 150
@@ -335,64 +334,3 @@ def _make_autoscaler(name: str, target: int) -> dict[str, Any]:
             "behavior": {"scaleDown": {"stabilizationWindowSeconds": 0}},
         },
     }
-
-
-EXERCISES = (
-    Exercise(
-        "16.1",
-        (
-            "a Deployment with four replicas that rolls out a good version with no failed "
-            "requests and four pods ready at all times, and never replaces an old pod with a bad "
-            "version"
-        ),
-        "manifest",
-        check_safe_rollout,
-        (
-            (
-                "two things go wrong here: an old pod is deleted before a new one is ready, and "
-                "a new pod counts as available too soon"
-            ),
-            (
-                "run kubectl explain deployment.spec, and read about strategy.rollingUpdate and "
-                "minReadySeconds"
-            ),
-            "set maxUnavailable: 0 and minReadySeconds: 20",
-        ),
-        ("V2",),
-        "half",
-    ),
-    Exercise(
-        "16.2",
-        (
-            "fix the rollout of shop so that every pod runs version 2, while keeping at least "
-            "three pods ready and leaving the quota unchanged"
-        ),
-        "cluster",
-        check_stuck_rollout,
-        (
-            "which controller cannot do its work? kubectl describe replicaset shows its Events",
-            "the strategy creates a fifth pod first, but the quota allows only four",
-            "with maxSurge: 0 and maxUnavailable: 1, an old pod is deleted first to make room",
-        ),
-        ("V1", "V4"),
-        "open",
-    ),
-    Exercise(
-        "16.3",
-        (
-            "write desired(now, used, target), which returns the replica count that an "
-            "autoscaler chooses, given the current number of pods, their CPU usage and the "
-            "target (both as a percentage of the request)"
-        ),
-        "function",
-        check_desired_replicas,
-        (
-            "if each pod uses twice the target, there should be twice as many pods",
-            "round up to a whole pod",
-            "if used is within 10% of the target, the replica count does not change",
-        ),
-        ("V3",),
-        "transfer",
-        ("now", "used", "target"),
-    ),
-)

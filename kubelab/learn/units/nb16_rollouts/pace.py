@@ -9,7 +9,7 @@ from itertools import pairwise
 from kubelab.api.objects import get, name_of
 from kubelab.cluster.cluster import Cluster
 from kubelab.learn import traces, worlds
-from kubelab.learn.catalog import ELSE, Option, PredictionQuestion
+from kubelab.learn.catalog import ELSE
 
 LIMITS = {(1, 1): "both", (1, 0): "careful", (0, 1): "frugal", (4, 0): "surge"}
 
@@ -66,29 +66,6 @@ def run_rollouts(c: Cluster, limits: Iterable[tuple[int, int]], replicas: int = 
     return c
 
 
-QUESTION = PredictionQuestion(
-    "16.e",
-    "web has four replicas. With which limits does its rollout finish soonest?",
-    (
-        Option(
-            "both",
-            "maxSurge 1 and maxUnavailable 1",
-            feedback="Two pods start at a time, so the rollout takes two rounds.",
-        ),
-        Option(
-            "careful",
-            "maxSurge 1 and maxUnavailable 0",
-            feedback="Only one pod starts at a time, so the rollout takes four rounds.",
-        ),
-        Option(
-            "frugal",
-            "maxSurge 0 and maxUnavailable 1",
-            feedback="Deleting a pod first saves room, but still only one pod starts at a time.",
-        ),
-        Option("surge", "maxSurge 4 and maxUnavailable 0"),
-    ),
-    answer_fastest,
-    explain_fastest,
-    lambda seed: run_rollouts(worlds.build_cluster(3, seed), LIMITS),
-    reason="The sum of the two limits is the number of pods that can start at the same time.",
-)
+def stage_fastest(seed: int) -> Cluster:
+    """Run a rollout with each of the four pairs of limits."""
+    return run_rollouts(worlds.build_cluster(3, seed), LIMITS)

@@ -7,7 +7,6 @@ from typing import Any
 from kubelab.api.objects import get, name_of
 from kubelab.cluster.cluster import Cluster
 from kubelab.learn import checks, traces, worlds
-from kubelab.learn.catalog import Exercise
 from kubelab.learn.checks import CannotGradeError, require
 
 FAILOVER_SECONDS = 90
@@ -233,78 +232,3 @@ def _count_running(c: Cluster) -> int:
             boxes = part.containers.values()
             count += sum(box.running and box.sandbox.config.name == "db-0" for box in boxes)
     return count
-
-
-EXERCISES = (
-    Exercise(
-        "17.1",
-        (
-            "write a Deployment with 1 to 3 replicas that are all ready again within "
-            f"{FAILOVER_SECONDS} s after a node loses power, but are not replaced when a kubelet "
-            f"is down for {BLIP_SECONDS} s"
-        ),
-        "manifest",
-        check_failover,
-        (
-            (
-                "which setting makes a pod wait five minutes? Look at the tolerations in kubectl "
-                "get pod NAME -o yaml"
-            ),
-            (
-                "add tolerations for node.kubernetes.io/not-ready and "
-                "node.kubernetes.io/unreachable, with the effect NoExecute and with "
-                "tolerationSeconds"
-            ),
-            (
-                "a node takes up to 55 s to become NotReady, so tolerate the taint for another "
-                "15 to 30 s"
-            ),
-        ),
-        ("V1", "V2"),
-        "half",
-    ),
-    Exercise(
-        "17.2",
-        (
-            "write drain(c, node), which cordons a node and evicts the app's pods from it "
-            "without ever violating the app's PodDisruptionBudget"
-        ),
-        "function",
-        check_drain,
-        (
-            "first, keep new pods off the node with kubectl cordon",
-            (
-                "a deletion ignores the budget, but an eviction that would violate it is "
-                "rejected with 429"
-            ),
-            ('c.kubectl(f"drain {node} --ignore-daemonsets") does both and waits until it is done'),
-        ),
-        ("V2", "V4"),
-        "open",
-        ("c", "node"),
-    ),
-    Exercise(
-        "17.3",
-        (
-            "write rescue(c, pod, off) for a StatefulSet pod that has been Terminating for "
-            "minutes on an unreachable node; off is True if the machine is confirmed to be "
-            "powered off"
-        ),
-        "function",
-        check_rescue,
-        (
-            "why is no new db-0 created? Could the old one still be running?",
-            (
-                "if the machine is off, nothing is running on it, so taint the node with "
-                "node.kubernetes.io/out-of-service=nodeshutdown:NoExecute"
-            ),
-            (
-                "if the machine might be on, do nothing, because a forced deletion could leave "
-                "two copies running"
-            ),
-        ),
-        ("V2",),
-        "transfer",
-        ("c", "pod", "off"),
-    ),
-)

@@ -8,7 +8,6 @@ from kubelab.api.errors import ApiError
 from kubelab.api.objects import get, name_of
 from kubelab.cluster.cluster import Cluster
 from kubelab.learn import checks, traces, worlds
-from kubelab.learn.catalog import Exercise
 from kubelab.learn.checks import CannotGradeError, require
 from kubelab.learn.units.nb18_end_to_end.path import STEPS, list_steps, list_steps_by_pod
 from kubelab.sim.rng import Rng
@@ -253,60 +252,3 @@ def _measure_first_response(objects: list[Any], seed: int) -> tuple[Cluster, flo
     label = get(app, "spec", "selector", "matchLabels", "app", default="")
     require(label == "web", "the app label in the selector of web", label or "none", "web")
     return c, first_answer(c)
-
-
-EXERCISES = (
-    Exercise(
-        "18.1",
-        (
-            "write story(c, pod), which lists the actors that brought a pod to its current "
-            "state, each once, in the order in which they first acted"
-        ),
-        "function",
-        check_story,
-        (
-            'c.why("pod/NAME") returns the chain of events that led to the pod\'s last change',
-            "each event has an actor; keep it if you have not seen it before",
-            "list(dict.fromkeys(…)) removes duplicates and preserves the order",
-        ),
-        ("V3",),
-        "half",
-        ("c", "pod"),
-    ),
-    Exercise(
-        "18.2",
-        "a pair (c, number) with your cluster and the last event on the path to web",
-        "cluster and event",
-        check_last_step,
-        (
-            (
-                "start by checking what exists, with kubectl get "
-                "deployments,replicasets,pods,endpointslices"
-            ),
-            (
-                "find the last object that looks right and pass it to c.why, as in "
-                'c.why("pod/NAME"). If they all look right, examine the request with '
-                "c.why(c.trace[-1])"
-            ),
-            "submit the number of the last event in that list",
-        ),
-        ("V5",),
-        "open",
-    ),
-    Exercise(
-        "18.3",
-        (
-            "change the manifest of web so that the first response arrives in half the time and "
-            "no later request fails"
-        ),
-        "manifest",
-        check_faster_start,
-        (
-            "which two steps are furthest apart? sort_cards(order, c) shows the times",
-            "the pod is up long before its first readiness probe",
-            "remove initialDelaySeconds from the readinessProbe, and set periodSeconds: 1",
-        ),
-        ("V2",),
-        "transfer",
-    ),
-)

@@ -9,7 +9,6 @@ from kubelab.api.errors import ApiError
 from kubelab.api.objects import get, name_of
 from kubelab.cluster.cluster import Cluster
 from kubelab.learn import checks, worlds
-from kubelab.learn.catalog import Exercise
 from kubelab.learn.checks import CannotGradeError, require
 
 HELPER = "system:serviceaccount:shop:helper"
@@ -213,70 +212,3 @@ def check_role(thing: Any, seed: int) -> str:
             "200" if allowed else "403 Forbidden",
         )
     return "The ServiceAccount can restart Deployments, but it cannot delete them or read Secrets."
-
-
-EXERCISES = (
-    Exercise(
-        "19.1",
-        (
-            "write a NetworkPolicy that lets only app=front pods in the same namespace reach the "
-            "app=api pods, and only on port 8080, without affecting other traffic"
-        ),
-        "manifest",
-        check_network_policy,
-        (
-            (
-                "which pods does the policy select (podSelector), and which sources does it "
-                "allow (ingress)?"
-            ),
-            "with no rules under ingress, nothing is allowed in. A rule has `from` and `ports`",
-            "ingress: [{from: [{podSelector: {matchLabels: {app: front}}}], ports: [{port: "
-            "8080}]}]",
-        ),
-        ("V2",),
-        "half",
-    ),
-    Exercise(
-        "19.2",
-        (
-            "write a ResourceQuota and a LimitRange for each of two teams that share 8 CPUs, so "
-            "that a team can always run six 500m pods whatever the other does, and pods without "
-            "a CPU request also run"
-        ),
-        "manifest",
-        check_quotas,
-        (
-            (
-                "limit the requested CPU, not the number of pods, because a single pod can "
-                "request a lot"
-            ),
-            "a quota on requests.cpu rejects pods without a request, unless a LimitRange "
-            "gives them a defaultRequest",
-            "hard: {requests.cpu: 3500m}; limits: [{type: Container, defaultRequest: {cpu: 100m}}]",
-        ),
-        ("V2",),
-        "open",
-    ),
-    Exercise(
-        "19.3",
-        (
-            "write a Role and a RoleBinding that let the ServiceAccount helper restart "
-            "Deployments but not read any Secret"
-        ),
-        "manifest",
-        check_role,
-        (
-            (
-                "which requests does `kubectl rollout restart` send? It reads the Deployment and "
-                "then patches it"
-            ),
-            "the rule needs apiGroups [apps], resources [deployments] and two verbs",
-            (
-                "use the verbs [get, patch], and bind the subject {kind: ServiceAccount, name: "
-                "helper, namespace: shop}"
-            ),
-        ),
-        ("V2",),
-        "transfer",
-    ),
-)

@@ -9,7 +9,6 @@ from kubelab.api.objects import get, labels_of, name_of
 from kubelab.client.operator import validate_controller
 from kubelab.cluster.cluster import Cluster
 from kubelab.learn import checks, worlds
-from kubelab.learn.catalog import Exercise
 from kubelab.learn.checks import require
 from kubelab.learn.units import crews
 from kubelab.sim.mistakes import hide_mistakes
@@ -351,70 +350,3 @@ def _require_quotas(c: Cluster, wanted: dict[str, str], when: str) -> None:
             f"pods: {hard}" if hard else "none",
             f"pods: {pods}" if pods else "none, because the namespace has no such label",
         )
-
-
-EXERCISES = (
-    Exercise(
-        "20.1",
-        (
-            "rewrite the class so that each crew has exactly one pod with the label `lead`, no "
-            "matter which events are lost or when your controller crashes"
-        ),
-        "class",
-        check_lead_controller,
-        (
-            "base your decisions on the current state, not on what has happened",
-            (
-                "remove on_change and the stored state. Write reconcile(self, api, key), and "
-                "look up the crew by its key"
-            ),
-            (
-                'how many of the pods in api.list("Pod", owner=crew) have the label: none, one '
-                "or several?"
-            ),
-        ),
-        ("V1", "V2"),
-        "half",
-        ("the class",),
-    ),
-    Exercise(
-        "20.2",
-        "make sure that no badge outlives its crew, by deleting the ConfigMap in `office` first",
-        "class",
-        check_cleanup,
-        (
-            "a finalizer in metadata.finalizers keeps the crew until you remove it",
-            (
-                "add the finalizer before you create the badge; your requests are sent in the "
-                "order in which you make them"
-            ),
-            (
-                "if the crew has a deletionTimestamp, delete the badge and then remove only your "
-                "own finalizer"
-            ),
-        ),
-        ("V1", "V2"),
-        "open",
-        ("the class",),
-    ),
-    Exercise(
-        "20.3",
-        (
-            "give each namespace that has a `pods` label a ResourceQuota named `room` that "
-            "allows that many pods"
-        ),
-        "class",
-        check_quota_controller,
-        (
-            'you do not need a new kind; use kinds = ("Namespace", "ResourceQuota")',
-            "a Namespace's key is its name, and the quota's key is NAME/room",
-            (
-                "make the namespace the quota's owner, so that you are notified of changes to "
-                "the quota. Compare spec.hard with the label, and patch it if they differ"
-            ),
-        ),
-        ("V1", "V2"),
-        "transfer",
-        ("the class",),
-    ),
-)

@@ -5,7 +5,7 @@ from __future__ import annotations
 from kubelab.api.objects import name_of
 from kubelab.cluster.cluster import Cluster
 from kubelab.learn import traces, worlds
-from kubelab.learn.catalog import ELSE, Option, PredictionQuestion
+from kubelab.learn.catalog import ELSE
 from kubelab.learn.rendering import pluralize
 
 MACHINE = "control-plane"
@@ -89,75 +89,3 @@ def stage_restore(seed: int) -> Cluster:
     c.kubectl("delete namespace shop")
     restore_snapshot(c)
     return c
-
-
-MOMENTS = (
-    PredictionQuestion(
-        "23.a",
-        (
-            "You move the scheduler's manifest away, and then create the Deployment late. "
-            "What happens to its pod, and to the pods of web?"
-        ),
-        (
-            Option(
-                "restarted",
-                "all of them run, because the scheduler is restarted",
-                feedback=(
-                    "The file is the desired state of a static pod. Without it, nothing starts the "
-                    "scheduler."
-                ),
-            ),
-            Option("pending", "web keeps running, and the new pod stays Pending"),
-            Option(
-                "missing",
-                "web keeps running, and no new pod is created",
-                feedback=(
-                    "The ReplicaSet controller creates pods. The scheduler only assigns them to "
-                    "nodes."
-                ),
-            ),
-            Option(
-                "stopped",
-                "web stops, and the new pod stays Pending",
-                feedback=(
-                    "The kubelets keep their pods running without any help from the scheduler."
-                ),
-            ),
-        ),
-        answer_no_scheduler,
-        explain_no_scheduler,
-        stage_no_scheduler,
-        todo="move the scheduler's manifest away, wait, and create the Deployment late",
-        reason="The scheduler is needed only to choose a node for a new pod.",
-    ),
-    PredictionQuestion(
-        "23.b",
-        (
-            "After the snapshot, the Deployment newer was created and the namespace shop "
-            "was deleted. Which of them exist after the restore?"
-        ),
-        (
-            Option(
-                "both",
-                "both of them",
-                feedback=(
-                    "A restore replaces the data in etcd. It does not merge the snapshot into it."
-                ),
-            ),
-            Option("shop", "only shop"),
-            Option(
-                "neither",
-                "neither of them",
-                feedback=(
-                    "The deletion happened after the snapshot, so the restored cluster has no "
-                    "record of it."
-                ),
-            ),
-        ),
-        answer_restore,
-        explain_restore,
-        stage_restore,
-        todo="restore the snapshot and point etcd at the new directory",
-        reason="A restore returns every object to the moment of the snapshot.",
-    ),
-)

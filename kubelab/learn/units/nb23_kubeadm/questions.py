@@ -7,11 +7,9 @@ from typing import Any
 from kubelab.api.errors import ApiError
 from kubelab.cluster.cluster import Cluster
 from kubelab.learn import checks, traces, worlds
-from kubelab.learn.catalog import Exercise, Unit
 from kubelab.learn.checks import CannotGradeError, require
 from kubelab.learn.units.nb23_kubeadm.predictions import MACHINE as MACHINE
 from kubelab.learn.units.nb23_kubeadm.predictions import MANIFESTS as MANIFESTS
-from kubelab.learn.units.nb23_kubeadm.predictions import MOMENTS
 
 COMPONENTS = ("etcd", "kube-apiserver", "kube-controller-manager", "kube-scheduler")
 # The sed expression with which the notebook breaks each component's manifest.
@@ -82,29 +80,3 @@ def _get_component_status(c: Cluster, part: str) -> tuple[bool, str]:
         return False, "no manifest"
     rows = c.shell(MACHINE, f"crictl ps --name {part}").strip().splitlines()[1:]
     return bool(rows), "its container has exited"
-
-
-UNIT = Unit(
-    "23",
-    "The control plane: static pods, backup and repair",
-    25,
-    MOMENTS,
-    (
-        Exercise(
-            "23.1",
-            "find out which control plane component is broken, and repair it on its machine",
-            "cluster",
-            check_repair,
-            (
-                "which container has exited? Run crictl ps -a on the node control-plane",
-                "run crictl logs with the ID of the exited container to see why it failed",
-                (
-                    "correct that flag in the component's file in /etc/kubernetes/manifests, and "
-                    "wait a minute"
-                ),
-            ),
-            ("V1", "V4"),
-            "open",
-        ),
-    ),
-)

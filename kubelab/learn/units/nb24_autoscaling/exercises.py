@@ -8,7 +8,6 @@ from kubelab.api.errors import ApiError
 from kubelab.api.objects import get
 from kubelab.cluster.cluster import Cluster
 from kubelab.learn import checks, worlds
-from kubelab.learn.catalog import Exercise
 from kubelab.learn.checks import CannotGradeError, require
 
 URL = "http://web/"
@@ -122,33 +121,3 @@ def check_spike(thing: Any, seed: int) -> str:
             "fewer than 1% fail",
         )
     return f"The app used {idle} pods when traffic was light, and it survived both jumps."
-
-
-EXERCISES = (
-    Exercise(
-        "24.1",
-        "a Deployment named web that the HPA scales to 4 to 8 pods at 50 requests per second",
-        "manifest",
-        check_scalable_app,
-        (
-            "the HPA's target is a percentage. What is it a percentage of?",
-            "the load uses 1000m in total, and the HPA keeps each pod at half of its CPU request",
-            "add resources: {requests: {cpu: 400m}} to the container",
-        ),
-        ("V2",),
-        "half",
-    ),
-    Exercise(
-        "24.2",
-        "an HPA named web that uses at most 5 pods when idle and survives two jumps in traffic",
-        "manifest",
-        check_spike,
-        (
-            "new pods arrive too late for a sudden jump, so the capacity must already be running",
-            "one pod serves 25 requests per second. How many pods does each rate need?",
-            "set minReplicas to 5 and maxReplicas to 12",
-        ),
-        ("V2",),
-        "open",
-    ),
-)

@@ -8,10 +8,9 @@ from typing import NamedTuple
 from kubelab.api.objects import name_of
 from kubelab.cluster.cluster import Cluster
 from kubelab.learn import traces, worlds
-from kubelab.learn.catalog import ELSE, Option, PredictionQuestion, Unit
+from kubelab.learn.catalog import ELSE
 from kubelab.learn.rendering import pluralize
 from kubelab.learn.units.nb24_autoscaling.exercises import (
-    EXERCISES,
     URL,
     build_autoscaler,
     build_web,
@@ -165,123 +164,3 @@ def stage_scale_down(seed: int) -> Cluster:
     c.load.set_rate(20)
     c.run(360)
     return c
-
-
-MOMENTS = (
-    PredictionQuestion(
-        "24.a",
-        "Two pods can serve 50 requests per second within their CPU limits. Clients now send 100 "
-        "per second, and give up after two seconds. What happens?",
-        (
-            Option("timeout", "about half of the requests succeed slowly, and the rest time out"),
-            Option(
-                "killed",
-                "the containers are killed for exceeding their CPU limit",
-                feedback=(
-                    "A container that reaches its CPU limit is throttled; only a memory limit "
-                    "gets it killed."
-                ),
-            ),
-            Option(
-                "scaled",
-                "the Deployment adds pods until all requests succeed",
-                feedback=(
-                    "A Deployment keeps the number of replicas that you specify, and knows "
-                    "nothing about traffic."
-                ),
-            ),
-            Option(
-                "slower",
-                "all requests succeed, but each takes twice as long",
-                feedback=(
-                    "When requests arrive faster than they finish, the queue keeps growing "
-                    "instead of settling at a longer wait."
-                ),
-            ),
-        ),
-        answer_overload,
-        explain_overload,
-        stage_overload,
-        todo="raise the rate and run the cluster for 40 seconds",
-        reason=(
-            "A CPU limit caps throughput, so excess requests queue up until their clients time out."
-        ),
-    ),
-    PredictionQuestion(
-        "24.b",
-        "Traffic jumps to 90 requests per second, which takes 8 pods at the 50% target. There are "
-        "2 pods, each with a CPU request and limit of 500m. What is the first new replica count "
-        "that the HPA sets?",
-        (
-            Option(
-                "three",
-                "3, because it adds one pod at a time",
-                feedback=(
-                    "The HPA scales in proportion to utilization, so it can add several pods at "
-                    "once."
-                ),
-            ),
-            Option(
-                "eight",
-                "8, because that is what the traffic requires",
-                feedback=(
-                    "The HPA sees only the CPU that the pods use, not the requests that they fail "
-                    "to serve."
-                ),
-            ),
-            Option(
-                "twelve",
-                "12, because overloaded pods trigger the maximum",
-                feedback="maxReplicas is only an upper bound on the result of the formula.",
-            ),
-            Option("four", "4, because the pods report about 100% utilization"),
-        ),
-        answer_scale_up,
-        explain_scale_up,
-        stage_scale_up,
-        todo="apply the HPA, raise the rate and run the cluster for a minute",
-        reason=(
-            "The HPA multiplies the replica count by measured utilization divided by the target, "
-            "and a pod cannot use more CPU than its limit."
-        ),
-    ),
-    PredictionQuestion(
-        "24.c",
-        "Traffic drops back to 20 requests per second, which two pods can serve. When does the "
-        "HPA first remove pods?",
-        (
-            Option(
-                "next",
-                "within about 30 seconds, as soon as it sees the low utilization",
-                feedback=(
-                    "The HPA calculates a lower count that soon, but it does not act on a single "
-                    "low reading."
-                ),
-            ),
-            Option(
-                "never",
-                "never, because scaling down is left to you",
-                feedback="The HPA scales in both directions, down to minReplicas.",
-            ),
-            Option("five", "after utilization has stayed low for about five minutes"),
-            Option(
-                "idle",
-                "only when a pod receives no requests at all",
-                feedback=(
-                    "The Service spreads requests over all ready pods, and the HPA looks only at "
-                    "their average."
-                ),
-            ),
-        ),
-        answer_scale_down,
-        explain_scale_down,
-        stage_scale_down,
-        todo="lower the rate and run the cluster for six minutes",
-        reason=(
-            "When scaling down, the HPA uses its highest recommendation within the stabilization "
-            "window, which is five minutes by default."
-        ),
-    ),
-)
-
-UNIT = Unit("24", "Load and autoscaling", 50, MOMENTS, EXERCISES)

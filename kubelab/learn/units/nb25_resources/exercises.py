@@ -5,7 +5,6 @@ from __future__ import annotations
 from kubelab.api.objects import get, name_of, thaw
 from kubelab.api.quantity import milli_value
 from kubelab.learn import checks, worlds
-from kubelab.learn.catalog import Exercise
 from kubelab.learn.checks import CannotGradeError, require
 from kubelab.learn.units.nb07_filtering.exercises import make_node
 from kubelab.learn.units.nb08_scoring.exercises import apply_and_scale, require_deployments
@@ -130,54 +129,3 @@ def build_eviction_cases(seed: int) -> list[TestCase]:
         (victim,) = list_evicted(c)
         cases.append((f"a node with the pods {pods}", (pods,), victim))
     return cases
-
-
-EXERCISES = (
-    Exercise(
-        "25.1",
-        (
-            "the Deployment api, with resources that let four Guaranteed pods run on one node "
-            "without being throttled or killed"
-        ),
-        "manifest",
-        check_sizing,
-        (
-            "the limits must cover what one pod uses, and four times the requests must fit on the "
-            "node",
-            "in a Guaranteed pod, the request equals the limit for both CPU and memory",
-            "try 500m of CPU and 1800Mi of memory as both the requests and the limits",
-        ),
-        ("V1",),
-        "half",
-    ),
-    Exercise(
-        "25.2",
-        'write qos_class(pod), which returns "Guaranteed", "Burstable" or "BestEffort"',
-        "function",
-        check_qos_class,
-        (
-            "the class depends on all of the pod's containers, not only on the first",
-            "test for BestEffort and for Guaranteed, and return Burstable for everything else",
-            "Guaranteed needs a limit and an equal request for both CPU and memory, in every "
-            "container",
-        ),
-        ("V3",),
-        "open",
-        ("pod",),
-    ),
-    Exercise(
-        "25.3",
-        "write choose_victim(pods), which returns the name of the pod that the kubelet evicts "
-        "first",
-        "function",
-        check_victim,
-        (
-            "there are three criteria, and each one only breaks the ties of the one before",
-            "Python compares tuples element by element, and False sorts before True",
-            "take the minimum of (usage <= request, priority, request - usage)",
-        ),
-        ("V3",),
-        "transfer",
-        ("pods",),
-    ),
-)

@@ -9,7 +9,6 @@ from kubelab.api.errors import ApiError
 from kubelab.api.objects import get
 from kubelab.cluster.cluster import Cluster
 from kubelab.learn import checks, worlds
-from kubelab.learn.catalog import Exercise
 from kubelab.learn.checks import CannotGradeError, require
 
 HOST = "shop.example.com"
@@ -172,33 +171,3 @@ def check_canary(thing: Any, seed: int) -> str:
             "a response from shop-v2",
         )
     return f"shop-v2 received {share:.0%} of the ordinary requests and all that had the header."
-
-
-EXERCISES = (
-    Exercise(
-        "27.1",
-        "repair the HTTPRoute, so that paths under /api reach api and all others reach shop",
-        "manifest",
-        check_repaired_route,
-        (
-            "apply the route to a fork of the cluster, and read the conditions in its status",
-            "compare the route's host name with the listener's, and its ports with the Services'",
-            "use shop.example.com, the Service port 80, and the path type PathPrefix",
-        ),
-        ("V2",),
-        "half",
-    ),
-    Exercise(
-        "27.2",
-        "an HTTPRoute that sends 20% of requests, and all with the header version: v2, to shop-v2",
-        "manifest",
-        check_canary,
-        (
-            "you need two rules, one for requests with the header and one for the rest",
-            "a rule can list several backendRefs, each with a weight",
-            "match with headers: [{name: version, value: v2}], and use the weights 80 and 20",
-        ),
-        ("V2",),
-        "open",
-    ),
-)

@@ -7,9 +7,8 @@ from typing import Any
 from kubelab.addons.ingress import nginx
 from kubelab.cluster.cluster import Cluster
 from kubelab.learn import worlds
-from kubelab.learn.catalog import ELSE, Option, PredictionQuestion, Unit
+from kubelab.learn.catalog import ELSE
 from kubelab.learn.units.nb27_ingress.exercises import (
-    EXERCISES,
     HOST,
     build_app,
     build_route,
@@ -130,102 +129,3 @@ def stage_no_endpoints(seed: int) -> Cluster:
     c.kubectl("scale deployment api --replicas=0")
     c.settle()
     return c
-
-
-MOMENTS = (
-    PredictionQuestion(
-        "27.a",
-        "You apply an Ingress to a new cluster that can create cloud load balancers but has no "
-        "add-ons. What happens?",
-        (
-            Option("stored", "it is stored, but it never gets an address"),
-            Option(
-                "address",
-                "it gets an address, as a Service of type LoadBalancer does",
-                feedback=(
-                    "The cloud's Service controller acts only on Services, and no standard "
-                    "component acts on Ingresses."
-                ),
-            ),
-            Option(
-                "rejected",
-                "the API server rejects it, because its class does not exist",
-                feedback=(
-                    "The API server does not check that the class exists, because you may install "
-                    "the controller later."
-                ),
-            ),
-        ),
-        answer_no_controller,
-        explain_no_controller,
-        stage_no_controller,
-        todo="apply the Ingress shop",
-        reason=(
-            "An Ingress only describes routing rules. It has no effect until you install a "
-            "controller for its class."
-        ),
-    ),
-    PredictionQuestion(
-        "27.b",
-        "The Ingress sends the prefix / to shop and the prefix /api to api. Which app receives a "
-        "request for /apiary?",
-        (
-            Option(
-                "api",
-                "api",
-                feedback=(
-                    "A prefix is compared by whole path segments, and apiary is not the same "
-                    "segment as api."
-                ),
-            ),
-            Option(
-                "neither",
-                "neither, so the proxy responds with 404",
-                feedback=(
-                    "The prefix / matches every path, so there is always a matching rule for this "
-                    "host."
-                ),
-            ),
-            Option("shop", "shop"),
-        ),
-        answer_prefix,
-        explain_prefix,
-        stage_prefix,
-        todo="install the ingress controller and wait until the Ingress has an address",
-        reason="A prefix matches whole path segments, and the longest matching prefix wins.",
-    ),
-    PredictionQuestion(
-        "27.c",
-        "You scale api to zero pods. What does a client get when it requests /api through the "
-        "Gateway?",
-        (
-            Option("503", "an HTTP error with status 503"),
-            Option(
-                "refused",
-                "connection refused, as with any Service that has no endpoints",
-                feedback=(
-                    "The client connects to the proxy, which is still running and accepts the "
-                    "connection."
-                ),
-            ),
-            Option(
-                "fallback",
-                "a response from shop, because its rule also matches",
-                feedback=(
-                    "The proxy chooses a rule by the request alone, and does not try another if "
-                    "the backend is down."
-                ),
-            ),
-        ),
-        answer_no_endpoints,
-        explain_no_endpoints,
-        stage_no_endpoints,
-        todo="create the Gateway and its route, and scale api to zero",
-        reason=(
-            "The client's connection ends at the proxy, so the proxy reports a missing backend as "
-            "an HTTP error."
-        ),
-    ),
-)
-
-UNIT = Unit("27", "Ingress and Gateway: traffic from outside the cluster", 50, MOMENTS, EXERCISES)

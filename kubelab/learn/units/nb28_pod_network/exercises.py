@@ -7,7 +7,6 @@ from typing import Any
 
 from kubelab.api.objects import name_of
 from kubelab.learn import checks, worlds
-from kubelab.learn.catalog import Exercise
 
 TestCase = tuple[str, tuple[Any, ...], Any]
 
@@ -69,35 +68,3 @@ def check_choose_route(thing: Any, seed: int) -> str:
     function = checks.require_function(thing, "routes", "address")
     count = checks.run_test_cases(function, build_route_cases(seed))
     return f"Your function chose the most specific route in all {count} cases."
-
-
-EXERCISES = (
-    Exercise(
-        "28.1",
-        "write find_node(nodes, address), which returns the name of the node whose pod CIDR "
-        "contains the address",
-        "function",
-        check_find_node,
-        (
-            'a node\'s range is in node["spec"]["podCIDR"]',
-            "test for membership with ip_address(address) in ip_network(cidr)",
-        ),
-        ("V3",),
-        "half",
-        ("nodes", "address"),
-    ),
-    Exercise(
-        "28.2",
-        "write choose_route(routes, address), which returns the action of the most specific "
-        "matching route",
-        "function",
-        check_choose_route,
-        (
-            "several routes can contain the address, and their order does not matter",
-            "among those routes, take the one with the largest ip_network(cidr).prefixlen",
-        ),
-        ("V3",),
-        "transfer",
-        ("routes", "address"),
-    ),
-)

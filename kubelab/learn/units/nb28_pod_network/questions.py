@@ -7,9 +7,8 @@ from typing import Any
 from kubelab.api.objects import get
 from kubelab.cluster.cluster import Cluster
 from kubelab.learn import checks, traces, worlds
-from kubelab.learn.catalog import ELSE, Option, PredictionQuestion, Unit
+from kubelab.learn.catalog import ELSE
 from kubelab.learn.rendering import pluralize
-from kubelab.learn.units.nb28_pod_network.exercises import EXERCISES
 
 PODS = [
     worlds.build_pod("client", spec={"nodeName": "node-1"}),
@@ -146,95 +145,3 @@ def stage_broken_link(seed: int) -> Cluster:
     c = build_cluster(seed)
     c.faults.partition(["node-1"], ["node-2"])
     return c
-
-
-MOMENTS = (
-    PredictionQuestion(
-        "28.a",
-        "The web container in the pod far crashes, and the kubelet restarts it. What happens to "
-        "the pod's IP address?",
-        (
-            Option(
-                "new",
-                "it changes, because every new container gets a new address",
-                feedback="The CNI plugin is called for each sandbox, not for each container.",
-            ),
-            Option(
-                "second",
-                "the pod gets a second address for the new container",
-                feedback="Containers have no addresses of their own; they all use the pod's.",
-            ),
-            Option("same", "it stays the same"),
-        ),
-        answer_restart,
-        explain_restart,
-        stage_restart,
-        todo="kill a container of the pod far and wait until it has restarted",
-        reason="The IP address belongs to the pod's sandbox, which outlives the containers in it.",
-    ),
-    PredictionQuestion(
-        "28.b",
-        "The pod far has no Service and declares no ports. A pod in another namespace requests "
-        "port 8080 on its IP address. What happens?",
-        (
-            Option("works", "the request succeeds"),
-            Option(
-                "namespace",
-                "it times out, because namespaces are isolated from each other",
-                feedback=(
-                    "A Kubernetes namespace groups API objects, and the routes take no account of "
-                    "it."
-                ),
-            ),
-            Option(
-                "service",
-                "it is refused, because only a Service can expose a port",
-                feedback=(
-                    "A Service adds a stable address, but a pod's own address works without one."
-                ),
-            ),
-        ),
-        answer_other_namespace,
-        explain_other_namespace,
-        stage_other_namespace,
-        todo="create the pod client in the namespace prod and wait until it runs",
-        reason=(
-            "By default, every pod can reach every port of every other pod. You need a "
-            "NetworkPolicy to restrict that."
-        ),
-    ),
-    PredictionQuestion(
-        "28.c",
-        "node-1 and node-2 can no longer reach each other, but both can still reach the control "
-        "plane. What does kubectl show after 90 seconds?",
-        (
-            Option(
-                "nodes",
-                "both nodes are NotReady",
-                feedback=(
-                    "A node's status depends on its kubelet's heartbeats to the API server, which "
-                    "still arrive."
-                ),
-            ),
-            Option(
-                "pod",
-                "the nodes are Ready, but the pod far is not",
-                feedback=(
-                    "A pod's readiness is determined by the kubelet on its own node, which can "
-                    "still reach it."
-                ),
-            ),
-            Option("healthy", "all nodes and pods are ready"),
-        ),
-        answer_broken_link,
-        explain_broken_link,
-        stage_broken_link,
-        todo="partition node-1 from node-2",
-        reason=(
-            "Kubernetes does not test connections between nodes, so the pod network can be broken "
-            "while everything is reported as ready."
-        ),
-    ),
-)
-
-UNIT = Unit("28", "The pod network: how packets travel between pods", 45, MOMENTS, EXERCISES)

@@ -5,7 +5,6 @@ from __future__ import annotations
 from kubelab.api.objects import get
 from kubelab.api.status_conditions import is_ready
 from kubelab.learn import checks
-from kubelab.learn.catalog import Exercise
 from kubelab.learn.units.nb31_assembly.progress import OUTCOMES, STARTUP_SECONDS, measure_progress
 from kubelab.network.load_balancer import is_manual
 from kubelab.practice.verdicts import CheckFailedError
@@ -26,20 +25,3 @@ def check_cluster(thing: object, seed: int) -> str:
     if (outcome := measure_progress(c)) != "name":
         raise CheckFailedError("a test app", OUTCOMES[outcome], OUTCOMES["name"])
     return "Your nodes are ready, and a test app answers by name."
-
-
-EXERCISES = (
-    Exercise(
-        "31.1",
-        "create a cluster with two workers whose pods get addresses from 10.32.0.0/16",
-        "cluster",
-        check_cluster,
-        (
-            "pass the range to kubeadm init with --pod-network-cidr",
-            "run the join command that it prints on node-1 and on node-2",
-            "the nodes stay NotReady until you apply pod-network.yaml",
-        ),
-        ("V1",),
-        "transfer",
-    ),
-)

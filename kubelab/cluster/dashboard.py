@@ -15,7 +15,7 @@ def create_dashboard(server: Server, name: str) -> DashboardServer:
 
         return ServedPage(server.cluster, name, _open_terminal)
 
-    dashboard = DashboardServer(open_page)
+    dashboard = DashboardServer(open_page, server.get_cancel_reason)
     server.cleanups.callback(dashboard.stop)
     return dashboard
 

@@ -20,9 +20,12 @@ Json = dict[str, Any]
 
 
 class ControlServer:
-    """Passes each authenticated JSON request to `handle`, which returns the response."""
+    """Passes each authenticated JSON request to `handle`, which returns the response.
 
-    def __init__(self, handle: Callable[[Json], Json]) -> None:
+    Its second argument is a function that returns a reason once the client has gone.
+    """
+
+    def __init__(self, handle: Callable[[Json, Callable[[], str]], Json]) -> None:
         self.handle = handle
         self.authority = credentials.CertificateAuthority()
         self.token = credentials.new_token()
@@ -60,7 +63,7 @@ class _ControlHandler(BodyReader):
             self._drain_body()
         else:
             try:
-                self._send_json(200, self.owner.handle(json.loads(body)))
+                self._send_json(200, self.owner.handle(json.loads(body), self.get_disconnection))
             except (ValueError, LookupError, TypeError, RecursionError) as error:
                 self._send_json(400, {"message": f"invalid request: {error}"})
 

@@ -12,6 +12,7 @@ import json
 import secrets
 import threading
 import time
+from collections import deque
 from collections.abc import Callable
 from contextlib import suppress
 from typing import Protocol
@@ -24,6 +25,10 @@ MAX_PAGES = 16
 UPDATE_SECONDS = 0.25
 # Drawing locks the cluster, so the updates of a page get at most this share of the time.
 MAX_LOAD = 0.1
+# A command locks the cluster too, so it is canceled after this much CPU time.
+MAX_COMMAND_SECONDS = 20
+# The commands with which a page reports whether it is visible.
+VISIBILITY = ("here", "away")
 # Proxies close a connection that stays silent.
 PING_SECONDS = 20
 # How long stopping waits for the open pages to close.
@@ -50,15 +55,15 @@ class Page(Protocol):
     """The server's side of one open page. `handle` and `poll` return the messages to send."""
 
     def render_html(self, nonce: str) -> str: ...
-    def handle(self, command: Json) -> list[Json]: ...
+    def handle(self, command: Json, get_cancel_reason: Callable[[], str]) -> list[Json]: ...
     def poll(self) -> list[Json]: ...
 
 
 class DashboardServer:
     """Calls `open_page` for each visitor. It has no socket until `listen` is called."""
 
-    def __init__(self, open_page: Callable[[], Page]) -> None:
-        self.open_page = open_page
+    def __init__(self, open_page: Callable[[], Page], get_cancel_reason: Callable[[], str]) -> None:
+        self.open_page, self.get_cancel_reason = open_page, get_cancel_reason
         self.token = secrets.token_urlsafe(24)
         self.stopping = threading.Event()
         self.free_slots = threading.Semaphore(MAX_PAGES)
@@ -160,37 +165,90 @@ class _Handler(BodyReader):
         streams.accept_websocket(self, "")
         self.end_headers()
         self.wfile.flush()
-        link, code = streams.RawConnection(self), websocket.NORMAL
-        try:
-            _relay(page, link, self.owner.stopping)
-        except (ValueError, RecursionError):
-            code = websocket.PROTOCOL_ERROR
-        link.write(websocket.close_frame(code))
+        link = streams.RawConnection(self)
+        link.write(websocket.close_frame(_Relay(page, link, self.owner).run()))
         link.close_gracefully()
 
 
-def _relay(page: Page, link: streams.RawConnection, stopping: threading.Event) -> None:
-    """Answer commands and push updates until either side ends. Raises ValueError for bad input."""
+class _Relay:
+    """Answers the commands of one page, and pushes its updates."""
 
-    def send(messages: list[Json]) -> None:
+    def __init__(self, page: Page, link: streams.RawConnection, owner: DashboardServer) -> None:
+        self.page, self.link, self.owner = page, link, owner
+        self.decoder = websocket.FrameDecoder()
+        self.commands: deque[Json] = deque()
+        # The WebSocket close code, once the connection has to end.
+        self.close_code: int | None = None
+        self.deadline, self.is_canceled = 0.0, False
+
+    def run(self) -> int:
+        """Serve the page until either side ends, and return the close code."""
+        next_update, next_ping = 0.0, time.monotonic() + PING_SECONDS
+        while True:
+            is_idle = not (self.commands or self._receive(UPDATE_SECONDS))
+            if self.close_code is not None or self.owner.stopping.is_set():
+                return self.close_code or websocket.NORMAL
+            if self.commands:
+                self._answer(self.commands.popleft())
+            elif is_idle and time.monotonic() >= next_update:
+                began = time.thread_time()
+                self._send(self.page.poll())
+                next_update = time.monotonic() + (time.thread_time() - began) / MAX_LOAD
+            if time.monotonic() >= next_ping:
+                self.link.write(websocket.encode_frame(websocket.PING, b""))
+                next_ping = time.monotonic() + PING_SECONDS
+
+    def _answer(self, command: Json) -> None:
+        if command.get("command") == "cancel":
+            # The command that it was meant for has finished.
+            return
+        self.deadline, self.is_canceled = time.thread_time() + MAX_COMMAND_SECONDS, False
+        messages = self.page.handle(command, self._get_cancel_reason)
+        # This reply also stands for the commands that were dropped.
+        self._send([one | {"done": True} for one in messages] if self.is_canceled else messages)
+
+    def _send(self, messages: list[Json]) -> None:
         for message in messages:
-            link.write(websocket.encode_frame(websocket.TEXT, json.dumps(message).encode()))
+            self.link.write(websocket.encode_frame(websocket.TEXT, json.dumps(message).encode()))
 
-    decoder, next_update, next_ping = websocket.FrameDecoder(), 0.0, time.monotonic() + PING_SECONDS
-    while (data := link.read(UPDATE_SECONDS)) != b"" and not stopping.is_set():
-        for kind, payload in decoder.receive(data or b""):
-            if kind == websocket.CLOSE:
-                return
-            if kind == websocket.PING:
-                link.write(websocket.encode_frame(websocket.PONG, payload))
-            elif kind != websocket.PONG:
-                if not isinstance(command := json.loads(payload), dict):
-                    raise ValueError("a command must be a JSON object")
-                send(page.handle(command))
-        if data is None and time.monotonic() >= next_update:
-            began = time.thread_time()
-            send(page.poll())
-            next_update = time.monotonic() + (time.thread_time() - began) / MAX_LOAD
-        if time.monotonic() >= next_ping:
-            link.write(websocket.encode_frame(websocket.PING, b""))
-            next_ping = time.monotonic() + PING_SECONDS
+    def _receive(self, seconds: float) -> bool:
+        """Queue the commands that arrive within a time, and return whether any data did."""
+        data: bytes | None = b""
+        try:
+            data = self.link.read(seconds)
+            for kind, payload in self.decoder.receive(data or b""):
+                if kind == websocket.CLOSE:
+                    self.close_code = websocket.NORMAL
+                elif kind == websocket.PING:
+                    self.link.write(websocket.encode_frame(websocket.PONG, payload))
+                elif kind != websocket.PONG:
+                    if not isinstance(command := json.loads(payload), dict):
+                        raise ValueError("a command must be a JSON object")
+                    self.commands.append(command)
+        except (ValueError, RecursionError, OSError):
+            self.close_code = websocket.PROTOCOL_ERROR
+        if data == b"":
+            self.close_code = websocket.NORMAL
+        return data is not None
+
+    def _get_cancel_reason(self) -> str:
+        self._receive(0)
+        if self.close_code is not None:
+            return "its page was closed"
+        if any(map(_is_cancellation, self.commands)):
+            # As in a terminal, Ctrl-C also discards what was typed ahead.
+            self.commands = deque(one for one in self.commands if one.get("command") in VISIBILITY)
+            self.is_canceled = True
+            return "you interrupted it"
+        if time.thread_time() > self.deadline:
+            return (
+                f"it had kept kubectl and other clients waiting for {MAX_COMMAND_SECONDS} seconds; "
+                "let the time pass in shorter steps"
+            )
+        return self.owner.get_cancel_reason()
+
+
+def _is_cancellation(command: Json) -> bool:
+    """Check for the Cancel button, or Ctrl-C in the command line."""
+    name = command.get("command")
+    return name == "cancel" or (name == "type" and command.get("kind") == "interrupt")

@@ -8,6 +8,7 @@ Upstream: k8s.io/apiserver/pkg/endpoints/handlers.
 from __future__ import annotations
 
 import contextlib
+import select
 import ssl
 import time
 from email.utils import format_datetime
@@ -20,6 +21,7 @@ from kubelab.api.rest import ADMIN, Response
 from kubelab.client.user import make_request
 from kubelab.network import httpwire
 from kubelab.serve import origins, scraping, streams
+from kubelab.sim.interrupts import Canceled, cancel_when
 
 # The virtual time allowed for a watch's initial events while the clock is paused.
 ARRIVAL_SECONDS = 0.01
@@ -59,6 +61,10 @@ class BodyReader(BaseHTTPRequestHandler):
         proceeds = super().handle_expect_100()
         self.wfile.flush()
         return proceeds
+
+    def get_disconnection(self) -> str:
+        """Return a reason for `cancel_when` if a client has left while waiting for its response."""
+        return "its client has gone" if select.select([self.request], [], [], 0)[0] else ""
 
     def _read_body(self) -> bytes | None:
         """Read the request body, or return None if it is too large. Raises ValueError."""
@@ -128,7 +134,13 @@ class Handler(BodyReader):
         user, groups = self.owner.authenticate(headers, shown)
         service = self.owner.services.get(self.path) if user == ADMIN else None
         if service is not None:
-            self._send_answer(service(body))
+            try:
+                with cancel_when(
+                    lambda: self.owner.get_cancel_reason() or self.get_disconnection()
+                ):
+                    self._send_answer(service(body))
+            except Canceled as error:
+                self._send_api_error(errors.new_service_unavailable(str(error)))
             return
         if user == ADMIN and self.path.startswith(scraping.PATHS):
             address = f"{self.owner.host}:{self.owner.port}"
@@ -181,15 +193,20 @@ class Handler(BodyReader):
             body = bodies.encode_response(
                 body, self.path, self.headers.get("User-Agent", "")
             ).encode()
-        self.send_response(response.status)
+        if "Cache-Control" in response.headers:
+            # A cache compares this date with the real time to find out whether its copy is stale.
+            self.send_response_only(response.status)
+            self.send_header("Server", self.version_string())
+            self.send_header("Date", super().date_time_string())
+        else:
+            self.send_response(response.status)
+            self.send_header("Cache-Control", "no-cache, private")
         media = "text/plain; charset=utf-8" if text else "application/json"
         if response.status != NOT_MODIFIED:
             # A 304 response omits these headers, because the client would apply them to its cached
             # body.
             self.send_header("Content-Type", response.headers.get("Content-Type", media))
             self.send_header("Content-Length", str(len(body)))
-        if "Cache-Control" not in response.headers:
-            self.send_header("Cache-Control", "no-cache, private")
         for name, value in response.headers.items():
             if name != "Content-Type":
                 for line in value.splitlines():

@@ -43,6 +43,7 @@ LOOPBACK = "127.0.0.1"
 VARIABLE = registration.VARIABLE
 # The endpoint that `kubelab ssh` uses to run a command on a node.
 SHELL = "/kubelab/shell"
+STOPPING = "a cluster is being stopped"
 # An OpenSSL flag for which the ssl module has no name.
 X509_V_FLAG_NO_CHECK_TIME = 0x200000
 
@@ -64,8 +65,10 @@ class Server:
         served_by: str = "",
         writes_kubeconfig: bool = True,
         keep_events: int | None = KEEP_EVENTS_IN_NOTEBOOK,
+        is_stop_requested: Callable[[], bool] = bool,
     ) -> None:
         self.host = host
+        self.is_stop_requested = is_stop_requested
         self.follows_wall_clock = follows_wall_clock
         if keep_events is not None:
             keep_events = arguments.check_integer(keep_events, "keep_events", 1000)
@@ -147,6 +150,10 @@ class Server:
         """Return the `saved_secrets` with which a later server accepts the same credentials."""
         authority_key = self.authority.export_key() if self.authority else ""
         return credentials.ServerSecrets(authority_key, self.token, self._secret.hex())
+
+    def get_cancel_reason(self) -> str:
+        """Return why a command that has locked the cluster must end now, or an empty string."""
+        return STOPPING if self.stopping.is_set() or self.is_stop_requested() else ""
 
     def stop(self) -> None:
         """Stop the server and its clock, leaving the cluster unchanged."""

@@ -5,7 +5,8 @@ wherever the program happens to be. In the middle of an event, that would leave 
 updated. A signal therefore waits until the event is complete. So that an endless handler can still
 be stopped, the third signal interrupts immediately.
 
-Only the main thread receives signals, so nothing is deferred in other threads.
+Only the main thread receives signals. A server runs commands in other threads, which it interrupts
+with `cancel_when`.
 """
 
 from __future__ import annotations
@@ -13,6 +14,7 @@ from __future__ import annotations
 import signal
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager
+from contextvars import ContextVar
 from types import FrameType
 
 SIGNALS = [
@@ -20,6 +22,30 @@ SIGNALS = [
 ]
 # This many signals during a single event interrupt it.
 MAX_DEFERRED_SIGNALS = 3
+
+_get_cancel_reason: ContextVar[Callable[[], str] | None] = ContextVar("cancel", default=None)
+
+
+class Canceled(KeyboardInterrupt):
+    """Interrupts a command between two events, as Ctrl-C does."""
+
+
+@contextmanager
+def cancel_when(get_reason: Callable[[], str]) -> Iterator[None]:
+    """Raise Canceled in the block once a function returns a reason. Long waits call it often."""
+    token = _get_cancel_reason.set(get_reason)
+    try:
+        yield
+    finally:
+        _get_cancel_reason.reset(token)
+
+
+def raise_if_canceled() -> None:
+    """Raise Canceled if there is a reason, but only once, so that the command can clean up."""
+    get_reason = _get_cancel_reason.get()
+    if get_reason is not None and (reason := get_reason()):
+        _get_cancel_reason.set(None)
+        raise Canceled(f"The command was canceled, because {reason}.")
 
 
 class SignalShield:

@@ -24,6 +24,7 @@ from kubelab.runtime.shell.control import WAIT
 from kubelab.runtime.shell.instructions import INTERACTIVE
 from kubelab.runtime.shell.sessioncommands import CLEAR_SCREEN
 from kubelab.runtime.shell.shell import Script
+from kubelab.sim.interrupts import raise_if_canceled
 from kubelab.sim.kernel import SECOND, World
 from kubelab.sim.rng import Rng
 
@@ -292,6 +293,7 @@ class Computer:
         early.
         """
         while self.elapsed_ns <= elapsed_ns:
+            raise_if_canceled()
             key = self._find_finished_wait()
             if key is None:
                 due, key = min(self._list_timers(), default=(elapsed_ns + 1, ""))

@@ -343,6 +343,10 @@ class TerminalSession:
                 self._stop_commands("the cluster was rewound")
             try:
                 yield
+            except KeyboardInterrupt:
+                if not computer.shell.paused:
+                    self._abort_command()
+                raise
             finally:
                 self._last_seen = (len(computer.cluster.trace), computer.elapsed_ns)
 

@@ -132,3 +132,15 @@ def test_it_works_behind_the_proxy_and_apps_cannot_reach_it(server, page, jupyte
         assert not any(page.evaluate(CAN_CONNECT, url) for url in (direct, proxied))
         for url in (direct, proxied, f"{jupyter}/api/contents"):
             assert not page.evaluate(CAN_READ, url)
+
+
+def test_a_long_command_gets_a_button_that_cancels_it(bench, server):
+    page, before = bench.page, server.cluster.now
+    button = page.get_by_role("button", name="Cancel the command")
+    assert not button.is_visible()
+    page.get_by_label("Command line").fill("skip 9999h")
+    page.keyboard.press("Enter")
+    button.wait_for()
+    button.click()
+    page.wait_for_selector("text=The command was canceled")
+    assert not button.is_visible() and (server.cluster.now - before).total_seconds() < 600

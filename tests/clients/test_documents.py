@@ -3,6 +3,10 @@
 from __future__ import annotations
 
 import http.client
+import json
+from datetime import datetime, timedelta, timezone
+from email.utils import parsedate_to_datetime
+from urllib.request import Request, urlopen
 
 import pytest
 
@@ -33,3 +37,23 @@ def test_not_modified_response_has_no_content_headers():
         assert kept.getheader("Cache-Control") == "public"
         assert get().read() == body
         connection.close()
+
+
+@pytest.mark.parametrize("days", [-400, 400])
+def test_only_cacheable_responses_are_dated_by_the_real_clock(days):
+    cluster = Cluster(1, dns=False, epoch=datetime.now(timezone.utc) + timedelta(days=days))
+    with cluster.serve(http=True, speed=0) as server:
+
+        def get(path, accept="application/json"):
+            request = Request(server.url + path, headers={"Accept": accept})
+            with urlopen(request) as response:
+                date = parsedate_to_datetime(response.headers["Date"])
+                return round((date - datetime.now(timezone.utc)) / timedelta(1)), response.read()
+
+        schema = json.loads(get("/openapi/v3")[1])["paths"]["api/v1"]["serverRelativeURL"]
+        for path in (schema, "/.well-known/openid-configuration", "/openid/v1/jwks"):
+            assert get(path)[0] == 0
+        assert get("/api", AGGREGATED)[0] == get("/apis", AGGREGATED)[0] == 0
+        assert get("/version")[0] == get("/api/v1/pods")[0] == days
+        copy = Cluster.from_kubeconfig(kubeconfig=server.kubeconfig)
+        assert abs(copy.now - cluster.now) < timedelta(1)

@@ -6,6 +6,7 @@ import os
 import shutil
 import subprocess
 import sys
+from datetime import datetime, timedelta, timezone
 from pathlib import Path
 
 import pytest
@@ -57,3 +58,32 @@ def test_real_kubectl_scenario_behaves_as_on_a_real_cluster(tmp_path):
             if result.returncode != code or said not in output:
                 failed.append(f"kubectl {text}\n  {result.returncode}: {output[-300:]}")
     assert not failed, "\n".join(failed)
+
+
+CRD = """
+apiVersion: apiextensions.k8s.io/v1
+kind: CustomResourceDefinition
+metadata: {name: cakes.example.com}
+spec:
+  group: example.com
+  scope: Namespaced
+  names: {plural: cakes, kind: Cake}
+  versions:
+  - {name: v1, served: true, storage: true, schema: {openAPIV3Schema: {type: object}}}
+"""
+
+
+@pytest.mark.skipif(KUBECTL is None, reason="no kubectl beside this Python: pip install .[dev]")
+def test_a_new_kind_is_found_while_the_clock_is_ahead(tmp_path):
+    cluster = Cluster(1, dns=False, epoch=datetime.now(timezone.utc) + timedelta(minutes=10))
+    with cluster.serve() as server:
+        env = {**os.environ, "HOME": str(tmp_path), "KUBECONFIG": server.kubeconfig}
+        for line in (
+            "apply -f -",
+            "wait crd/cakes.example.com --for=condition=Established",
+            "get cakes",
+            "explain cakes",
+        ):
+            command = [KUBECTL, *line.split()]
+            result = subprocess.run(command, input=CRD, env=env, capture_output=True, text=True)
+            assert result.returncode == 0, result.stderr

@@ -1,7 +1,8 @@
 """The main loop of the background process.
 
-Commands run one at a time, each in the thread of its connection. The main thread keeps the open
-ports up to date, saves the running clusters periodically, and ends the process when it is idle.
+Commands run one at a time, each in the thread of its connection. A command is canceled when its
+client leaves, or when `kubelab stop` arrives. The main thread keeps the open ports up to date,
+saves the running clusters periodically, and ends the process when it is idle.
 """
 
 from __future__ import annotations
@@ -15,7 +16,7 @@ import sys
 import threading
 import time
 import traceback
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from pathlib import Path
 from typing import Any
 
@@ -27,6 +28,8 @@ from kubelab.cli.background.home import Home
 from kubelab.cli.background.workstation import HostWorkstation
 from kubelab.serve import clock, signals
 from kubelab.serve.control import ControlServer
+from kubelab.serve.server import STOPPING
+from kubelab.sim.interrupts import Canceled, cancel_when
 
 TICK_SECONDS = 0.1
 LOCK_SECONDS = 2
@@ -38,6 +41,8 @@ MAX_LOAD = 0.02
 # How long an idle process waits for the next command of a lab sheet.
 IDLE_SECONDS = 20
 MAX_FILE_BYTES = 1_000_000
+# The exit status that a shell reports after Ctrl-C.
+EXIT_CANCELED = 130
 
 Json = dict[str, Any]
 
@@ -86,7 +91,7 @@ class BackgroundProcess:
 
     def run(self) -> None:
         home, workstation = self.home, self.workstation
-        stop_signals = signals.collect_signals(signal.SIGINT, signal.SIGTERM)
+        workstation.stop_signals = signals.collect_signals(signal.SIGINT, signal.SIGTERM)
         if home.address_file.exists():
             home.address_file.unlink()
             workstation.notices.append(
@@ -104,7 +109,7 @@ class BackgroundProcess:
         storage.write_file(home.address_file, json.dumps(address), storage.PRIVATE)
         self.last_command = time.monotonic()
         try:
-            self._run_until_idle(stop_signals)
+            self._run_until_idle(workstation.stop_signals)
         finally:
             with self.lock:
                 self.is_exiting = workstation.is_unattended = True
@@ -174,9 +179,25 @@ class BackgroundProcess:
                 traceback.print_exc()
                 self.workstation.notices.append(notice)
 
-    def handle_request(self, request: Json) -> Json:
+    def handle_request(self, request: Json, get_disconnection: Callable[[], str]) -> Json:
         """Run one command. Raises LookupError or TypeError if the request is malformed."""
         argv, workstation = tuple(map(str, request["argv"])), self.workstation
+        if argv[:2] != ("kubelab", "stop"):
+            return self._run_command(
+                argv,
+                request,
+                lambda: STOPPING if workstation.is_stop_requested() else get_disconnection(),
+            )
+        workstation.stop_requests.append(argv)
+        try:
+            return self._run_command(argv, request, lambda: "")
+        finally:
+            workstation.stop_requests.pop()
+
+    def _run_command(
+        self, argv: tuple[str, ...], request: Json, get_cancel_reason: Callable[[], str]
+    ) -> Json:
+        workstation = self.workstation
         if argv[0] not in (*standins.COMMANDS, "kubelab"):
             raise LookupError(argv[0])
 
@@ -198,9 +219,12 @@ class BackgroundProcess:
                 workstation.registry.clean_up()
                 try:
                     run = commands.TOOL.run if argv[0] == "kubelab" else standins.run
-                    result = served.try_standin(workstation, invocation) or run(
-                        workstation, invocation
-                    )
+                    with cancel_when(get_cancel_reason):
+                        result = served.try_standin(workstation, invocation) or run(
+                            workstation, invocation
+                        )
+                except Canceled as error:
+                    result = standins.Result(EXIT_CANCELED, stderr=f"{error}\n")
                 except StdinNeeded:
                     return {"needs_stdin": True}
                 workstation.update_ports()

@@ -25,6 +25,7 @@ from kubelab.serve import clock
 from kubelab.serve.dashboard import DashboardServer
 from kubelab.serve.gateway import Gateway
 from kubelab.serve.server import LOOPBACK, Server
+from kubelab.sim.interrupts import raise_if_canceled
 from kubelab.standins import Workstation
 from kubelab.standins.invocation import CommandError
 from kubelab.standins.local_cluster import LocalCluster, ManagedCluster
@@ -48,6 +49,8 @@ class HostWorkstation(Workstation):
         client_folder: The working directory of that command.
         notices: Messages for the learner, which the next command prints.
         is_unattended: Whether the process is ending without a command that could print them.
+        stop_signals: The signals that have asked the process to end.
+        stop_requests: The `kubelab stop` commands that have not finished yet.
     """
 
     def __init__(self, home: Home) -> None:
@@ -58,6 +61,8 @@ class HostWorkstation(Workstation):
         self.registry = Registry(home.path)
         self.registry.migrate(home.contexts_file)
         self.is_unattended = False
+        self.stop_signals: list[int] = []
+        self.stop_requests: list[object] = []
         self.client_kubeconfigs = [str(home.kubeconfig)]
         self.client_folder = str(home.path)
         self.notices: list[str] = []
@@ -95,6 +100,10 @@ class HostWorkstation(Workstation):
         self.registry.forget(local.context)
         self.state.delete_cluster(local.context)
 
+    def is_stop_requested(self) -> bool:
+        """Check whether long commands have to be canceled, so that the clusters can be saved."""
+        return bool(self.stop_signals or self.stop_requests)
+
     def close(self) -> None:
         self.gateway.stop()
         self._closed_port.close()
@@ -117,6 +126,7 @@ class HostWorkstation(Workstation):
         while not condition():
             if time.monotonic() >= deadline:
                 return False
+            raise_if_canceled()
             time.sleep(POLL_SECONDS)
         return True
 
@@ -172,6 +182,7 @@ class HostWorkstation(Workstation):
                 writes_kubeconfig=False,
                 saved_secrets=known_secrets,
                 follows_wall_clock=True,
+                is_stop_requested=self.is_stop_requested,
             )
 
         try:

@@ -240,6 +240,9 @@ class LiveView:
                 self.root.resize(float(content.get("width") or 0) or view.width)
             else:
                 commands.handle_command(self, content)
+        except KeyboardInterrupt as error:
+            self._is_outdated = True
+            self.reply["alert"] = str(error) or "The command was interrupted."
         except Exception as error:
             self._is_outdated = True
             if command in ("control", "type", "undo") or isinstance(error, Refused):

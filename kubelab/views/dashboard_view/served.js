@@ -4,6 +4,8 @@ import { render } from "../core/web/view.js";
 
 const RECONNECT_MS = 3000;
 const CLICK_MS = 500;
+// A command that runs for longer than this gets a button that cancels it.
+const SLOW_MS = 1000;
 const CONNECTED =
   "Commands from kubectl and Helm appear here. Looking back does not stop the cluster.";
 const DISCONNECTED =
@@ -29,19 +31,37 @@ function deliverMessages(socket, el, listener) {
 }
 
 function mountWorkbench(socket, el) {
+  const cancel = document.querySelector("#cancel");
+  let timer = null,
+    awaited = null;
+  const hideCancel = () => {
+    clearTimeout(timer);
+    timer = null;
+    cancel.hidden = true;
+  };
+  cancel.onclick = () => socket.send(JSON.stringify({ command: "cancel" }));
   const model = {
     silence: "The cluster is still busy with the last command.",
     get: () => null,
-    on: (_, listener) => deliverMessages(socket, el, listener),
+    on: (_, listener) =>
+      deliverMessages(socket, el, (message) => {
+        if (message.done === true || message.done === awaited) hideCancel();
+        listener(message);
+      }),
     off() {
       socket.onmessage = null;
     },
     send(message) {
-      if (socket.readyState === WebSocket.OPEN) socket.send(JSON.stringify(message));
+      if (socket.readyState !== WebSocket.OPEN) return;
+      socket.send(JSON.stringify(message));
+      if (!message.id) return;
+      awaited = message.id;
+      timer ??= setTimeout(() => cancel.removeAttribute("hidden"), SLOW_MS);
     },
   };
   const controller = new AbortController();
   const { signal } = controller;
+  socket.addEventListener("close", hideCancel);
   const remove = render({ model, el, signal });
   // A hidden tab gets no updates, so it costs the cluster nothing.
   const reportVisibility = () => model.send({ command: document.hidden ? "away" : "here" });

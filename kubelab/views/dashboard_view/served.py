@@ -14,6 +14,7 @@ from typing import TypeVar
 from weakref import WeakKeyDictionary
 
 from kubelab.api.clusterlike import ClusterLike
+from kubelab.sim.interrupts import cancel_when
 from kubelab.sim.kernel import SECOND
 from kubelab.views.core import page
 from kubelab.views.core.bundling import bundle_module
@@ -40,10 +41,12 @@ HTML = """\
 body {{ max-width: 1280px; margin: 0 auto; padding: 0 8px }}
 body > header {{ display: flex; gap: 12px; align-items: baseline; padding: 8px 10px }}
 h1 {{ font-size: 16px; margin: 0; white-space: nowrap }}
+#cancel {{ position: fixed; top: 6px; right: 18px; z-index: 10; font: inherit }}
 main[inert] {{ opacity: .4 }}
 .kl .kl-menu > :is([aria-label^=Dock], [aria-label^=Rewind]) {{ display: none }}
 </style>
-<header><h1>{name}</h1><span id="status" role="status"></span></header>
+<header><h1>{name}</h1><span id="status" role="status"></span>
+<button id="cancel" hidden>Cancel the command</button></header>
 <main></main>
 <noscript><pre>
 {text}
@@ -106,12 +109,17 @@ class ServedPage:
             script=bundle_module(Path(__file__).with_suffix(".js")),
         )
 
-    def handle(self, command: Json) -> list[Json]:
+    def handle(self, command: Json, get_cancel_reason: Callable[[], str]) -> list[Json]:
         """Carry out a command from the page, and return the reply."""
         if (name := command.get("command")) in REFUSED_COMMANDS:
             alert = f"The dashboard does not support the command {name!r}."
             return [{"done": command.get("id", True), "alert": alert}]
-        self._run(lambda: self._live.received(self._outbox, command, None))
+
+        def receive() -> None:
+            with cancel_when(get_cancel_reason):
+                self._live.received(self._outbox, command, None)
+
+        self._run(receive)
         return self._outbox.take()
 
     def poll(self) -> list[Json]:

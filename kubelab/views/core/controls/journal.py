@@ -196,8 +196,10 @@ class Journal:
         get_desk(cluster).action_starts.append(len(cluster.trace))
         try:
             yield
-        except BaseException:
-            if checkpoint is not None and not self._get_refusal():
+        except BaseException as error:
+            # A served cluster is locked during an action, so no client has seen a canceled one.
+            is_canceled = isinstance(error, KeyboardInterrupt) and not self.undo_refusal
+            if checkpoint is not None and (is_canceled or not self._get_refusal()):
                 self._restore(checkpoint)
             raise
         else:

@@ -18,6 +18,7 @@ from kubelab._compat import importer as _importer
 
 _importer.install()
 
+from kubelab.api import etcdctl_lines as _etcdctl_lines  # noqa: E402
 from kubelab.api.errors import ApiError  # noqa: E402
 from kubelab.sim.gc_pause import import_without_gc as _import_without_gc  # noqa: E402
 
@@ -28,6 +29,7 @@ if TYPE_CHECKING:
     from kubelab.cluster import Cluster
     from kubelab.kubectl.errors import KubectlError
     from kubelab.runtime.custom.store import SHOP_MANIFEST as DEMO_SHOP
+    from kubelab.sim.history import History
 
 # This is the only place that defines the version. A release is tagged `v` followed by it.
 __version__ = "0.2.0"
@@ -65,6 +67,14 @@ def load_ipython_extension(shell: InteractiveShell) -> None:
 
     magics.register_magics(shell)
 
+
+def _run_etcdctl(history: History, line: str) -> tuple[str, int]:
+    from kubelab.etcdctl.standalone import run_line
+
+    return run_line(history, line)
+
+
+_etcdctl_lines.run_line = _run_etcdctl
 
 # The first cell of every notebook imports kubelab, so that is where a student on Binder is warned.
 if "ipykernel" in _sys.modules and any(name.startswith("BINDER_") for name in _os.environ):

@@ -127,6 +127,7 @@ class Cluster(InspectionMixin):
         "act",
         "ask",
         "await_answer",
+        "get_terminal_state",
         "hand_over_terminal",
         "image",
         "join_node",
@@ -136,11 +137,11 @@ class Cluster(InspectionMixin):
         "operator",
         "private_registry",
         "recipe",
-        "restore",
         "whereabouts",
     )
     # The call that creates the same cluster, if its arguments are simple enough to write down.
     recipe = ""
+    has_terminal = True
     _report: ImportReport | None = None
     _terminal: TerminalSession | None = None
 
@@ -1199,6 +1200,10 @@ class Cluster(InspectionMixin):
         if self._terminal is None:
             self._terminal = TerminalSession(self)
         return self._terminal
+
+    def get_terminal_state(self) -> object:
+        """Return `terminal_session.get_state()`, without creating the session."""
+        return None if self._terminal is None else self._terminal.get_state()
 
     def hand_over_terminal(self) -> Cluster:
         """Move the terminal to the cluster that it has switched to, and return that cluster."""

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from kubelab.api.clusterlike import ClusterLike
+from kubelab.api.clusterlike import ClusterLike, TerminalLike
 from kubelab.serve.dashboard import DashboardServer, Page
 from kubelab.serve.server import Server
 
@@ -20,7 +20,7 @@ def create_dashboard(server: Server, name: str) -> DashboardServer:
     return dashboard
 
 
-def _open_terminal(cluster: ClusterLike) -> object:
+def _open_terminal(cluster: ClusterLike) -> TerminalLike:
     from kubelab.terminal.commands import STAND_INS
     from kubelab.terminal.session import TerminalSession
 

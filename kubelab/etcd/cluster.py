@@ -909,6 +909,10 @@ class EtcdCluster(EtcdInspection, Etcd):
         """
         self.history.rewind(event)
 
+    def restore(self, twin: EtcdCluster) -> None:
+        """Take over the state of an earlier fork, which must not be used afterward."""
+        self.history.restore(twin.history)
+
     def fork(self, event: int | Event | None = None) -> EtcdCluster:
         """Create an independent copy of the cluster.
 

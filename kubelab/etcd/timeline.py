@@ -24,7 +24,20 @@ class Timeline(PublicApi):
     history: History
     # A cluster that threads share replaces this with a real lock.
     lock: Any = nullcontext()
-    _internal: tuple[str, ...] = ("event", "history", "lock", "world")
+    has_terminal = False
+    # The actions taken in a notebook's views and in the dashboard. The views create both records.
+    journal: object = None
+    remote_journal: object = None
+    _internal: tuple[str, ...] = (
+        "event",
+        "has_terminal",
+        "history",
+        "journal",
+        "lock",
+        "remote_journal",
+        "restore",
+        "world",
+    )
 
     if TYPE_CHECKING:
 

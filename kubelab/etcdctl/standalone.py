@@ -6,6 +6,7 @@ import io
 import shlex
 from collections.abc import Callable, Mapping
 
+from kubelab.api.etcdctl_lines import NEW_LEASE, STOP_WATCHES
 from kubelab.etcdctl import commands, endpoints
 from kubelab.etcdctl.host import CLIENT, Host, Message
 from kubelab.runtime.shell.options import REFUSED, NotSimulated
@@ -13,9 +14,6 @@ from kubelab.sim.history import History
 
 # How long a watch waits for further responses before it is left open in the background.
 QUIET_SECONDS = 0.25
-# The two things for which the controls would otherwise need a shell.
-STOP_WATCHES = "pkill -f 'etcdctl watch'"
-NEW_LEASE = "--lease=$({} | cut -d' ' -f2)"
 
 
 class Detached(Exception):

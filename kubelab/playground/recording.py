@@ -19,7 +19,7 @@ from kubelab.sim.kernel import EPOCH_NS, SECOND
 from kubelab.terminal.computer import HOME
 from kubelab.terminal.session import TerminalSession
 from kubelab.views.core.controls.control import Refused
-from kubelab.views.core.controls.journal import Journal
+from kubelab.views.core.controls.journal import Journal, RestoreView
 from kubelab.views.core.view import View
 from kubelab.views.request_view.lookups import start_lookup
 from kubelab.views.request_view.traffic import start_request
@@ -37,6 +37,8 @@ class RecordingJournal(Journal):
     Controls get a shell of their own. In the visitor's terminal, they would interrupt a running
     command, and Undo would discard edited files.
     """
+
+    session: TerminalSession
 
     def __init__(self, cluster: Cluster, get_terminal: Callable[[], TerminalSession]) -> None:
         super().__init__(cluster)
@@ -74,16 +76,21 @@ class RecordingJournal(Journal):
         commands: Sequence[str],
         *,
         keeps_failure: bool = False,
-        restore_view: Callable[[], object] | None = None,
+        restore_view: RestoreView = None,
     ) -> str:
         error = super().run(commands, keeps_failure=keeps_failure, restore_view=restore_view)
         self.start_recording(*self._actions, ["control", list(commands), keeps_failure])
         return error
 
-    def undo(self, *, force: bool = False) -> None:
+    def undo(self, *, force: bool = False, restore_view: RestoreView = None) -> None:
         with self._get_terminal().expect_rewind():
-            super().undo(force=force)
+            super().undo(force=force, restore_view=restore_view)
         self.start_recording(*self._actions, ["undo"])
+
+    def redo(self, *, force: bool = False, restore_view: RestoreView = None) -> None:
+        with self._get_terminal().expect_rewind():
+            super().redo(force=force, restore_view=restore_view)
+        self.start_recording(*self._actions, ["redo"])
 
     def repeat(self, kind: str, *arguments: Any) -> None:
         """Repeat a recorded action. Raises LinkRefusedError if it is unknown."""
@@ -94,6 +101,8 @@ class RecordingJournal(Journal):
                     self.run(commands, keeps_failure=keeps_failure)
                 case ("undo",):
                     self.undo(force=True)
+                case ("redo",):
+                    self.redo(force=True)
                 case "probe", name, dict(options):
                     with suppress(ApiError, ValueError):
                         PROBES[name](self.cluster, options)

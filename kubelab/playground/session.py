@@ -4,7 +4,7 @@ Every action of the visitor is logged with the time of the terminal session. The
 deterministic, so a link only needs that log to rebuild the cluster, the files and the scrollback.
 A link has these fields:
 
-    version   3
+    version   4
     start     {"nodes", "seed"}, or {"item"} for a practice task. If the visitor continued from a
               link of version 1, it also has that link's `acts` and `end`.
     actions   [[nanoseconds, kind, *arguments], ...], with the kinds of `Playground._perform` and
@@ -45,7 +45,7 @@ from kubelab.views.core.view import View
 from kubelab.views.dashboard_view.tabs import MAP, TABS
 
 # Version 3 only added kinds of action and fields of the cursor, so version 2 needs no conversion.
-LINK_VERSION = 3
+LINK_VERSION = 4
 # Limits on what a shared link can request.
 MAX_NODES, MAX_ACTIONS, MAX_EVENTS = 100, 2000, 300_000
 # The most simulated time that one command can skip. A day takes a browser several seconds.
@@ -396,7 +396,7 @@ class Playground(worker.Page):
 
 def _migrate(link: dict[str, Any]) -> dict[str, Any]:
     """Convert a link of version 1, whose manifest becomes a file."""
-    if link.get("version", 1) in (2, LINK_VERSION):
+    if link.get("version", 1) in (2, 3, LINK_VERSION):
         return link
     if "version" in link:
         raise LinkRefusedError("it was made by a newer version of kubelab")

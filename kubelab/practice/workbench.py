@@ -19,7 +19,7 @@ from kubelab.sim.history import EventLimitReached, ExternalInput
 from kubelab.sim.kernel import EPOCH_NS
 from kubelab.terminal.commands import STAND_INS
 from kubelab.terminal.session import TerminalSession
-from kubelab.views.core.controls.journal import Checkpoint, Journal
+from kubelab.views.core.controls.journal import Journal
 
 # The commands behind the controls that look up names and send traffic.
 TRAFFIC_VERBS = ("resolve", "send_requests", "load", "set_rate", "stop_load")
@@ -58,8 +58,6 @@ class TaskJournal(Journal):
         self.stage = stage
         self.session = self._open_terminal()
         self._first_input = len(self.cluster.history.inputs)
-        # The length of the trace before each entry.
-        self._positions: list[int] = []
         self.install()
 
     def _open_terminal(self) -> TerminalSession:
@@ -76,23 +74,18 @@ class TaskJournal(Journal):
         self.stage.runner.answer = " ".join(args)
         return "", 0
 
-    def perform(self, kind: str, text: str | None) -> tuple[str, int]:
-        self._positions[len(self.entries) :] = [len(self.cluster.trace)]
-        return super().perform(kind, text)
-
     def start_over(self) -> None:
         """Return the same cluster object, and its terminal, to the start of the task."""
-        self._restore(Checkpoint("", self.stage.before.cluster.fork(), self.session, 0, None))
-        self.checkpoints.clear()
+        self.start_from(self.stage.before.cluster.fork())
         self.session = self._open_terminal()
         self.screen = self.last_command = self.last_output = self.stage.runner.answer = ""
 
     @property
     def has_outside_changes(self) -> bool:
         """Whether something other than a command, such as a cell, has changed the cluster."""
-        starts = [self._first_input, *(entry.inputs[1] for entry in self.entries)]
+        starts = [self._first_input, *(entry.end.inputs for entry in self.entries)]
         inputs = self.cluster.history.inputs
-        ends = [*(entry.inputs[0] for entry in self.entries), len(inputs)]
+        ends = [*(entry.start.inputs for entry in self.entries), len(inputs)]
         others = (index for gap in map(range, starts, ends) for index in gap)
         return any(self.has_changes(n, n + 1) and not _is_probe(inputs[n]) for n in others)
 
@@ -101,10 +94,11 @@ class TaskJournal(Journal):
         self.forget_rewound()
         actions: list[list[object]] = []
         first = self._first_input
-        for entry, position in zip(self.entries, self._positions, strict=False):
-            actions += self._iter_view_inputs(first, entry.inputs[0])
-            actions += ["step", position, entry.ns - EPOCH_NS], [entry.kind, entry.text]
-            first = entry.inputs[1]
+        for entry in self.entries:
+            actions += self._iter_view_inputs(first, entry.start.inputs)
+            actions.append(["step", entry.start.events, entry.start.ns - EPOCH_NS])
+            actions.append([entry.kind, entry.text])
+            first = entry.end.inputs
         actions += self._iter_view_inputs(first, None)
         if len(self.cluster.trace) > self.stage.since:
             actions.append(["step", len(self.cluster.trace), self.cluster.world.now - EPOCH_NS])

@@ -200,6 +200,8 @@ class Computer:
         self.logins: dict[str, NodeLogin] = {}
         self.forwarded_ports: dict[int, ForwardedPort] = {}
         self.wake_count = 0
+        # How often minikube, kind, k3d or docker has run.
+        self.stand_in_runs = 0
         # What the commands exchange with the front end.
         self.is_interactive = True
         self.remote: RemoteShell | None = None
@@ -247,6 +249,11 @@ class Computer:
 
             self._workstation = Workstation(cast(Any, type(self.home)), cast(Any, self.home))
         return self._workstation
+
+    def list_other_clusters(self) -> list[ClusterLike]:
+        """Return the clusters that the stand-ins have created."""
+        managed = self._workstation.clusters.values() if self._workstation else ()
+        return [local.cluster for local in managed if local.cluster is not self.home]
 
     def switch_cluster(self, cluster: ClusterLike) -> None:
         """Make a cluster the one whose time passes."""

@@ -27,6 +27,7 @@ from kubelab.terminal.completion import Completion
 from kubelab.terminal.computer import HOME, HOSTNAME, USER, Computer, EditorRequest, ExtraCommand
 from kubelab.terminal.files import TerminalFiles, read_host_files
 from kubelab.terminal.preview import Page
+from kubelab.terminal.state import describe_state
 
 INTERRUPT, END_OF_INPUT = "\x03", "\x04"
 INTERRUPTED = 130
@@ -112,12 +113,22 @@ class TerminalSession:
         # The size of the cluster's trace and the elapsed time when the session was last used.
         self._last_seen = (len(cluster.trace), 0)
         self.inputs: list[tuple[int, str, str | None]] = []
+        self._initial_state = describe_state(self._computer)
 
     def copy_for(self, original: ClusterLike, twin: ClusterLike) -> TerminalSession:
         """Return an independent copy of the session for a fork of its cluster."""
         memo = fork.make_memo((original, twin), (self.commands, dict(self.commands)))
         copy: TerminalSession = fork.copy(self, memo)
         return copy
+
+    def restore(self, twin: TerminalSession) -> None:
+        """Take over the state of a copy, which must not be used afterward."""
+        vars(self).update(vars(twin))
+
+    def get_state(self) -> object:
+        """Return a value to compare the files, variables and jobs by, or None if they are new."""
+        state = describe_state(self._computer)
+        return None if state == self._initial_state else state
 
     @property
     def cluster(self) -> ClusterLike:
@@ -155,6 +166,12 @@ class TerminalSession:
     def is_idle(self) -> bool:
         """Whether the next line starts a command in the terminal's own shell."""
         return self._computer.shell.paused and not self._buffer.lines
+
+    @property
+    def acts_like_script(self) -> bool:
+        """Whether `run` would leave the shell as it is now. It waits for jobs and ends `set -e`."""
+        computer = self._computer
+        return self.is_idle and not (computer.process.jobs or "errexit" in computer.shell.options)
 
     def disable_commands(self, names: Iterable[str], reason: str) -> None:
         """Make commands fail with a reason, unless they are among the extra `commands`."""
@@ -338,9 +355,7 @@ class TerminalSession:
         with computer.cluster.lock, computer.cluster.history.batch_run():
             events, elapsed_ns = self._last_seen
             if len(computer.cluster.trace) < events or computer.elapsed_ns < elapsed_ns:
-                computer.set_elapsed(elapsed_ns)
-                computer.open_streams = {}
-                self._stop_commands("the cluster was rewound")
+                self._handle_rewind(elapsed_ns)
             try:
                 yield
             except KeyboardInterrupt:
@@ -352,12 +367,17 @@ class TerminalSession:
 
     @contextmanager
     def expect_rewind(self) -> Iterator[None]:
-        """Stop the commands at once if the block rewinds the cluster, and keep the elapsed time."""
+        """Stop the commands if the block moves the cluster in time, and keep the elapsed time."""
         before = len(self.cluster.trace), self.elapsed_ns
         yield
-        self._last_seen = before
-        with self._use_cluster():
-            pass
+        if (len(self.cluster.trace), self.elapsed_ns) != before:
+            self._handle_rewind(before[1])
+        self._last_seen = len(self.cluster.trace), self.elapsed_ns
+
+    def _handle_rewind(self, elapsed_ns: int) -> None:
+        self._computer.set_elapsed(elapsed_ns)
+        self._computer.open_streams = {}
+        self._stop_commands("the cluster was rewound")
 
     def _stop_commands(self, reason: str) -> None:
         process = self._computer.process

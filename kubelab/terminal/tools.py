@@ -31,6 +31,7 @@ def run_tool(script: Script, argv: list[str]) -> Any:
         return control.AGAIN
     computer = get_computer(script)
     workstation = computer.workstation
+    computer.stand_in_runs += 1
     # A stand-in also works while the kubeconfig is damaged, which kubectl reports.
     with contextlib.suppress(CommandError):
         kubeconfig.adopt_edits(computer)

@@ -418,7 +418,7 @@ def test_an_old_link_repeats_edits_and_faults():
 @pytest.mark.parametrize(
     "change",
     [
-        {"version": 4},
+        {"version": 5},
         {"start": {"nodes": 10**9}},
         {"start": {"nodes": "3"}},
         {"start": {"item": "cka"}},

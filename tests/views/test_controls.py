@@ -156,9 +156,9 @@ def test_undo_and_the_copied_cell_are_exact(seed):
     page, journal, before = Page(c.show()), get_journal(c), []
     page.use("scene-web")
     for _ in range(8):
-        twin, count = c.fork(), len(journal.checkpoints)
+        twin, count = c.fork(), len(journal.done)
         act_at_random(page, chance)
-        if len(journal.checkpoints) == count:
+        if len(journal.done) == count:
             assert read_state(c) == read_state(twin)
         elif chance.random() < 0.25:
             page.ask("undo")
@@ -360,7 +360,7 @@ def test_the_commands_of_one_action_share_a_story(c):
     journal.undo()
     journal.undo()
     journal.run(commands)
-    assert get_story(c, len(c.trace)).start <= journal.entries[0].last_event.id
+    assert get_story(c, len(c.trace)).start <= journal.entries[0].end.last_event.id
 
 
 @pytest.mark.parametrize(

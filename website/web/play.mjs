@@ -135,7 +135,7 @@ function onViewCommand(message) {
   if (command === "control" && !RUNNING_TABS.includes(tab)) clock.set(false);
   clock.onViewCommand(message);
   if (phase) return;
-  if (["control", "undo", "stroke", "rewind"].includes(command)) panel.scheduleChecks();
+  if (["control", "undo", "redo", "stroke", "rewind"].includes(command)) panel.scheduleChecks();
   // The command has not been sent yet. Afterward, the time and the terminal may have changed.
   if (!clock.running) queueMicrotask(async () => show(await cluster.ask("tick")));
 }

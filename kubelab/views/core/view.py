@@ -17,7 +17,7 @@ from kubelab.views.core.arguments import Misuse, require_cluster, require_intege
 from kubelab.views.core.chapters.chapter import Chapters, is_part_of
 from kubelab.views.core.controls import dispatch
 from kubelab.views.core.controls.control import Control, Refused, Value
-from kubelab.views.core.controls.journal import get_journal, run_command
+from kubelab.views.core.controls.journal import get_journal, get_terminal, run_command
 from kubelab.views.core.cursor import CHAPTER, STATE, STEP, Cursor, get_time_ns
 from kubelab.views.core.desk import get_desk, lock_of
 from kubelab.views.core.facts import find_object
@@ -191,7 +191,7 @@ class View(Navigation, Nesting, PublicApi):
         inherit_colors(fork, self.cluster)
         commands = [commands] if isinstance(commands, str) else commands
         for command in commands:
-            output, status = run_command(fork, getattr(fork, "terminal_session", None), command)
+            output, status = run_command(fork, get_terminal(fork), command)
             if status:
                 raise Refused(output.strip())
         if seconds:

@@ -245,7 +245,7 @@ class LiveView:
             self.reply["alert"] = str(error) or "The command was interrupted."
         except Exception as error:
             self._is_outdated = True
-            if command in ("control", "type", "undo") or isinstance(error, Refused):
+            if command in ("control", "type", "undo", "redo") or isinstance(error, Refused):
                 self.report_refusal(error, content)
             else:
                 self.view.alert = f"Error: {error}"

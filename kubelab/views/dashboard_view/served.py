@@ -13,7 +13,7 @@ from pathlib import Path
 from typing import TypeVar
 from weakref import WeakKeyDictionary
 
-from kubelab.api.clusterlike import ClusterLike
+from kubelab.api.clusterlike import ClusterLike, TerminalLike
 from kubelab.sim.interrupts import cancel_when
 from kubelab.sim.kernel import SECOND
 from kubelab.views.core import page
@@ -82,7 +82,7 @@ class ServedPage:
     """One open page. `open_terminal` creates the session for the cluster and for each fork."""
 
     def __init__(
-        self, cluster: ClusterLike, name: str, open_terminal: Callable[[ClusterLike], object]
+        self, cluster: ClusterLike, name: str, open_terminal: Callable[[ClusterLike], TerminalLike]
     ) -> None:
         self._cluster, self._name = cluster, name
         self._outbox, self._context = _Outbox(), Context()

@@ -9,6 +9,7 @@ from dataclasses import replace
 from functools import partial
 from typing import Any
 
+from kubelab.api.etcdctl_lines import NEW_LEASE, STOP_WATCHES
 from kubelab.views.core.changes import read_key_at
 from kubelab.views.core.controls.control import (
     Control,
@@ -80,8 +81,6 @@ class Laboratory:
         return _as_write(Control("put", "Put…", "form", fields=list_fields, run=self._put))
 
     def _put(self, key: str, value: str, ttl: str = "", member: str = ANY_MEMBER) -> str:
-        from kubelab.etcdctl.standalone import NEW_LEASE
-
         words = (parse_word(key, "the key"), value and parse_word(value, "the value"))
         command = self.members.etcdctl("put", *words, member=member)
         if not ttl.strip():
@@ -168,8 +167,6 @@ class Laboratory:
         if watch is None:
             return new
         if watch.state == "watching":
-            from kubelab.etcdctl.standalone import STOP_WATCHES
-
             title = "Disconnect the watcher. It resumes from the first revision that it has missed."
             return _as_write(Control("pause", "Pause watch", run=STOP_WATCHES, title=title))
         subject = "*" if watch.subject == "every key" else watch.subject

@@ -6,35 +6,38 @@ from collections.abc import Iterator
 
 from kubelab.sim import time_skip
 from kubelab.sim.kernel import SECOND
-from kubelab.views.core.controls.journal import Entry, Journal
+from kubelab.views.core.controls.journal import NEW, Entry, Journal, Mark
 
 PREPARED = "# Run this on the cluster `c` as it was when you opened the view."
-INCOMPLETE = "# Here, a cell or another client changed the cluster. Add those changes yourself."
+INCOMPLETE = "# Here, a cell or a terminal changed the cluster or your files. Add those changes."
+SKIPPED = "# Heartbeats were skipped here, so resource versions and generated names can differ."
 
 
 def format_cell(journal: Journal) -> str:
     """Return Python code that repeats every command at its original simulated time."""
     journal.forget_rewound()
-    cluster = journal.cluster
-    (ns, position), lines = journal.start, [PREPARED]
+    cluster, mark, lines = journal.cluster, journal.start, [PREPARED]
     recipe = getattr(cluster, "recipe", "")
-    if recipe and not cluster.trace.begins and not journal.has_changes(0, position):
-        ns, position = cluster.world.epoch, 0
+    if recipe and not mark.discarded and not journal.has_changes(0, mark.inputs):
+        mark = NEW._replace(ns=cluster.world.epoch)
         lines = ["from kubelab import Cluster", "", f"c = {recipe}"]
     for entry in journal.entries:
-        lines += _iter_pause(journal, entry.ns - ns, position, entry.inputs[0])
+        lines += _iter_pause(journal, mark, entry.start)
         lines.append(_format_entry(entry))
-        ns, position = entry.end_ns, entry.inputs[1]
-    lines += _iter_pause(journal, cluster.world.now - ns, position, None)
+        mark = entry.end
+    lines += _iter_pause(journal, mark, journal.mark())
     return "\n".join([*lines, "c.show()"])
 
 
-def _iter_pause(journal: Journal, ns: int, first: int, end: int | None) -> Iterator[str]:
-    if journal.has_changes(first, end):
+def _iter_pause(journal: Journal, start: Mark, end: Mark) -> Iterator[str]:
+    ns, cluster = end.ns - start.ns, journal.cluster
+    if ns < 0 or journal.differ(start, end):
         yield INCOMPLETE
     if ns > 0:
-        cluster = journal.cluster
-        skips = any(one.target == time_skip.NAME for one in cluster.history.inputs[first:end])
+        inputs = cluster.history.inputs[start.inputs : end.inputs]
+        skips = any(one.target == time_skip.NAME for one in inputs)
+        if skips:
+            yield SKIPPED
         is_default = skips == time_skip.skips_by_default(cluster.world, ns / SECOND)
         seconds = f"{ns // SECOND}.{ns % SECOND:09}".rstrip("0").rstrip(".")
         yield f"c.run({seconds})" if is_default else f"c.run({seconds}, quick={skips})"

@@ -6,6 +6,7 @@ import json
 from collections.abc import Callable
 from dataclasses import replace
 from typing import TYPE_CHECKING, Any
+from weakref import ref
 
 from kubelab.views.core import by_chapter
 from kubelab.views.core.arguments import Misuse
@@ -17,7 +18,7 @@ from kubelab.views.core.controls.control import (
     format_value,
     iter_controls,
 )
-from kubelab.views.core.controls.journal import get_journal
+from kubelab.views.core.controls.journal import Journal, get_journal
 from kubelab.views.core.controls.objects import list_selection_controls
 from kubelab.views.core.kind import BY_CHAPTER, SWEEP
 from kubelab.views.core.picture import Picture
@@ -76,7 +77,8 @@ def describe_controls(view: View, frame: dict[str, Any], picture: Picture) -> di
         "preview": preview if isinstance(preview, str) else view.previewed_commands,
         "prompt": journal.prompt,
         "editor": journal.editor,
-        "undo": journal.checkpoints[-1].label if journal.checkpoints else journal.undo_refusal,
+        "undo": journal.done[-1].checkpoint.label if journal.done else journal.undo_refusal,
+        "redo": journal.undone[-1].checkpoint.label if journal.undone else "",
         "accepts_typing": journal.has_command_line,
         "copies": hasattr(owner.cluster, "terminal"),
     }
@@ -117,6 +119,13 @@ def choose_target(view: View, where: str) -> View:
     return view.fork()
 
 
+def open_journal(view: View) -> Journal:
+    """Return the journal of a view's cluster, which attributes the next action to that view."""
+    journal = get_journal(view.cluster)
+    journal.author = ref(view.outermost)
+    return journal
+
+
 def run_control(view: View, control: Control, value: Value, where: str) -> tuple[View, str]:
     """Run a control's commands. Return the view that they ran in, and any error that was kept."""
     commands = control.build_commands(value)
@@ -127,8 +136,8 @@ def run_control(view: View, control: Control, value: Value, where: str) -> tuple
             view.alert = "Nothing was changed, because these values are already set."
         return view, ""
     start, view.has_acted = len(view.cluster.trace), True
-    error = get_journal(view.cluster).run(
-        commands, keeps_failure=control.keeps_failure, restore_view=_remember_place(view)
+    error = open_journal(view).run(
+        commands, keeps_failure=control.keeps_failure, restore_view=remember_place(view)
     )
     if control.seconds:
         view.cluster.run(control.seconds)
@@ -153,7 +162,7 @@ def show_action(view: View, start: int) -> None:
         view.desk.on_view_moved(view)
 
 
-def _remember_place(view: View) -> Callable[[], None]:
+def remember_place(view: View) -> Callable[[], None]:
     """Return a function that puts a view back where it is now, once its cluster is restored."""
     desk = view.desk
     own = dict(view.options), view.cursor, view.ahead

@@ -1,7 +1,7 @@
-"""Run the commands of a cluster's views in its terminal, record them, and undo them.
+"""Run the commands of a cluster's views in its terminal, record them, and undo and redo them.
 
 Before each action, the journal forks the cluster. Undo, and the rollback of a refused action, put
-that fork's state back into the same `Cluster` object.
+that fork's state back into the same `Cluster` object. Undo first forks the present, for Redo.
 """
 
 from __future__ import annotations
@@ -13,46 +13,84 @@ from collections.abc import Callable, Iterator, Sequence
 from contextlib import contextmanager
 from contextvars import ContextVar
 from pathlib import Path
-from typing import Any, NamedTuple
+from typing import TYPE_CHECKING, Any, NamedTuple
+from weakref import ref
 
-from kubelab.api.clusterlike import ClusterLike
+from kubelab.api import etcdctl_lines
+from kubelab.api.clusterlike import ClusterLike, TerminalLike
 from kubelab.client import verbs
 from kubelab.sim import time_skip
+from kubelab.sim.history import ExternalInput
 from kubelab.sim.kernel import Event
 from kubelab.views.core.controls.control import Refused
 from kubelab.views.core.desk import get_desk
+
+if TYPE_CHECKING:
+    from kubelab.views.core.view import View
 
 MAX_UNDO_STEPS = 50
 MAX_SCREEN_LENGTH = 30_000
 # What a command line can send, named after the methods of the terminal session.
 KEYBOARD_INPUTS = ("feed", "interrupt", "end_input", "close_editor")
 SERVED = "Real clients may already have seen the result, so this cluster cannot go back."
+CHANGED = "A cell, a terminal or another view has changed the cluster or your files since {}."
+FORK_OFFERS = {"undo": ("Go back in a fork", "copy"), "redo": ("Redo in a fork", "copy")}
 # Set for a page that must not reach the host's files. Every cluster that it uses, including forks,
 # gets a separate journal, with a session from this function.
-OPEN_REMOTE_TERMINAL: ContextVar[Callable[[ClusterLike], object]] = ContextVar("open_terminal")
+OPEN_REMOTE_TERMINAL: ContextVar[Callable[[ClusterLike], TerminalLike]] = ContextVar("terminal")
+
+RestoreView = Callable[[], object] | None
+
+
+class Mark(NamedTuple):
+    """A point in a session. Comparing two of them shows whether anything has changed in between."""
+
+    ns: int
+    events: int
+    last_event: Event | None
+    # The number of the cluster's own inputs, and of the events that its history has discarded.
+    inputs: int
+    discarded: int
+    # The kubeconfig and the terminal's state, which change without an input to the cluster.
+    client_state: tuple[object, object]
+
+
+# The point at which a cluster has just been created, apart from its time.
+NEW = Mark(0, 0, None, 0, 0, (None, None))
 
 
 class Entry(NamedTuple):
-    """An input at a time, with the number of the cluster's own inputs before and after it."""
+    """An input to the terminal."""
 
-    ns: int
     kind: str
     text: str | None
-    end_ns: int = 0
-    inputs: tuple[int, int] = (0, 0)
-    last_event: Event | None = None
+    start: Mark
+    end: Mark
     # Whether the input was a whole command, which a script could also have run.
-    is_whole: bool = True
+    is_whole: bool
 
 
 class Checkpoint(NamedTuple):
-    """The state before an action. `restore_view` also puts the view back."""
+    """A state that Undo or Redo can return to. `restore_view` also puts the view back."""
 
     label: str
-    cluster: Any
-    session: Any
-    entries: int
-    restore_view: Callable[[], object] | None
+    cluster: ClusterLike
+    session: TerminalLike | None
+    entries: tuple[Entry, ...]
+    action_starts: tuple[int, ...]
+    prompt: str
+    editor: tuple[str, str] | None
+    restore_view: RestoreView
+
+
+class Action(NamedTuple):
+    """An action that can be undone or redone."""
+
+    checkpoint: Checkpoint
+    # The index of the action's first entry, and the point just before that.
+    first: int
+    start: Mark
+    author: ref[View] | None
 
 
 class Journal:
@@ -60,6 +98,7 @@ class Journal:
 
     Attributes:
         session: The terminal session to use instead of the cluster's own, such as a task's.
+        author: The view that the user has last acted in.
         undo_refusal: Why the cluster cannot go back, if it cannot.
         has_command_line: Whether the user can type commands into a view.
         downloads: Whether Save sends the file to the browser instead of writing it.
@@ -67,42 +106,61 @@ class Journal:
 
     def __init__(self, cluster: ClusterLike) -> None:
         self.cluster: Any = cluster
-        self.session: Any = None
+        self.session: TerminalLike | None = None
         self.entries: list[Entry] = []
-        self.checkpoints: deque[Checkpoint] = deque(maxlen=MAX_UNDO_STEPS)
+        self.done: deque[Action] = deque(maxlen=MAX_UNDO_STEPS)
+        self.undone: list[Action] = []
+        self.author: ref[View] | None = None
         self.on_change: Callable[[], object] = lambda: None
         self.undo_refusal = ""
-        self.has_command_line = hasattr(type(cluster), "terminal_session")
+        self.has_command_line = cluster.has_terminal
         self.downloads = False
         self.screen = self.last_command = self.last_output = ""
         self.prompt, self.saved_as = "$ ", ""
         # The path and the text of the file that a typed command wants to edit.
         self.editor: tuple[str, str] | None = None
-        self.start = 0, 0
+        self.start = NEW
 
-    def get_session(self) -> Any:
+    def get_session(self) -> TerminalLike | None:
         """Return the terminal session, or None for a standalone etcd."""
-        return self.session or getattr(self.cluster, "terminal_session", None)
+        return self.session or get_terminal(self.cluster)
 
     def install(self) -> None:
         """Make this the journal that the cluster's views use."""
-        vars(self.cluster)["_journal"] = self
+        self.cluster.journal = self
 
     def save_cluster(self, path: Path) -> Any:
         """Write the file that Save downloads, and return the report of `Cluster.save`."""
         return self.cluster.save(path)
 
     def mark_start(self) -> None:
-        """Remember the time and the number of inputs at which a view was opened."""
+        """Remember the point at which a view was opened."""
         if not self.entries and hasattr(self.cluster.world, "work"):
-            self.start = self.cluster.world.now, len(self.cluster.history.inputs)
+            self.start = self._mark(None)
+
+    def mark(self) -> Mark:
+        """Return the present point."""
+        return self._mark(self.session)
+
+    def _mark(self, session: TerminalLike | None) -> Mark:
+        cluster, trace = self.cluster, self.cluster.trace
+        state: tuple[object, object] = (None, None)
+        if cluster.has_terminal:
+            terminal = session.get_state() if session else cluster.get_terminal_state()
+            state = cluster.kubeconfig, terminal
+        if self.entries and state == self.entries[-1].end.client_state:
+            # Share the state, which lists every file.
+            state = self.entries[-1].end.client_state
+        last_event = trace[len(trace) - 1] if len(trace) else None
+        inputs = len(cluster.history.inputs)
+        return Mark(cluster.world.now, len(trace), last_event, inputs, trace.begins, state)
 
     def run(
         self,
         commands: Sequence[str],
         *,
         keeps_failure: bool = False,
-        restore_view: Callable[[], object] | None = None,
+        restore_view: RestoreView = None,
     ) -> str:
         """Run commands as one action. Return the output of a failure that is kept, if any."""
         if (session := self.get_session()) and session.cluster is not self.cluster:
@@ -129,41 +187,36 @@ class Journal:
 
     def type(self, kind: str, text: str | None) -> None:
         """Handle a key or a line from the command line."""
-        if kind not in KEYBOARD_INPUTS or not self.has_command_line:
+        session = self.get_session()
+        if kind not in KEYBOARD_INPUTS or not self.has_command_line or session is None:
             raise Refused("This view does not accept typed commands.")
-        if kind == "feed" and self.get_session().is_idle and (text or "").strip():
+        if kind == "feed" and session.is_idle and (text or "").strip():
             with self._record_action(text or "", None):
                 self.perform(kind, text)
-                entry = self.entries[-1]
-            is_query = entry.inputs[0] < entry.inputs[1] and not self.has_changes(*entry.inputs)
-            if is_query and entry.is_whole and self.checkpoints:
-                # After a look with `kubectl get`, Undo still means the last change.
-                self.checkpoints.pop()
         else:
             self.perform(kind, text)
             self.on_change()
 
     def perform(self, kind: str, text: str | None) -> tuple[str, int]:
         """Apply and record one input, and return its output and exit status."""
-        cluster, session = self.cluster, self.get_session()
-        ns, first = cluster.world.now, len(cluster.history.inputs)
-        was_idle = session is None or session.is_idle
+        session, start = self.get_session(), self.mark()
         if kind == "run":
-            output, status = run_command(cluster, session, text or "")
+            output, status = run_command(self.cluster, session, text or "")
             self.prompt, self.editor = "$ ", None
             self.last_command, self.last_output = text or "", output
             self._print(f"$ {text}\n{output}")
-        else:
+            is_whole = True
+        elif kind in KEYBOARD_INPUTS and session is not None:
+            # A script would lose the indentation that all its lines share.
+            is_command = kind == "feed" and session.is_idle and not (text or "")[:1].isspace()
             output, status = self._press(session, kind, text)
-        is_whole = kind == "run" or (kind == "feed" and was_idle and session.is_idle)
-        inputs, trace = (first, len(cluster.history.inputs)), cluster.trace
-        last_event = trace[len(trace) - 1] if len(trace) else None
-        self.entries.append(Entry(ns, kind, text, cluster.world.now, inputs, last_event, is_whole))
+            is_whole = is_command and session.acts_like_script
+        else:
+            raise ValueError(f"unknown kind of input {kind!r}")
+        self.entries.append(Entry(kind, text, start, self.mark(), is_whole))
         return output, status
 
-    def _press(self, session: Any, kind: str, text: str | None) -> tuple[str, int]:
-        if kind not in KEYBOARD_INPUTS:
-            raise ValueError(f"unknown kind of input {kind!r}")
+    def _press(self, session: TerminalLike, kind: str, text: str | None) -> tuple[str, int]:
         if kind == "feed":
             session.type_and_wait(text or "")
         else:
@@ -181,19 +234,16 @@ class Journal:
         self.screen = f"{self.screen}{text}{ending}"[-MAX_SCREEN_LENGTH:]
 
     @contextmanager
-    def _record_action(
-        self, label: str, restore_view: Callable[[], object] | None
-    ) -> Iterator[None]:
+    def _record_action(self, label: str, restore_view: RestoreView) -> Iterator[None]:
         self.forget_rewound()
-        cluster, session, checkpoint = self.cluster, self.get_session(), None
+        first, checkpoint = len(self.entries), None
         try:
-            copies = cluster.fork(), session and session.copy_for(cluster, cluster)
-            checkpoint = Checkpoint(label.split("\n")[0], *copies, len(self.entries), restore_view)
+            checkpoint = self._take_checkpoint(label.split("\n")[0], restore_view)
         except (ValueError, TypeError) as error:
             self.undo_refusal = f"Undo is not available, because {error}."
-            self.checkpoints.clear()
+            self.forget_actions()
         self._forget_later_starts()
-        get_desk(cluster).action_starts.append(len(cluster.trace))
+        get_desk(self.cluster).action_starts.append(len(self.cluster.trace))
         try:
             yield
         except BaseException as error:
@@ -203,11 +253,28 @@ class Journal:
                 self._restore(checkpoint)
             raise
         else:
-            if self._get_refusal():
-                self.checkpoints.clear()
-            self.checkpoints.extend([checkpoint] if checkpoint else [])
+            # After a look with `kubectl get`, Undo and Redo still mean the last change.
+            if checkpoint and self.entries[first:] and not self._is_look(self.entries[first]):
+                if self._get_refusal():
+                    self.done.clear()
+                self.undone.clear()
+                self.done.append(Action(checkpoint, first, self.entries[first].start, self.author))
         finally:
             self.on_change()
+
+    def _is_look(self, entry: Entry) -> bool:
+        """Check whether an entry is a typed command that neither changes anything nor waits."""
+        session, start, end = self.get_session(), entry.start, entry.end
+        if entry.kind != "feed" or not (session and session.is_idle) or self.differ(start, end):
+            return False
+        inputs = self.cluster.history.inputs[start.inputs : end.inputs]
+        return start.ns == end.ns or any(one.target != time_skip.NAME for one in inputs)
+
+    def _take_checkpoint(self, label: str, restore_view: RestoreView) -> Checkpoint:
+        cluster, session = self.cluster, self.get_session()
+        copies = cluster.fork(), session and session.copy_for(cluster, cluster)
+        records = tuple(self.entries), tuple(get_desk(cluster).action_starts)
+        return Checkpoint(label, *copies, *records, self.prompt, self.editor, restore_view)
 
     def _forget_later_starts(self) -> None:
         starts = get_desk(self.cluster).action_starts
@@ -218,72 +285,133 @@ class Journal:
 
     def has_changes(self, first: int, end: int | None = None) -> bool:
         """Check whether a range of the cluster's inputs does more than read and let time pass."""
-        return any(
-            one.target != time_skip.NAME
-            and one.verb != "close"
-            and not (one.verb == "ask" and one.args[1].method == "GET")
-            for one in self.cluster.history.inputs[first:end]
+        return any(map(_is_change, self.cluster.history.inputs[first:end]))
+
+    def differ(self, earlier: Mark, later: Mark) -> bool:
+        """Check whether the cluster or the terminal was changed between two points."""
+        return (
+            earlier.client_state != later.client_state
+            or earlier.discarded != later.discarded
+            or self.has_changes(earlier.inputs, later.inputs)
         )
+
+    def forget_actions(self) -> None:
+        """Leave nothing to undo or redo."""
+        self.done.clear()
+        self.undone.clear()
 
     def forget_rewound(self) -> None:
         """Drop the actions that a rewind has removed from the cluster's history."""
-        trace = self.cluster.trace
-        while self.entries and (event := self.entries[-1].last_event) and event.id > trace.begins:
-            if event.id <= len(trace) and trace[event.id - 1] == event:
-                break
+        while self.entries and self._is_rewound(self.entries[-1].end):
             self.entries.pop()
             self._forget_later_starts()
-        while self.checkpoints and self.checkpoints[-1].entries >= len(self.entries):
-            self.checkpoints.pop()
+        while self.done and self.done[-1].first >= len(self.entries):
+            self.done.pop()
+        if self.undone and self._is_rewound(self.undone[-1].start):
+            self.undone.clear()
 
-    def undo(self, *, force: bool = False) -> None:
+    def _is_rewound(self, mark: Mark) -> bool:
+        trace, event = self.cluster.trace, mark.last_event
+        if event is None or event.id <= trace.begins:
+            return False
+        return event.id > len(trace) or trace[event.id - 1] != event
+
+    def undo(self, *, force: bool = False, restore_view: RestoreView = None) -> None:
         """Return the cluster to the moment before the last action. Raises Refused."""
+        action = self._get_latest(self.done, "undo")
+        if not force:
+            self._check_undo(action)
+        present = self._take_checkpoint(action.checkpoint.label, restore_view)
+        self.undone.append(self.done.pop()._replace(checkpoint=present))
+        self._return_to(action.checkpoint, "undone")
+
+    def _check_undo(self, action: Action) -> None:
+        """Raise Refused with a question if Undo would discard work that was done elsewhere."""
+        # Any change between the action's entries, or after them, is not the action's own.
+        entries = self.entries[action.first :]
+        starts = [*(entry.start for entry in entries[1:]), self.mark()]
+        if any(map(self.differ, (entry.end for entry in entries), starts)):
+            offers = ("Undo those changes too", "now"), FORK_OFFERS["undo"]
+            raise Refused(CHANGED.format("that action"), *offers)
+        other = action.author() if action.author and action.author != self.author else None
+        if other is not None and other.live is not None and not other.live.left:
+            question = f"The last action was taken in another view:\n{action.checkpoint.label}"
+            raise Refused(question, ("Undo it", "now"), FORK_OFFERS["undo"])
+
+    def redo(self, *, force: bool = False, restore_view: RestoreView = None) -> None:
+        """Return the cluster to the moment before the last Undo. Raises Refused."""
+        action = self._get_latest(self.undone, "redo")
+        if not force and self.differ(action.start, self.mark()):
+            offers = ("Redo without those changes", "now"), FORK_OFFERS["redo"]
+            raise Refused(CHANGED.format("Undo"), *offers)
+        present = self._take_checkpoint(action.checkpoint.label, restore_view)
+        self.done.append(self.undone.pop()._replace(checkpoint=present))
+        self._return_to(action.checkpoint, "redone")
+
+    def _get_latest(self, actions: Sequence[Action], verb: str) -> Action:
         self.forget_rewound()
-        if not self.checkpoints:
-            raise Refused(self._get_refusal() or "There is nothing to undo.")
+        if not actions:
+            raise Refused(self._get_refusal() or f"There is nothing to {verb}.")
         if refusal := self._get_refusal():
-            raise Refused(refusal, ("Go back in a fork", "copy"))
-        if not force and self.has_changes(self.entries[-1].inputs[1]):
-            raise Refused(
-                "A cell or another terminal has changed the cluster since that action.",
-                ("Undo those changes too", "now"),
-                ("Go back in a fork", "copy"),
-            )
-        checkpoint = self.checkpoints.pop()
+            raise Refused(refusal, FORK_OFFERS[verb])
+        return actions[-1]
+
+    def _return_to(self, checkpoint: Checkpoint, outcome: str) -> None:
         self._restore(checkpoint)
-        self.last_command, self.last_output = f"# undone: {checkpoint.label}", ""
+        self.last_command, self.last_output = f"# {outcome}: {checkpoint.label}", ""
         self._print(self.last_command)
         self.on_change()
 
     def _restore(self, checkpoint: Checkpoint) -> None:
-        if checkpoint.session is None:
-            self.cluster.history.restore(checkpoint.cluster.history)
-        else:
-            self.cluster.restore(checkpoint.cluster)
-            vars(self.get_session()).update(vars(checkpoint.session))
-        del self.entries[checkpoint.entries :]
-        self.prompt, self.editor = "$ ", None
-        self._forget_later_starts()
-        get_desk(self.cluster).forget_trace()
+        self.cluster.restore(checkpoint.cluster)
+        if checkpoint.session and (session := self.get_session()):
+            session.restore(checkpoint.session)
+        self.entries[:] = checkpoint.entries
+        self.prompt, self.editor = checkpoint.prompt, checkpoint.editor
+        desk = get_desk(self.cluster)
+        desk.action_starts[:] = checkpoint.action_starts
+        desk.forget_trace()
         if checkpoint.restore_view is not None:
             checkpoint.restore_view()
+
+    def start_from(self, twin: ClusterLike) -> None:
+        """Take over the state of a fork, and forget every action."""
+        self._restore(Checkpoint("", twin, None, (), (), "$ ", None, None))
+        self.forget_actions()
+
+
+def _is_change(one: ExternalInput) -> bool:
+    if one.verb == "ask":
+        request = one.args[1]
+        return request.method != "GET" or request.path.endswith(("/exec", "/attach"))
+    return one.target != time_skip.NAME and one.verb != "close"
 
 
 def get_journal(cluster: ClusterLike) -> Journal:
     """Return a cluster's journal, creating it on first use."""
     open_terminal = OPEN_REMOTE_TERMINAL.get(None)
-    key = "_remote_journal" if open_terminal else "_journal"
     # The checkpoints refer to the cluster, so the journal has to be collected together with it.
-    journal: Journal | None = vars(cluster).get(key)
-    if journal is None:
-        journal = Journal(cluster)
-        if open_terminal and journal.has_command_line:
-            journal.session, journal.downloads = open_terminal(cluster), True
-        vars(cluster)[key] = journal
+    existing = cluster.remote_journal if open_terminal else cluster.journal
+    if isinstance(existing, Journal):
+        return existing
+    journal = Journal(cluster)
+    if open_terminal is None:
+        journal.install()
+        return journal
+    if cluster.has_terminal:
+        journal.session, journal.downloads = open_terminal(cluster), True
+    cluster.remote_journal = journal
     return journal
 
 
-def run_command(cluster: ClusterLike, session: Any, command: str) -> tuple[str, int]:
+def get_terminal(cluster: ClusterLike) -> TerminalLike | None:
+    """Return a cluster's own terminal, or None for a standalone etcd."""
+    return cluster.terminal_session if cluster.has_terminal else None
+
+
+def run_command(
+    cluster: ClusterLike, session: TerminalLike | None, command: str
+) -> tuple[str, int]:
     """Run a command without recording it, and return its output and exit status."""
     if session is None:
         return _run_without_terminal(cluster, command)
@@ -291,12 +419,10 @@ def run_command(cluster: ClusterLike, session: Any, command: str) -> tuple[str, 
     return str(output), output.status
 
 
-def _run_without_terminal(store: Any, command: str) -> tuple[str, int]:
+def _run_without_terminal(store: ClusterLike, command: str) -> tuple[str, int]:
     verb, *words = shlex.split(command)
     if verb in ("etcdctl", "pkill"):
-        from kubelab.etcdctl.standalone import run_line
-
-        return run_line(store.history, command)
+        return etcdctl_lines.run_line(store.history, command)
     try:
         verbs.run_verb(store, verb, words)
     except ValueError as error:

@@ -1,4 +1,4 @@
-"""Handle the page's messages about controls, the command line and Undo."""
+"""Handle the page's messages about controls, the command line, Undo and Redo."""
 
 from __future__ import annotations
 
@@ -55,28 +55,31 @@ def on_type(live: LiveView, content: Content) -> None:
     view.end_preview()
     view = dispatch.choose_target(view, str(content.get("where", dispatch.NOW)))
     start, view.has_acted = len(view.cluster.trace), True
-    get_journal(view.cluster).type(str(content.get("kind")), None if text is None else str(text))
+    journal = dispatch.open_journal(view)
+    journal.type(str(content.get("kind")), None if text is None else str(text))
     dispatch.show_action(view, start)
     live.show_result(view)
     live.reply["shows_output"] = True
 
 
 def on_complete(live: LiveView, content: Content) -> None:
-    cluster = live.view.owner.cluster
+    journal = get_journal(live.view.owner.cluster)
     live.reply["completion"] = {}
-    if get_journal(cluster).has_command_line and not cluster.followed:
-        completion = get_journal(cluster).get_session().complete(str(content.get("text", "")))
-        live.reply["completion"] = completion._asdict()
+    if journal.has_command_line and not journal.cluster.followed:
+        if session := journal.get_session():
+            live.reply["completion"] = session.complete(str(content.get("text", "")))._asdict()
 
 
-def on_undo(live: LiveView, content: Content) -> None:
+def on_undo_or_redo(live: LiveView, content: Content) -> None:
     view, where = live.view.owner, content.get("where")
-    journal = get_journal(view.cluster)
+    journal, is_undo = dispatch.open_journal(view), content["command"] == "undo"
     view.end_preview()
-    if where == dispatch.COPY and journal.checkpoints:
-        live.show_result(view.open_twin(journal.checkpoints[-1].cluster.fork()))
+    actions = journal.done if is_undo else journal.undone
+    if where == dispatch.COPY and actions:
+        live.show_result(view.open_twin(actions[-1].checkpoint.cluster.fork()))
     else:
-        journal.undo(force=where == dispatch.NOW)
+        move = journal.undo if is_undo else journal.redo
+        move(force=where == dispatch.NOW, restore_view=dispatch.remember_place(view))
         view.desk.refresh()
 
 

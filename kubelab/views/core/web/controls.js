@@ -63,6 +63,7 @@ export function createControls({ root, send, toggle }, svg, connection) {
   const selection = makeRow("kl-selection", "Selected item");
   selection.append(title, rows.selection, deselect);
   const undo = button("Undo", () => send({ command: "undo" }), { "data-input": "undo" });
+  const redo = button("Redo", () => send({ command: "redo" }), { "data-input": "redo" });
   const below = make("div", { class: "kl-below" }, rows.bar, selection, form.box, commandLine.box);
   const undoHolder = make("div", { class: "kl-controls" });
   let subject = "",
@@ -90,7 +91,11 @@ export function createControls({ root, send, toggle }, svg, connection) {
     if (!head.console?.undo && document.activeElement === undo) root.focus({ preventScroll: true });
     undo.disabled = !head.console?.undo;
     undo.title = undo.disabled ? "" : `Undo: ${head.console.undo}`;
-    if (!undo.parentNode) (head.tabs ? undoHolder : commandLine.box).append(undo);
+    if (!head.console?.redo && document.activeElement === redo) root.focus({ preventScroll: true });
+    redo.hidden = !head.console?.redo;
+    redo.title = redo.hidden ? "" : `Redo: ${head.console.redo}`;
+    // Redo appears to the left, so that Undo stays under the pointer.
+    if (!undo.parentNode) (head.tabs ? undoHolder : commandLine.box).append(redo, undo);
     commandLine.show(head);
     showEditor(head.console?.editor ?? null);
   }

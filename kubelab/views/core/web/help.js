@@ -22,7 +22,7 @@ const HELP = [
   ["Tab, then ↑ ↓", "Move between items in the picture"],
   ["Enter", "Select an item"],
   ["e", "Skip to the end of the story"],
-  ["u", "Undo"],
+  ["u, U", "Undo, Redo"],
   ["w", "Why?"],
   ["t", "Table"],
   ["f", "Fork"],

@@ -24,6 +24,7 @@ export function watchKeys({ root, parts, open, send, toggle }, signal) {
     f: () => send({ command: "fork" }),
     c: () => send({ command: "zoom" }),
     u: () => send({ command: "undo" }),
+    U: () => send({ command: "redo" }),
     e: () => parts.tools.finish.hidden || send({ command: "finish" }),
     Escape: () => {
       if (!parts.controls.refusal.box.hidden) {

@@ -45,7 +45,8 @@ export function render({ model, el, signal }) {
       playback.setPlaying(false);
       return;
     }
-    if (["back", "chapter", "undo", "finish"].includes(message.command)) playback.setPlaying(false);
+    if (["back", "chapter", "undo", "redo", "finish"].includes(message.command))
+      playback.setPlaying(false);
     // All views of a cluster share the selection, but only the clicked one opens its details.
     asked = ["select", "point"].includes(message.command) && !["", "tab"].includes(message.kind);
     if (asked) document.dispatchEvent(new CustomEvent("kl-select", { detail: root }));

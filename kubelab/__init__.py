@@ -28,7 +28,7 @@ if TYPE_CHECKING:
     from kubelab.api.objects import thaw as editable
     from kubelab.cluster import Cluster
     from kubelab.kubectl.errors import KubectlError
-    from kubelab.runtime.custom.store import SHOP_MANIFEST as DEMO_SHOP
+    from kubelab.runtime.custom_images.store import SHOP_MANIFEST as DEMO_SHOP
     from kubelab.sim.history import History
 
 # This is the only place that defines the version. A release is tagged `v` followed by it.
@@ -37,7 +37,7 @@ __all__ = ["DEMO_SHOP", "ApiError", "Cluster", "KubectlError", "editable", "load
 
 # These are imported on first use, so that `import kubelab` is fast.
 _LAZY_NAMES = {
-    "DEMO_SHOP": ("kubelab.runtime.custom.store", "SHOP_MANIFEST"),
+    "DEMO_SHOP": ("kubelab.runtime.custom_images.store", "SHOP_MANIFEST"),
     "Cluster": ("kubelab.cluster", "Cluster"),
     "KubectlError": ("kubelab.kubectl.errors", "KubectlError"),
     "editable": ("kubelab.api.objects", "thaw"),

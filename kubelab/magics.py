@@ -25,14 +25,14 @@ from typing import Any
 
 from kubelab import storage
 from kubelab._compat.course import support_released_notebooks
+from kubelab.api.command_line import Syntax
 from kubelab.api.objects import Obj
 from kubelab.cluster.cluster import Cluster
 from kubelab.kubectl import commands, completion
 from kubelab.kubectl.errors import KubectlError
 from kubelab.kubectl.printers import output
 from kubelab.learn import errors, experiments
-from kubelab.runtime.shell.lexer import Lexer, ShellSyntaxError
-from kubelab.runtime.shell.options import Syntax
+from kubelab.runtime.shell.language.lexer import Lexer, ShellSyntaxError
 from kubelab.sim.tables import Printer, format_printable
 
 NO_CLUSTER = "there is no cluster yet; create one with: c = Cluster(nodes=3)"

@@ -12,8 +12,7 @@ pytestmark = pytest.mark.native
 BOOT = "from kubelab import Cluster, views; c = Cluster(3); c.settle()"
 OPTIONAL = (
     "diy", "imported", "learn", "load.generator", "nodetools", "runtime.programs.agnhost",
-    "runtime.programs.samples", "runtime.pyapp", "runtime.shell.awk", "runtime.shell.clients",
-    "runtime.shell.command_table", "serve", "terminal",
+    "runtime.programs.samples", "runtime.pyapp", "runtime.shell.commands", "serve", "terminal",
 )  # fmt: skip
 
 

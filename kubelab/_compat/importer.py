@@ -13,6 +13,7 @@ from functools import cache, partial
 from importlib import import_module
 from importlib.machinery import ModuleSpec
 from importlib.util import find_spec
+from operator import attrgetter
 from types import ModuleType
 from typing import TYPE_CHECKING
 
@@ -83,7 +84,7 @@ def resolve_old_name(module_name: str, name: str) -> object:
         raise AttributeError(name)
     if replacement := RENAMED.get(module_name, {}).get(name):
         owner, _, new_name = replacement.rpartition(":")
-        return getattr(import_module(owner or module_name), new_name)
+        return attrgetter(new_name)(import_module(owner or module_name))
     if name in UNIT_CONSTANTS and module_name.startswith(UNITS_PREFIX):
         number = module_name.removeprefix(UNITS_PREFIX).partition("_")[0]
         unit = import_module("kubelab.learn.catalog").load_unit(number)

@@ -24,7 +24,7 @@ from typing import Any
 from kubelab.cli.snapshot import report_error
 from kubelab.client.kubeconfig.loader import ConfigError
 from kubelab.kubectl import remote
-from kubelab.runtime.cri.interactive_session import END_OF_INPUT, INTERRUPT
+from kubelab.runtime.shell.interactive_session import END_OF_INPUT, INTERRUPT
 from kubelab.serve import logins
 from kubelab.serve.server import SHELL
 

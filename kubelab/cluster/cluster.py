@@ -51,7 +51,7 @@ from kubelab.kubelet.hollow.on_demand import OnDemandNodes
 from kubelab.network import podclient
 from kubelab.network.payloads import Exchange
 from kubelab.runtime import images
-from kubelab.runtime.custom import store
+from kubelab.runtime.custom_images import store
 from kubelab.scheduler.config import configuration as config
 from kubelab.sim import arguments
 from kubelab.sim.gc_pause import pause_gc
@@ -889,7 +889,7 @@ class Cluster(InspectionMixin):
             >>> c.kubectl("logs greeter").strip()
             'hello'
         """
-        from kubelab.runtime.custom import description
+        from kubelab.runtime.custom_images import description
 
         self.refuse_watched()
         if isinstance(program, (str, Path, Mapping)):

@@ -41,6 +41,7 @@ from kubelab.proxy.proxy import KubeProxy
 from kubelab.runtime.cri.runtime_service import Runtime
 from kubelab.runtime.cri.runtimes import RUNTIME_CLASSES
 from kubelab.runtime.pod_clients import PodClients
+from kubelab.runtime.programs.launcher import ProgramLauncher
 from kubelab.sim import time_skip
 from kubelab.sim.kernel import SECOND, World, to_datetime
 
@@ -152,7 +153,7 @@ def add_shared_informers(
     """Add the informers that the nodes of a large cluster share."""
     if len(nodes) > LARGE:
         shared = (
-            HollowNodes(servers, nodes, materialize_hollow_node, PROGRAM_FACTORIES)
+            HollowNodes(servers, nodes, materialize_hollow_node, ProgramLauncher(PROGRAM_FACTORIES))
             if hollow
             else None
         )
@@ -195,7 +196,10 @@ def add_node(
         image: PROGRAM_FACTORIES[image] for image in PROGRAM_FACTORIES if image not in foreign
     }
     machine = RUNTIME_CLASSES[runtime](
-        f"runtime/{name}", makers=makers, present=images, commands=get_root_commands
+        f"runtime/{name}",
+        launcher=ProgramLauncher(makers),
+        present=images,
+        commands=get_root_commands,
     )
     user = world.components.get("you")
     machine.programs.update(getattr(user, "programs", {}))

@@ -17,8 +17,9 @@ from kubelab.network.load_balancer import is_manual
 from kubelab.proxy import config as proxy_config
 from kubelab.proxy.proxy import KubeProxy
 from kubelab.runtime.host_shell import Command
+from kubelab.runtime.hosted import HostedProgram, Maker, StatefulHostedProgram
 from kubelab.runtime.process import Process
-from kubelab.runtime.programs.hosted import CoreDns, HostedProgram, Maker, StatefulHostedProgram
+from kubelab.runtime.programs.coredns import CoreDns
 from kubelab.sim.kernel import Component
 
 

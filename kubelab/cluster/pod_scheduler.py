@@ -20,8 +20,8 @@ from kubelab.kubeadm import certificates, flags
 from kubelab.kubeadm.flag_effects import SCHEDULER_DEFAULTS, SCHEDULER_FIELDS, TRUE_VALUES
 from kubelab.kubeadm.processes import NO_CONFIGURATION, NO_SUCH_FILE, format_klog_line
 from kubelab.network.payloads import HttpRequest, HttpResponse
+from kubelab.runtime.hosted import HostedProgram
 from kubelab.runtime.process import ANONYMOUS, Process, Refuse
-from kubelab.runtime.programs.hosted import HostedProgram
 from kubelab.scheduler.scheduler import Scheduler
 from kubelab.sim.kernel import to_datetime
 

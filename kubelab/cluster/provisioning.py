@@ -15,7 +15,7 @@ from kubelab.api.rest import MERGE_PATCH
 from kubelab.cluster import nodes
 from kubelab.cluster.nodes import CONTROL_PLANE_ROLE
 from kubelab.runtime import images
-from kubelab.runtime.custom import store
+from kubelab.runtime.custom_images import store
 from kubelab.sim import arguments
 
 if TYPE_CHECKING:

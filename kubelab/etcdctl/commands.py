@@ -6,10 +6,10 @@ from collections.abc import Callable, Sequence
 from functools import partial
 from typing import NamedTuple
 
+from kubelab.api.command_line import NotSimulated
 from kubelab.etcdctl import keys, leases, maintenance, members, requests
 from kubelab.etcdctl.host import CommandFailed, Host
 from kubelab.etcdctl.invocation import GLOBAL, Invocation
-from kubelab.runtime.shell.options import NotSimulated
 
 VERSION = "version: 3.6.8\nAPI version: 3.6"
 

@@ -8,9 +8,9 @@ from __future__ import annotations
 import json
 from dataclasses import dataclass, field, replace
 
+from kubelab.api.command_line import NotSimulated
 from kubelab.etcdctl.endpoints import Credentials, Route
 from kubelab.etcdctl.host import ERROR, CommandFailed, Host, Message
-from kubelab.runtime.shell.options import NotSimulated
 from kubelab.sim.kernel import SECOND
 from kubelab.sim.tree import Obj
 

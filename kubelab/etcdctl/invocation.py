@@ -4,12 +4,12 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Mapping, Sequence
 
+from kubelab.api.command_line import NotSimulated, Options, Syntax
 from kubelab.etcdctl import printers
 from kubelab.etcdctl.connection import Connection
 from kubelab.etcdctl.endpoints import Credentials
 from kubelab.etcdctl.host import BAD_FEATURE, ERROR, CommandFailed, Host, Message
 from kubelab.kubectl.flags import parse_duration
-from kubelab.runtime.shell.options import NotSimulated, Options, Syntax
 
 GLOBAL = Syntax(
     "endpoints= cacert= cert= key= write-out|w= hex command-timeout= insecure-skip-tls-verify",

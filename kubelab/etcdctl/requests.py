@@ -6,8 +6,8 @@ import re
 import shlex
 from collections.abc import Callable
 
+from kubelab.api.command_line import Options, Syntax
 from kubelab.etcdctl.host import BAD_FEATURE, INVALID_INPUT, CommandFailed, Message
-from kubelab.runtime.shell.options import Options, Syntax
 from kubelab.sim.tree import Obj
 
 GET_OPTIONS = (

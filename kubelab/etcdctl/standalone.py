@@ -6,10 +6,10 @@ import io
 import shlex
 from collections.abc import Callable, Mapping
 
+from kubelab.api.command_line import REFUSED, NotSimulated
 from kubelab.api.etcdctl_lines import NEW_LEASE, STOP_WATCHES
 from kubelab.etcdctl import commands, endpoints
 from kubelab.etcdctl.host import CLIENT, Host, Message
-from kubelab.runtime.shell.options import REFUSED, NotSimulated
 from kubelab.sim.history import History
 
 # How long a watch waits for further responses before it is left open in the background.

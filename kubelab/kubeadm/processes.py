@@ -19,8 +19,8 @@ from urllib.parse import urlsplit
 from kubelab.api import x509
 from kubelab.kubeadm import certificates, flag_effects, flags, metrics_port
 from kubelab.network.payloads import Exchange, HttpRequest, HttpResponse
+from kubelab.runtime.hosted import StatefulHostedProgram
 from kubelab.runtime.process import Deferred, Process, Refuse
-from kubelab.runtime.programs.hosted import StatefulHostedProgram
 from kubelab.sim.kernel import from_datetime, to_datetime
 from kubelab.sim.logbook import format_klog
 

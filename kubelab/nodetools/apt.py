@@ -13,6 +13,7 @@ import fnmatch
 import re
 from typing import Any
 
+from kubelab.api.command_line import NotSimulated, Options, Syntax
 from kubelab.kubeadm import packages
 from kubelab.kubeadm.packages import (
     DPKG,
@@ -23,7 +24,6 @@ from kubelab.kubeadm.packages import (
     SOURCES,
     Package,
 )
-from kubelab.runtime.shell.options import NotSimulated, Options, Syntax
 
 READING_LISTS = "Reading package lists... Done\n"
 BUILDING_TREE = (

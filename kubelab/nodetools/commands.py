@@ -9,6 +9,7 @@ import re
 from functools import partial
 from typing import Any
 
+from kubelab.api.command_line import NotSimulated, Syntax
 from kubelab.nodetools import (
     apt,
     crictl,
@@ -22,8 +23,8 @@ from kubelab.nodetools import (
 )
 from kubelab.nodetools.kubeadm import command as kubeadm
 from kubelab.runtime.host_shell import Command
-from kubelab.runtime.shell import commands, processes
-from kubelab.runtime.shell.options import NotSimulated, Syntax
+from kubelab.runtime.shell import dispatch
+from kubelab.runtime.shell.commands import processes
 
 ASSIGNMENT = re.compile(r"[A-Za-z_]\w*=")
 SUDO = Syntax(harmless="u|user= g|group= E preserve-env=? H i|login s|shell n k v", stops_after=1)
@@ -43,16 +44,14 @@ def sudo(script: Any, args: list[str]) -> Any:
     if not words and options.has("i", "s"):
         return login_commands.su(script, ["-"] * ("i" in options))
     if words and ASSIGNMENT.match(words[0]):
-        return commands.splice_command(script, ["env", *words])
-    return commands.run_command(script, words) if words else 0
+        return dispatch.splice_command(script, ["env", *words])
+    return script.run_command(words) if words else 0
 
 
 def pager(script: Any, args: list[str]) -> Any:
     """Implement `less` and `more` by printing everything, because there is no terminal."""
     options = PAGER.parse(args)
-    return commands.run_command(
-        script, ["cat", *["-n"] * ("N" in options), "--", *options.operands]
-    )
+    return script.run_command(["cat", *["-n"] * ("N" in options), "--", *options.operands])
 
 
 def do_nothing(script: Any, args: list[str]) -> int:

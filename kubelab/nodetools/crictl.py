@@ -11,6 +11,7 @@ from dataclasses import replace
 from typing import Any
 
 from kubelab.api import yamltext
+from kubelab.api.command_line import NotSimulated, Options, Syntax
 from kubelab.api.objects import freeze, labels_of
 from kubelab.api.regexp.backtracking import compile_pattern
 from kubelab.kubectl.errors import CommandError
@@ -21,9 +22,8 @@ from kubelab.nodetools.requests import ProgramRun, run_program
 from kubelab.runtime import images as registry
 from kubelab.runtime.cri.api import RUNNING, Sandbox
 from kubelab.runtime.cri.container import Container
-from kubelab.runtime.custom import store
+from kubelab.runtime.custom_images import store
 from kubelab.runtime.host_shell import HOST
-from kubelab.runtime.shell.options import NotSimulated, Options, Syntax
 
 RPC = "rpc error: code = "
 UNTIL_COLLECTED = "until the kubelet removes it, because restarts are counted from these records"

@@ -10,9 +10,9 @@ from kubelab.etcdctl.host import CLIENT, Host, Message
 from kubelab.network.payloads import Exchange
 from kubelab.nodetools.requests import ProgramRun, run_program
 from kubelab.runtime.host_shell import HOST
-from kubelab.runtime.shell import control
-from kubelab.runtime.shell.shell import Script
-from kubelab.runtime.shell.textcommands import resolve_path
+from kubelab.runtime.shell.commands.textcommands import resolve_path
+from kubelab.runtime.shell.language import control
+from kubelab.runtime.shell.language.script import Script
 from kubelab.sim.kernel import SECOND
 
 

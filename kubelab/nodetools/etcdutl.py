@@ -8,13 +8,13 @@ from __future__ import annotations
 import hashlib
 import json
 
+from kubelab.api.command_line import NotSimulated, Options, Syntax
 from kubelab.etcdctl import printers
 from kubelab.etcdctl.commands import VERSION
 from kubelab.etcdctl.host import ERROR, CommandFailed
 from kubelab.kubeadm.processes import DATABASE
-from kubelab.runtime.shell.options import NotSimulated, Options, Syntax
-from kubelab.runtime.shell.shell import Script
-from kubelab.runtime.shell.textcommands import resolve_path
+from kubelab.runtime.shell.commands.textcommands import resolve_path
+from kubelab.runtime.shell.language.script import Script
 
 STATUS = Syntax("write-out|w=", style="pflag")
 RESTORE = STATUS.extend(

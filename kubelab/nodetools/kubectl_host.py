@@ -14,8 +14,9 @@ from kubelab.kubectl import options
 from kubelab.kubectl.errors import CommandError
 from kubelab.nodetools.requests import ProgramExit, ProgramRun, run_program
 from kubelab.runtime.filesystem.modes import EXECUTE
-from kubelab.runtime.shell import commands, control
-from kubelab.runtime.shell.shell import Script
+from kubelab.runtime.shell import dispatch
+from kubelab.runtime.shell.language import control, invocation
+from kubelab.runtime.shell.language.script import Script
 
 STDIN_WORDS = ("-", "-f-", "-f=-", "--filename=-")
 ATTACH_WORDS = ("-i", "-it", "-ti", "--stdin", "--stdin=true")
@@ -46,7 +47,7 @@ def run_kubectl(
     words = ["-" if word == "/dev/stdin" else word for word in args[:end]]
     verb = options.find_command(args)[0].partition(" ")[0]
     if not verb and (plugin := _find_plugin(script, args)):
-        return commands.splice_command(script, plugin)
+        return dispatch.splice_command(script, plugin)
     if args == ["plugin", "list"] and (paths := _list_plugins(script)):
         script.write("\n".join(["The following compatible plugins are available:\n", *paths, ""]))
         return 0
@@ -83,7 +84,7 @@ def _list_plugins(script: Script) -> list[str]:
 def _find_plugin(script: Script, args: list[str]) -> list[str]:
     """Return the command line of the plugin that matches the most arguments, if there is one."""
     names = [word.replace("-", "_") for word in takewhile(lambda word: word[:1] != "-", args)]
-    paths = {commands.basename(path): path for path in reversed(_list_plugins(script))}
+    paths = {invocation.basename(path): path for path in reversed(_list_plugins(script))}
     for count in range(len(names) if paths else 0, 0, -1):
         if path := paths.get(PLUGIN_PREFIX + "-".join(names[:count])):
             return [path, *args[count:]]

@@ -4,11 +4,13 @@ from __future__ import annotations
 
 from functools import partial
 
+from kubelab.api.command_line import NotSimulated, Syntax
 from kubelab.runtime.filesystem.disk import normalize_path
 from kubelab.runtime.host_shell import Command
-from kubelab.runtime.shell import builtins, commands, control
-from kubelab.runtime.shell.options import NotSimulated, Syntax
-from kubelab.runtime.shell.shell import Script
+from kubelab.runtime.shell import dispatch
+from kubelab.runtime.shell.commands import builtins
+from kubelab.runtime.shell.language import control
+from kubelab.runtime.shell.language.script import Script
 
 EDITORS = ("vi", "vim", "nvim", "nano", "emacs", "code", "gedit", "editor")
 
@@ -28,7 +30,7 @@ def edit(name: str, script: Script, args: list[str]) -> int | type[control.AGAIN
     if not script.files.is_directory(normalize_path("..", path)):
         raise ValueError(f"the directory of {words[0]} does not exist")
     text = str(script.files.text(path) or "")
-    if script.process.runtime.ask_client(script, "edit", path, text, name):
+    if script.process.runtime.ask_client(script.process, script.key, "edit", path, text, name):
         return control.AGAIN
     return report_editor_unavailable(script, args)
 
@@ -45,7 +47,7 @@ def su(script: Script, args: list[str]) -> int:
     if any(word not in ("-", "root") for word in options.operands):
         raise NotSimulated("a user other than root")
     argv = ["bash", "-c", options.get("c")] if "c" in options else ["bash"]
-    status = commands.splice_command(script, argv, "shell")
+    status = dispatch.splice_command(script, argv, "shell")
     if "l" in options or "-" in options.operands:
         script.directory = "/root"
     return status

@@ -17,8 +17,8 @@ from ipaddress import ip_address
 from typing import Any
 
 from kubelab.api import signing, x509
-from kubelab.runtime.shell.options import Options, Syntax
-from kubelab.runtime.shell.textcommands import resolve_path
+from kubelab.api.command_line import Options, Syntax
+from kubelab.runtime.shell.commands.textcommands import resolve_path
 from kubelab.sim.kernel import to_datetime
 
 FIELDS = ("-subject", "-issuer", "-startdate", "-enddate", "-dates", "-text")

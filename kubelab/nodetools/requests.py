@@ -14,7 +14,7 @@ from collections.abc import Callable
 from typing import Any, NamedTuple, TypeVar, cast
 
 from kubelab.network.payloads import Exchange
-from kubelab.runtime.shell import control
+from kubelab.runtime.shell.language import control
 from kubelab.sim.kernel import SECOND
 
 T = TypeVar("T")

@@ -7,11 +7,11 @@ from __future__ import annotations
 
 from typing import Any
 
+from kubelab.api.command_line import Syntax
 from kubelab.runtime.cri.api import CallResult
 from kubelab.runtime.host_shell import HOST
 from kubelab.runtime.login import CONNECTION_FAILED
-from kubelab.runtime.shell import commands, control
-from kubelab.runtime.shell.options import Syntax
+from kubelab.runtime.shell.language import control
 
 # The options for keys, users and ports are harmless, because every login is root's and succeeds.
 SSH = Syntax("n t", harmless="i= o= p= l= F= J= q T A C 4", stops_after=1)
@@ -35,14 +35,14 @@ def ssh(script: Any, args: list[str]) -> Any:
         return _print_result(script, node, CallResult(False))
     stdin = "" if "n" in options else script.take_some()
     host = runtime.node if node == "localhost" else node
-    if not command and not stdin and runtime.ask_client(script, "ssh", host):
+    if not command and not stdin and runtime.ask_client(script.process, script.key, "ssh", host):
         return control.AGAIN
     if not command and not stdin:
         script.error(f"kubelab: a login needs a terminal; give ssh a command: ssh {node} hostname")
         return CONNECTION_FAILED
     command, stdin = (command, stdin) if command else (stdin, "")
     if host == runtime.node:
-        return commands.run_command(script, ["bash", "-c", command])
+        return script.run_command(["bash", "-c", command])
     container = getattr(runtime.world.components.get(target), "containers", {}).get(HOST)
     if container is not None and len(container.sessions) >= MAX_SESSIONS:
         script.error(f"kubelab: {node} is limited to {MAX_SESSIONS} logins at a time")

@@ -13,14 +13,14 @@ from bisect import bisect_right
 from itertools import groupby
 from typing import Any
 
+from kubelab.api.command_line import NotSimulated, Syntax
 from kubelab.narration import describe_event
 from kubelab.nodetools import kubelet_startup
 from kubelab.runtime.host_shell import HOST
 from kubelab.runtime.pid_namespace import SERVICE_PIDS, get_host_pid
-from kubelab.runtime.shell import processes
-from kubelab.runtime.shell.options import NotSimulated, Syntax
-from kubelab.runtime.shell.processes import get_process_title
-from kubelab.runtime.shell.shell import Script
+from kubelab.runtime.shell.commands import processes
+from kubelab.runtime.shell.commands.processes import get_process_title
+from kubelab.runtime.shell.language.script import Script
 from kubelab.sim import logbook
 from kubelab.sim.kernel import SECOND, Component, Event, to_datetime
 

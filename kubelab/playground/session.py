@@ -33,7 +33,7 @@ from kubelab.practice.packs import resolve_location
 from kubelab.practice.session import COMMANDS, PracticeSession
 from kubelab.practice.stage import Stage
 from kubelab.practice.task_terminal import restrict_to_learner
-from kubelab.runtime.custom.store import SHOP_MANIFEST
+from kubelab.runtime.custom_images.store import SHOP_MANIFEST
 from kubelab.runtime.pyapp import compiler
 from kubelab.sim.history import EventLimitReached
 from kubelab.sim.kernel import EPOCH_NS, SECOND

@@ -29,8 +29,8 @@ from kubelab.practice.items import (
 )
 from kubelab.practice.source import LocatedList, LocatedMapping, PackError, Scalar
 from kubelab.runtime import images
-from kubelab.runtime.custom import description, store
-from kubelab.runtime.custom.image import ImageError
+from kubelab.runtime.custom_images import description, store
+from kubelab.runtime.custom_images.image import ImageError
 from kubelab.sim.rng import Rng
 
 ALL = ("kind", "title", "domain", "minutes", "vary", "start", "notebooks", "files")

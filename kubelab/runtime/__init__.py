@@ -1,6 +1,6 @@
-"""The container runtime of a node, its images and the programs that the images simulate.
+"""The container runtime of a node: its sandboxes, containers, images and files.
 
-This package holds everything behind the CRI: sandboxes, containers, images, the programs inside
-them and their shell. The kubelet decides when a container runs and what its exit means for the pod.
-Start with `cri/api.py`, then read `cri/runtime_service.py` and `programs/catalog.py`.
+The kubelet decides when a container runs and what its exit means for the pod. The runtime imports
+none of the programs inside containers, and finds them through the object in `launcher.py`.
+Start with `cri/api.py`, then read `cri/runtime_service.py` and `process.py`.
 """

@@ -22,12 +22,11 @@ from kubelab.runtime.cri.api import (
     SandboxConfig,
 )
 from kubelab.runtime.cri.container import Container
-from kubelab.runtime.cri.login_session import LoginSession
 from kubelab.runtime.filesystem import pod_logs
 from kubelab.runtime.filesystem.disk import Disk
+from kubelab.runtime.launcher import Launcher
 from kubelab.runtime.process import Process, Server
-from kubelab.runtime.shell import control, jobs
-from kubelab.runtime.shell.shell import Script
+from kubelab.runtime.sessions import Job, Login
 from kubelab.sim.kernel import Component
 
 if TYPE_CHECKING:
@@ -66,6 +65,7 @@ class HostShellMixin(Component):
 
     node: str
     disk: Disk
+    launcher: Launcher
     containers: dict[str, Container]
     # The static pod path and its files. The kubelet is notified immediately when they change.
     watched_path = MANIFESTS
@@ -88,7 +88,7 @@ class HostShellMixin(Component):
             probes: bool = False,
         ) -> CallResult | None: ...
 
-        def resume(self, token: tuple[str, str], ending: Any, result: Any) -> None: ...
+        def resume(self, token: tuple[str, str], deliver: Callable[[Job], int | None]) -> bool: ...
 
         def answer(
             self, caller: str, call_id: int, answer: CallResult, seconds: float = 0.0
@@ -119,9 +119,7 @@ class HostShellMixin(Component):
         """
         self.note(command=command, node=self.node)
         container = self._enter_host(command)
-        assert container.process is not None
-        container.last_session += 1
-        session = LoginSession(container.process, command, f"exec-{container.last_session}", tty)
+        session = self.launcher.open_login(container, command, tty=tty)
         session.caller, session.call_id = caller, call_id
         container.sessions[session.key] = session
         if stdin is not None:
@@ -129,10 +127,10 @@ class HostShellMixin(Component):
         session.begin()
         self.report_login(session)
 
-    def find_login(self, caller: str, call_id: int) -> LoginSession | None:
+    def find_login(self, caller: str, call_id: int) -> Login | None:
         """Return the session that a call has opened, if it still exists."""
         for session in self.containers[HOST].sessions.values() if HOST in self.containers else ():
-            if isinstance(session, LoginSession) and session.belongs_to(caller, call_id):
+            if isinstance(session, Login) and session.belongs_to(caller, call_id):
                 return session
         return None
 
@@ -140,7 +138,7 @@ class HostShellMixin(Component):
         """Pass input to a login."""
         self.note(command=text.strip()[:200], node=self.node)
         if session := self.find_login(caller, call_id):
-            self._enter_host(f"{session.script.directory} {text}")
+            self._enter_host(f"{session.directory} {text}")
             session.feed_input(text, end=False)
             self.report_login(session)
 
@@ -155,12 +153,11 @@ class HostShellMixin(Component):
         """End a login and its current command."""
         self.note(node=self.node)
         if session := self.find_login(caller, call_id):
-            for job in jobs.list_foreground(session.script)[1:]:
-                jobs.stop_pipeline_stage(session.process, job.key)
+            session.hang_up()
             self.containers[HOST].close_session(session.key)
             self.leave()
 
-    def report_login(self, session: LoginSession) -> None:
+    def report_login(self, session: Login) -> None:
         """Send a login's progress to its client. Like a response, this crosses any partition."""
         session.advance()
         self.leave()
@@ -169,40 +166,25 @@ class HostShellMixin(Component):
             message = (session.call_id, update)
             self.world.push(due, self.name, session.caller, "login_updated", message, None)
 
-    def ask_client(self, script: Script, *request: str) -> bool:
-        """Make a request of the user's client, or return False if the script is not a login's.
+    def ask_client(self, process: Process, key: str, *request: str) -> bool:
+        """Make a request of the user's client, or return False if the key is not a login's.
 
         The command is called again with the result in `script.heard`.
         """
-        session = self.containers[script.process.container_id].sessions.get(script.key)
-        if isinstance(session, LoginSession) and not session.ended:
+        session = self.containers[process.container_id].sessions.get(key)
+        if isinstance(session, Login) and not session.ended:
             session.request = request
             return True
         return False
 
     def cri_answered(self, key: str, answer: CallResult) -> None:
         """Resume a node command after the command that it ran in a container has finished."""
-        from kubelab.runtime.shell import netcommands
-
-        self.resume((HOST, key), netcommands.on_network_result, answer)
+        self.resume((HOST, key), lambda job: job.accept_response(answer))
 
     def etcd_answered(self, token: tuple[str, str, int], response: object) -> None:
         """Resume etcdctl on the node or in a pod, or hang up if it has been interrupted."""
         self.note(node=self.node)
-        is_awaited = False
-
-        def accept(script: Script, response: object) -> object:
-            nonlocal is_awaited
-            is_awaited = script.pending == ("etcd", str(token[2]))
-            if not is_awaited:
-                return control.WAIT
-            script.process.stop_timer(script.key)
-            script.pending, script.expires = (), False
-            script.heard.append(response)
-            return 0
-
-        self.resume(token[:2], accept, response)
-        if not is_awaited:
+        if not self.resume(token[:2], lambda job: job.accept_etcd_response(token[2], response)):
             self.send("you/etcd", "hang_up", (self.name, token))
 
     def leave(self) -> None:

@@ -20,8 +20,8 @@ from typing import NamedTuple
 
 from kubelab.runtime import registry
 from kubelab.runtime.cri.api import ImageStatus
-from kubelab.runtime.custom import store
-from kubelab.runtime.custom.image import CustomImage
+from kubelab.runtime.custom_images import store
+from kubelab.runtime.custom_images.image import CustomImage
 from kubelab.runtime.filesystem import base_images
 from kubelab.sim.tree import EMPTY
 

@@ -6,7 +6,7 @@ Upstream: the OpenSSH client.
 from __future__ import annotations
 
 from kubelab.api.clusterlike import ClusterLike
-from kubelab.runtime.cri.login_session import LoginUpdate
+from kubelab.runtime.sessions import LoginUpdate
 
 CONNECTION_FAILED = 255
 MAX_HOPS = 20

@@ -1,6 +1,6 @@
 """The main process of a container, as its program sees it.
 
-A program (see `programs/catalog.py`) is called when it starts, when a timer expires, and when a
+A program (see `launcher.py`) is called when it starts, when a timer expires, and when a
 signal or request arrives. It acts through its process: it sets timers, listens on ports, writes
 files and logs, and exits. All state is plain data, so a world can be copied while programs are
 running.
@@ -20,8 +20,9 @@ from kubelab.api.objects import merge_fields
 from kubelab.network import hosts, resolvconf
 from kubelab.runtime import cpu_meter, images
 from kubelab.runtime.cri.api import ContainerConfig, Sandbox
-from kubelab.runtime.custom.image import CustomImage
+from kubelab.runtime.custom_images.image import CustomImage
 from kubelab.runtime.filesystem import base_images
+from kubelab.runtime.filesystem.accounts import PASSWD, find_account
 from kubelab.runtime.filesystem.files import FileSystem
 from kubelab.runtime.resource_usage import busy_threads
 from kubelab.sim.log import AppendOnlyLog
@@ -29,7 +30,6 @@ from kubelab.sim.tree import Obj
 
 if TYPE_CHECKING:
     from kubelab.runtime.cri.runtime_service import Runtime
-    from kubelab.runtime.shell.shell import Script
 
 TOKEN_PATH = "/var/run/secrets/kubernetes.io/serviceaccount/token"
 ANONYMOUS = "system:anonymous"
@@ -132,8 +132,6 @@ class Process:
         )
         self.files.seed = container_id
         if custom is not None and config.user[0]:
-            from kubelab.runtime.custom.accounts import PASSWD, find_account
-
             if account := find_account(self.files.own.get(PASSWD, ""), config.user[0]):
                 self.env.setdefault("HOME", account[1])
         self.started_ns = runtime.now
@@ -151,8 +149,8 @@ class Process:
         self.exited = False
         # The address and port of the client whose request is being handled.
         self.peer = ("", 0)
-        # Background shell jobs by key, and the most recent PID.
-        self.jobs: dict[str, Script] = {}
+        # The background jobs (see `sessions.Job`) by key, and the most recent PID.
+        self.jobs: dict[str, Any] = {}
         self.last_number = 1
         # The foreground command, if the main process is a shell.
         self.foreground: tuple[str, ...] = ()
@@ -334,6 +332,8 @@ class Program:
     """
 
     steady = False
+    # Whether a script that starts the program passes on its variables and working directory.
+    inherits_environment = False
 
     def start(self, process: Process) -> None:
         """Handle the start of the process."""
@@ -353,6 +353,17 @@ class Program:
 
         For a forwarded request, return the response to send to the original client.
         """
+
+    def get_attach_notice(self, process: Process) -> str:
+        """Return the line that a client sees when it attaches, if there is one."""
+        return ""
+
+    def save_state(self) -> str:
+        """Return what a saved cluster keeps of the program's memory."""
+        return ""
+
+    def restore_state(self, process: Process, state: str) -> None:
+        """Take back that memory, after the program has started again in an opened cluster."""
 
 
 class Server(Program):

@@ -15,8 +15,8 @@ from typing import TYPE_CHECKING, Any
 
 from kubelab.runtime import images
 from kubelab.runtime.cri.api import ImageStatus
-from kubelab.runtime.custom import store
-from kubelab.runtime.custom.image import CustomImage
+from kubelab.runtime.custom_images import store
+from kubelab.runtime.custom_images.image import CustomImage
 from kubelab.standins.invocation import CommandError
 from kubelab.standins.local_cluster import LocalCluster, ManagedCluster
 

@@ -1,6 +1,6 @@
 """The command line handling that the stand-ins share: subcommands, flags, help and output.
 
-Flags are declared in a string such as `"nodes|n= url"`, as described in `runtime/shell/options.py`.
+Flags are declared in a string such as `"nodes|n= url"`, as described in `api/command_line.py`.
 
 Upstream: the flag syntax of github.com/spf13/cobra, which all four real programs use.
 """
@@ -13,14 +13,13 @@ from collections.abc import Callable, Iterable, Mapping, Sequence
 from dataclasses import replace
 from typing import TYPE_CHECKING, Any, NamedTuple
 
-from kubelab.api import manifests
+from kubelab.api import command_line, manifests
 from kubelab.api.errors import ApiError
 from kubelab.api.objects import freeze, get
 from kubelab.kubectl.errors import CommandError as TemplateError
 from kubelab.kubectl.errors import KubectlError
 from kubelab.kubectl.printers import go_template
 from kubelab.kubectl.printers.tabwriter import align_columns
-from kubelab.runtime.shell import options
 from kubelab.standins.invocation import CommandError, Handoff, Invocation, NotSimulated, Result
 
 if TYPE_CHECKING:
@@ -186,7 +185,7 @@ class Command(NamedTuple):
     """A subcommand."""
 
     handler: Handler
-    syntax: options.Syntax
+    syntax: command_line.Syntax
 
 
 class Tool:
@@ -194,7 +193,7 @@ class Tool:
 
     def __init__(self, name: str, global_flags: str = "") -> None:
         self.name = name
-        self.syntax = options.Syntax(global_flags, harmless="help|h", style="pflag")
+        self.syntax = command_line.Syntax(global_flags, harmless="help|h", style="pflag")
         self.commands: dict[str, Command] = {}
         # What to do instead of the subcommands that are not simulated.
         self.advice: dict[str, str] = {}
@@ -226,7 +225,7 @@ class Tool:
         except CommandError as error:
             session.log(str(error))
             session.status = error.status
-        except options.UnknownOption as error:
+        except command_line.UnknownOption as error:
             advice = f"Run `{session.name} --help` to see which flags are."
             session.log(str(NotSimulated(f"the flag {error.option} of `{session.name}`", advice)))
             session.status = 1

@@ -8,12 +8,14 @@ from collections.abc import Callable, Iterator, Mapping
 from functools import partial
 from typing import Any
 
+from kubelab.api.command_line import Syntax
 from kubelab.api.errors import ApiError
 from kubelab.client import verbs
 from kubelab.nodetools import commands as node_commands
-from kubelab.runtime.shell import builtins, commands, control, jobs, nodecommands, processes
-from kubelab.runtime.shell.options import Syntax
-from kubelab.runtime.shell.shell import Script
+from kubelab.runtime.shell import dispatch
+from kubelab.runtime.shell.commands import builtins, flow, nodecommands, processes
+from kubelab.runtime.shell.language import control
+from kubelab.runtime.shell.language.script import Script
 from kubelab.terminal import editor, etcdctl, kubectl, preview, ssh
 from kubelab.terminal.computer import USER, Computer, get_computer
 
@@ -166,7 +168,7 @@ def open_url(script: Script, args: list[str]) -> int:
 def sudo(script: Script, args: list[str]) -> int:
     """Run `sudo COMMAND`. The learner may already do everything."""
     words = node_commands.SUDO.parse(args).operands
-    return commands.splice_command(script, ["env", *words]) if words else 0
+    return dispatch.splice_command(script, ["env", *words]) if words else 0
 
 
 class JobTable(processes.ProcessTable):
@@ -186,7 +188,7 @@ class JobTable(processes.ProcessTable):
         return [f"{user:8}" * is_full + f"{pid:>7} {line}" for pid, user, line in cells]
 
     def send_signal(self, script: Script, signal: str, word: str) -> int:
-        return jobs.kill(script, signal, word)
+        return flow.kill(script, signal, word)
 
 
 def _get_command_line(job: Script) -> str:
@@ -200,7 +202,7 @@ def kustomize(script: Script, args: list[str]) -> int:
             "kubelab: only `kustomize build` is simulated. Edit kustomization.yaml by hand."
         )
         return 1
-    return commands.splice_command(script, ["kubectl", "kustomize", *args[1:]])
+    return dispatch.splice_command(script, ["kubectl", "kustomize", *args[1:]])
 
 
 COMMANDS: dict[str, Command] = {

@@ -6,7 +6,7 @@ import re
 from typing import NamedTuple
 
 from kubelab.kubectl import completion as kubectl_completion
-from kubelab.runtime.shell import commands as shell_commands
+from kubelab.runtime.shell import dispatch as shell_commands
 from kubelab.terminal import commands
 from kubelab.terminal.computer import Computer
 from kubelab.terminal.files import TerminalFiles

@@ -19,11 +19,13 @@ from kubelab.runtime.cri.api import ContainerConfig, Sandbox, SandboxConfig
 from kubelab.runtime.filesystem.disk import Disk
 from kubelab.runtime.login import NodeLogin
 from kubelab.runtime.process import Process
-from kubelab.runtime.shell import jobs, netcommands
-from kubelab.runtime.shell.control import WAIT
-from kubelab.runtime.shell.instructions import INTERACTIVE
-from kubelab.runtime.shell.sessioncommands import CLEAR_SCREEN
-from kubelab.runtime.shell.shell import Script
+from kubelab.runtime.shell.commands import netcommands
+from kubelab.runtime.shell.commands.sessioncommands import CLEAR_SCREEN
+from kubelab.runtime.shell.dispatch import ShellScript
+from kubelab.runtime.shell.language import jobs
+from kubelab.runtime.shell.language.control import WAIT
+from kubelab.runtime.shell.language.instructions import INTERACTIVE
+from kubelab.runtime.shell.language.script import Script
 from kubelab.sim.interrupts import raise_if_canceled
 from kubelab.sim.kernel import SECOND, World
 from kubelab.sim.rng import Rng
@@ -115,7 +117,7 @@ class RemoteShell:
     accepts_typeahead: bool = False
 
 
-class TerminalScript(Script):
+class TerminalScript(ShellScript):
     """The terminal's shell or one of its jobs."""
 
     max_instructions = 200_000
@@ -375,7 +377,9 @@ class Computer:
         assert script is not None
         network.send_request(self, script, verb, name, more)
 
-    def host(self, script: Script, argv: list[str]) -> bool:
+    def host(
+        self, process: Process, argv: tuple[str, ...], directory: str, env: dict[str, str]
+    ) -> bool:
         """Report that the computer has no server program to start."""
         return False
 

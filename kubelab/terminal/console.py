@@ -24,10 +24,10 @@ from kubelab.kubectl.cmd.get_watch import WatchPrinter
 from kubelab.kubectl.errors import make_command_error
 from kubelab.kubectl.session import Session
 from kubelab.nodetools.requests import ProgramRun, Suspended
-from kubelab.runtime.shell import jobs
-from kubelab.runtime.shell.lexer import ShellSyntaxError
-from kubelab.runtime.shell.parser import compile_script
-from kubelab.runtime.shell.shell import Script
+from kubelab.runtime.shell.language import jobs
+from kubelab.runtime.shell.language.lexer import ShellSyntaxError
+from kubelab.runtime.shell.language.parser import compile_script
+from kubelab.runtime.shell.language.script import Script
 from kubelab.sim.kernel import SECOND
 from kubelab.terminal import network
 from kubelab.terminal.computer import RemoteShell, Wait, get_computer, get_user_client

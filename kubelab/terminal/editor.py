@@ -4,9 +4,9 @@ from __future__ import annotations
 
 from typing import Any
 
-from kubelab.runtime.shell import control
-from kubelab.runtime.shell.options import Syntax
-from kubelab.runtime.shell.shell import Script
+from kubelab.api.command_line import Syntax
+from kubelab.runtime.shell.language import control
+from kubelab.runtime.shell.language.script import Script
 from kubelab.terminal.computer import EditorRequest, get_computer
 from kubelab.terminal.files import TerminalFiles
 

@@ -18,7 +18,7 @@ from kubelab.api import manifests
 from kubelab.runtime.filesystem import modes
 from kubelab.runtime.filesystem import tar as archives
 from kubelab.runtime.filesystem.disk import normalize_path
-from kubelab.runtime.shell.shell import Script
+from kubelab.runtime.shell.language.script import Script
 from kubelab.terminal.computer import HOME, UID
 
 MAX_COPIED_FILES, MAX_COPIED_BYTES = 2_000, 20_000_000

@@ -26,7 +26,7 @@ from kubelab.kubectl.errors import CommandError
 from kubelab.kubectl.printers import output
 from kubelab.nodetools.api_client import parse_kubeconfig
 from kubelab.runtime.filesystem.files import DiskFull
-from kubelab.runtime.shell.shell import Script
+from kubelab.runtime.shell.language.script import Script
 from kubelab.terminal.computer import HOME, Computer, get_computer
 from kubelab.terminal.files import TerminalFiles
 

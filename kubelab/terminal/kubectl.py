@@ -7,8 +7,8 @@ from kubelab.kubectl import commands, filesystem, remote
 from kubelab.kubectl.errors import CommandError
 from kubelab.nodetools.kubectl_host import KubectlCall, run_kubectl
 from kubelab.nodetools.requests import ProgramRun
-from kubelab.runtime.shell import control
-from kubelab.runtime.shell.shell import Script
+from kubelab.runtime.shell.language import control
+from kubelab.runtime.shell.language.script import Script
 from kubelab.terminal import network
 from kubelab.terminal.computer import Wait, get_computer
 from kubelab.terminal.console import TerminalConsole

@@ -23,7 +23,7 @@ from kubelab.network.addresses import is_address, join_host_port
 from kubelab.network.payloads import Exchange, HttpRequest, HttpResponse, Resolution
 from kubelab.network.plugin_manifests import serve_manifest
 from kubelab.network.podclient import OUTSIDE
-from kubelab.runtime.shell.shell import Script
+from kubelab.runtime.shell.language.script import Script
 from kubelab.terminal.computer import Computer, Wait, get_computer, get_user_client
 from kubelab.terminal.kubeconfig import User
 

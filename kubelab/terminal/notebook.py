@@ -12,14 +12,14 @@ from pathlib import Path
 
 from kubelab import storage
 from kubelab.api.clusterlike import ClusterLike
+from kubelab.api.command_line import NotSimulated
 from kubelab.kubectl import commands as kubectl_commands
 from kubelab.nodetools.kubectl_host import KubectlCall, run_kubectl
 from kubelab.nodetools.requests import ProgramRun
 from kubelab.runtime.filesystem.disk import Disk
 from kubelab.runtime.filesystem.files import DiskFull, FileSystem, ReadOnly
-from kubelab.runtime.shell.options import NotSimulated
-from kubelab.runtime.shell.shell import Script
-from kubelab.runtime.shell.streams import MAX_TEXT_LENGTH, OutOfMemory
+from kubelab.runtime.shell.language.script import Script
+from kubelab.runtime.shell.language.streams import MAX_TEXT_LENGTH, OutOfMemory
 from kubelab.terminal import commands
 from kubelab.terminal.computer import MAX_FILE_BYTES, MAX_FILES
 from kubelab.terminal.files import decode_file

@@ -17,8 +17,8 @@ from typing import NamedTuple
 
 from kubelab.api.clusterlike import ClusterLike
 from kubelab.runtime.filesystem.files import DiskFull
-from kubelab.runtime.shell import jobs
-from kubelab.runtime.shell.parser import CommandBuffer
+from kubelab.runtime.shell.language import jobs
+from kubelab.runtime.shell.language.parser import CommandBuffer
 from kubelab.sim import arguments, fork
 from kubelab.sim.kernel import SECOND
 from kubelab.sim.tables import Printer

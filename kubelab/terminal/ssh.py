@@ -6,8 +6,8 @@ from kubelab.api.clusterlike import ClusterLike
 from kubelab.api.objects import get, name_of
 from kubelab.nodetools.ssh import SSH
 from kubelab.runtime.login import CONNECTION_FAILED, NodeLogin
-from kubelab.runtime.shell import control
-from kubelab.runtime.shell.shell import Script
+from kubelab.runtime.shell.language import control
+from kubelab.runtime.shell.language.script import Script
 from kubelab.terminal import editor
 from kubelab.terminal.computer import RemoteShell, Wait, get_computer
 

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from kubelab.runtime.filesystem import modes
-from kubelab.runtime.shell.shell import SCOPE_TABLES
+from kubelab.runtime.shell.language.script import SCOPE_TABLES
 from kubelab.sim import fork
 from kubelab.terminal.computer import HOME, Computer
 from kubelab.terminal.kubeconfig import DEFAULT_PATH

@@ -7,8 +7,9 @@ from typing import Any
 
 from kubelab import standins
 from kubelab.kubectl.errors import CommandError
-from kubelab.runtime.shell import commands, control
-from kubelab.runtime.shell.shell import Script
+from kubelab.runtime.shell import dispatch
+from kubelab.runtime.shell.language import control
+from kubelab.runtime.shell.language.script import Script
 from kubelab.terminal import kubeconfig, preview, ssh
 from kubelab.terminal.computer import get_computer
 from kubelab.terminal.files import TerminalFiles
@@ -53,7 +54,7 @@ def run_tool(script: Script, argv: list[str]) -> Any:
     script.write_error(result.stderr)
     handoff = result.handoff
     if isinstance(handoff, standins.RunKubectl):
-        return commands.splice_command(
+        return dispatch.splice_command(
             script, ["kubectl", f"--context={handoff.context}", *handoff.args]
         )
     if isinstance(handoff, standins.OpenNodeShell):

@@ -7,7 +7,7 @@ from kubelab import Cluster
 from kubelab.practice import packs
 from kubelab.practice.source import PackError
 from kubelab.practice.stage import Stage
-from kubelab.runtime.custom import description
+from kubelab.runtime.custom_images import description
 from tests.apps.conftest import Lab
 
 WEB = """

@@ -15,6 +15,7 @@ from kubelab.network.fabric import Fabric
 from kubelab.network.kernel import Kernel
 from kubelab.runtime.cri.containerd import Containerd
 from kubelab.runtime.pod_clients import PodClients
+from kubelab.runtime.programs.launcher import ProgramLauncher
 from kubelab.sim.kernel import SECOND, Component, World
 
 NODE = "node-1"
@@ -135,7 +136,7 @@ class Lab:
         self.api = self.world.add(Api())
         assert isinstance(self.api, Api)
         self.world.add(Fabric())
-        self.runtime = Containerd(f"runtime/{NODE}")
+        self.runtime = Containerd(f"runtime/{NODE}", launcher=ProgramLauncher())
         self.world.add(self.runtime)
         self.world.add(PodClients(f"tools/{NODE}"))
         spec = {"podCIDR": pod_cidr} if pod_cidr else {}

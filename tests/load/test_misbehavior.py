@@ -5,7 +5,7 @@ import math
 import pytest
 
 from kubelab import Cluster
-from kubelab.runtime.custom.image import ImageError
+from kubelab.runtime.custom_images.image import ImageError
 from tests.load.apps import URL, measure
 
 

@@ -15,6 +15,7 @@ from kubelab.runtime.cri.api import (
     SandboxConfig,
 )
 from kubelab.runtime.cri.containerd import Containerd
+from kubelab.runtime.programs.launcher import ProgramLauncher
 from kubelab.sim.kernel import SECOND, Component, World
 
 
@@ -59,7 +60,7 @@ class Machine:
         self.world = World()
         self.world.add(Fabric())
         self.world.add(Kernel("kernel/n"))
-        self.world.add(Containerd("runtime/n", **options))
+        self.world.add(Containerd("runtime/n", launcher=ProgramLauncher(), **options))
         self.world.add(Caller("kubelet/n"))
         self.run(1)
         self.kernel.configure("192.168.0.11", "10.244.1.0/24")

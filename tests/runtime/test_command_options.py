@@ -5,15 +5,16 @@ import shlex
 import pytest
 
 from kubelab import Cluster
+from kubelab.api.command_line import MissingValue, NotSimulated, Syntax
 from kubelab.nodetools import commands as node_commands
-from kubelab.runtime.shell import commands
-from kubelab.runtime.shell.options import MissingValue, NotSimulated, Syntax
+from kubelab.runtime.shell import dispatch
+from kubelab.runtime.shell.language import invocation
 from kubelab.terminal import commands as terminal_commands
 
 # The real commands take these words as text or as an expression, or ignore all arguments.
 WITHOUT_OPTIONS = {":", "true", "false", "echo", "test", "[", "expr", "let"}
 TABLES = {
-    "pod": {*commands.load_commands(), *commands.SHELLS},
+    "pod": {*dispatch.load_commands(), *invocation.SHELLS},
     "node": set(node_commands.COMMANDS),
     # The programs in ADVICE refuse to run at all.
     "terminal": set(terminal_commands.COMMANDS) - set(terminal_commands.ADVICE),

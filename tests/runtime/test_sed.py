@@ -2,7 +2,7 @@
 
 import pytest
 
-from kubelab.runtime.shell import sed
+from kubelab.runtime.shell.commands import sed
 
 TEXT = "spec:\n  - kube\n  - --a=1\n  - --b=2\nend\n"
 

@@ -6,8 +6,8 @@ import pytest
 from hypothesis import example, given, settings
 from hypothesis import strategies as st
 
-from kubelab.runtime.shell.lexer import ShellSyntaxError
-from kubelab.runtime.shell.parser import compile_script
+from kubelab.runtime.shell.language.lexer import ShellSyntaxError
+from kubelab.runtime.shell.language.parser import compile_script
 from kubelab.sim.fork import copy
 from kubelab.sim.kernel import SECOND
 from tests.runtime.machine import Machine

@@ -23,7 +23,7 @@ from kubelab.api.devices import SLICE
 from kubelab.api.objects import EMPTY, Obj, freeze, get, uid_of
 from kubelab.api.rest import Response
 from kubelab.client.client import Client
-from kubelab.runtime.programs.hosted import HostedProgram
+from kubelab.runtime.hosted import HostedProgram
 from kubelab.sim.kernel import Event
 
 if TYPE_CHECKING:

@@ -16,8 +16,8 @@ from kubelab.cluster.saving.schema import SavedKey
 from kubelab.network.fabric import LoadBalancer
 from kubelab.network.interfaces import HostPort
 from kubelab.runtime.cri import api
-from kubelab.runtime.custom import description
-from kubelab.runtime.custom.image import CustomImage
+from kubelab.runtime.custom_images import description
+from kubelab.runtime.custom_images.image import CustomImage
 from kubelab.runtime.filesystem.modes import FileContents
 from kubelab.standins.local_cluster import PortMapping
 

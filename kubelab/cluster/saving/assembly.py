@@ -27,6 +27,7 @@ from kubelab.etcd.snapshot import build_compacted_store
 from kubelab.imported.state import InitialState
 from kubelab.kubelet.hollow.hollow_nodes import HollowNodes
 from kubelab.network.fabric import FABRIC
+from kubelab.runtime.programs.launcher import ProgramLauncher
 from kubelab.scheduler.scheduler import Scheduler
 from kubelab.sim import time_skip
 from kubelab.sim.kernel import World
@@ -208,7 +209,9 @@ def _add_optional_components(world: World, saved: SavedWorld, servers: tuple[str
         world.add(autoscaler)
     if saved.hollow_nodes is not None:
         manifests = [node.manifest for node in saved.hollow_nodes]
-        fleet = HollowNodes(servers, manifests, nodes.materialize_hollow_node, PROGRAM_FACTORIES)
+        fleet = HollowNodes(
+            servers, manifests, nodes.materialize_hollow_node, ProgramLauncher(PROGRAM_FACTORIES)
+        )
         fleet.played = {name_of(node.manifest): node.number for node in saved.hollow_nodes}
         fleet.private = dict(saved.registry_credentials)
         world.add(fleet)

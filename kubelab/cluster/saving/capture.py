@@ -41,7 +41,7 @@ from kubelab.nodetools.units import Systemd
 from kubelab.runtime.cri import checkpoint
 from kubelab.runtime.cri.runtime_service import Runtime
 from kubelab.runtime.cri.runtimes import RUNTIME_CLASSES
-from kubelab.runtime.custom.store import added_images
+from kubelab.runtime.custom_images.store import added_images
 from kubelab.runtime.shell.program import ShellProgram
 from kubelab.scheduler.framework.profile import REGISTRY
 from kubelab.scheduler.scheduler import Scheduler

@@ -13,11 +13,14 @@ from types import NoneType, UnionType
 from typing import TypeVar, Union, cast, get_args, get_origin, get_type_hints
 
 from kubelab.api.objects import Obj, freeze
-from kubelab.runtime.custom.description import ImageDescription
-from kubelab.runtime.custom.image import CustomImage
+from kubelab.runtime.custom_images.description import ImageDescription
+from kubelab.runtime.custom_images.image import CustomImage
 from kubelab.runtime.filesystem.modes import FileContents, with_permissions
 
 T = TypeVar("T")
+# The fields whose name in a file differs from their name in the code.
+STORED_NAMES = {"program_state": "redis_keys"}
+FIELD_NAMES = {stored: name for name, stored in STORED_NAMES.items()}
 
 
 @cache
@@ -51,7 +54,7 @@ class Encoder:
             return value.decode("latin-1")
         if isinstance(value, (tuple, list)):
             items = [self.encode(item) for item in value]
-            fields = getattr(value, "_fields", None)
+            fields = [STORED_NAMES.get(name, name) for name in getattr(value, "_fields", ())]
             return dict(zip(fields, items, strict=True)) if fields else items
         if type(value) is dict:
             return {key: self.encode(item) for key, item in value.items()}
@@ -119,6 +122,7 @@ class Decoder:
         if not isinstance(data, dict):
             raise ValueError(f"{path} has a value of the wrong type")
         kinds = get_field_types(cast(type, record))
+        data = {FIELD_NAMES.get(name) or name: item for name, item in data.items()}
         if unknown := [name for name in data if name not in kinds]:
             raise ValueError(f"{path} has the unknown field {unknown[0][:50]!r}")
         defaults = vars(record)["_field_defaults"]

@@ -19,7 +19,7 @@ from kubelab.kubelet.hollow.simple_pods import HostState
 from kubelab.network.fabric import LoadBalancer
 from kubelab.runtime.cri.api import ImageStatus
 from kubelab.runtime.cri.checkpoint import SavedFiles, SavedRuntime
-from kubelab.runtime.custom.image import CustomImage
+from kubelab.runtime.custom_images.image import CustomImage
 from kubelab.standins.local_cluster import PortMapping
 
 SavedKey = KeyValue

@@ -48,8 +48,9 @@ from kubelab.kubelet.node.heartbeat import (
 from kubelab.kubelet.object_cache import CERTIFICATE
 from kubelab.network import addresses
 from kubelab.runtime.cri.api import ImageStatus
-from kubelab.runtime.custom import store
+from kubelab.runtime.custom_images import store
 from kubelab.runtime.images import ImageStore, parse
+from kubelab.runtime.launcher import Launcher
 from kubelab.sim import time_skip
 from kubelab.sim.kernel import (
     SECOND,
@@ -79,13 +80,12 @@ class HollowNodes(OnDemandNodes):
         servers: tuple[str, ...],
         nodes: Iterable[Obj],
         factory: Factory,
-        hosted: Iterable[str],
+        launcher: Launcher,
     ) -> None:
         self.manifests = {name_of(node): node for node in nodes}
         numbers = {name: number for number, name in enumerate(self.manifests, 1)}
         super().__init__(servers, numbers, factory)
-        # Images whose programs are simulated components.
-        self.hosted = tuple(hosted)
+        self.launcher = launcher
         # State that a node would have if it had been fully simulated from the start.
         self.programs: dict[str, type] = {}
         self.private: dict[str, str] = {}
@@ -329,7 +329,7 @@ class HollowNodes(OnDemandNodes):
         """Check whether a running pod needs no attention from a kubelet."""
         if old is None or not get(old, "status", "startTime"):
             self.addresses[get(pod, "status", "podIP", default="")] = node
-            if simple_pods.get_simple_pod_image(pod, self.hosted) is None:
+            if simple_pods.get_simple_pod_image(pod, self.launcher) is None:
                 return False
         elif old["spec"] != pod["spec"] or annotations_of(pod) != annotations_of(old):
             return False
@@ -342,7 +342,7 @@ class HollowNodes(OnDemandNodes):
         """Start a newly bound pod, or instantiate its node if the pod is not simple."""
         image = None
         if not self.world.links.groups:
-            image = simple_pods.get_simple_pod_image(pod, self.hosted)
+            image = simple_pods.get_simple_pod_image(pod, self.launcher)
         certificate = f"{namespace_of(pod)}/{CERTIFICATE}"
         known = self.informers["certificates"].get(certificate) is not None
         if image is None or not known or self._needs_real_runtime(image):

@@ -43,12 +43,8 @@ from kubelab.kubelet.status import container_status, pod_resources
 from kubelab.runtime import images, resource_usage
 from kubelab.runtime.cri.api import ImageStatus
 from kubelab.runtime.cri.containerd import Containerd
-from kubelab.runtime.cri.errors import CannotStart
 from kubelab.runtime.cri.runtime_service import CREATE_SECONDS, SANDBOX_SECONDS, START_SECONDS
-from kubelab.runtime.process import Server
-from kubelab.runtime.programs import catalog
-from kubelab.runtime.programs.generic import GenericProgram
-from kubelab.runtime.programs.webserver import WebServer
+from kubelab.runtime.launcher import Launcher
 from kubelab.sim.kernel import SECOND, format_timestamp, parse_timestamp
 from kubelab.sim.links import DEFAULT_NS
 from kubelab.sim.tree import Arr, memoize_by_identity
@@ -79,7 +75,6 @@ ALLOWED_CONTAINER_FIELDS = frozenset(
 # Environment variables that change a program's resource usage or shutdown behavior.
 BEHAVIOR_VARIABLES = ("CPU", "MEMORY", "IGNORE_SIGTERM", "TERM_DELAY")
 TOKEN_MOUNT = "/var/run/secrets/kubernetes.io/serviceaccount"
-SERVERS = (WebServer, Server, GenericProgram)
 # Each step takes its own time plus one round trip. A status check takes only the round trip.
 ROUND_TRIP_NS = 2 * DEFAULT_NS
 CREATE_NS, START_NS, SANDBOX_NS = (
@@ -98,25 +93,14 @@ CREATING = Obj(waiting=Obj(reason="ContainerCreating"))
 
 
 @lru_cache(maxsize=1024)
-def find_server_image(
-    name: str, command: tuple[str, ...], args: tuple[str, ...], hosted: tuple[str, ...]
-) -> ImageStatus | None:
-    """Return the image if it runs a server that keeps running until stopped, and None otherwise.
-
-    `hosted` lists the images whose programs are simulated components.
-    """
+def _find_image(name: str) -> ImageStatus | None:
     try:
-        reference = images.parse(name)
-        found = images.fetch_image(images.with_default_tag(name))
-        program = catalog.program_for(reference, command, args, {})
-    except (images.InvalidName, images.PullError, CannotStart):
+        return images.fetch_image(images.with_default_tag(name))
+    except (images.InvalidName, images.PullError):
         return None
-    is_hosted = any(f"/{reference.path}".endswith(f"/{image}") for image in hosted)
-    is_stress = "stress" in " ".join((name, *command, *args))
-    return found if type(program) in SERVERS and not is_hosted and not is_stress else None
 
 
-def get_simple_pod_image(pod: Obj, hosted: tuple[str, ...]) -> ImageStatus | None:
+def get_simple_pod_image(pod: Obj, launcher: Launcher) -> ImageStatus | None:
     """Return the image of a simple pod, or None if the pod is not simple."""
     if annotations_of(pod) or labels_of(pod).get("kubernetes.io/os", "linux") != "linux":
         return None
@@ -124,7 +108,7 @@ def get_simple_pod_image(pod: Obj, hosted: tuple[str, ...]) -> ImageStatus | Non
     if owner is not None and owner["kind"] in ("Job", "Node"):
         return None
     program = _get_simple_program(get_representative_spec(pod["spec"]))
-    return None if program is None else find_server_image(*program, hosted)
+    return _find_image(program[0]) if program and launcher.is_simple_server(*program) else None
 
 
 @memoize_by_identity

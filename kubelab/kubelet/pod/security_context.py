@@ -15,7 +15,7 @@ from kubelab.api.objects import EMPTY, NOTHING, Arr, Obj, get, name_of, namespac
 from kubelab.kubelet.pod.env import ConfigError
 from kubelab.runtime import images
 from kubelab.runtime.cri.api import ImageStatus
-from kubelab.runtime.custom import accounts
+from kubelab.runtime.filesystem import accounts
 from kubelab.runtime.process import build_image_files
 
 

@@ -10,6 +10,7 @@ from datetime import datetime
 from typing import Any
 
 from kubelab.api import x509
+from kubelab.api.command_line import Options
 from kubelab.api.objects import EMPTY
 from kubelab.kubeadm import certificates
 from kubelab.kubeadm.certificates import AUTHORITIES, CERTIFICATE_SPECS, USERS
@@ -18,7 +19,6 @@ from kubelab.kubectl.printers import tabwriter
 from kubelab.nodetools.kubeadm import common, configuration
 from kubelab.nodetools.kubeadm.common import build_exit_error
 from kubelab.nodetools.requests import ProgramExit, ProgramRun
-from kubelab.runtime.shell.options import Options
 from kubelab.sim.kernel import to_datetime
 
 CONFIGS = {f"{name}.conf": name for name in USERS if name != "kubelet"}

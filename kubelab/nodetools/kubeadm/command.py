@@ -10,6 +10,7 @@ from collections.abc import Callable
 from typing import Any
 
 from kubelab.api import yamltext
+from kubelab.api.command_line import Options
 from kubelab.api.objects import freeze
 from kubelab.kubeadm import packages
 from kubelab.nodetools.kubeadm import (
@@ -27,7 +28,6 @@ from kubelab.nodetools.kubeadm import (
 )
 from kubelab.nodetools.kubeadm.common import build_exit_error
 from kubelab.nodetools.requests import ProgramRun, run_program
-from kubelab.runtime.shell.options import Options
 
 COMMANDS: dict[str, Callable[[ProgramRun, list[str]], int]] = {
     "token create": tokens.create,

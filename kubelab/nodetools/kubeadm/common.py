@@ -9,6 +9,7 @@ from collections.abc import Sequence
 from typing import Any
 
 from kubelab.api import manifests
+from kubelab.api.command_line import NotSimulated, Options, Syntax
 from kubelab.api.objects import Obj, get
 from kubelab.api.rest import Response
 from kubelab.client.kubeconfig.loader import ConfigError
@@ -16,7 +17,6 @@ from kubelab.kubeadm.manifests import KUBERNETES_DIR
 from kubelab.kubectl import flags as durations
 from kubelab.nodetools import api_client
 from kubelab.nodetools.requests import ProgramExit, ProgramRun
-from kubelab.runtime.shell.options import NotSimulated, Options, Syntax
 from kubelab.sim.kernel import SECOND, to_datetime
 
 ADMIN = f"{KUBERNETES_DIR}/admin.conf"

@@ -11,6 +11,7 @@ from ipaddress import IPv4Network, ip_address
 from typing import NamedTuple
 
 from kubelab.api import bootstraptokens, manifests, yamltext
+from kubelab.api.command_line import NotSimulated, Options
 from kubelab.api.ignored_settings import describe_ignored_setting, find_ignored_settings
 from kubelab.api.objects import EMPTY, Obj, freeze, get
 from kubelab.kubeadm import objects
@@ -21,7 +22,6 @@ from kubelab.nodetools.kubeadm import common, tokens
 from kubelab.nodetools.kubeadm.common import build_exit_error
 from kubelab.nodetools.kubeadm.versions import get_installed_release
 from kubelab.nodetools.requests import ProgramRun
-from kubelab.runtime.shell.options import NotSimulated, Options
 
 # The flag that each field of a ClusterConfiguration or an InitConfiguration corresponds to.
 FIELD_FLAGS = {

@@ -9,6 +9,7 @@ from __future__ import annotations
 
 from urllib.parse import urlsplit
 
+from kubelab.api.command_line import NotSimulated
 from kubelab.api.objects import get
 from kubelab.etcdctl.connection import CallFailed, Connection
 from kubelab.etcdctl.endpoints import Credentials
@@ -21,7 +22,6 @@ from kubelab.nodetools.kubeadm import common
 from kubelab.nodetools.kubeadm.common import build_exit_error
 from kubelab.nodetools.kubeadm.workflow import Setup, run_once
 from kubelab.runtime.cri.runtime_service import Runtime
-from kubelab.runtime.shell.options import NotSimulated
 
 PODS = "/api/v1/namespaces/kube-system/pods?labelSelector=component%3Detcd"
 CLIENT_URLS = "kubeadm.kubernetes.io/etcd.advertise-client-urls"

@@ -10,6 +10,7 @@ from __future__ import annotations
 from functools import partial
 
 from kubelab.api import x509
+from kubelab.api.command_line import NotSimulated
 from kubelab.kubeadm import certificates, manifests, packages
 from kubelab.kubeadm.certificates import AUTHORITIES, CERTIFICATE_SPECS, USERS
 from kubelab.kubeadm.manifests import KUBERNETES_DIR, PKI
@@ -17,7 +18,6 @@ from kubelab.kubelet.static_pods import DIRECTORY as MANIFESTS
 from kubelab.network.addresses import is_address
 from kubelab.nodetools.kubeadm.common import build_exit_error
 from kubelab.nodetools.kubeadm.workflow import Phase, Setup
-from kubelab.runtime.shell.options import NotSimulated
 from kubelab.sim.kernel import to_datetime
 
 PROGRAMS = {name: f"kube-{name}" for name in ("apiserver", "controller-manager", "scheduler")}

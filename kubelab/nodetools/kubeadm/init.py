@@ -7,6 +7,7 @@ from __future__ import annotations
 
 from dataclasses import replace
 
+from kubelab.api.command_line import NotSimulated, Options
 from kubelab.kubeadm.processes import FIRST_NODE
 from kubelab.kubelet.static_pods import DIRECTORY as MANIFESTS
 from kubelab.network import hosts, load_balancer
@@ -23,7 +24,6 @@ from kubelab.nodetools.kubeadm.common import build_exit_error
 from kubelab.nodetools.kubeadm.versions import get_installed_release, parse_release
 from kubelab.nodetools.kubeadm.workflow import Phase, Setup, run_phases
 from kubelab.nodetools.requests import ProgramRun
-from kubelab.runtime.shell.options import NotSimulated, Options
 
 INIT = replace(
     common.KUBEADM.extend(

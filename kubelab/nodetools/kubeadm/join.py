@@ -15,6 +15,7 @@ from typing import Any
 
 from kubelab.api import bootstraptokens as tokens
 from kubelab.api import manifests, yamltext
+from kubelab.api.command_line import Options
 from kubelab.api.objects import freeze
 from kubelab.api.status_conditions import is_ready
 from kubelab.client.kubeconfig import access
@@ -35,7 +36,6 @@ from kubelab.nodetools.kubeadm.tokens import compute_ca_cert_hash, upgrade_pins
 from kubelab.nodetools.kubeadm.workflow import Phase, Setup, run_once, run_phases
 from kubelab.nodetools.kubelet_startup import get_server_url
 from kubelab.nodetools.requests import ProgramRun
-from kubelab.runtime.shell.options import Options
 
 FLAGS = (
     "control-plane discovery-token= discovery-token-ca-cert-hash= node-name= token= "

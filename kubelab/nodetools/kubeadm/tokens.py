@@ -15,6 +15,7 @@ from typing import Any
 
 from kubelab.api import bootstraptokens as tokens
 from kubelab.api import signing, x509
+from kubelab.api.command_line import Options
 from kubelab.api.objects import Obj
 from kubelab.kubeadm.objects import BOOTSTRAP_GROUP
 from kubelab.kubectl.printers import tabwriter
@@ -22,7 +23,6 @@ from kubelab.nodetools import api_client
 from kubelab.nodetools.kubeadm import common
 from kubelab.nodetools.kubeadm.common import build_exit_error
 from kubelab.nodetools.requests import ProgramRun
-from kubelab.runtime.shell.options import Options
 from kubelab.sim.kernel import SECOND, format_timestamp, parse_timestamp
 
 SECRETS = "/api/v1/namespaces/kube-system/secrets"

@@ -8,6 +8,7 @@ from __future__ import annotations
 import difflib
 from typing import Any
 
+from kubelab.api.command_line import Options
 from kubelab.api.objects import get, name_of
 from kubelab.kubeadm import manifests
 from kubelab.kubeadm.manifests import ETCD_IMAGE, KUBERNETES_DIR
@@ -19,7 +20,6 @@ from kubelab.nodetools.kubeadm.common import build_exit_error
 from kubelab.nodetools.kubeadm.versions import Release, get_latest_patch_release, parse_release
 from kubelab.nodetools.kubeadm.versions import get_installed_release as own_release
 from kubelab.nodetools.requests import ProgramExit, ProgramRun
-from kubelab.runtime.shell.options import Options
 
 FLAGS = "allow-experimental-upgrades allow-release-candidate-upgrades force|f yes|y"
 # The components in upgrade order, each with its certificates.

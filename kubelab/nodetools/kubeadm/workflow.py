@@ -10,12 +10,12 @@ from dataclasses import dataclass, field
 from functools import partial
 from typing import TYPE_CHECKING, NamedTuple, TypeVar, cast
 
+from kubelab.api.command_line import Options
 from kubelab.kubeadm.manifests import ControlPlaneNode
 from kubelab.kubeadm.packages import apply_file_mode
 from kubelab.nodetools.kubeadm.configuration import ConfigFile
 from kubelab.nodetools.requests import ProgramExit, ProgramRun
 from kubelab.runtime.cri.runtime_service import Runtime
-from kubelab.runtime.shell.options import Options
 
 if TYPE_CHECKING:
     from kubelab.nodetools.units import Systemd

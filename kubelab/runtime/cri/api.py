@@ -16,7 +16,7 @@ from typing import Any, NamedTuple, Protocol
 
 from kubelab.network import hosts
 from kubelab.network.interfaces import HostPort
-from kubelab.runtime.custom.image import CustomImage
+from kubelab.runtime.custom_images.image import CustomImage
 from kubelab.sim.tree import EMPTY, Obj, freeze
 
 CREATED = "created"

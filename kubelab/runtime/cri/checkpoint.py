@@ -1,7 +1,8 @@
 """A runtime's disk, images and containers as plain data, for a saved cluster.
 
-The memory of a program is not part of it. A restored container that was running therefore needs
-`resume_program`, which starts the program again without changing the container's status.
+Each program decides what to keep of its memory, and most keep nothing. A restored container that
+was running therefore needs `resume_program`, which starts the program again without changing the
+container's status.
 
 Upstream: the metadata, snapshots and logs that containerd keeps under /var/lib and /var/log.
 """
@@ -15,14 +16,12 @@ from kubelab.runtime.cri.api import ContainerConfig, ContainerStatus, ImageStatu
 from kubelab.runtime.cri.container import Container
 from kubelab.runtime.cri.errors import CannotStart
 from kubelab.runtime.cri.runtime_service import Runtime
-from kubelab.runtime.custom.image import CustomImage
-from kubelab.runtime.custom.selection import WithheldApp
+from kubelab.runtime.custom_images.image import CustomImage
 from kubelab.runtime.filesystem.modes import FileContents
 from kubelab.runtime.host_shell import HOST
-from kubelab.runtime.process import Process, build_image_files
-from kubelab.runtime.programs.databases import Redis
-from kubelab.runtime.programs.hosted import HostedProgram
-from kubelab.runtime.shell.program import ShellProgram
+from kubelab.runtime.hosted import HostedProgram
+from kubelab.runtime.process import Process, Program, build_image_files
+from kubelab.runtime.sessions import ScriptProgram
 from kubelab.sim.log import AppendOnlyLog
 
 
@@ -45,7 +44,7 @@ class SavedContainer(NamedTuple):
     Attributes:
         startup_ns: How long the program took to open its first port.
         component: The component that runs in the container, such as CoreDNS.
-        redis_keys: The keys of a Redis server, in the format of its dump file.
+        program_state: What the program's `save_state` has returned.
     """
 
     config: ContainerConfig
@@ -55,7 +54,7 @@ class SavedContainer(NamedTuple):
     log: tuple[tuple[int, str], ...] = ()
     startup_ns: int = 0
     component: str = ""
-    redis_keys: str = ""
+    program_state: str = ""
 
 
 class SavedDisk(NamedTuple):
@@ -100,14 +99,14 @@ def _capture_container(container: Container) -> SavedContainer:
         log=tuple(process.lines),
         startup_ns=process.startup_ns,
         component=program.component if isinstance(program, HostedProgram) else "",
-        redis_keys=program.dump_keys() if isinstance(program, Redis) else "",
+        program_state=program.save_state() if isinstance(program, Program) else "",
     )
 
 
 def get_main_program(container: Container) -> object:
     """Return a container's program, or the server that its shell script has started."""
     program = container.program
-    return (program.hosted or program) if isinstance(program, ShellProgram) else program
+    return (program.hosted or program) if isinstance(program, ScriptProgram) else program
 
 
 def capture_files(process: Process) -> SavedFiles:
@@ -169,7 +168,7 @@ def resume_program(runtime: Runtime, saved: SavedContainer) -> None:
         runtime.prepare(container)
         assert container.process is not None
         # A script runs from its first line, so it expects the files of its image.
-        if saved.files is not None and not isinstance(container.program, ShellProgram):
+        if saved.files is not None and not isinstance(container.program, ScriptProgram):
             restore_files(container.process, saved.files)
         if isinstance(container.program, HostedProgram):
             container.program.was_serving = bool(saved.component)
@@ -183,14 +182,12 @@ def resume_program(runtime: Runtime, saved: SavedContainer) -> None:
 
 
 def restore_contents(runtime: Runtime, saved: SavedContainer) -> None:
-    """Replace what a resumed program has written so far with the saved files, log and keys."""
+    """Replace what a resumed program has written so far with the saved files, log and state."""
     container = runtime.containers[saved.status.id]
     process, program = container.process, get_main_program(container)
     if process is not None and saved.files is not None:
         restore_files(process, saved.files)
         process.lines = AppendOnlyLog(list(saved.log))
         process.started_ns, process.startup_ns = saved.status.started_ns, saved.startup_ns
-        if isinstance(program, WithheldApp):
-            process.log(program.describe(process))
-    if process is not None and isinstance(program, Redis):
-        program.restore_keys(process, saved.redis_keys)
+    if process is not None and isinstance(program, Program):
+        program.restore_state(process, saved.program_state)

@@ -18,9 +18,9 @@ from kubelab.runtime.cri.api import (
     ImageStatus,
     Sandbox,
 )
-from kubelab.runtime.cri.exec_session import ExecSession
+from kubelab.runtime.hosted import HostedProgram
 from kubelab.runtime.process import Process
-from kubelab.runtime.programs.hosted import HostedProgram
+from kubelab.runtime.sessions import Session
 from kubelab.sim.links import get_role
 from kubelab.sim.log import AppendOnlyLog
 from kubelab.sim.logbook import format_entries
@@ -58,7 +58,7 @@ class Container:
         self.meter: CpuMeter | None = None
         # The last event of its component that is in the log.
         self.logged_event = 0
-        self.sessions: dict[str, ExecSession] = {}
+        self.sessions: dict[str, Session] = {}
         self.last_session = 0
         # The StopContainer calls that wait for the exit, and the timer of the pending SIGKILL.
         self.waiting: list[tuple[str, int]] = []
@@ -97,6 +97,10 @@ class Container:
         self.waiting, self.kill_timer = [], None
         if self.process is not None:
             self.process.attached = {}
+
+    def new_session_key(self) -> str:
+        self.last_session += 1
+        return f"exec-{self.last_session}"
 
     def close_session(self, key: str) -> None:
         """End an exec session whose client has disconnected."""

@@ -12,38 +12,25 @@ Upstream: containerd's shim, runc, and the Linux kernel's processes and OOM kill
 from __future__ import annotations
 
 from collections.abc import Callable
-from functools import partial
 from typing import TYPE_CHECKING, Any, cast
 
 from kubelab.network import hosts, resolvconf
 from kubelab.network.kernel import Kernel
 from kubelab.runtime import cpu_meter, pid_namespace, resource_usage
-from kubelab.runtime.cri.api import EXITED, RUNNING, CallResult, ContainerConfig, ExecResult
+from kubelab.runtime.cri.api import EXITED, RUNNING, CallResult, ExecResult
 from kubelab.runtime.cri.container import Container
 from kubelab.runtime.cri.errors import CannotStart, RuntimeErrors
-from kubelab.runtime.cri.exec_session import ExecSession
 from kubelab.runtime.cri.memory import MemoryMixin
 from kubelab.runtime.cri.ports import PortsMixin
-from kubelab.runtime.custom import selection
-from kubelab.runtime.filesystem import base_images
-from kubelab.runtime.filesystem.disk import normalize_path
-from kubelab.runtime.filesystem.modes import EXECUTE, with_permissions
+from kubelab.runtime.filesystem.modes import with_permissions
 from kubelab.runtime.filesystem.mount_table import list_mounts
 from kubelab.runtime.host_shell import HOST
-from kubelab.runtime.process import PROGRAM_KEY_PREFIX, Process, Program, Refuse
-from kubelab.runtime.programs import catalog as programs
-from kubelab.runtime.programs.databases import TcpServer
-from kubelab.runtime.programs.fileserver import FileServer
-from kubelab.runtime.programs.generic import GenericProgram
-from kubelab.runtime.programs.guarded import GuardedProgram
-from kubelab.runtime.programs.hosted import HostedProgram, Maker, find_hosted_program
-from kubelab.runtime.shell import availability, commands, jobs, variablecommands
-from kubelab.runtime.shell.control import WAIT
-from kubelab.runtime.shell.lexer import ShellSyntaxError
-from kubelab.runtime.shell.program import ShellProgram, describe_program
-from kubelab.runtime.shell.shell import Script
+from kubelab.runtime.hosted import HostedProgram
+from kubelab.runtime.launcher import Launcher
+from kubelab.runtime.process import PROGRAM_KEY_PREFIX, Process, Refuse
+from kubelab.runtime.sessions import NOT_SIMULATED, Job, ScriptProgram
 from kubelab.runtime.work import LiveProgram
-from kubelab.sim.extension import is_built_in
+from kubelab.sim.extension import Extension
 from kubelab.sim.kernel import Component
 from kubelab.sim.mistakes import Mistake
 
@@ -65,7 +52,7 @@ class ExecutionMixin(PortsMixin, MemoryMixin, RuntimeErrors, Component):
     disk: Disk
     containers: dict[str, Container]
     programs: dict[str, type]
-    makers: dict[str, Maker]
+    launcher: Launcher
 
     if TYPE_CHECKING:
 
@@ -93,7 +80,7 @@ class ExecutionMixin(PortsMixin, MemoryMixin, RuntimeErrors, Component):
             cast(Any, self), container.id, container.sandbox, config, argv, container.custom
         )
         try:
-            program = self._select_program(config, process)
+            program = self.launcher.select_program(process)
         except CannotStart as problem:
             program = self.get_fallback_program(problem)
             if program is None:
@@ -104,56 +91,20 @@ class ExecutionMixin(PortsMixin, MemoryMixin, RuntimeErrors, Component):
             raise CannotStart("", f"{type(problem).__name__}: {problem}") from None
         container.program, container.process = program, process
 
-    def _select_program(self, config: ContainerConfig, process: Process) -> Any:
-        """Return the program for a mounted script, or the image's program for the command."""
-        program = programs.find_copied_program(process, process.argv)
-        if program is None and process.custom is not None:
-            env = process.environment()
-            program = selection.program_for(process, process.argv, process.working_dir, env)
-        if program is not None:
-            return program
-        reference, argv = process.image, _wrap_script(process.argv, process)
-        if argv != process.argv:
-            return _select_script_program(process, argv)
-        if _runs_unknown_script(process):
-            return GenericProgram() if config.finite else programs.image_program(reference)
-        if process.custom is not None and argv and commands.basename(argv[0]) == "bash":
-            # The image's build may have installed bash.
-            return ShellProgram(argv)
-        return find_hosted_program(reference, process, self.makers) or programs.program_for(
-            reference,
-            config.command,
-            config.args,
-            {
-                name: kind if is_built_in(kind) else partial(GuardedProgram, process, kind)
-                for name, kind in self.programs.items()
-            },
-            stdin=config.stdin,
-            terminal=config.stdin and config.tty and not config.ports,
-        )
-
-    def host(self, script: Script, argv: list[str]) -> bool:
-        """Start the image's program from a script. Return False if the image has no such
-        program.
-        """
-        process = script.process
-        program = programs.find_copied_program(process, tuple(argv))
-        if program is None and process.custom is not None:
-            env = variablecommands.build_environment(script)
-            program = selection.program_for(process, tuple(argv), script.directory, env)
-        program = program or programs.find_called_program(
-            process.image, tuple(argv), exits=process.is_expected_to_exit
-        )
-        container = self.containers[process.container_id]
-        if program is None or script.is_captured or not isinstance(container.program, ShellProgram):
+    def host(
+        self, process: Process, argv: tuple[str, ...], directory: str, env: dict[str, str]
+    ) -> bool:
+        """Start the image's program from the main script, and return False if there is none."""
+        program = self.launcher.select_called_program(process, argv, directory, env)
+        main = self.containers[process.container_id].program
+        if program is None or not isinstance(main, ScriptProgram):
             return False
-        process.argv = tuple(argv)
-        if isinstance(program, (FileServer, TcpServer)):
-            # These servers read the script's working directory and exported variables.
-            process.env.update(variablecommands.build_environment(script))
-            process.working_dir = script.directory
+        process.argv = argv
+        if program.inherits_environment:
+            process.env.update(env)
+            process.working_dir = directory
         self.note(program=describe_program(program))
-        container.program.host(process, program)
+        main.host(process, program)
         process.update_cpu_usage()
         return True
 
@@ -266,8 +217,7 @@ class ExecutionMixin(PortsMixin, MemoryMixin, RuntimeErrors, Component):
         """
         status, container.runs_elsewhere = container.status, False
         process = Process(cast(Any, self), container.id, ended.sandbox, ended.config, ended.argv)
-        container.program, container.process = GenericProgram(), process
-        container.program.stays = True
+        container.program, container.process = self.launcher.create_stand_in(), process
         self.launch_program(container)
         container.status, process.started_ns = status, ended.started_ns
 
@@ -358,11 +308,11 @@ class ExecutionMixin(PortsMixin, MemoryMixin, RuntimeErrors, Component):
         """
         container, key = (
             self.containers[process.container_id],
-            jobs.propagate_progress(process, key),
+            self.launcher.propagate_progress(process, key),
         )
         if key in container.sessions:
             self._poll_session(container, key)
-        elif container.running and isinstance(container.program, ShellProgram):
+        elif container.running and isinstance(container.program, ScriptProgram):
             container.program.look(process)
 
     # Exec sessions and their network requests.
@@ -383,32 +333,24 @@ class ExecutionMixin(PortsMixin, MemoryMixin, RuntimeErrors, Component):
         """
         if not container.running or container.process is None:
             return CallResult(False, None, "container is not running")
-        if programs.find_copied_program(container.process, argv):
-            return CallResult(True, ExecResult(0, ""))
         try:
-            argv = resolve_command(argv, container.process)
+            session = self.launcher.open_exec(container, argv, stdin, probes=probes)
         except CannotStart as problem:
-            if argv and (text := availability.explain_missing(container.process, argv[0])):
+            if argv and (text := self.launcher.explain_missing(container.process, argv[0])):
                 # A probe or hook is assumed to succeed, because the real command exists.
-                status = 0 if probes else availability.NOT_SIMULATED
+                status = 0 if probes else NOT_SIMULATED
                 return CallResult(True, ExecResult(status, f"{text}\n", "", f"{text}\n"))
             return CallResult(False, None, f"{EXEC_ERROR_PREFIX}{problem.text}: unknown")
-        container.last_session += 1
-        key = f"exec-{container.last_session}"
-        try:
-            session = ExecSession(container.process, argv, key, stdin)
-        except ShellSyntaxError as problem:
-            text = f"sh: {problem}\n"
-            return CallResult(True, ExecResult(2, text, "", text))
-        session.forgiving = probes and _is_unknown_program(container.program)
-        session.run()
+        if isinstance(session, ExecResult):
+            return CallResult(True, session)
+        session.begin()
         result = session.get_result()
         if result is not None:
             self.note(exit_code=result.exit_code, output=result.output[:200])
             return CallResult(True, result)
         if container.running:
             session.caller, session.call_id = caller, call_id
-            container.sessions[key] = session
+            container.sessions[session.key] = session
             return None
         return CallResult(True, ExecResult(137, ""))
 
@@ -423,28 +365,36 @@ class ExecutionMixin(PortsMixin, MemoryMixin, RuntimeErrors, Component):
             if container.id == HOST:
                 self.leave()
 
-    def resume(
-        self, token: tuple[str, str], ending: Callable[[Script, Any], int] | None, result: Any
-    ) -> None:
-        """Deliver a network result to the command or program that is waiting for it."""
+    def finished(self, token: tuple[str, str], result: object) -> None:
+        """Pass a result from the network tools to the command or program that requested it."""
         if token[1].startswith(PROGRAM_KEY_PREFIX):
             self.deliver_response(*token, result)
-            return
+        else:
+            self.resume(token, lambda script: script.accept_response(result))
+
+    def network_failed(self, token: tuple[str, str]) -> None:
+        """Fail a network request that could not be carried out."""
+        if token[1].startswith(PROGRAM_KEY_PREFIX):
+            self.deliver_response(*token, None)
+        else:
+            self.resume(token, lambda script: 1)
+
+    def resume(self, token: tuple[str, str], deliver: Callable[[Job], int | None]) -> bool:
+        """Give a response to the script that waits for it, and return whether it has continued.
+
+        `deliver` returns the status of the script's command, or None if that keeps waiting.
+        """
         container = self.containers.get(token[0])
         if container is None or not container.running or container.process is None:
-            return
+            return False
         self.note(pod=container.pod, container=container.config.name)
         key, program = token[1], container.program
         session, job = container.sessions.get(key), container.process.jobs.get(key)
         script = session.script if session else job
-        if script is None and isinstance(program, ShellProgram):
+        if script is None and isinstance(program, ScriptProgram):
             script = program.script
-        if script is None or not script.waiting or not script.pending:
-            return
-        status: Any = ending(script, result) if ending else 1
-        if status is WAIT:
-            # The command has sent another request.
-            return
+        if script is None or not script.awaits_response or (status := deliver(script)) is None:
+            return False
         if session:
             session.resume(status)
             self._poll_session(container, key)
@@ -453,69 +403,11 @@ class ExecutionMixin(PortsMixin, MemoryMixin, RuntimeErrors, Component):
             self.on_job_advanced(container.process, key)
         else:
             program.resume(container.process, status)
-
-    def network_failed(self, token: tuple[str, str]) -> None:
-        """Fail a command whose network request could not be carried out."""
-        self.resume(token, None, None)
+        return True
 
 
-def _is_unknown_program(program: Any) -> bool:
-    """Check whether a program, or the program that a script has started, is unknown."""
-    return isinstance(getattr(program, "hosted", None) or program, GenericProgram)
-
-
-def _wrap_script(argv: tuple[str, ...], process: Process) -> tuple[str, ...]:
-    """Return the command line, prefixed with `sh` if it names a file. Raises CannotStart."""
-    if not argv or "/" not in argv[0] or commands.is_supported(argv, process.image):
-        return argv
-    if process.files.is_directory(argv[0]):
-        raise CannotStart(argv[0], "is a directory")
-    if not process.files.is_file(argv[0]):
-        return argv
-    if not process.files.can_access(argv[0], EXECUTE):
-        raise CannotStart(argv[0], "permission denied")
-    return ("sh", *argv)
-
-
-def _select_script_program(process: Process, argv: tuple[str, ...]) -> Program:
-    """Return the program for a script that is a container's command, as its `#!` line says."""
-    path = argv[1]
-    first_line = (process.files.text(path) or "").partition("\n")[0]
-    if not first_line.startswith("#!"):
-        return programs.FailedExec(f"exec {path}: exec format error")
-    interpreter, *options = first_line[2:].strip(" \t").split(" ")
-    name, is_searched = commands.basename(interpreter), False
-    if name == "env" and options:
-        name, is_searched = options.pop(0), True
-    # With Windows line endings, the carriage return becomes part of the interpreter's name.
-    if name.endswith("\r") or availability.lacks_command(process, name):
-        if is_searched:
-            shown = name.replace("\r", "\\r")
-            return programs.FailedExec(f"env: '{shown}': No such file or directory", 127)
-        return programs.FailedExec(f"exec {path}: no such file or directory")
-    if name not in commands.SHELLS:
-        return GenericProgram()
-    return ShellProgram((name, *filter(None, options), *argv[1:]))
-
-
-def _runs_unknown_script(process: Process) -> bool:
-    """Check whether a container runs a shell script that only the real image contains."""
-    shell = commands.parse_shell_invocation(process.argv) if process.argv else None
-    if shell is None or not shell.file or not process.unknown or process.custom is not None:
-        return False
-    path = normalize_path(shell.file, process.working_dir)
-    return not process.files.is_file(path) and not process.files.is_mounted(path)
-
-
-def resolve_command(argv: tuple[str, ...], process: Process) -> tuple[str, ...]:
-    """Return the command line that the shell runs for an exec request. Raises CannotStart."""
-    from kubelab.runtime.shell import clients
-
-    command = _wrap_script(argv, process)
-    bare = process.image.last in base_images.BARE_IMAGES
-    if not command or bare or availability.lacks_command(process, command[0]):
-        raise CannotStart(argv[0] if argv else "")
-    is_client = clients.is_available(process, commands.basename(command[0]), command)
-    if not is_client and not commands.is_supported(command, process.image):
-        raise CannotStart(argv[0])
-    return command
+def describe_program(program: Any) -> str:
+    """Return a program's name for the trace."""
+    if isinstance(program, ScriptProgram):
+        return " ".join(program.argv)[:80]
+    return (program.guard.program if isinstance(program, Extension) else type(program)).__name__

@@ -13,7 +13,7 @@ from typing import TYPE_CHECKING
 from kubelab.runtime import images
 from kubelab.runtime.cri.api import CallResult, ImageStatus
 from kubelab.runtime.cri.errors import RuntimeErrors
-from kubelab.runtime.custom import store
+from kubelab.runtime.custom_images import store
 from kubelab.sim.kernel import Component
 
 REFUSED_PULL_SECONDS = 0.2

@@ -17,14 +17,9 @@ from typing import TYPE_CHECKING, Any
 from kubelab.runtime.cri.api import CallResult, ExecResult
 from kubelab.runtime.cri.container import Container
 from kubelab.runtime.cri.errors import CannotStart
-from kubelab.runtime.cri.execution import EXEC_ERROR_PREFIX, ExecutionMixin, resolve_command
-from kubelab.runtime.cri.interactive_session import InteractiveSession
-from kubelab.runtime.cri.login_session import LoginSession
-from kubelab.runtime.process import Process
-from kubelab.runtime.programs.generic import GenericProgram
-from kubelab.runtime.shell import availability
-from kubelab.runtime.shell.lexer import ShellSyntaxError
-from kubelab.runtime.shell.program import ShellProgram
+from kubelab.runtime.cri.execution import EXEC_ERROR_PREFIX, ExecutionMixin
+from kubelab.runtime.process import Process, Program
+from kubelab.runtime.sessions import NOT_SIMULATED, Job, Login, ScriptProgram, Stream
 
 
 class StreamingMixin(ExecutionMixin):
@@ -34,7 +29,7 @@ class StreamingMixin(ExecutionMixin):
 
         def _id(self) -> str: ...
 
-        def report_login(self, session: LoginSession) -> None: ...
+        def report_login(self, session: Login) -> None: ...
 
     # Exec.
 
@@ -55,7 +50,7 @@ class StreamingMixin(ExecutionMixin):
         self.note(pod=container.pod, container=container.config.name)
         self.note(command=" ".join(command)[:200])
         try:
-            command = resolve_command(command, container.process)
+            session = self.launcher.open_stream(container, command, stdin=stdin, tty=tty)
         except CannotStart as problem:
             text = self.format_exec_error(
                 f"{EXEC_ERROR_PREFIX}{problem.text}: unknown", self.generate_id()
@@ -63,29 +58,22 @@ class StreamingMixin(ExecutionMixin):
             if container.custom is not None and container.process.unknown:
                 text = f"kubelab: {' '.join(command[:1])} cannot be run with exec"
             elif command and (
-                notice := availability.explain_missing(container.process, command[0])
+                notice := self.launcher.explain_missing(container.process, command[0])
             ):
                 self.send(caller, "exec_output", call_id, "", notice + ("\r\n" if tty else "\n"))
-                result = ExecResult(availability.NOT_SIMULATED, "")
+                result = ExecResult(NOT_SIMULATED, "")
                 self.answer(caller, call_id, CallResult(True, result))
                 return
             self.answer(caller, call_id, CallResult(False, None, text))
             return
-        container.last_session += 1
-        key = f"exec-{container.last_session}"
-        try:
-            session = InteractiveSession(container.process, command, key, tty)
-        except ShellSyntaxError as problem:
-            text = f"sh: {problem}\n"
-            self.send(caller, "exec_output", call_id, "", text)
-            self.answer(caller, call_id, CallResult(True, ExecResult(2, "")))
+        if isinstance(session, ExecResult):
+            self.send(caller, "exec_output", call_id, "", session.output)
+            self.answer(caller, call_id, CallResult(True, ExecResult(session.exit_code, "")))
             return
         session.caller, session.call_id = caller, call_id
-        container.sessions[key] = session
-        session.script.live = stdin
-        session.ended = not stdin
+        container.sessions[session.key] = session
         session.begin()
-        self._poll_session(container, key)
+        self._poll_session(container, session.key)
 
     def exec_input(self, caller: str, call_id: int, text: str, end: bool) -> None:
         """Pass input to a running command, or to the main process that the caller is attached
@@ -93,7 +81,7 @@ class StreamingMixin(ExecutionMixin):
         """
         for container in self.containers.values():
             for key, session in list(container.sessions.items()):
-                if session.belongs_to(caller, call_id) and isinstance(session, InteractiveSession):
+                if session.belongs_to(caller, call_id) and isinstance(session, Stream):
                     self._note_input(container, text, end)
                     session.feed_input(text, end)
                     self._poll_session(container, key)
@@ -120,12 +108,12 @@ class StreamingMixin(ExecutionMixin):
                     self._set_terminal_size(session.script, width, height)
             process, program = container.process, container.program
             if process is not None and process.attached.get(call_id) == caller:
-                if isinstance(program, ShellProgram) and program.script is not None:
+                if isinstance(program, ScriptProgram) and program.script is not None:
                     self._set_terminal_size(program.script, width, height)
 
-    def _set_terminal_size(self, script: Any, width: int, height: int) -> None:
+    def _set_terminal_size(self, script: Job, width: int, height: int) -> None:
         self.note(columns=width, lines=height)
-        script.variables.update(COLUMNS=str(width), LINES=str(height))
+        script.set_terminal_size(width, height)
 
     def exec_left(self, caller: str, call_id: int) -> None:
         """Clean up after an exec or attach client disconnects."""
@@ -139,19 +127,19 @@ class StreamingMixin(ExecutionMixin):
     def _poll_session(self, container: Any, key: str) -> None:
         """Send a session's new output, followed by its result if it has finished."""
         session = container.sessions.get(key)
-        if isinstance(session, LoginSession):
+        if isinstance(session, Login):
             self.report_login(session)
             return
-        if not isinstance(session, InteractiveSession):
+        if not isinstance(session, Stream):
             super()._poll_session(container, key)
             return
         session.advance()
         caller, call_id = session.caller, session.call_id
         for stdout, stderr in session.take_output():
             self.send(caller, "exec_output", call_id, stdout, stderr)
-        if session.script.done and container.sessions.pop(key, None):
-            self.note(exit_code=session.script.status)
-            self.answer(caller, call_id, CallResult(True, ExecResult(session.script.status, "")))
+        if (result := session.get_result()) and container.sessions.pop(key, None):
+            self.note(exit_code=result.exit_code)
+            self.answer(caller, call_id, CallResult(True, ExecResult(result.exit_code, "")))
 
     # Attach.
 
@@ -165,9 +153,10 @@ class StreamingMixin(ExecutionMixin):
         container.process.attached[call_id] = caller
         if container.config.tty and container.process.partial:
             self.send(caller, "exec_output", call_id, container.process.partial, "")
-        if type(container.program) is GenericProgram:
-            # A stand-in prints only its notice, and has done so before any client can attach.
-            notice = container.program.describe(container.process)
+        program = container.program
+        if isinstance(program, Program) and (
+            notice := program.get_attach_notice(container.process)
+        ):
             line_end = "\r\n" if container.config.tty else "\n"
             self.send(caller, "exec_output", call_id, notice + line_end, "")
 
@@ -179,7 +168,7 @@ class StreamingMixin(ExecutionMixin):
         """
         config = container.config
         ends = end and config.stdin_once and not config.tty
-        if isinstance(container.program, ShellProgram) and config.stdin and (text or ends):
+        if isinstance(container.program, ScriptProgram) and config.stdin and (text or ends):
             container.program.feed_input(process, text, ends)
         if end and not ends and config.stdin and call_id in process.attached:
             # Detach this client, but keep stdin open for the next one.

@@ -17,10 +17,20 @@ from kubelab.runtime.cri.api import ContainerConfig, Sandbox
 from kubelab.runtime.cri.errors import CannotStart
 from kubelab.runtime.cri.runtime_service import Runtime
 from kubelab.runtime.images import ImageReference, PullError, get_registry_host
-from kubelab.runtime.programs.catalog import ExitImmediately
+from kubelab.runtime.process import Process, Program
 
 # systemd's exit code for a command that cannot be executed (203/EXEC).
 EXEC_FAILED = 203
+
+
+class ExitImmediately(Program):
+    """A process that exits immediately with the given code."""
+
+    def __init__(self, code: int) -> None:
+        self.code = code
+
+    def start(self, process: Process) -> None:
+        process.exit(self.code)
 
 
 class Rktlet(Runtime):

@@ -38,7 +38,7 @@ from kubelab.runtime.cri.lifecycle import LifecycleMixin
 from kubelab.runtime.cri.node_events import NodeEventsMixin
 from kubelab.runtime.filesystem.disk import Disk
 from kubelab.runtime.host_shell import Command, HostShellMixin
-from kubelab.runtime.programs.hosted import Maker
+from kubelab.runtime.launcher import Launcher
 from kubelab.sim.kernel import SECOND, Component, Event
 from kubelab.sim.tree import Obj
 
@@ -61,9 +61,9 @@ class Runtime(
 ):
     """The runtime of a node, named `runtime/<node>`. Each specific runtime is a subclass.
 
-    `programs` maps image names to learners' program classes. `makers` maps the images that run a
-    component to their factory functions. `present` lists the preloaded images in the format of a
-    Node's status.images. `commands` returns the commands available to root on the machine.
+    `launcher` decides which program a container runs, and `programs` maps image names to learners'
+    program classes. `present` lists the preloaded images in the format of a Node's status.images.
+    `commands` returns the commands available to root on the machine.
     """
 
     flavour = "containerd"
@@ -82,7 +82,7 @@ class Runtime(
         self,
         name: str,
         *,
-        makers: dict[str, Maker] | None = None,
+        launcher: Launcher,
         programs: dict[str, type] | None = None,
         present: Iterable[Obj] = (),
         commands: Callable[[], Mapping[str, Command]] = dict,
@@ -90,7 +90,7 @@ class Runtime(
         super().__init__(name)
         self.machine_commands = commands
         self.node = name.partition("/")[2]
-        self.makers: dict[str, Maker] = {} if makers is None else makers
+        self.launcher = launcher
         self.programs: dict[str, type] = {} if programs is None else programs
         self.disk = Disk(self.node, self)
         self.pids_gone = False
@@ -451,12 +451,6 @@ class Runtime(
             self.network_failed(args[1])
         elif verb == "shell":
             self.cri_answered(args[1], CallResult(False, None, reason))
-
-    def finished(self, token: tuple[str, str], result: Any) -> None:
-        """Pass a result from the network tools to the command that requested it."""
-        from kubelab.runtime.shell import netcommands
-
-        self.resume(token, netcommands.on_network_result, result)
 
     @staticmethod
     def tell(event: Event) -> str:

@@ -1,1 +1,1 @@
-"""Images that users supply, either as a YAML description or by building a Dockerfile."""
+"""Builds of Dockerfiles, and the programs that run in the images that users supply."""

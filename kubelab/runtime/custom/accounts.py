@@ -1,21 +1,20 @@
-"""The users and groups of an image, and the commands that add them during a build.
+"""The commands that add users and groups to an image during a build.
 
 Upstream: useradd and groupadd from shadow, and the adduser and addgroup of BusyBox and Debian.
 """
 
 from __future__ import annotations
 
-import re
 from functools import partial
 from itertools import count
 from typing import TYPE_CHECKING
 
-from kubelab.runtime.shell.options import NotSimulated, Options, Syntax
+from kubelab.api.command_line import NotSimulated, Options, Syntax
+from kubelab.runtime.filesystem.accounts import GROUP, PASSWD, parse_ids
 
 if TYPE_CHECKING:
-    from kubelab.runtime.shell.shell import Script
+    from kubelab.runtime.shell.language.script import Script
 
-PASSWD, GROUP = "/etc/passwd", "/etc/group"
 # The users that common base images define. Each has a group with the same name and ID.
 BASE_USERS = {"nginx": 101, "www-data": 33, "daemon": 1, "node": 1000, "nonroot": 65532}
 USERADD = Syntax(
@@ -27,24 +26,6 @@ ADDUSER = Syntax(
     harmless="g|gecos|comment= D|disabled-password disabled-login group q|quiet",
 )
 ADDGROUP = Syntax("gid|g= system|r|S", harmless="f|force o|non-unique q|quiet")
-
-
-def parse_ids(text: str) -> dict[str, int]:
-    """Return the ID for each name in /etc/passwd or /etc/group."""
-    return {name: int(id_) for name, id_ in re.findall(r"^([^:\n]+):[^:]*:(\d{1,10}):", text, re.M)}
-
-
-def find_account(passwd: str, uid: int) -> tuple[int, str] | None:
-    """Return the primary group and the home directory of a user, if it has an entry."""
-    match = re.search(rf"^[^:\n]+:[^:]*:{uid}:(\d{{1,10}}):[^:]*:([^:]*):", passwd, re.M)
-    return (int(match[1]), match[2]) if match else None
-
-
-def list_group_ids(passwd: str, group: str, uid: int) -> list[int]:
-    """Return the IDs of the groups that list a user as a member."""
-    names = [name for name, id_ in parse_ids(passwd).items() if id_ == uid]
-    rows = re.findall(r"^[^:\n]+:[^:\n]*:(\d{1,10}):(.+)", group, re.M)
-    return [int(gid) for gid, members in rows if names and names[0] in members.split(",")]
 
 
 def _add_member(script: Script, user: str, group: str) -> None:

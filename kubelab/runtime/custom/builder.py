@@ -16,11 +16,12 @@ from dataclasses import dataclass
 from pathlib import Path
 
 from kubelab.runtime import images
-from kubelab.runtime.custom import context, dockerfile, packages, selection, store
+from kubelab.runtime.custom import context, dockerfile, packages, selection
 from kubelab.runtime.custom.dockerfile import Instruction
-from kubelab.runtime.custom.image import CustomImage, ImageError
 from kubelab.runtime.custom.run import run_step
 from kubelab.runtime.custom.stage import BuildStage
+from kubelab.runtime.custom_images import store
+from kubelab.runtime.custom_images.image import CustomImage, ImageError
 from kubelab.runtime.filesystem import base_images, modes
 from kubelab.sim.tables import Printer
 

@@ -11,8 +11,13 @@ from typing import NamedTuple
 from urllib.parse import urlsplit
 
 from kubelab.network.payloads import Exchange, HttpRequest, HttpResponse
-from kubelab.runtime.custom.description import DEFAULT_ROUTE, PLACEHOLDER, ImageDescription, Route
-from kubelab.runtime.custom.image import Pairs
+from kubelab.runtime.custom_images.description import (
+    DEFAULT_ROUTE,
+    PLACEHOLDER,
+    ImageDescription,
+    Route,
+)
+from kubelab.runtime.custom_images.image import Pairs
 from kubelab.runtime.process import Deferred, Process, Server
 from kubelab.runtime.work import OutboundCall, RequestWork
 

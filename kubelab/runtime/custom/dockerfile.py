@@ -11,7 +11,7 @@ import re
 from collections.abc import Iterator, Mapping
 from typing import NamedTuple
 
-from kubelab.runtime.custom.image import ImageError, Pairs
+from kubelab.runtime.custom_images.image import ImageError, Pairs
 
 MAX_BYTES = 100_000
 MAX_INSTRUCTIONS = 500

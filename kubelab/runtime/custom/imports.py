@@ -15,7 +15,7 @@ from itertools import accumulate, pairwise
 from typing import NamedTuple
 
 from kubelab.runtime.custom import packages, selection
-from kubelab.runtime.custom.image import CustomImage
+from kubelab.runtime.custom_images.image import CustomImage
 from kubelab.runtime.pyapp.library import catalog
 
 _CATCHES_IMPORT_ERROR = re.compile(r"\b(ImportError|ModuleNotFoundError|(Base)?Exception)\b")

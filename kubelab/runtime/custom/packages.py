@@ -11,7 +11,7 @@ import re
 from collections.abc import Callable, Iterable, Sequence
 
 from kubelab.runtime import images
-from kubelab.runtime.custom.image import CustomImage
+from kubelab.runtime.custom_images.image import CustomImage
 from kubelab.runtime.filesystem import base_images
 
 UNKNOWN = "?"

@@ -21,10 +21,11 @@ from kubelab.runtime.custom.stage import BuildStage
 from kubelab.runtime.filesystem import base_images
 from kubelab.runtime.filesystem.disk import Disk, normalize_path
 from kubelab.runtime.process import Process
-from kubelab.runtime.shell import builtins, control
-from kubelab.runtime.shell.lexer import Word
-from kubelab.runtime.shell.parser import Assignment, compile_command
-from kubelab.runtime.shell.shell import Script
+from kubelab.runtime.shell.commands import builtins, flow
+from kubelab.runtime.shell.dispatch import ShellScript
+from kubelab.runtime.shell.language.lexer import Word
+from kubelab.runtime.shell.language.parser import Assignment, compile_command
+from kubelab.runtime.shell.language.script import Script
 from kubelab.sim.kernel import EPOCH_NS
 from kubelab.sim.rng import Rng
 
@@ -55,7 +56,7 @@ class BuildCommands(Mapping[str, Command]):
     """The commands that a build replaces. Any program that it cannot run is skipped."""
 
     def __init__(self) -> None:
-        self.own: dict[str, Command] = {**accounts.COMMANDS, "sleep": control.true}
+        self.own: dict[str, Command] = {**accounts.COMMANDS, "sleep": flow.true}
 
     def __getitem__(self, name: str) -> Command:
         if PROGRAMS.fullmatch(name) or (builtins.BUILTINS.fullmatch(name) and name != "kill"):
@@ -106,7 +107,7 @@ class BuildProcess(Process):
         """Do nothing, because a build has no timers."""
 
 
-class BuildScript(Script):
+class BuildScript(ShellScript):
     """The shell of a step, or one of its jobs."""
 
     process: BuildProcess

@@ -8,12 +8,13 @@ from collections.abc import Callable
 
 from kubelab.runtime import images
 from kubelab.runtime.custom.described import DescribedServer
-from kubelab.runtime.custom.image import CustomImage
 from kubelab.runtime.custom.scripts import find_script
+from kubelab.runtime.custom_images.image import CustomImage
 from kubelab.runtime.process import Process, Program
 from kubelab.runtime.programs import catalog, python
 from kubelab.runtime.programs.generic import USUAL_PORTS, GenericProgram, find_configured_ports
-from kubelab.runtime.shell import commands
+from kubelab.runtime.shell import dispatch
+from kubelab.runtime.shell.language import invocation
 from kubelab.runtime.shell.program import ShellProgram
 
 _PYTHON = re.compile(r"python[\d.]*|flask|gunicorn|uvicorn|waitress-serve")
@@ -65,6 +66,10 @@ class WithheldApp(StandIn):
     def get_notice(self, process: Process) -> str:
         return self.describe(process)
 
+    def restore_state(self, process: Process, state: str) -> None:
+        # The saved log is that of the app.
+        process.log(self.describe(process))
+
 
 def list_image_ports(image: CustomImage) -> list[tuple[int, str]]:
     """Return the ports that a Dockerfile exposes, or else the one in its variable PORT."""
@@ -81,7 +86,7 @@ def program_for(
     if image is None:
         return None
     if image.description is not None:
-        if argv and (commands.is_supported(argv, process.image) or process.files.is_file(argv[0])):
+        if argv and (dispatch.is_supported(argv, process.image) or process.files.is_file(argv[0])):
             return None
         tag = images.parse(process.config.image).tag or "latest"
         return DescribedServer(image.description, tuple(port for port, _ in image.ports), tag)
@@ -133,7 +138,7 @@ def _classify_command(
     image: CustomImage, argv: tuple[str, ...], directory: str, read: Callable[[str], str | None]
 ) -> tuple[str, tuple[str, ...]]:
     """Return the kind of program that a command starts, and the command that starts it."""
-    while argv and commands.basename(argv[0]) in _WRAPPERS:
+    while argv and invocation.basename(argv[0]) in _WRAPPERS:
         argv = argv[1:]
     base = images.parse(image.base)
     if not argv:
@@ -142,10 +147,10 @@ def _classify_command(
         if base.last == "python":
             return "python", ("python",)
         return "shell" if base.last in catalog.SHELL_IMAGES else "stand-in", argv
-    name = commands.basename(argv[0])
+    name = invocation.basename(argv[0])
     if _PYTHON.fullmatch(name):
         return "python", argv
-    if commands.is_supported(argv, base):
+    if dispatch.is_supported(argv, base):
         return "shell", argv
     interpreter, path = find_script(argv[0], directory, read)
     if interpreter:

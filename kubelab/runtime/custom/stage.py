@@ -6,9 +6,10 @@ import posixpath
 from collections.abc import Mapping
 
 from kubelab.runtime import images
-from kubelab.runtime.custom import accounts, context, packages
-from kubelab.runtime.custom.image import CustomImage
-from kubelab.runtime.filesystem import base_images, modes
+from kubelab.runtime.custom import context, packages
+from kubelab.runtime.custom.accounts import BASE_USERS
+from kubelab.runtime.custom_images.image import CustomImage
+from kubelab.runtime.filesystem import accounts, base_images, modes
 
 
 class BuildStage:
@@ -63,7 +64,7 @@ class BuildStage:
         user, _, group = text.partition(":")
         files = files or self.files
         passwd = files.get(accounts.PASSWD, "root:x:0:")
-        users = accounts.BASE_USERS | accounts.parse_ids(passwd)
+        users = BASE_USERS | accounts.parse_ids(passwd)
         if not user.isdecimal() and user not in users:
             if not self.is_incomplete and base_images.is_known(images.parse(self.image.base)):
                 raise ValueError(f"there is no user {user!r}; create it with RUN adduser")

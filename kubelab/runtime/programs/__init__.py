@@ -1,1 +1,4 @@
-"""The small programs that stand in for the contents of images."""
+"""The programs that run inside containers. They may import the runtime, but it never imports them.
+
+Start with `launcher.py`, which the runtime asks, and `catalog.py`, which lists the images.
+"""

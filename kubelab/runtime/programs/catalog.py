@@ -23,7 +23,8 @@ from kubelab.runtime.programs.fileserver import FileServer
 from kubelab.runtime.programs.generic import USUAL_PORTS, GenericProgram, get_source_image
 from kubelab.runtime.programs.lab import CrashProgram, HttpProgram, JobProgram, SleepProgram
 from kubelab.runtime.programs.webserver import WebServer
-from kubelab.runtime.shell import availability, commands
+from kubelab.runtime.shell import availability, dispatch
+from kubelab.runtime.shell.language import invocation
 from kubelab.runtime.shell.program import ShellProgram
 
 
@@ -33,16 +34,6 @@ class HelloWorld(Program):
     def start(self, process: Process) -> None:
         process.log("Hello from Docker!")
         process.exit(0)
-
-
-class ExitImmediately(Program):
-    """A process that exits immediately with the given code."""
-
-    def __init__(self, code: int) -> None:
-        self.code = code
-
-    def start(self, process: Process) -> None:
-        process.exit(self.code)
 
 
 class EmptyShell(Program):
@@ -134,18 +125,18 @@ def program_for(
     tool = "kubectl" if name.endswith("kubectl") else name
     if tool in TOOL_IMAGES and not command and args:
         # The entrypoint is the tool, unless the first argument is another command.
-        is_command = commands.is_supported(args, reference)
+        is_command = dispatch.is_supported(args, reference)
         if not is_command or (
             tool == "kubectl" and args[0] in ("exec", "wait", "set", "cp", "diff")
         ):
             command = (tool,)
     argv = command + args
     program_class = registered.get(f"{reference.path}") or registered.get(reference.last)
-    if argv and commands.basename(argv[0]) == "bash" and base_images.lacks_bash(reference):
+    if argv and invocation.basename(argv[0]) == "bash" and base_images.lacks_bash(reference):
         raise CannotStart(argv[0])
     if program_class is None and (program := _find_tool_program(reference, argv)):
         return program
-    if argv and commands.is_supported(argv, reference):
+    if argv and dispatch.is_supported(argv, reference):
         return ShellProgram(argv)
     if program_class is not None:
         return program_class()  # type: ignore[no-any-return]
@@ -183,7 +174,7 @@ def _is_idle_interpreter(reference: ImageReference, argv: tuple[str, ...]) -> bo
 
 def _find_tool_program(reference: ImageReference, argv: tuple[str, ...]) -> Program | None:
     """Return the program for `python -c`, `python -m http.server` or BusyBox's `httpd`."""
-    if argv[:1] and commands.basename(argv[0]) == "httpd" and reference.last == "busybox":
+    if argv[:1] and invocation.basename(argv[0]) == "httpd" and reference.last == "busybox":
         return FileServer(argv[1:], is_python=False)
     args = python.get_arguments(argv)
     if args is None or base_images.is_known(reference):
@@ -197,7 +188,7 @@ def _find_tool_program(reference: ImageReference, argv: tuple[str, ...]) -> Prog
 
 def _starts_server(image: str, word: str) -> bool:
     """Check whether a command in a vendor's image is likely to start the image's server."""
-    name = commands.basename(word)
+    name = invocation.basename(word)
     return name in SERVERS[image] or bool(re.search(r"entrypoint|^(run|start)\b", name))
 
 
@@ -234,7 +225,7 @@ def image_program(reference: ImageReference) -> Program:
 
 def find_copied_program(process: Process, argv: tuple[str, ...]) -> Program | None:
     """Return the program at the path `argv[0]`, if it was copied there from another image."""
-    if not argv or argv[0][0:1] != "/" or commands.is_supported(argv, process.image):
+    if not argv or argv[0][0:1] != "/" or dispatch.is_supported(argv, process.image):
         return None
     image = get_source_image(process.files.text(argv[0]))
     return None if image is None else image_program(image)
@@ -247,7 +238,7 @@ def find_called_program(
 
     If `exits` is true, the container is expected to finish, so an unknown command is no server.
     """
-    name, family = commands.basename(argv[0]), base_images.get_family(reference)
+    name, family = invocation.basename(argv[0]), base_images.get_family(reference)
     if program := _find_tool_program(reference, argv):
         return program
     if name in SERVERS.get(family, ()) or name == "docker-entrypoint.sh":

@@ -79,7 +79,7 @@ class LoginResult(NamedTuple):
 class TcpServer(Server):
     """A database or queue that accepts connections on its port and checks passwords."""
 
-    steady = True
+    steady = inherits_environment = True
 
     ports = {
         "redis": 6379,
@@ -257,7 +257,7 @@ class Redis(TcpServer):
         self.saved_ns, self.unsaved_writes, self.snapshot_ns = process.now, 0, None
         if self.held or _read_dump(process):
             try:
-                process.files.write(f"{process.working_dir}/{DUMP_FILE}", self.dump_keys())
+                process.files.write(f"{process.working_dir}/{DUMP_FILE}", self.save_state())
             except OSError:
                 process.log(f"Failed opening the RDB file {DUMP_FILE} for saving")
 
@@ -278,13 +278,13 @@ class Redis(TcpServer):
             self.snapshot_ns = due
             process.after(max(0, due - process.now) / 1e9, "snapshot", background=True)
 
-    def restore_keys(self, process: Process, dump: str) -> None:
+    def restore_state(self, process: Process, state: str) -> None:
         """Put back the keys of a saved cluster, which Redis may not have written to disk yet."""
-        self.load_keys(dump)
-        if self.dump_keys() != (_read_dump(process) or "{}"):
+        self.load_keys(state)
+        if self.save_state() != (_read_dump(process) or "{}"):
             self._record_write(process)
 
-    def dump_keys(self) -> str:
+    def save_state(self) -> str:
         return json.dumps({**self.held, DEADLINES: self.deadlines} if self.deadlines else self.held)
 
     def load_keys(self, dump: str) -> None:

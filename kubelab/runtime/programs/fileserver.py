@@ -9,11 +9,11 @@ import html
 from typing import Any
 from urllib.parse import quote, unquote
 
+from kubelab.api.command_line import Syntax
 from kubelab.network.payloads import HttpRequest, HttpResponse
 from kubelab.runtime.filesystem.disk import normalize_path
 from kubelab.runtime.process import Process, Program, Refuse
 from kubelab.runtime.programs.webserver import MIME_TYPES
-from kubelab.runtime.shell.options import Syntax
 from kubelab.sim.kernel import to_datetime
 
 HTML = (("Content-Type", "text/html"),)
@@ -24,7 +24,7 @@ HTTPD = Syntax("p= h=", harmless="f", ignored="v c= u=")
 class FileServer(Program):
     """A server for the files in a directory. Only Python's lists directories and logs requests."""
 
-    steady = True
+    steady = inherits_environment = True
 
     def __init__(self, args: tuple[str, ...], *, is_python: bool) -> None:
         self.args, self.is_python = args, is_python

@@ -110,6 +110,10 @@ class GenericProgram(SleepProgram):
             what = f"{process.argv[0]} in {what}"
         return f"kubelab: {what} is not simulated; a stand-in {self.describe_action(process)}"
 
+    def get_attach_notice(self, process: Process) -> str:
+        # A stand-in prints only its notice, and has done so before any client can attach.
+        return self.describe(process)
+
     def describe_action(self, process: Process) -> str:
         if "done" in process.timers:
             return "exits with code 0"

@@ -19,7 +19,7 @@ import yaml
 
 from kubelab.network.payloads import Exchange, HttpRequest
 from kubelab.runtime.custom.described import DescribedServer, PendingRequest
-from kubelab.runtime.custom.description import Dependency, ImageDescription, Route
+from kubelab.runtime.custom_images.description import Dependency, ImageDescription, Route
 from kubelab.runtime.filesystem import base_images
 from kubelab.runtime.process import Process, Refuse
 from kubelab.runtime.programs.databases import Login, LoginResult

@@ -11,11 +11,11 @@ import re
 from functools import partial
 from typing import Any, NoReturn
 
+from kubelab.api.command_line import Options, Syntax
 from kubelab.runtime.programs import fileserver
 from kubelab.runtime.pyapp.library import servers
 from kubelab.runtime.pyapp.library.system import OUTPUT
 from kubelab.runtime.pyapp.tasks import ExitOutcome, NotSimulated, get_current_run
-from kubelab.runtime.shell.options import Options, Syntax
 
 _APP = re.compile(r"([\w./-]+)(?::(\w+)(\(\))?)?")
 # An app's files do not change, so reloading makes no difference.

@@ -1,4 +1,5 @@
-"""The simulated shell that runs in containers, with its language and commands.
+"""The simulated shell, which containers, nodes, builds and the terminal all run.
 
-`lexer.py` and `parser.py` compile a script to instructions, and `shell.py` runs them.
+`language` compiles and runs scripts, and `commands` implements the commands. `dispatch.py` connects
+the two. `program.py` and the sessions run a script as a main process, an exec or a login.
 """

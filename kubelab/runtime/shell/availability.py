@@ -19,8 +19,6 @@ if TYPE_CHECKING:
     from kubelab.runtime.images import ImageReference
     from kubelab.runtime.process import Process
 
-# The exit status of a command that is not simulated.
-NOT_SIMULATED = 127
 # Commands that both BusyBox and Debian's base image contain.
 COMMON_COMMANDS = (
     "adduser addgroup blkid cksum comm dmesg expand factor flock fold getopt groups gunzip gzip "

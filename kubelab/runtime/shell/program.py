@@ -9,22 +9,21 @@ from __future__ import annotations
 
 from typing import Any
 
-from kubelab.runtime.cri.interactive_session import InteractiveSession
 from kubelab.runtime.process import Process, Program, Refuse
-from kubelab.runtime.shell import nc
-from kubelab.runtime.shell.lexer import ShellSyntaxError
-from kubelab.runtime.shell.shell import Script, create_script
-from kubelab.sim.extension import Extension
+from kubelab.runtime.sessions import ScriptProgram
+from kubelab.runtime.shell.dispatch import ShellScript, create_script
+from kubelab.runtime.shell.interactive_session import InteractiveSession
+from kubelab.runtime.shell.language.lexer import ShellSyntaxError
 
 
-class ShellProgram(Program):
+class ShellProgram(ScriptProgram):
     """A script that runs as a container's main process."""
 
     def __init__(self, argv: tuple[str, ...]) -> None:
         self.argv = argv
-        self.script: Script | None = None
-        # The image's own program, if the script has started it, and whether it replaced the shell.
+        self.script: ShellScript | None = None
         self.hosted: Program | None = None
+        # Whether the image's own program has replaced the shell.
         self.replaced = False
         self.session: InteractiveSession | None = None
 
@@ -50,20 +49,17 @@ class ShellProgram(Program):
         self.look(process)
 
     def feed_input(self, process: Process, text: str, end: bool) -> None:
-        """Pass on input from an attached client."""
         if self.session is not None:
             self.session.feed_input(text, end)
             self.look(process)
 
     def look(self, process: Process) -> None:
-        """Exit the container if the script has finished."""
         if self.session is not None:
             self.session.advance()
         if self.script is not None and self.script.done:
             process.exit(self.script.status)
 
     def resume(self, process: Process, status: int) -> None:
-        """Continue the script after the operation that it waited for has finished."""
         if self.session is not None:
             self.session.resume(status)
         elif self.script is not None:
@@ -82,6 +78,8 @@ class ShellProgram(Program):
             self.resume(process, 0)
 
     def request(self, process: Process, port: int, protocol: str, payload: Any) -> Any:
+        from kubelab.runtime.shell.commands import nc
+
         response = nc.handle_connection(process, self.script, port, payload)
         if response is not None or self.hosted is None:
             return Refuse if response is None else response
@@ -116,10 +114,3 @@ class ShellProgram(Program):
         if script is not None and trap is not None:
             script.interrupt(trap)
             self.look(process)
-
-
-def describe_program(program: Any) -> str:
-    """Return a program's name for the trace."""
-    if isinstance(program, ShellProgram):
-        return " ".join(program.argv)[:80]
-    return (program.guard.program if isinstance(program, Extension) else type(program)).__name__

@@ -32,9 +32,9 @@ from kubelab.apiserver.access.rule_resolver import RuleResolver
 from kubelab.apiserver.admission import admission
 from kubelab.apiserver.admission import enabled_plugins as chosen
 from kubelab.apiserver.admission.webhooks import WebhookCallNeeded, WebhookMixin
-from kubelab.apiserver.handlers import get_list_watch, response_forms
+from kubelab.apiserver.handlers import dispatch, get_list_watch, response_forms
 from kubelab.apiserver.handlers.pending import ConditionalWrite, PendingRequest
-from kubelab.apiserver.registry import componentstatus, service_allocator, store
+from kubelab.apiserver.registry import componentstatus, service_allocator
 from kubelab.apiserver.storage import etcd_keys
 from kubelab.apiserver.storage.cacher import BOOKMARK_SECONDS, CacherMixin
 from kubelab.apiserver.storage.watch_cache import UNCACHED_PREFIX, WatchCache, Watcher
@@ -214,7 +214,7 @@ class APIServer(CacherMixin, WebhookMixin):
 
     def _process_request(self, pending: PendingRequest) -> None:
         """Process a request until it completes or has to wait."""
-        for prefix in store.list_required_caches(pending.route):
+        for prefix in dispatch.list_required_caches(pending.route):
             cache = self.caches.get(prefix)
             if (cache is None or not cache.filled) and not self.open_cache(prefix, pending):
                 return
@@ -248,7 +248,7 @@ class APIServer(CacherMixin, WebhookMixin):
 
     def _run_handler(self, pending: PendingRequest) -> ConditionalWrite | Response | None:
         """Return a request's response or the write that it needs, or None if it has to wait."""
-        return get_list_watch.READERS.get(pending.route.verb, store.write)(self, pending)
+        return dispatch.dispatch(self, pending)
 
     def _schedule_retry(self, pending: PendingRequest, wait: admission.RetryAdmission) -> None:
         """Schedule an admission retry, or fail the request if it has no retries left."""

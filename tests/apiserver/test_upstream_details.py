@@ -4,14 +4,13 @@ import pytest
 
 from kubelab.api.objects import freeze
 from kubelab.apiserver.admission import podsecurity
-from kubelab.apiserver.handlers import autoscaling_v1
-from kubelab.apiserver.registry import store
+from kubelab.apiserver.handlers import autoscaling_v1, dispatch
 from kubelab.apiserver.schemas import cel_rules
 from tests.apiserver.asking import DEFAULT, get_
 
 
 def test_a_bug_in_the_server_is_logged_with_its_traceback(c, monkeypatch, caplog):
-    monkeypatch.setitem(store.WRITERS, "create", lambda *_: {}["missing"])
+    monkeypatch.setitem(dispatch.WRITERS, "create", lambda *_: {}["missing"])
     assert c.request("POST", f"{DEFAULT}/configmaps", {"metadata": {"name": "a"}}).status == 500
     assert f"panicked on POST '{DEFAULT}/configmaps'" in caplog.text
     assert "Traceback" in caplog.text and "KeyError: 'missing'" in caplog.text

@@ -80,10 +80,6 @@ def _build_not_found_error(server: APIServer, request: Request) -> errors.ApiErr
 def get_resource(server: APIServer, pending: PendingRequest) -> Response | None:
     """Handle a GET of a single object."""
     route, kind = pending.route, pending.route.kind
-    if route.subresource:
-        from kubelab.apiserver.registry import store
-
-        return store.write(server, pending)  # type: ignore[return-value]
     response_forms.check_acceptable(pending.request, kind, listed=False)
     if "get" not in kind.verbs:
         raise errors.method_not_allowed()
@@ -110,7 +106,7 @@ def list_resource(server: APIServer, pending: PendingRequest) -> Response | None
     parse_selectors(kind, query)
     version = parse_resource_version(query)
     if not kind.stored:
-        return componentstatus.list_component_statuses(server, pending)
+        return _list_component_statuses(server, pending)
     token = query.get("continue") or ""
     if token and version and version != "0":
         raise errors.bad_request("specifying resource version is not allowed when using continue")
@@ -130,6 +126,19 @@ def list_resource(server: APIServer, pending: PendingRequest) -> Response | None
     request = records.RangeRequest(key=start, range_end=end, limit=limit, revision=revision)
     server.etcd("range", request, "read", pending.token)
     return None
+
+
+def _list_component_statuses(server: APIServer, pending: PendingRequest) -> Response | None:
+    statuses = componentstatus.list_component_statuses(server, pending)
+    if statuses is None:
+        return None
+    kind = pending.route.kind
+    selected = _filter_by_selectors(kind, pending.request.query, statuses)
+    body = build_list(kind, [to_list_item(kind, obj) for obj in selected], 0)
+    body = Obj({**body, "metadata": EMPTY})
+    return Response(
+        200, EMPTY, response_forms.transform_response(pending.request, kind, body, server.now)
+    )
 
 
 def respond_from_etcd(server: APIServer, pending: PendingRequest, result: Any) -> Response:

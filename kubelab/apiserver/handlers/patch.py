@@ -7,14 +7,30 @@ from __future__ import annotations
 
 import json
 import re
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
 from kubelab.api import bodies, errors, fielderrors, patch, strategic
-from kubelab.api.kinds import Kind
-from kubelab.api.objects import EMPTY, Obj, freeze
+from kubelab.api.kinds import CustomKind, Kind
+from kubelab.api.objects import EMPTY, Obj, freeze, merge_fields
 from kubelab.api.protobuf import wire
-from kubelab.api.rest import JSON_PATCH, MERGE_PATCH, STRATEGIC_PATCH, Request
+from kubelab.api.rest import (
+    APPLY_PATCH,
+    JSON_PATCH,
+    MERGE_PATCH,
+    STRATEGIC_PATCH,
+    Request,
+    Response,
+)
+from kubelab.apiserver.handlers import apply, decoding, versioning
+from kubelab.apiserver.handlers.pending import ConditionalWrite, PendingRequest
+from kubelab.apiserver.registry import store
 from kubelab.apiserver.schemas import strict
+
+if TYPE_CHECKING:
+    from kubelab.apiserver.server import APIServer
+
+CUSTOM_PATCHES = (JSON_PATCH, MERGE_PATCH, APPLY_PATCH)
+PATCHES = (JSON_PATCH, MERGE_PATCH, STRATEGIC_PATCH, APPLY_PATCH)
 
 # Fields whose position in the Go struct differs from their protobuf field order.
 _DECLARED_AFTER = {
@@ -39,6 +55,34 @@ _GO_TYPE_NAMES = {
     "Obj": "object",
 }
 _WRONG_TYPE = re.compile(r"json: cannot unmarshal (\w+)[^G]* into Go struct field \S+ of type (.+)")
+
+
+def handle_patch(server: APIServer, pending: PendingRequest) -> ConditionalWrite | Response:
+    """Handle a PATCH. After a conflict, the patch is applied again to the latest object."""
+    route, kind = pending.route, pending.route.kind
+    if not route.name:
+        raise errors.method_not_allowed()
+    media = decoding.get_header(pending.request, "Content-Type").partition(";")[0].strip()
+    if media not in PATCHES:
+        raise errors.unsupported_patch_type()
+    if isinstance(kind, CustomKind) and media not in CUSTOM_PATCHES:
+        raise errors.unsupported_media_type(", ".join(CUSTOM_PATCHES))
+    if media == APPLY_PATCH:
+        return apply.handle_apply(server, pending)
+    change = parse_patch(pending.request, media)
+    old, revision = store.get_current_in_request_version(server, pending)
+    served = versioning.from_stored(kind, old)
+    served = merge_fields(served, apiVersion=kind.api_version, kind=kind.kind)
+    new = apply_patch(served, change, media, kind)
+    level = pending.request.query.get("fieldValidation") or "Warn"
+    clean, unknown = decode_patched(kind, served, new, change, media, level, old)
+    decoding.require_name(pending, new)
+    decoding.check_type(pending, new, kind)
+    decoding.report_unknown_fields(pending, kind, unknown)
+    obj = decoding.ensure_name_and_namespace(pending, decoding.with_type_meta(clean, kind))
+    obj = decoding.dedup_owner_references(pending, obj, " after mutating admission happens")
+    obj = versioning.to_stored(kind, obj)
+    return store.plan_update(server, pending, old, obj, revision, unconditional=True)
 
 
 def parse_patch(request: Request, media: str) -> Any:

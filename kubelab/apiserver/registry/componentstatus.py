@@ -11,9 +11,9 @@ from __future__ import annotations
 from typing import TYPE_CHECKING, Any
 
 from kubelab.api import errors
-from kubelab.api.objects import EMPTY, Obj, freeze, labels_of
+from kubelab.api.objects import EMPTY, Obj, freeze
 from kubelab.api.rest import Response
-from kubelab.apiserver.handlers import get_list_watch, response_forms
+from kubelab.apiserver.handlers import response_forms
 from kubelab.apiserver.handlers.pending import PendingRequest
 
 if TYPE_CHECKING:
@@ -79,18 +79,8 @@ def get_component_status(server: APIServer, pending: PendingRequest) -> Response
     )
 
 
-def list_component_statuses(server: APIServer, pending: PendingRequest) -> Response | None:
-    """Handle a GET of all ComponentStatuses."""
+def list_component_statuses(server: APIServer, pending: PendingRequest) -> list[Obj] | None:
+    """Return all ComponentStatuses, or None if the request has to wait for its probes."""
     if _start_probes(server, pending):
         return None
-    kind = pending.route.kind
-    labels, fields = get_list_watch.parse_selectors(kind, pending.request.query)
-    statuses = [_build_component_status(server, name, pending.answers) for name in NAMES]
-    selected = [obj for obj in statuses if labels.matches(labels_of(obj)) and fields.matches(obj)]
-    body = get_list_watch.build_list(
-        kind, [get_list_watch.to_list_item(kind, obj) for obj in selected], 0
-    )
-    body = Obj({**body, "metadata": EMPTY})
-    return Response(
-        200, EMPTY, response_forms.transform_response(pending.request, kind, body, server.now)
-    )
+    return [_build_component_status(server, name, pending.answers) for name in NAMES]

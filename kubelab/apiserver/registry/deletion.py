@@ -102,7 +102,7 @@ def plan_deletion(
             revision,
             answer,
             200,
-            list_released_keys(kind, old),
+            service_allocator.list_released_keys(kind, old),
             returns_object,
         )
     if (
@@ -281,9 +281,3 @@ def delete_collection(server: APIServer, pending: PendingRequest) -> Response:
         server.send(server.name, "request", server.name, 0, request)
     items = [get_list_watch.to_list_item(route.kind, obj) for obj in selected]
     return Response(200, EMPTY, get_list_watch.build_list(route.kind, items, cache.revision))
-
-
-def list_released_keys(kind: Kind, obj: Obj) -> tuple[tuple[str, Obj | None], ...]:
-    """Return the IPAddress keys to delete together with a Service."""
-    addresses = service_allocator.get_cluster_ips(obj) if kind.kind == "Service" else ()
-    return tuple((f"/registry/ipaddresses/{address}", None) for address in addresses)

@@ -15,6 +15,7 @@ import ipaddress
 from typing import NamedTuple
 
 from kubelab.api.errors import FieldError, internal_error
+from kubelab.api.kinds import Kind
 from kubelab.api.objects import (
     EMPTY,
     NOTHING,
@@ -270,3 +271,9 @@ def build_ip_address(address: str, service: Obj) -> Obj:
             },
         }
     )
+
+
+def list_released_keys(kind: Kind, obj: Obj) -> tuple[tuple[str, Obj | None], ...]:
+    """Return the IPAddress keys to delete together with a Service."""
+    addresses = get_cluster_ips(obj) if kind.kind == "Service" else ()
+    return tuple((f"/registry/ipaddresses/{address}", None) for address in addresses)

@@ -1,9 +1,9 @@
-"""Create, update and patch for every kind. Deletion is in `deletion.py`.
+"""Create and update for every kind. Deletion is in `deletion.py`.
 
 Each function takes a pending request and the current object. It returns a `ConditionalWrite` for
 the server to commit or a finished `Response`, or it raises ApiError. Nothing is written here.
-Kind-specific
-behavior is in `strategy.py`, `service_allocator.py` and the `defaults` and `validation` packages.
+Kind-specific behavior is in `strategy.py`, `service_allocator.py` and the `defaults` and
+`validation` packages.
 
 Upstream: k8s.io/apiserver/pkg/registry/generic/registry/store.go.
 """
@@ -13,7 +13,7 @@ from __future__ import annotations
 from functools import partial
 from typing import TYPE_CHECKING, Any
 
-from kubelab.api import errors, fielderrors, kinds, security_profiles
+from kubelab.api import errors, fielderrors, security_profiles
 from kubelab.api.kinds import CustomKind, Kind
 from kubelab.api.objects import (
     EMPTY,
@@ -26,9 +26,9 @@ from kubelab.api.objects import (
     uid_of,
     without,
 )
-from kubelab.api.rest import APPLY_PATCH, JSON_PATCH, MERGE_PATCH, STRATEGIC_PATCH, Response
+from kubelab.api.rest import Response
 from kubelab.apiserver import unsimulated
-from kubelab.apiserver.access import authentication, rbac, reviews
+from kubelab.apiserver.access import authentication, rbac
 from kubelab.apiserver.admission import admission, dynamic
 from kubelab.apiserver.crd import conversion_webhook
 from kubelab.apiserver.defaults import defaults
@@ -36,13 +36,10 @@ from kubelab.apiserver.handlers import (
     decoding,
     field_manager,
     get_list_watch,
-    response_forms,
     versioning,
 )
-from kubelab.apiserver.handlers import patch as patching
 from kubelab.apiserver.handlers.pending import ConditionalWrite, PendingRequest
-from kubelab.apiserver.registry import deletion, service_allocator, strategy, subresources
-from kubelab.apiserver.routes import VERBS, Route
+from kubelab.apiserver.registry import service_allocator, strategy
 from kubelab.apiserver.storage import etcd_keys
 from kubelab.apiserver.validation import devices, pod_warnings, security, validation, warnings
 from kubelab.sim.kernel import format_timestamp
@@ -50,63 +47,7 @@ from kubelab.sim.kernel import format_timestamp
 if TYPE_CHECKING:
     from kubelab.apiserver.server import APIServer
 
-CUSTOM_PATCHES = (JSON_PATCH, MERGE_PATCH, APPLY_PATCH)
 TERMINATING = "create not allowed while custom resource definition is terminating"
-# Subresources that connect to a node.
-CONNECT_SUBRESOURCES = ("log", "exec", "attach", "portforward", "proxy")
-PATCHES = (JSON_PATCH, MERGE_PATCH, STRATEGIC_PATCH, APPLY_PATCH)
-
-
-def list_required_caches(route: Route) -> tuple[str, ...]:
-    """Return the prefixes of the caches that a request needs, starting with its own kind's."""
-    own = get_storage_prefix(route)
-    first = (own,) if own else ()
-    if route.subresource in CONNECT_SUBRESOURCES:
-        return (*first, "/registry/pods/", "/registry/minions/", "/registry/endpointslices/")
-    if route.verb in ("update", "patch") and route.subresource in ("", "resize"):
-        # Both verbs can create the object if it does not exist.
-        return (*first, *admission.REQUIRED_CACHES, "/registry/pods/")
-    if route.verb in ("create", "delete"):
-        if route.subresource == "eviction":
-            return (*first, *admission.REQUIRED_CACHES, "/registry/poddisruptionbudgets/")
-        return (*first, *admission.REQUIRED_CACHES)
-    return first
-
-
-def get_storage_prefix(route: Route) -> str:
-    """Return the storage prefix of a request's object, or "" for kinds that are not stored."""
-    return "/registry/pods/" if route.kind.kind == "Binding" else route.kind.prefix
-
-
-def write(server: APIServer, pending: PendingRequest) -> ConditionalWrite | Response | None:
-    """Dispatch a mutating request or a subresource request to its handler."""
-    route = pending.route
-    decoding.check_size(pending.request)
-    if not pending.shared:
-        # Kinds that are not stored cannot be returned as a Table.
-        served = response_forms.FORMS if get_storage_prefix(route) else ("",)
-        listed = route.verb == "deletecollection"
-        response_forms.check_acceptable(pending.request, route.kind, listed=listed, served=served)
-    if route.subresource:
-        allowed = kinds.get_subresource(route.kind, route.subresource).verbs
-        # A proxy accepts any HTTP method.
-        if VERBS.get(pending.request.method) not in allowed and route.subresource != "proxy":
-            raise errors.method_not_allowed()
-        special = subresources.HANDLERS.get((route.kind.kind, route.subresource))
-        special = special or subresources.HANDLERS.get(("*", route.subresource))
-        if special is not None:
-            if route.subresource in CONNECT_SUBRESOURCES[1:]:
-                dynamic.run_validating_admission(server, pending, route.kind, "CONNECT", None, None)
-            return special(server, pending)
-    if route.kind.kind in reviews.HANDLERS and route.verb == "create":
-        return reviews.create_review(server, pending)
-    if not route.kind.stored:
-        return subresources.handle_unstored_kind(server, pending)
-    if not route.verb or (not route.subresource and route.verb not in route.kind.verbs):
-        raise errors.method_not_allowed()
-    pending.record_stage("authorization")
-    decoding.check_options(pending.request)
-    return WRITERS[route.verb](server, pending)
 
 
 # Create.
@@ -296,34 +237,6 @@ def update(server: APIServer, pending: PendingRequest) -> ConditionalWrite | Res
     return plan_update(server, pending, old, obj, revision)
 
 
-def handle_patch(server: APIServer, pending: PendingRequest) -> ConditionalWrite | Response:
-    """Handle a PATCH. After a conflict, the patch is applied again to the latest object."""
-    route, kind = pending.route, pending.route.kind
-    if not route.name:
-        raise errors.method_not_allowed()
-    media = decoding.get_header(pending.request, "Content-Type").partition(";")[0].strip()
-    if media not in PATCHES:
-        raise errors.unsupported_patch_type()
-    if isinstance(kind, CustomKind) and media not in CUSTOM_PATCHES:
-        raise errors.unsupported_media_type(", ".join(CUSTOM_PATCHES))
-    if media == APPLY_PATCH:
-        return field_manager.apply(server, pending)
-    change = patching.parse_patch(pending.request, media)
-    old, revision = get_current_in_request_version(server, pending)
-    served = versioning.from_stored(kind, old)
-    served = merge_fields(served, apiVersion=kind.api_version, kind=kind.kind)
-    new = patching.apply_patch(served, change, media, kind)
-    level = pending.request.query.get("fieldValidation") or "Warn"
-    clean, unknown = patching.decode_patched(kind, served, new, change, media, level, old)
-    decoding.require_name(pending, new)
-    decoding.check_type(pending, new, kind)
-    decoding.report_unknown_fields(pending, kind, unknown)
-    obj = decoding.ensure_name_and_namespace(pending, decoding.with_type_meta(clean, kind))
-    obj = decoding.dedup_owner_references(pending, obj, " after mutating admission happens")
-    obj = versioning.to_stored(kind, obj)
-    return plan_update(server, pending, old, obj, revision, unconditional=True)
-
-
 def plan_update(
     server: APIServer,
     pending: PendingRequest,
@@ -381,7 +294,13 @@ def plan_update(
     key = etcd_keys.build_key_path(kind, route.namespace, route.name)
     if _should_delete_during_update(kind, new):
         return ConditionalWrite(
-            route.name, key, None, revision, new, 200, deletion.list_released_keys(kind, old)
+            route.name,
+            key,
+            None,
+            revision,
+            new,
+            200,
+            service_allocator.list_released_keys(kind, old),
         )
     if _is_same(before, stored) or (stored is not new and _is_same(before, new)):
         return _respond_unchanged(server, pending, old)
@@ -448,12 +367,3 @@ def _should_delete_during_update(kind: Kind, obj: Obj) -> bool:
     if kind.kind == "Namespace" and get(obj, "spec", "finalizers"):
         return False
     return not metadata.get("deletionGracePeriodSeconds")
-
-
-WRITERS = {
-    "create": create,
-    "update": update,
-    "patch": handle_patch,
-    "delete": deletion.delete,
-    "deletecollection": deletion.delete_collection,
-}

@@ -1,6 +1,6 @@
 """Handlers for subresources.
 
-`handle_status`, `approval` and `resize` use the generic update and patch code in `store.py`. This
+`handle_status`, `approval` and `resize` use the generic update and patch handlers. This
 module also handles binding, finalize and ephemeral containers, and `HANDLERS` maps each of the
 other
 subresources to its handler.
@@ -33,6 +33,7 @@ from kubelab.api.rest import Response
 from kubelab.apiserver.access import tokens
 from kubelab.apiserver.admission import plugins
 from kubelab.apiserver.handlers import decoding, get_list_watch
+from kubelab.apiserver.handlers.patch import handle_patch
 from kubelab.apiserver.handlers.pending import ConditionalWrite, PendingRequest
 from kubelab.apiserver.registry import ephemeral_containers as ephemeral
 from kubelab.apiserver.registry import eviction, scale, store
@@ -120,7 +121,7 @@ def handle_ephemeral_containers(
     old, _ = store.get_current(server, pending)
     if pending.request.method == "GET":
         return Response(200, EMPTY, old)
-    writer = store.handle_patch if pending.request.method == "PATCH" else store.update
+    writer = handle_patch if pending.request.method == "PATCH" else store.update
     outcome = writer(server, pending)
     if isinstance(outcome, ConditionalWrite) and outcome.obj is not None:
         problems = ephemeral.validate_ephemeral_containers_update(old, outcome.obj)
@@ -177,7 +178,7 @@ def handle_status(server: APIServer, pending: PendingRequest) -> ConditionalWrit
         pending.request, "Content-Type"
     ):
         raise errors.unsupported_patch_type()
-    writer = store.handle_patch if pending.request.method == "PATCH" else store.update
+    writer = handle_patch if pending.request.method == "PATCH" else store.update
     return writer(server, pending)
 
 

@@ -42,7 +42,8 @@ KINDS = {
 }
 # The kinds that it starts watching when the first pod claims devices.
 DEVICE_KINDS = (CLASS, SLICE, CLAIM)
-FINISHED = ("Succeeded", "Failed")
+# A finished pod uses no resources, so the API server reports it to the scheduler as deleted.
+POD_SELECTOR = "status.phase!=Succeeded,status.phase!=Failed"
 
 
 class InformerLister:
@@ -72,7 +73,7 @@ class EventHandlers:
     def watch(self, kind: str, handler: str = "") -> None:
         """Start an informer for a kind, and subscribe its handler."""
         scheduler = self.scheduler
-        informer = scheduler.inform(kind)
+        informer = scheduler.inform(kind, selector=POD_SELECTOR if kind == "v1/Pod" else "")
         scheduler.lister.informers[kind] = informer
         handler = handler or KINDS[kind]
         if handler:
@@ -99,8 +100,6 @@ class EventHandlers:
 
     def on_pod(self, old: Obj | None, new: Obj | None) -> None:
         """Update the cache or the queue for a pod change."""
-        if new is not None and (new.get("status") or EMPTY).get("phase") in FINISHED:
-            new = None
         if new is None:
             if old is not None:
                 self._delete_pod(key_of(old))

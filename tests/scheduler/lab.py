@@ -13,6 +13,7 @@ from kubelab.api import kinds
 from kubelab.api.devices import CLAIM, SLICE
 from kubelab.api.objects import EMPTY, Obj, freeze, get, key_of, merge_fields, with_
 from kubelab.api.rest import Request, Response
+from kubelab.api.selectors import FieldSelector, parse_fields
 from kubelab.scheduler.backend.cache import Cache, NodeInfo
 from kubelab.scheduler.backend.node_memo import Memo
 from kubelab.scheduler.backend.nominator import Nominator
@@ -154,7 +155,7 @@ class StubServer(Component):
 
     def start(self) -> None:
         self.store: dict[str, dict[str, Obj]] = {}
-        self.watches: dict[tuple[str, int], str] = {}
+        self.watches: dict[tuple[str, int], tuple[str, FieldSelector]] = {}
         self.asked: list[Request] = []
         self.revision = 10
         self.refuse_binding = ""
@@ -169,7 +170,8 @@ class StubServer(Component):
             namespace = ""
         plural, name, sub = (*parts, "", "")[:3]
         if request.query.get("watch"):
-            self.watches[client, call_id] = plural
+            selector = parse_fields(request.query.get("fieldSelector", ""))
+            self.watches[client, call_id] = plural, selector
             self.send(client, "response", call_id, Response(200))
             return
         key = f"{namespace}/{name}" if namespace else name
@@ -232,9 +234,10 @@ class StubServer(Component):
             self._tell(plural, "DELETED", obj)
 
     def _tell(self, plural: str, type_: str, obj: Obj) -> None:
-        for (client, call_id), wanted in self.watches.items():
+        for (client, call_id), (wanted, selector) in self.watches.items():
             if wanted == plural:
-                self.send(client, "watched", call_id, type_, obj)
+                seen_as = type_ if selector.matches(obj) else "DELETED"
+                self.send(client, "watched", call_id, seen_as, obj)
 
 
 def _merge(old: Any, patch: Any) -> Any:

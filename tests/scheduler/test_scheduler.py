@@ -7,6 +7,7 @@ from typing import Any
 
 import pytest
 
+from kubelab import Cluster
 from kubelab.api.objects import Arr, Obj
 from kubelab.scheduler.scheduler import Scheduler, truncate_message
 from kubelab.sim import fork
@@ -273,3 +274,15 @@ def test_restarted_scheduler_rebuilds_its_state_from_lists() -> None:
     scene.world.begin("scheduler")
     scene.run(1)
     assert (scene.node_of("q"), scene.node_of("r")) == (None, "a")
+
+
+def test_a_finished_pod_leaves_the_watch_of_the_scheduler() -> None:
+    c = Cluster(nodes=1, dns=False)
+    c.settle()
+    c.kubectl("run once --image=busybox --restart=Never -- sleep 1")
+    c.settle()
+    c.kubectl("label pod once a=b")
+    c.settle()
+    assert c.get("Pod", "once")["status"]["phase"] == "Succeeded"
+    received = [e.detail for e in c.trace if (e.target, e.verb) == ("scheduler", "watched")]
+    assert [one["type"] for one in received if one.get("name") == "once"][-1] == "DELETED"

@@ -9,14 +9,14 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Mapping
 
-from kubelab.api.objects import Obj, key_of, name_of
+from kubelab.api.objects import Obj, key_of
+from kubelab.api.selectors import parse_fields
 from kubelab.apiserver.storage.snapshot import Moment
 from kubelab.client.client import Client
 from kubelab.client.informer import Informer
 
 # The components that write a node's packet rules, which stay in the kernel when they stop.
 RULE_WRITERS = ("kube-proxy", "kube-network-policies")
-NAME_SELECTOR = "metadata.name="
 
 
 class StoredObjects:
@@ -27,17 +27,13 @@ class StoredObjects:
         self._lists: dict[tuple[str, str], list[Obj]] = {}
 
     def _list_for(self, informer: Informer) -> list[Obj]:
-        """Return the objects of an informer, or none if only the API server can select them."""
-        kind, selector = informer.kind, informer.selector
-        if selector and not selector.startswith(NAME_SELECTOR):
-            return []
+        kind, selector = informer.kind, parse_fields(informer.selector)
         key = (kind.prefix, informer.namespace)
         if key not in self._lists:
             head = {"apiVersion": kind.api_version, "kind": kind.kind}
             objects = self._moment.list(kind, informer.namespace)
             self._lists[key] = [Obj({**obj, **head}) for obj in objects]
-        name = selector.removeprefix(NAME_SELECTOR)
-        return [obj for obj in self._lists[key] if name in ("", name_of(obj))]
+        return [obj for obj in self._lists[key] if selector.matches(obj)]
 
     def find_stale_caches(self, client: Client) -> dict[str, tuple[Obj, ...]]:
         return {

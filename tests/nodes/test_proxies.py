@@ -129,3 +129,12 @@ def test_node_proxy_serves_the_kubelet_endpoints(running: Cluster) -> None:
     assert log.body == "hi\n"
     assert c.request("GET", f"{nodes}/proxy/nothing").status == 404
     assert c.request("GET", "/api/v1/nodes/none/proxy/healthz").status == 404
+
+
+def test_the_service_proxy_spreads_requests_over_the_ready_endpoints(running: Cluster) -> None:
+    c = running.fork()
+    c.kubectl("create deployment echo --image=traefik/whoami --replicas=3")
+    c.kubectl("expose deployment echo --port=80")
+    c.run(10)
+    path = "/api/v1/namespaces/default/services/echo/proxy/"
+    assert len({c.request("GET", path).body.splitlines()[0] for _ in range(20)}) == 3

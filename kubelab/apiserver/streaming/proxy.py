@@ -47,7 +47,7 @@ def _get_first_port(pod: Obj) -> int:
 
 
 def proxy_to_service(server: APIServer, pending: PendingRequest) -> Response | None:
-    """Proxy an HTTP request to an endpoint of a Service. The port is a number or a name."""
+    """Proxy an HTTP request to a random ready endpoint. The port is a number or a name."""
     scheme, name, port = _split_scheme_name_port(pending, "service")
     namespace = pending.route.namespace
     service = server.get_cached_object(pending.route.kind.prefix, f"{namespace}/{name}")
@@ -63,21 +63,21 @@ def proxy_to_service(server: APIServer, pending: PendingRequest) -> Response | N
                 f'no service port {port} found for service "{name}"'
             )
         port = service_port.get("name") or ""
-    for endpoint_slice in server.caches["/registry/endpointslices/"].list_objects(namespace):
-        if labels_of(endpoint_slice).get("kubernetes.io/service-name") != name:
-            continue
-        ports = endpoint_slice.get("ports") or NOTHING
-        port_entry = next(
-            (port_entry for port_entry in ports if (port_entry.get("name") or "") == port), None
+    backends = [
+        (endpoint["addresses"][0], port_entry["port"])
+        for endpoint_slice in server.caches["/registry/endpointslices/"].list_objects(namespace)
+        if labels_of(endpoint_slice).get("kubernetes.io/service-name") == name
+        for port_entry in endpoint_slice.get("ports") or NOTHING
+        if (port_entry.get("name") or "") == port
+        for endpoint in endpoint_slice.get("endpoints") or NOTHING
+        if get(endpoint, "conditions", "ready", default=True)
+    ]
+    if not backends:
+        raise errors.new_service_unavailable(
+            f'no endpoints available for service "{pending.route.name}"'
         )
-        for endpoint in endpoint_slice.get("endpoints") or NOTHING:
-            if port_entry and get(endpoint, "conditions", "ready", default=True):
-                return _send_to_backend(
-                    server, pending, scheme, endpoint["addresses"][0], port_entry["port"]
-                )
-    raise errors.new_service_unavailable(
-        f'no endpoints available for service "{pending.route.name}"'
-    )
+    address, number = server.world.get_rng(f"{server.name}/proxy").choice(backends)
+    return _send_to_backend(server, pending, scheme, address, number)
 
 
 def proxy_to_node(server: APIServer, pending: PendingRequest) -> Response | None:

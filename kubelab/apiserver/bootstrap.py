@@ -113,7 +113,9 @@ def build_create_request(obj: Obj) -> Request:
     return Request("POST", build_url(kind, namespace_of(obj)), EMPTY, EMPTY, obj, USER)
 
 
-def iter_bootstrap_transactions(chance: Rng, now: str, cidrs: Sequence[str]) -> Iterator[Any]:
+def iter_bootstrap_transactions(
+    chance: Rng, now: str, cidrs: Sequence[str], *, with_accounts: bool
+) -> Iterator[Any]:
     """Yield the transactions that create the default roles, flow schemas and other defaults.
 
     Each transaction applies only if its objects do not exist yet. The writes are batched to stay
@@ -123,6 +125,7 @@ def iter_bootstrap_transactions(chance: Rng, now: str, cidrs: Sequence[str]) -> 
     own = default_objects.build_default_objects(cidrs, now)
     for obj in (
         *default_roles.build_default_objects(),
+        *(default_roles.build_service_accounts() if with_accounts else ()),
         *flow_schemas.build_default_objects(now),
         *own,
     ):

@@ -28,13 +28,13 @@ COMPACTION_SECONDS = 300
 RECONCILE_SECONDS = 0.1
 # Upstream checks the `kubernetes` Service at this interval. Here, only a deletion starts the timer.
 SERVICE_RECONCILE_SECONDS = 10
-ACCOUNTS = "/registry/serviceaccounts/"
 
 
 class HousekeepingMixin(Component):
     """The `APIServer` mixin that runs background maintenance."""
 
     service_cidrs: tuple[str, ...]
+    release: str
     restored: bool
     watched: bool
 
@@ -90,8 +90,9 @@ class HousekeepingMixin(Component):
     def seed_roles(self) -> None:
         """Write the default roles to etcd, unless they already exist."""
         chance = self.world.get_rng(f"{self.name}/roles")
+        # A control plane without static pods starts as a whole, so it gets its accounts at once.
         for request in bootstrap.iter_bootstrap_transactions(
-            chance, self.timestamp, self.service_cidrs
+            chance, self.timestamp, self.service_cidrs, with_accounts=not self.release
         ):
             self.etcd("txn", request, "on_roles_seeded")
 
@@ -105,7 +106,7 @@ class HousekeepingMixin(Component):
 
     def reconcile_roles(self) -> None:
         """Restore the default roles of an existing cluster."""
-        if not all(self.open_cache(prefix) for prefix in (*sorted(RIGHTS), ACCOUNTS)):
+        if not all(self.open_cache(prefix) for prefix in sorted(RIGHTS)):
             self.after(RECONCILE_SECONDS, "reconcile_roles")
             return
         mended = []

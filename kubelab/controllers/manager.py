@@ -12,6 +12,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 from ipaddress import IPv4Network
 
+from kubelab.api.objects import freeze
 from kubelab.client.controller import Controller
 from kubelab.client.leaderelection import ElectedProcess
 from kubelab.controllers import names, narrator
@@ -63,6 +64,13 @@ from kubelab.sim.kernel import Event
 
 NAME = "controller-manager"
 ROOT_CA = "-----BEGIN CERTIFICATE-----\nkubelab\n-----END CERTIFICATE-----\n"
+# The service accounts of upstream's default controllers that are not simulated.
+UNSIMULATED_ACCOUNTS = (
+    "device-taint-eviction-controller",
+    "legacy-service-account-token-cleaner",
+    "service-cidrs-controller",
+    "volumeattributesclass-protection-controller",
+)
 
 CONTROLLERS: tuple[type[Controller], ...] = (
     NodeIPAMController,
@@ -138,6 +146,20 @@ class ControllerManager(ElectedProcess):
         self.unread = unread
         self.root_ca = root_ca
         self.elects, self.alone = elects, alone
+
+    def informed(self, informer: str) -> None:
+        super().informed(informer)
+        if informer == "serviceaccounts" and not self.restored:
+            self.create_accounts()
+
+    def create_accounts(self) -> None:
+        """Create the missing service accounts of the controllers."""
+        used = {controller.account for controller in self.controllers.values()}
+        for name in sorted({*used, *UNSIMULATED_ACCOUNTS} - {""}):
+            if self.informers["serviceaccounts"].get(f"kube-system/{name}") is None:
+                metadata = {"name": name, "namespace": "kube-system"}
+                account = {"apiVersion": "v1", "kind": "ServiceAccount", "metadata": metadata}
+                self.create(freeze(account))
 
     def select_controllers(self, words: Sequence[str]) -> None:
         """Enable the controllers that `--controllers` selects.

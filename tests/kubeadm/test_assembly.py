@@ -274,3 +274,21 @@ def test_the_control_plane_grows_loses_its_first_node_and_gets_it_back(first_of_
     assert "a second cluster" in fail(c, "kubeadm init")
     run(c, join)
     assert list_voters(c) == [FIRST, third, "spare"] and serves_app(c)
+
+
+def test_the_controller_manager_creates_the_accounts_of_its_controllers():
+    c = Cluster(0, control_plane="manual")
+    run_phases(c, "certs all", "kubeconfig all", "etcd local", "control-plane apiserver")
+    run_phases(c, "kubelet-start")
+    c.run(20)
+    assert c.list("Namespace") and not c.list("ServiceAccount", "kube-system")
+    run_phases(c, "control-plane controller-manager")
+    c.run(20)
+    default = Cluster(0, dns=False)
+    default.settle()
+    created, preloaded = (set(map(key_of, x.list("ServiceAccount"))) for x in (c, default))
+    assert "kube-system/cronjob-controller" in created
+    assert preloaded ^ created == {
+        "kube-system/kube-network-policies",
+        "kube-system/metrics-server",
+    }

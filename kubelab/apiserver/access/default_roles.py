@@ -272,7 +272,6 @@ def build_default_objects() -> tuple[Obj, ...]:
         *_build_controller_roles(),
         *_build_namespace_roles(),
         *_build_addon_roles(),
-        *_build_service_accounts(),
     ]
     return tuple(freeze(obj) for obj in manifests)
 
@@ -327,14 +326,11 @@ def _build_addon_roles() -> Iterator[dict[str, Any]]:
     yield {**head, "roleRef": reference, "subjects": subjects}
 
 
-def _build_service_accounts() -> Iterator[dict[str, Any]]:
-    """Yield the service accounts of the controllers and add-ons.
-
-    A real controller manager creates its accounts when it starts.
-    """
+def build_service_accounts() -> Iterator[Obj]:
+    """Yield the service accounts of the controllers and add-ons."""
     for name in (*controller_roles.ACCOUNTS, *addon_roles.ACCOUNTS):
         metadata = {"name": name, "namespace": "kube-system"}
-        yield {"kind": "ServiceAccount", "apiVersion": "v1", "metadata": metadata}
+        yield freeze({"kind": "ServiceAccount", "apiVersion": "v1", "metadata": metadata})
 
 
 def _build_subject(kind: str, name: str) -> dict[str, str]:

@@ -101,10 +101,14 @@ def plan_create(
     if mutated is not obj:
         # Run the built-in plugins again on the mutated object.
         obj, _ = admission.admit(server, create_route, mutated, pending.request.user)
+    chance = server.chance
+    if kind.kind == "ServiceAccount" and pending.request.user == "system:kube-controller-manager":
+        # Recorded attempts refer to generated names, so these accounts must not shift them.
+        chance = server.world.get_rng(f"{server.name}/roles")
     metadata = merge_fields(
         obj["metadata"],
         name=obj["metadata"].get("name") or name,
-        uid=server.chance.generate_uid(),
+        uid=chance.generate_uid(),
         creationTimestamp=format_timestamp(pending.request.meant_ns or server.now),
         resourceVersion=None,
         deletionTimestamp=None,

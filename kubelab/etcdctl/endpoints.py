@@ -6,12 +6,13 @@ name. Any other member listens at `http://NAME:2379`.
 
 from __future__ import annotations
 
+import json
 from collections.abc import Iterator
 from typing import TYPE_CHECKING, NamedTuple
 from urllib.parse import urlsplit
 
 from kubelab.api import x509
-from kubelab.sim.kernel import World, to_datetime
+from kubelab.sim.kernel import World, format_micro_timestamp, to_datetime
 from kubelab.sim.links import get_role
 
 if TYPE_CHECKING:
@@ -21,6 +22,8 @@ if TYPE_CHECKING:
 PORT = 2379
 LOOPBACK = ("127.0.0.1", "localhost", "::1")
 REFUSED, TIMED_OUT = "connect: connection refused", "i/o timeout"
+BAD_CERTIFICATE = "remote error: tls: bad certificate"
+NO_CERTIFICATE = "tls: client didn't provide a certificate"
 
 
 class Credentials(NamedTuple):
@@ -93,7 +96,10 @@ def dial_from_node(client: Process, endpoint: str, credentials: Credentials) -> 
     for program, server in _iter_static_pods(world):
         is_local = address.host in LOOPBACK and client.ip == server.ip
         if is_local or address.host in (server.ip, server.runtime.node):
-            route = _dial_static_pod(program, server, address, credentials)
+            if world.links.is_partitioned(client.runtime.name, program.component):
+                return address.fail(TIMED_OUT)
+            client_ip = LOOPBACK[0] if is_local else client.ip
+            route = _dial_static_pod(program, server, address, credentials, client_ip)
     member = world.components.get(address.host) if get_role(address.host) == "etcd" else None
     if member and not member.advertised and client.ip == client.runtime.kernel.node_ip:
         route = _dial_member(world, address, address.host)
@@ -111,7 +117,11 @@ def _iter_static_pods(world: World) -> Iterator[tuple[ControlPlane, Process]]:
 
 
 def _dial_static_pod(
-    program: ControlPlane, server: Process, address: Address, credentials: Credentials
+    program: ControlPlane,
+    server: Process,
+    address: Address,
+    credentials: Credentials,
+    client_ip: str,
 ) -> Route:
     hosts = ("0.0.0.0", *(LOOPBACK if address.host in LOOPBACK else (server.ip,)))
     listeners = map(parse_endpoint, program.flags.get("listen-client-urls", "").split(","))
@@ -121,16 +131,34 @@ def _dial_static_pod(
         return address.fail(REFUSED)
     scheme = address.scheme or ("https" if any(credentials) else "http")
     if scheme not in schemes:
+        if scheme == "http":
+            _log_rejection(
+                server, client_ip, "tls: first record does not look like a TLS handshake"
+            )
         return Route(problem="error reading server preface: EOF")
-    if scheme == "https" and (problem := _shake_hands(program, server, address, credentials)):
-        return Route(problem=f"authentication handshake failed: {problem}")
+    if scheme == "https" and (errors := _shake_hands(program, server, address, credentials)):
+        client_error, server_error = errors
+        _log_rejection(server, client_ip, server_error)
+        return Route(problem=f"authentication handshake failed: {client_error}")
     return Route(program.component)
+
+
+def _log_rejection(server: Process, client_ip: str, error: str) -> None:
+    port = server.runtime.world.get_rng("etcdctl/ports").randbelow(28000) + 32768
+    fields = {
+        "level": "warn",
+        "ts": format_micro_timestamp(server.now),
+        "msg": "rejected connection on client endpoint",
+        "remote-addr": f"{client_ip}:{port}",
+        "error": error,
+    }
+    server.log(json.dumps(fields, separators=(",", ":")))
 
 
 def _shake_hands(
     program: ControlPlane, server: Process, address: Address, credentials: Credentials
-) -> str:
-    """Return the error if the client and the server do not trust each other."""
+) -> tuple[str, str] | None:
+    """Return the client's and the server's error if they do not trust each other."""
     now = to_datetime(server.now)
     certificate, authority = (
         server.files.text(program.flags.get(flag, "")) or ""
@@ -139,12 +167,12 @@ def _shake_hands(
     try:
         problem = x509.verify_server(certificate, credentials.ca, address.host, now)
         if problem and not credentials.skips_verification:
-            return f"tls: failed to verify certificate: {problem}"
+            return f"tls: failed to verify certificate: {problem}", BAD_CERTIFICATE
         if authority and not credentials.cert:
-            return "remote error: tls: certificate required"
+            return "remote error: tls: certificate required", NO_CERTIFICATE
         if authority:
             issuer = dict(x509.parse_certificate(authority).subject).get("CN", "")
             x509.authenticate_client(credentials.cert, now, issuer)
-    except ValueError:
-        return "remote error: tls: bad certificate"
-    return ""
+    except ValueError as error:
+        return BAD_CERTIFICATE, f"tls: failed to verify certificate: {error}"
+    return None

@@ -169,3 +169,18 @@ def test_a_default_cluster_grows_and_replaces_its_first_member():
     add("etcd-1")
     assert run(c, "etcdctl member list").count(", started,") == 3
     assert "survives" in run(c, "etcdctl --endpoints=etcd-1:2379 get /registry/conf --prefix")
+
+
+@pytest.mark.parametrize(
+    ("flags", "error"),
+    [
+        ("", "tls: first record does not look like a TLS handshake"),
+        (f"--cacert={PKI}/ca.crt", "tls: client didn't provide a certificate"),
+        (f"--cacert={PKI}/../ca.crt", "remote error: tls: bad certificate"),
+    ],
+)
+def test_etcd_logs_a_failed_handshake(c, flags, error):
+    run(c, f"ssh control-plane etcdctl endpoint health {flags}")
+    lines = c.kubectl("logs -n kube-system etcd-control-plane").splitlines()
+    entry = next(json.loads(line) for line in lines if "rejected connection" in line)
+    assert entry["error"] == error and entry["remote-addr"].startswith("127.0.0.1:")

@@ -73,3 +73,14 @@ def test_backoff_resets_after_running_for_ten_minutes() -> None:
     c.run(2900, quick=True)
     assert [text for _, text in line(c, "web") if "CrashLoop" in text] == []
     assert state(c, "web")["restartCount"] == 4
+
+
+def test_the_wait_after_a_liveness_kill_is_counted_from_that_kill() -> None:
+    c = cluster()
+    probe = {"httpGet": {"path": "/missing", "port": 80}, "periodSeconds": 5}
+    c.apply(pod("web", {"image": "nginx", "livenessProbe": probe}))
+    c.run(90)
+    first = next(event for event in c.trace if "waits_seconds" in event.detail)
+    assert "waits 20 s before restarting" in c.tell(first)
+    starts = [e.ns for e in c.trace[first.id :] if e.verb == "start_container"]
+    assert round((starts[0] - first.ns) / 1e9) == 20

@@ -84,7 +84,10 @@ class ContainerRestarter:
         text = (
             f"back-off {durations.format_go(wait)} restarting failed container={name} pod={pod_id}"
         )
-        worker.kubelet.note(container=name, waits_seconds=wait, left_seconds=left_ns / SECOND)
+        # If this pass has killed a later instance, the next pass counts the delay from that exit.
+        was_killed = worker.get_latest_containers().get(name, before).id != before.id
+        left_seconds = wait if was_killed else left_ns / SECOND
+        worker.kubelet.note(container=name, waits_seconds=wait, left_seconds=left_seconds)
         if worker.waiting.get(name) != ("CrashLoopBackOff", text):
             worker.waiting[name] = ("CrashLoopBackOff", text)
             left_ns = min(left_ns, SECOND)

@@ -248,3 +248,11 @@ def test_kubeconfig_files_are_merged_and_each_keeps_its_entries(c):
     assert "coredns" in c.terminal("k get deployments")
     assert c.terminal("grep -l kube-system mine .kube/config") == ".kube/config\n"
     assert c.terminal("grep -l 'cluster: lab' mine .kube/config") == "mine\n"
+
+
+@pytest.mark.parametrize("command", ["nslookup", "wget -O-"])
+@pytest.mark.parametrize(("site", "notices"), [("www.wikipedia.org", 1), ("example.com", 0)])
+def test_a_public_name_behind_an_alias_is_reported_as_not_simulated(c, command, site, notices):
+    c.terminal(f"k create service externalname alias --external-name={site}")
+    output = c.terminal(f"k exec box -- {command} alias")
+    assert output.count(f"kubelab: {site} is not simulated") == notices

@@ -191,12 +191,17 @@ def _report_public_name(script: Script, result: object) -> None:
     """Say so if a name is missing only because the internet is simulated."""
     lookup = result.resolution if isinstance(result, Exchange) else result
     # BusyBox's nslookup asks for both address types, but one notice is enough.
-    if not isinstance(lookup, Resolution) or lookup.answers or lookup.type == "AAAA":
+    if not isinstance(lookup, Resolution) or lookup.type == "AAAA":
+        return
+    if any(record.type != "CNAME" or lookup.type == "CNAME" for record in lookup.answers):
         return
     for step in lookup.steps:
-        if step.rcode == "NXDOMAIN" and PUBLIC_NAME.fullmatch(step.name.lower()):
+        # An alias, such as an ExternalName Service, ends at the name that is missing.
+        is_dangling = bool(step.answers) and step.type == "A"
+        name = step.answers[-1].data if is_dangling else step.name
+        if (is_dangling or step.rcode == "NXDOMAIN") and PUBLIC_NAME.fullmatch(name.lower()):
             script.error(
-                f"kubelab: {step.name.rstrip('.')} is not simulated. "
+                f"kubelab: {name.rstrip('.')} is not simulated. "
                 "The only site on the simulated internet is example.com."
             )
             return

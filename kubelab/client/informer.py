@@ -103,6 +103,7 @@ class Informer:
         self.revision = ""
         # The number of consecutive rejected requests.
         self.refusals = 0
+        self.is_disconnected = False
         # The event that caused the initial list.
         self.began: int | None = None
 
@@ -239,17 +240,21 @@ class Informer:
         """Handle the response to a watch request. Events follow if it succeeded."""
         self.client.note(watching=self.kind.kind)
         if response.ok:
-            self.refusals = 0
+            self.refusals, self.is_disconnected = 0, False
         else:
             self._schedule_retry(response)
 
     def _schedule_retry(self, response: Response) -> None:
-        """Schedule a retry.
+        """Log the error and schedule a retry.
 
-        An unreachable server may return at any time, so a 503 has no backoff.
+        An unreachable server may return at any time, so a 503 has no backoff and is logged once.
         """
+        was_disconnected, self.is_disconnected = self.is_disconnected, response.status == 503
+        if not (was_disconnected and self.is_disconnected):
+            go_type = f"*{self.kind.version}.{self.kind.kind}"
+            self.client.log_watch_error(f"Failed to watch {go_type}: {response.message}")
         delay = RETRY_SECONDS
-        if response.status != 503:
+        if not self.is_disconnected:
             delay = min(INITIAL_BACKOFF_SECONDS * 2**self.refusals, MAX_BACKOFF_SECONDS)
             self.refusals += 1
         self.client.after(delay, "reconnect", self.key)

@@ -21,6 +21,7 @@ from kubelab.client.client import Client
 from kubelab.client.controller import ControllerManager
 from kubelab.client.events import EventRecorder
 from kubelab.sim.kernel import SECOND, RoutineTimer, format_micro_timestamp
+from kubelab.sim.logbook import format_klog
 from kubelab.sim.metrics import Family, gauge
 
 LEASE, NAMESPACE = "coordination.k8s.io/v1/Lease", "kube-system"
@@ -55,6 +56,15 @@ class Candidate(Client):
         # When the Lease was last requested, and how long the last response took.
         self.requested_ns = self.round_trip_ns = 0
         self._get_lease()
+
+    def stand_by(self) -> None:
+        """Stop leading and rejoin the election, without exiting."""
+        self.note(keeps_running=True)
+        self.cancel(self.round_timer)
+        for call_id, call in list(self.calls.items()):
+            if call.reply in ("on_lease_read", "on_lease_written"):
+                del self.calls[call_id]
+        self.campaign()
 
     def generate_identity(self) -> str:
         """Generate the holder identity, which is different after each restart."""
@@ -96,7 +106,7 @@ class Candidate(Client):
 
     def _schedule_next_round(self) -> None:
         background = True if self.leading or not self.alone else None
-        self.after(RETRY_SECONDS, "elect", background=background)
+        self.round_timer = self.after(RETRY_SECONDS, "elect", background=background)
 
     def on_lease_read(self, response: Response) -> None:
         """Acquire or renew the Lease that was just read, unless another candidate holds it."""
@@ -196,13 +206,23 @@ class Candidate(Client):
         return self.agent
 
     def _stop_leading(self) -> None:
-        """Give up leadership by exiting and restarting the process."""
         self.note(leader=self.identity, act="stop leading")
         self.promote()
         self._record_event("stopped leading")
+        self.on_stopped_leading()
+
+    def on_stopped_leading(self) -> None:
+        """Exit. The kubelet restarts a container, and any other process restarts at once."""
         self.hang_up()
         self.world.stop_component(self.name)
-        self.world.begin(self.name)
+        process = self.process()
+        if process is None:
+            self.world.begin(self.name)
+            return
+        failure = f"failed to renew lease {self.lease_namespace}/{self.lease_name}"
+        self.log(format_klog(self.now, "I", "leaderelection.go:297", failure))
+        self.log(format_klog(self.now, "E", "server.go:311", '"leaderelection lost"'))
+        process.after(0, "fatal")
 
     def routine(self, verb: str, args: tuple[Any, ...]) -> RoutineTimer | None:
         if verb != "elect":

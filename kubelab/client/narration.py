@@ -12,7 +12,7 @@ from kubelab.sim.kernel import Event
 from kubelab.sim.templates import Table, default_sentence
 from kubelab.sim.templates import tell as from_table
 
-DEPOSED = "{who} stops leading and restarts because it could not renew its Lease in time."
+DEPOSED = "{who} stops leading and {afterward} because it could not renew its Lease in time."
 CLIENT: Table = {
     "start": {"": "{who} starts and begins to list and watch its resources on the API server."},
     "elect": {
@@ -131,6 +131,7 @@ def derive_values(detail: Any) -> dict[str, Any]:
         "refused_watch": "message" in detail,
         "elected": detail.get("act") == "lead",
         "deposed": detail.get("act") == "stop leading",
+        "afterward": "stands by" if detail.get("keeps_running") else "restarts",
         "timeout": detail.get("why") == "timeout",
         "request": describe_request(detail) if "path" in detail else None,
     }

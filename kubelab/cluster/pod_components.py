@@ -9,6 +9,7 @@ from __future__ import annotations
 from collections.abc import Mapping
 
 from kubelab.api.ignored_settings import describe_ignored_setting
+from kubelab.client.client import Client
 from kubelab.dns.corefile import DEFAULT_COREFILE, CorefileError, parse
 from kubelab.dns.corefile import PATH as COREFILE
 from kubelab.dns.server import CoreDNS
@@ -18,32 +19,32 @@ from kubelab.proxy import config as proxy_config
 from kubelab.proxy.proxy import KubeProxy
 from kubelab.runtime.host_shell import Command
 from kubelab.runtime.hosted import HostedProgram, Maker, StatefulHostedProgram
-from kubelab.runtime.process import Process
+from kubelab.runtime.process import ANONYMOUS, TOKEN_PATH, Process
 from kubelab.runtime.programs.coredns import CoreDns
-from kubelab.sim.kernel import Component
 
 
 def start_coredns(process: Process) -> str:
     """Start CoreDNS in a container and return the name of its component.
 
-    It reads the mounted Corefile, and exits immediately if that file is invalid.
+    It exits immediately if its Corefile is invalid, or needs a token that the pod does not have.
     """
     mounted = process.files.text(COREFILE)
     corefile = DEFAULT_COREFILE if mounted is None else mounted
     try:
-        parse(corefile)
+        blocks = parse(corefile)
+        if process.account() == ANONYMOUS and any(block.kubernetes for block in blocks):
+            raise CorefileError(f"plugin/kubernetes: open {TOKEN_PATH}: no such file or directory")
     except CorefileError as error:
         process.log(str(error))
         process.exit(1)
         return ""
-    node = process.runtime.node
     server = CoreDNS(
         f"coredns/{process.pod_name}",
-        node=node,
+        node=process.runtime.node,
         address=process.ip,
         servers=_get_apiservers(process),
         corefile=corefile,
-        container=(f"runtime/{node}", process.container_id),
+        user=process.account(),
     )
     return _add_component(process, server)
 
@@ -115,12 +116,13 @@ def _get_apiservers(process: Process) -> tuple[str, ...]:
     return kubelet.servers
 
 
-def _add_component(process: Process, component: Component) -> str:
+def _add_component(process: Process, component: Client) -> str:
     """Add a container's component to the world, replacing any earlier one with the same name."""
     world = process.runtime.world
     if component.name in world.components:
         world.stop_component(component.name)
         world.remove(component.name)
+    component.container = (process.runtime.name, process.container_id)
     world.add(component)
     return component.name
 

@@ -24,6 +24,7 @@ from kubelab.runtime.hosted import HostedProgram
 from kubelab.runtime.process import ANONYMOUS, Process, Refuse
 from kubelab.scheduler.scheduler import Scheduler
 from kubelab.sim.kernel import to_datetime
+from kubelab.sim.logbook import format_klog
 
 PROGRAM, PORT = "kube-scheduler", 10259
 ELECTION_FLAGS = {
@@ -47,7 +48,6 @@ class PodScheduler(Scheduler):
         name = f"scheduler/{process.pod_name}{suffix}"
         super().__init__(name, servers, configuration, alone=False)
         self.hostname = process.sandbox.config.hostname
-        self.container = (process.runtime.name, process.container_id)
 
     def _get_hostname(self) -> str:
         return self.hostname
@@ -69,10 +69,11 @@ class PodScheduler(Scheduler):
             self.world.background = True
         super().response(call_id, response)
 
+    def log_watch_error(self, error: str) -> None:
+        """Do nothing, because `response` has logged the error."""
+
     def _log(self, level: str, where: str, text: str) -> None:
-        container = self.world.components[self.container[0]].containers.get(self.container[1])
-        if container is not None:
-            container.process.log(format_klog_line(container.process, level, where, text))
+        self.log(format_klog(self.now, level, where, text))
 
 
 class SchedulerProgram(HostedProgram):

@@ -61,14 +61,12 @@ class CoreDNS(ForwardingMixin):
         servers: Sequence[str] = ("apiserver-1",),
         corefile: str = DEFAULT_COREFILE,
         resolv_conf: Sequence[str] = ("192.0.2.53",),
-        container: tuple[str, str] = ("", ""),
+        user: str = "",
     ) -> None:
-        super().__init__(name, servers=servers, agent="coredns")
+        super().__init__(name, servers=servers, agent="coredns", user=user)
         self.node = node
         self.address = address
         self.corefile = corefile
-        # The runtime and ID of the container whose filesystem holds the Corefile.
-        self.container = container
         # The node's name servers, which the pod inherits through `dnsPolicy: Default`.
         self.resolv_conf = tuple(resolv_conf)
         self.last_forward = 0
@@ -82,13 +80,7 @@ class CoreDNS(ForwardingMixin):
         self.counts: http.Counts = {}
         self.modified_seconds = self.now // SECOND
         self.ready = False
-        services = self.inform("v1/Service").add_event_handler("on_change")
-        services.index("clusterIP", names.index_by_cluster_ip)
-        services.index("secondIP", names.index_by_second_ip)
-        self.slices = EndpointSliceIndex(self.inform("discovery.k8s.io/v1/EndpointSlice"))
-        self.slices.informer.add_event_handler("on_slice")
-        self.inform("v1/Namespace")
-        self._watch_pods_if_needed()
+        self._start_informers()
         if self.container[1] and "reload" in self.corefile.split():
             self.after(RELOAD_SECONDS, "reload", background=True)
         kernel = self._get_kernel()
@@ -108,9 +100,18 @@ class CoreDNS(ForwardingMixin):
         kernel = self.world.components.get(f"kernel/{self.node}")
         return kernel if isinstance(kernel, Kernel) else None
 
-    def _watch_pods_if_needed(self) -> None:
-        """Start a pod informer if the Corefile uses `pods verified`."""
+    def _start_informers(self) -> None:
+        """Start the informers that the Corefile needs and that are not running yet."""
         kubernetes = [block.kubernetes for block in self.blocks if block.kubernetes]
+        if not kubernetes:
+            self.informed("")
+        elif not self.informers:
+            services = self.inform("v1/Service").add_event_handler("on_change")
+            services.index("clusterIP", names.index_by_cluster_ip)
+            services.index("secondIP", names.index_by_second_ip)
+            self.slices = EndpointSliceIndex(self.inform("discovery.k8s.io/v1/EndpointSlice"))
+            self.slices.informer.add_event_handler("on_slice")
+            self.inform("v1/Namespace")
         verified = any(options.pods == "verified" for options in kubernetes)
         if verified and "pods" not in self.informers:
             self.inform("v1/Pod").index("address", index_by_pod_address)
@@ -140,7 +141,7 @@ class CoreDNS(ForwardingMixin):
         for line in logs.format_notices(self.blocks):
             self.log(line)
         self.cache = ResponseCache()
-        self._watch_pods_if_needed()
+        self._start_informers()
         self.schedule_loop_probes()
 
     # The container.
@@ -150,17 +151,8 @@ class CoreDNS(ForwardingMixin):
         """How long the server keeps responding after it is asked to shut down."""
         return max((block.lameduck_seconds for block in self.blocks), default=0.0)
 
-    def process(self) -> Any:
-        """Return the container's process, or None if the server runs without a container."""
-        runtime: Any = self.world.components.get(self.container[0])
-        container = runtime.containers.get(self.container[1]) if runtime else None
-        return container.process if container is not None else None
-
-    def log(self, line: str) -> None:
-        """Write a line to the container's log."""
-        process = self.process()
-        if process is not None:
-            process.log(line)
+    def log_watch_error(self, error: str) -> None:
+        self.log(f"[ERROR] plugin/kubernetes: {error}")
 
     def exit_with_error(self, line: str) -> None:
         """Log a fatal error and exit the container."""

@@ -131,7 +131,7 @@ class ControlPlane(StatefulHostedProgram):
         if problem:
             self.fail(process, problem)
         elif self.program == "kube-apiserver":
-            self.timer(process, "etcd")
+            self.connect_to_etcd(process)
         else:
             self.begin(process)
 
@@ -174,10 +174,15 @@ class ControlPlane(StatefulHostedProgram):
         process.exit(1)
 
     def timer(self, process: Process, name: str) -> None:
-        """Retry the API server's connection to etcd, or log another authentication failure."""
         if name == "login":
             self.log_unauthorized(process)
-            return
+        elif name == "etcd":
+            self.connect_to_etcd(process)
+        else:
+            super().timer(process, name)
+
+    def connect_to_etcd(self, process: Process) -> None:
+        """Start the API server if it reaches etcd, and otherwise try again or exit."""
         for flag in ETCD_FILE_FLAGS:
             path = self.flags.get(flag, "")
             if path and not process.files.is_file(path):
@@ -244,6 +249,8 @@ class ControlPlane(StatefulHostedProgram):
             self.load_etcd_data(process, world, name)
             world.components[name].advertise(self.flags, process.image.tag)
         self.component = name
+        if self.program in ("kube-controller-manager", "kube-scheduler"):
+            world.components[name].container = (process.runtime.name, process.container_id)
         self.load_certificates()
         world.begin(name)
         if self.is_certificate_expired():

@@ -30,6 +30,13 @@ class HostedProgram(Server):
     def start(self, process: Process) -> None:
         self.component = self.begin_component(process)
 
+    def timer(self, process: Process, name: str) -> None:
+        """Exit after the component has reported a fatal error."""
+        if name == "fatal":
+            process.exit(1)
+        else:
+            super().timer(process, name)
+
     def end(self, world: Any) -> None:
         """Remove the component after the container has exited."""
         switches = world.switches.get(self.component)

@@ -2,6 +2,9 @@
 
 from __future__ import annotations
 
+import json
+
+from kubelab.api.status_conditions import is_ready
 from kubelab.cluster import Cluster
 from tests.dns.zoo import CLIENT, zoo
 
@@ -62,3 +65,46 @@ def test_reload_applies_a_valid_corefile_and_ignores_an_invalid_one() -> None:
     told = {cluster.tell(event) for event in cluster.trace if event.verb == "reload"}
     assert any("reloads its Corefile" in words for words in told)
     assert any("keeps its old Corefile" in words for words in told)
+
+
+def restart_coredns(cluster: Cluster, **spec: object) -> tuple[bool, str]:
+    """Start one new CoreDNS pod with a changed spec. Return whether it is ready, and its log."""
+    patch = json.dumps({"spec": {"replicas": 1, "template": {"spec": spec}}})
+    cluster.kubectl(f"patch deployment coredns -n kube-system -p '{patch}'")
+    cluster.run(1)
+    cluster.kubectl("delete pods -n kube-system -l k8s-app=kube-dns")
+    cluster.run(20)
+    (pod,) = cluster.list("Pod", "kube-system", {"k8s-app": "kube-dns"})
+    return is_ready(pod), cluster.kubectl(f"logs -n kube-system {pod['metadata']['name']}")
+
+
+def test_coredns_logs_the_permission_that_it_lacks() -> None:
+    cluster = zoo()
+    patch = '[{"op": "remove", "path": "/rules/1"}]'
+    cluster.kubectl(f"patch clusterrole system:coredns --type=json -p '{patch}'")
+    ready, log = restart_coredns(cluster)
+    error = "[ERROR] plugin/kubernetes: Failed to watch *v1.EndpointSlice: endpointslices"
+    assert not ready and log.count(f"{error}.discovery.k8s.io is forbidden") > 1
+
+
+def test_coredns_has_the_permissions_of_its_service_account() -> None:
+    cluster = zoo()
+    ready, log = restart_coredns(cluster, serviceAccountName="default")
+    assert not ready
+    assert '"system:serviceaccount:kube-system:default" cannot list resource "services"' in log
+    cluster.kubectl(
+        "create clusterrolebinding dns --clusterrole=system:coredns "
+        "--serviceaccount=kube-system:default"
+    )
+    cluster.run(45)
+    assert cluster.dns.resolve("web", "A", CLIENT).addresses == ("10.97.3.4",)
+
+
+def test_only_the_kubernetes_plugin_needs_a_token() -> None:
+    cluster = zoo()
+    ready, log = restart_coredns(cluster, automountServiceAccountToken=False)
+    assert not ready and "serviceaccount/token: no such file or directory" in log
+    corefile = ".:53 {\n health\n ready\n forward . /etc/resolv.conf\n}\n"
+    assert cluster.request("PATCH", MAP, {"data": {"Corefile": corefile}}, MERGE).ok
+    assert restart_coredns(cluster)[0]
+    assert cluster.dns.resolve("example.com.", "A", CLIENT).addresses == ("192.0.2.80",)

@@ -146,3 +146,19 @@ def test_same_seed_chooses_the_same_backends(installed):
         c.settle()
         ways.append([c.curl("internet", f"http://{address(c)}/").hops for _ in range(3)])
     assert ways[0] == ways[1]
+
+
+def test_the_controller_keeps_serving_after_it_loses_its_lease(installed):
+    c = installed.fork()
+    c.kubectl("create ingress door --class=nginx --rule=/*=web:80")
+    c.settle()
+    ip = address(c)
+    c.faults.stop("apiserver")
+    c.run(20)
+    assert "Welcome to nginx" in c.curl("internet", f"http://{ip}/").body
+    assert any("stops leading and stands by" in c.tell(e) for e in c.trace if "leader" in e.detail)
+    c.faults.start("apiserver")
+    c.run(10)
+    log = c.kubectl("logs -n ingress-nginx deploy/ingress-nginx-controller")
+    assert log.count("successfully acquired lease") == 2
+    assert log.count("Failed to watch *v1.Ingress: ") == 1

@@ -177,3 +177,18 @@ def test_stop_fault_moves_the_static_pod_manifest_away(ready):
     c.faults.start("scheduler")
     c.run(60)
     assert "kube-scheduler" in c.shell("control-plane", "crictl ps")
+
+
+def test_a_leader_that_loses_its_lease_exits_and_is_restarted(ready):
+    c = ready.fork()
+    c.shell("control-plane", f"mv {MANIFESTS}/kube-apiserver.yaml /root")
+    c.run(40)
+    c.shell("control-plane", f"mv /root/kube-apiserver.yaml {MANIFESTS}")
+    c.run(40)
+    for program in ("kube-scheduler", "kube-controller-manager"):
+        name = f"{program}-control-plane"
+        (status,) = c.get("Pod", name, "kube-system")["status"]["containerStatuses"]
+        assert (status["restartCount"], status["lastState"]["terminated"]["exitCode"]) == (1, 1)
+        assert '"leaderelection lost"' in c.kubectl(f"logs -n kube-system {name} -p --tail=3")
+    c.kubectl("scale deployment web --replicas=2")
+    assert c.run_until("deployment/web jsonpath={.status.readyReplicas}=2")

@@ -187,6 +187,11 @@ class IngressNginx(Proxy, Candidate):
         self.status_timer: int | None = None
         self.write_statuses()
 
+    def on_stopped_leading(self) -> None:
+        """Keep serving requests, because only the status updates need the Lease."""
+        self.cancel(self.status_timer)
+        self.stand_by()
+
     def _await_status_update(self) -> None:
         """Make `settle` wait for the next status update if an Ingress has an outdated address."""
         if not self.leading or not any(

@@ -9,7 +9,7 @@ Upstream: nginx with the ingress-nginx balancer (rootfs/etc/nginx/lua/balancer.l
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING, Any, NamedTuple
+from typing import TYPE_CHECKING, NamedTuple
 
 from kubelab.addons.ingress import narration, routes
 from kubelab.addons.ingress.backends import Endpoint
@@ -61,7 +61,6 @@ class Proxy(Client):
         self.node = process.runtime.node
         self.address = process.ip
         self.pod = f"{process.namespace}/{process.pod_name}"
-        self.container = process.container_id
         self.argv = process.argv
         # Never reset, so that a late response cannot be mistaken for that of a newer request.
         self.last_job = 0
@@ -80,13 +79,6 @@ class Proxy(Client):
         kernel = self.world.components[f"kernel/{self.node}"]
         assert isinstance(kernel, Kernel)
         return kernel
-
-    def log(self, line: str) -> None:
-        """Write a line to the container's log."""
-        runtime: Any = self.world.components.get(f"runtime/{self.node}")
-        container = runtime.containers.get(self.container) if runtime else None
-        if container is not None and container.process is not None:
-            container.process.log(line)
 
     def listen(self, *ports: int) -> None:
         """Listen on ports of the pod's IP address."""

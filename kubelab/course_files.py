@@ -117,9 +117,9 @@ def _join_lines(fields: dict[str, object]) -> dict[str, object]:
     }
 
 
-def read_record(folder: Path) -> dict[str, str]:
+def read_record(folder: Path, file: str = RECORD_NAME) -> dict[str, str]:
     """Return the recorded fingerprints, if they are intact. Raises NewerVersionError."""
-    path = folder / RECORD_NAME
+    path = folder / file
     try:
         record = json.loads(path.read_bytes())
         storage.check_version(path, record["version"], RECORD_VERSION)
@@ -149,15 +149,21 @@ def write_record(folder: Path, files: Mapping[str, bytes] | None = None) -> None
         storage.write_file(folder / RECORD_NAME, json.dumps(record, indent=1) + "\n")
 
 
+def list_fingerprints(course: Mapping[str, bytes]) -> dict[str, list[str]]:
+    """Return the fingerprints of each file in this course and in earlier releases."""
+    known: dict[str, list[str]] = json.loads(RELEASED_FINGERPRINTS.read_bytes())
+    for name, data in course.items():
+        known.setdefault(name, []).append(fingerprint(name, data))
+    return known
+
+
 def find_unedited(folder: Path, course: Mapping[str, bytes] | None = None) -> set[str]:
     """Return the relative paths of the files that are as some version of kubelab shipped them."""
     if course is None:
         # Learners edit the originals in a clone, so only those of a wheel are a reference.
         is_reference = SOURCE == PACKAGE and not folder.resolve().is_relative_to(PACKAGE)
         course = read_course() if is_reference else {}
-    known: dict[str, list[str]] = json.loads(RELEASED_FINGERPRINTS.read_bytes())
-    for name, data in course.items():
-        known.setdefault(name, []).append(fingerprint(name, data))
+    known = list_fingerprints(course)
     with suppress(storage.NewerVersionError):
         for name, value in read_record(folder).items():
             known.setdefault(name, []).append(value)

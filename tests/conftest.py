@@ -29,6 +29,7 @@ NATIVE_ONLY = [
     "etcdctl/test_against_real.py",
     "grading/test_every_task.py",
     "grading/test_exports.py",
+    "grading/test_right_files.py",
     "grading/test_tasks.py",
     "imported/test_following.py",
     "imported/test_reading.py",

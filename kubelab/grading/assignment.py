@@ -9,10 +9,10 @@ from pathlib import Path
 from typing import Literal, NamedTuple
 
 from kubelab import diy
-from kubelab.api import manifests, yamlreader
+from kubelab.api import manifests
+from kubelab.grading.lessons import import_lesson
 from kubelab.learn import catalog, lab
-from kubelab.learn.lessons.loading import load_lesson
-from kubelab.practice import course, packs
+from kubelab.practice import course, packs, source
 from kubelab.practice.items import QUESTION
 from kubelab.practice.lesson_file import read_lesson_file
 from kubelab.practice.source import PackError
@@ -58,10 +58,11 @@ def load_assignment(argument: str) -> Assignment:
     path = Path(argument)
     document = _read_yaml(path) if path.suffix.lower() in (".yaml", ".yml") else None
     if isinstance(document, dict) and "kind" not in document:
-        title, entries = str(document.get("title") or path.stem), document.get("items")
-        if not isinstance(entries, list) or not document.keys() <= {"title", "items"}:
+        title, entries = document.get("title", ""), document.get("items")
+        has_valid_types = isinstance(title, str) and isinstance(entries, list)
+        if not has_valid_types or not document.keys() <= {"title", "items"}:
             raise GradingError(f"{path}: expected a `title` and a list of `items`, {EXAMPLES}")
-        items = [item for entry in entries for item in _parse_entry(entry, path)]
+        title, items = title.strip() or path.stem, _parse_entries(document["items"], path)
     elif lesson_title := _read_lesson_title(argument):
         title, items = lesson_title, _resolve(argument, Path())
     else:
@@ -69,7 +70,13 @@ def load_assignment(argument: str) -> Assignment:
         items = [item for name in argument.split(",") for item in _resolve(name.strip(), Path())]
     if not items:
         raise GradingError(f"{title} has nothing to grade; name some exercises, {EXAMPLES}")
-    return Assignment(title, tuple({item.id: item for item in items}.values()))
+    unique: dict[str, GradedItem] = {}
+    for item in items:
+        if (first := unique.setdefault(item.id, item)).location != item.location:
+            raise GradingError(
+                f"{first.location} and {item.location} have the same ID, {item.id}; rename one"
+            )
+    return Assignment(title, tuple(unique.values()))
 
 
 def _read_lesson_title(argument: str) -> str:
@@ -84,30 +91,54 @@ def _read_lesson_title(argument: str) -> str:
 
 
 def _read_yaml(path: Path) -> object:
+    """Read a file whose scalars all stay text, because an ID such as 07 or 01.10 is no number."""
     try:
-        # YAML would turn an ID such as 07 or 01.1 into a number.
-        text = re.sub(
-            r"(?m)(^\s*-\s+|\bid:\s*|[\[,]\s*)(\d+(?:\.\d+)?)(?=\s*(?:$|[,\]}#]))",
-            r'\1"\2"',
-            manifests.read_file(path),
-        )
-        return yamlreader.parse_first_document(text)[0]
+        text = re.sub(r"\r\n?", "\n", manifests.read_file(path))
+        document = source.parse_source(text, str(path))
+        if isinstance(document, dict) and "kind" not in document:
+            if len(list(filter(None, manifests.iter_documents(text)))) > 1:
+                raise GradingError(f"{path} has several documents; join them, and remove `---`")
+        return document
     except OSError as error:
         raise GradingError(f"cannot read {path}: {error.strerror}") from None
-    except (yamlreader.YamlError, manifests.ManifestError) as error:
+    except PackError as error:
+        raise GradingError(str(error)) from None
+    except manifests.ManifestError as error:
         raise GradingError(f"{path}: {error}") from None
 
 
-def _parse_entry(entry: object, file: Path) -> list[GradedItem]:
-    """Parse one entry of `items`, which is an ID or a mapping with `id` and `points`."""
-    if not isinstance(entry, dict):
-        return _resolve(str(entry), file.parent)
-    points = entry.get("points", 1)
-    if "id" not in entry or not entry.keys() <= {"id", "points"}:
-        raise GradingError(f"{file}: an item has the fields `id` and `points`, got {dict(entry)}")
-    if type(points) not in (int, float) or not 0 < points < math.inf:
+def _parse_entries(entries: list[object], file: Path) -> list[GradedItem]:
+    """Return the items of a file. The points of one item override those of its lesson or pack."""
+    items: list[GradedItem] = []
+    for_item: dict[str, set[float]] = {}
+    for_group: dict[str, set[float]] = {}
+    for entry in entries:
+        name, points = _parse_entry(entry, file)
+        resolved = _resolve(name, file.parent)
+        items += resolved
+        if points is not None:
+            stated = for_item if len(resolved) == 1 else for_group
+            for item in resolved:
+                stated.setdefault(item.id, set()).add(points)
+    stated = for_group | for_item
+    for name, values in stated.items():
+        if len(values) > 1:
+            conflict = f"{min(values)} and {max(values)} points"
+            raise GradingError(f"{file}: {name} is worth both {conflict}; remove one entry")
+    return [item._replace(points=min(stated.get(item.id, [item.points]))) for item in items]
+
+
+def _parse_entry(entry: object, file: Path) -> tuple[str, float | None]:
+    """Return the ID and the points of an entry, which is an ID or a mapping with these fields."""
+    fields = dict(entry) if isinstance(entry, dict) else {"id": entry}
+    if isinstance(fields.get("<<"), dict):
+        fields = fields.pop("<<") | fields
+    name, points = fields.get("id"), source.to_python(fields.get("points"))
+    if not (name and isinstance(name, str) and fields.keys() <= {"id", "points"}):
+        raise GradingError(f"{file}: an item has the fields `id` and `points`, got {entry!r}")
+    if "points" in fields and (type(points) not in (int, float) or not 0 < points < math.inf):
         raise GradingError(f"{file}: points must be a positive number, got {points!r}")
-    return [item._replace(points=points) for item in _resolve(str(entry["id"]), file.parent)]
+    return name.strip(), points
 
 
 def _resolve(name: str, folder: Path) -> list[GradedItem]:
@@ -149,7 +180,7 @@ def _resolve_lesson(path: Path) -> list[GradedItem] | None:
         return None
     # The manifests in a student's folder are not answers to a challenge.
     items = [one._replace(takes_manifest=False) for one in _resolve_tasks(str(lesson.folder))]
-    for one in load_lesson(lesson.folder).exercises:
+    for one in import_lesson(lesson.folder).exercises:
         location = f"{lesson.folder}/{one.id.rpartition('/')[2]}"
         items.append(GradedItem(one.id, "exercise", location, one.points, one.takes == "manifest"))
     if whole or (not path.is_dir() and path.name in (lesson.id, "lesson.yaml")):

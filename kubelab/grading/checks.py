@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from kubelab import diy
+from kubelab.grading import lessons
 from kubelab.grading.assignment import GradedItem
 from kubelab.grading.limits import TimeLimitExceeded
 from kubelab.grading.results import Mark, flag_item
@@ -36,7 +37,10 @@ def grade_exercise(item: GradedItem, answer: object, seed: int) -> Mark:
             answer = exercise.own()
         if answer is ... or answer is None:
             raise NotStartedError
-        exercise.judge(answer, seed)
+        if item.kind == "exercise" and (folders := lessons.list_lesson_folders([item.location])):
+            lessons.run_check(exercise, answer, seed, folders[0])
+        else:
+            exercise.judge(answer, seed)
     except NotStartedError:
         return Mark(item.id, 0, NOT_ATTEMPTED, NOT_ATTEMPTED, is_fallback=True)
     except CheckFailedError as error:

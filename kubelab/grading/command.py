@@ -12,11 +12,11 @@ from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 from kubelab import storage
-from kubelab.grading import feedback, handins, reports, submissions
+from kubelab.grading import feedback, handins, lms, reports, submissions
 from kubelab.grading.assignment import EXAMPLES, Assignment, GradingError, load_assignment
 from kubelab.grading.gradebook import Gradebook
 from kubelab.grading.results import StudentResult
-from kubelab.grading.roster import ROSTER_NAME, Roster
+from kubelab.grading.roster import ROSTER_NAME, Roster, strip_copy_marks
 from kubelab.grading.students import Student, match_students
 from kubelab.practice.rendering import escape_controls
 from kubelab.sim.plurals import format_count
@@ -31,6 +31,9 @@ REPORTS = {
     "junit.xml": reports.format_junit,
     "overview.html": reports.format_overview,
 }
+# The outputs that a teacher may edit or upload, which a later run neither replaces nor leaves.
+KEPT = ("grades.csv", GRADEBOOK, feedback.FOLDER, feedback.ARCHIVE)
+TABLE_SUFFIXES = (".csv", ".csv.txt", ".tsv", ".xlsx", ".xls", ".ods", ".numbers")
 
 
 def build_parser() -> argparse.ArgumentParser:
@@ -133,10 +136,13 @@ def _run(arguments: argparse.Namespace, scratch: Path) -> None:
     files = submissions.list_files(
         arguments.folder, scratch, _list_own_files(arguments, assignment)
     )
-    included = files.pop(ROSTER_NAME, None)
-    roster = seeds = Roster(path) if (path := arguments.roster or included) else None
+    included = _take_rosters(files)
+    if not arguments.roster and len({path.read_bytes() for path in included.values()}) > 1:
+        raise GradingError(f"{' and '.join(included)} differ; choose one with --roster")
+    path = arguments.roster or next(iter(included.values()), None)
+    roster = seeds = _read_roster(path) if path else None
     if arguments.gradebook:
-        roster = Roster(arguments.gradebook)
+        roster = _read_roster(arguments.gradebook)
     gradebook = None
     if roster and (arguments.gradebook or arguments.column or roster.lms):
         gradebook = Gradebook(roster, assignment, arguments.column)
@@ -153,11 +159,34 @@ def _run(arguments: argparse.Namespace, scratch: Path) -> None:
         raise GradingError(f"{arguments.folder} is empty; add a file or folder for each student")
     _report_matches(students, arguments.dry_run)
     if not arguments.dry_run:
-        (arguments.output / feedback.FOLDER).mkdir(parents=True, exist_ok=True)
+        _prepare_output(arguments.output)
         results = _grade_class(assignment, students, arguments)
-        _write_outputs(_build_outputs(assignment, students, results, gradebook), arguments)
+        _write_outputs(_build_outputs(assignment, students, results, gradebook), arguments.output)
         if count := sum(result.needs_review for result in results):
             _print(f"Review {format_count(count, 'student')} by hand; see overview.html for why.")
+
+
+def _take_rosters(files: submissions.Files) -> submissions.Files:
+    """Remove the roster and its copies from a class's files, and return them."""
+    tables = [name for name in files if "/" not in name and name.lower().endswith(TABLE_SUFFIXES)]
+    rosters = {}
+    for name in tables:
+        if strip_copy_marks(name.partition(".")[0]).lower() == Path(ROSTER_NAME).stem:
+            rosters[name] = files.pop(name)
+        elif not lms.parse_name(name, False):
+            _warn(f"{name} is taken for a hand-in; if it is the roster, name it with --roster.")
+    # A workbook is usually kept next to the CSV file that was saved from it.
+    return {name: path for name, path in rosters.items() if ".csv" in name.lower()} or rosters
+
+
+def _read_roster(path: Path) -> Roster:
+    roster = Roster(path)
+    if roster.sheet.is_legacy:
+        _warn(
+            f"{path} is not in UTF-8, so Windows-1252 was assumed, and names may be garbled. "
+            'Save it as "CSV UTF-8".'
+        )
+    return roster
 
 
 def _list_own_files(arguments: argparse.Namespace, assignment: Assignment) -> list[Path]:
@@ -166,6 +195,7 @@ def _list_own_files(arguments: argparse.Namespace, assignment: Assignment) -> li
     return [
         *filter(None, [arguments.roster, arguments.gradebook, Path(arguments.assignment)]),
         *(arguments.output / name for name in outputs),
+        *(path for name in KEPT for path in arguments.output.glob(f"{Path(name).stem}.previous*")),
         *(Path(item.location).parent for item in assignment.items if os.path.isabs(item.location)),
     ]
 
@@ -173,7 +203,7 @@ def _list_own_files(arguments: argparse.Namespace, assignment: Assignment) -> li
 def _report_matches(students: list[Student], is_verbose: bool) -> None:
     for student in students:
         for warning in student.warnings if student.submissions else ["Nothing was handed in."]:
-            sys.stderr.write(escape_controls(f"warning: {student.name}: {warning}\n"))
+            _warn(f"{student.name}: {warning}")
         for one in student.submissions if is_verbose else ():
             seed = "no seed" if student.seed is None else f"seed {student.seed}"
             files = f"{format_count(len(one.files), 'file')} from {one.name}"
@@ -201,17 +231,31 @@ def _build_outputs(
     return outputs | feedback.build_files(assignment, students, results)
 
 
-def _write_outputs(outputs: dict[str, bytes], arguments: argparse.Namespace) -> None:
-    inputs = [path.resolve() for path in (arguments.roster, arguments.gradebook) if path]
-    for name, data in outputs.items():
-        path = arguments.output / submissions.encode_file_name(name)
-        # The teacher may have entered the flagged marks into the last run's gradebook.
-        is_precious = name == GRADEBOOK or path.resolve() in inputs
-        if is_precious and path.is_file() and path.read_bytes() != data:
-            _print(f"Kept the previous {name} as {storage.back_up(path, 'previous').name}")
+def _prepare_output(folder: Path) -> None:
+    """Make sure that the reports can be written, before any time is spent on grading."""
+    try:
+        folder.mkdir(parents=True, exist_ok=True)
+        tempfile.TemporaryFile(dir=folder).close()
+    except OSError as error:
+        raise GradingError(
+            f"cannot write to {folder}: {error.strerror}; choose another folder with --output"
+        ) from None
+
+
+def _write_outputs(outputs: dict[str, bytes], folder: Path) -> None:
+    """Write the reports, and set aside each earlier one that differs or is not written again."""
+    files = {folder / submissions.encode_file_name(name): data for name, data in outputs.items()}
+    for path in (folder / name for name in KEPT):
+        inner = path.rglob("[!.]*") if path.is_dir() else [path]
+        old = {file: file.read_bytes() for file in inner if file.is_file()}
+        if any(files.get(file) != data for file, data in old.items()):
+            copy = path.replace(storage.choose_free_name(path, "previous", old.get(path, b"")))
+            _print(f"Kept the previous {path.name} as {copy.name}")
+    (folder / feedback.FOLDER).mkdir(exist_ok=True)
+    for path, data in files.items():
         storage.write_file(path, data)
     names = dict.fromkeys("".join(name.partition("/")[:2]) for name in outputs)
-    _print(f"Wrote {', '.join(names)} to {arguments.output}")
+    _print(f"Wrote {', '.join(names)} to {folder}")
 
 
 def _grade_class(
@@ -222,7 +266,7 @@ def _grade_class(
 
     names = [name for student in students for one in student.submissions for name in one.files]
     if any(handins.FORMATS.get(Path(name).suffix.lower()) != "manifest" for name in names):
-        sys.stderr.write(f"warning: {WARNING}\n")
+        _warn(WARNING)
     grader = Grader(assignment.items, arguments.time_limit, arguments.memory_limit << 20)
     possible = reports.format_points(sum(item.points for item in assignment.items))
     width, results = max(_count_columns(student.name) for student in students), []
@@ -247,6 +291,10 @@ def _count_columns(text: str) -> int:
         for character in text
         if not unicodedata.combining(character)
     )
+
+
+def _warn(text: str) -> None:
+    sys.stderr.write(escape_controls(f"warning: {text}\n"))
 
 
 def _print(line: str) -> None:

@@ -32,7 +32,7 @@ class Gradebook:
             raise GradingError(f"{self.sheet.path} lists no students; export the gradebook again")
         self.column = self._choose_column(heading, assignment.title)
         self.possible = sum(item.points for item in assignment.items)
-        text = self._find_maximum()
+        text = self._find_maximum(roster.members)
         match = re.fullmatch(r"(\d[\d\s.,']{0,15}?)(?:([.,])(\d{1,2}|\d{4,5}))?", text or "0")
         # Moodle can show three decimals, but it never separates thousands.
         if self.lms == "Moodle" and text:
@@ -63,7 +63,7 @@ class Gradebook:
         # Canvas accepts only commas and semicolons.
         writer = csv.writer(text, delimiter=";" if self.sheet.delimiter == ";" else ",")
         writer.writerows([self.sheet.header, *rows.values()])
-        return text.getvalue().encode("utf-8-sig" if self.sheet.has_byte_order_mark else "utf-8")
+        return self.sheet.encode(text.getvalue())
 
     def _choose_column(self, heading: str | None, title: str) -> int:
         sheet = self.sheet
@@ -82,14 +82,17 @@ class Gradebook:
                 return maximum - 1
         wanted = normalize_heading(heading or title)
         matches = [column for column, text in titles.items() if text == wanted]
-        if len(candidates := matches if heading else matches or list(titles)) == 1:
-            return candidates[0]
+        if not matches and not heading:
+            # The only assignment is the right one, whatever its title.
+            matches = list(titles)
+        if len(matches) == 1:
+            return matches[0]
         choices = ", ".join(repr(sheet.header[n]) for n in titles or range(len(sheet.header)))
         raise GradingError(
             f"{sheet.path}: choose the column for the marks with --column, from {choices}"
         )
 
-    def _find_maximum(self) -> str:
+    def _find_maximum(self, members: list[Member]) -> str:
         sheet = self.sheet
         if self.lms == "Moodle":
             if sheet.find_column("scale") is not None:
@@ -99,5 +102,5 @@ class Gradebook:
             column = sheet.find_column("maximum grade")
             if column is None and sheet.find_column("grade") is None:
                 column = find_maximum_column(sheet)
-            return max(get_cell(row, column) for row in sheet.rows.values())
+            return max(get_cell(sheet.rows[member.line], column) for member in members)
         return get_cell(next(filter(is_points_row, sheet.rows.values()), []), self.column)

@@ -4,7 +4,8 @@ from __future__ import annotations
 
 import re
 from collections import defaultdict
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
+from functools import cache
 from pathlib import Path, PurePosixPath
 from typing import Literal, NamedTuple
 
@@ -32,7 +33,8 @@ FORMATS: dict[str, Format] = {
     ".link": "links",
 }
 PACK_ITEM = re.compile(r"(?m)^kind: *(?:Task|Question|Incident)\s*$")
-COURSE_SUBFOLDER = re.compile(r"(?:^|/)((?:manifests|apps|figures|teaching)/.+)")
+COURSE_SUBFOLDER = re.compile(r"(?:^|/)(?:manifests|apps|figures|teaching)/")
+SUPPORT_FILE = re.compile(r"^(?:docs|manifests|apps|figures|teaching)/|\.md$")
 NOTE_SUFFIXES = (".txt", ".md", ".html")
 # Code that may answer an exercise, and a link or a shell command that may answer a task.
 POSSIBLE_ANSWER = re.compile(r"\b(?:def|lambda|apiVersion|kubectl)\b")
@@ -57,7 +59,7 @@ def plan_hand_ins(files: Files, items: Sequence[GradedItem]) -> tuple[list[HandI
     for name, path in files.items():
         data = path.read_bytes()
         text = manifests.decode_text(data)
-        if _is_course_material(name, data, text):
+        if _is_course_material(name, text):
             continue
         format_ = _detect_format(name, text)
         if tasks and (format_ == "attempts" or attempts.MIME_TYPE in text):
@@ -151,25 +153,36 @@ def _is_progress(name: str, text: str) -> bool:
     )
 
 
-def _is_course_material(name: str, data: bytes, text: str) -> bool:
+def _is_course_material(name: str, text: str) -> bool:
     """Recognize what comes along when a student hands in their whole course folder."""
     path = PurePosixPath(name)
     if path.name in (packs.HEAD, "__init__.py"):
         return True
     if FORMATS.get(path.suffix) == "manifest" and PACK_ITEM.search(text):
         return not re.search("(?m)^apiVersion", text)
-    match = COURSE_SUBFOLDER.search(name)
-    if match is None:
-        return False
     # These Python files are apps that run in pods.
-    return path.suffix == ".py" or _read_if_present(COURSE / match[1]) == data
+    return path.suffix == ".py" and bool(COURSE_SUBFOLDER.search(name))
 
 
-def _read_if_present(path: Path) -> bytes | None:
-    try:
-        return path.read_bytes()
-    except OSError:
-        return None
+def is_as_shipped(name: str, path: Path, recorded: Mapping[str, str]) -> bool:
+    """Recognize an unchanged file of the course, in whichever folder the student kept that."""
+    parts, fingerprints = name.split("/"), _list_course_fingerprints()
+    endings = ["/".join(parts[start:]) for start in range(len(parts))]
+    known = [value for one in endings for value in fingerprints.get(one, ())]
+    known += [recorded[one] for one in endings if one in recorded]
+    if name.endswith(".md"):
+        # The links in a clone's pages differ from those in a copy that `kubelab lab` made.
+        known += filter(None, (course_files.fingerprint_copy(COURSE, one) for one in endings))
+    return bool(known) and course_files.fingerprint(name, path.read_bytes()) in known
+
+
+@cache
+def _list_course_fingerprints() -> dict[str, list[str]]:
+    course = course_files.read_course()
+    if course_files.SOURCE != course_files.PACKAGE:
+        # In a clone, the notebooks and the files next to them may be the very work that is graded.
+        course = {name: data for name, data in course.items() if SUPPORT_FILE.search(name)}
+    return course_files.list_fingerprints(course)
 
 
 def _is_other_lesson(name: str, text: str, items: Sequence[GradedItem]) -> bool:

@@ -45,3 +45,8 @@ def parse_name(name: str, is_folder: bool) -> ExportedName | None:
         is_late = bool(match["late"] or match["late_anonymous"])
         return ExportedName(student, identifier, file, name if match["file"] else "", is_late)
     return None
+
+
+def clean_group_name(name: str) -> str:
+    """Return a group's name without the characters that Moodle removes from its folder."""
+    return " ".join(re.sub(r"""[&<>"`|':\\/]""", "", name).replace("_", " ").split())

@@ -14,8 +14,9 @@ from pathlib import Path
 
 from kubelab.grading import lessons
 from kubelab.grading.assignment import GradedItem
-from kubelab.grading.handins import COURSE, HandIn, plan_hand_ins
+from kubelab.grading.handins import COURSE, HandIn, is_as_shipped, plan_hand_ins
 from kubelab.grading.job import Job
+from kubelab.grading.lessons import copy_files
 from kubelab.grading.results import Outcome, StudentResult, choose_best_marks, flag_item
 from kubelab.grading.students import Student
 from kubelab.grading.submissions import Files, add_without_replacing, encode_file_name
@@ -25,6 +26,7 @@ PACKAGE = Path(__file__).resolve().parents[1]
 # A whole hand-in may take this many times as long as one of its cells or checks.
 HAND_IN_TIME_FACTOR = 5
 STARTUP_SECONDS = 10
+ONLY_MATERIAL = "The hand-in has only the files that were handed out, without any answer."
 # The teacher's other variables, such as credentials, are not passed on to students' code.
 INHERITED_VARIABLES = ("PATH", "LANG", "LC_ALL", "LD_LIBRARY_PATH")
 # The working directory joins the module path last, so that a hand-in cannot shadow a library.
@@ -41,23 +43,27 @@ class Grader:
         self.items, self.seconds, self.memory_bytes = items, seconds, memory_bytes
         self.running: list[subprocess.Popen[bytes]] = []
         self.is_cancelled = False
-        self.lesson_files = lessons.list_lesson_files(items)
+        self.lesson_folders = lessons.list_lesson_folders(item.location for item in items)
+        self.lesson_files = lessons.list_lesson_files(*self.lesson_folders)
 
     def grade(self, student: Student) -> StudentResult:
         """Grade all hand-ins of a student."""
         files: Files = {}
+        shipped: dict[str, str] = {}
         for submission in student.submissions:
+            shipped |= submission.shipped
             for name, path in submission.files.items():
                 add_without_replacing(files, encode_file_name(name), path)
         own = {
             name: path
             for name, path in files.items()
-            if not lessons.is_lesson_material(name, path, self.lesson_files)
+            if not lessons.is_lesson_material(name, path, self.lesson_files, self.lesson_folders)
+            and not is_as_shipped(name, path, shipped)
         }
         hand_ins, (marks, notes, _) = plan_hand_ins(own, self.items)
         problems = [problem for one in student.submissions for problem in one.problems]
         if not own and not problems:
-            notes.append("Nothing was handed in.")
+            notes.append(ONLY_MATERIAL if files else "Nothing was handed in.")
         if student.may_be_unmatched:
             problems.append("A hand-in that matches no name could belong to this student.")
         marks += [flag_item(item, problem) for problem in problems[:1] for item in self.items]
@@ -69,6 +75,8 @@ class Grader:
                 marks += outcome.marks
                 notes += outcome.notes
                 seed = outcome.seed if seed is None else seed
+        for folder in self.lesson_folders:
+            notes += lessons.describe_replaced_files(files, folder)
         notes = list(dict.fromkeys([*notes, *problems]))
         return StudentResult(
             student.name,
@@ -112,8 +120,8 @@ class Grader:
             try:
                 if is_code:
                     _copy_course(directory)
-                    _copy_files(self.lesson_files, directory)
-                _copy_files(all_files if is_code else {n: all_files[n] for n in names}, work)
+                    copy_files(self.lesson_files, directory)
+                copy_files(all_files if is_code else {n: all_files[n] for n in names}, work)
                 problem = self._run_worker(job, home, directory)
             except OSError as error:
                 problem = f"it could not be graded ({error.strerror or error})"
@@ -166,9 +174,3 @@ def _copy_course(directory: Path) -> None:
     if COURSE.is_dir():
         unneeded = shutil.ignore_patterns(".*", "*.ipynb", "*.json", "figures")
         shutil.copytree(COURSE, directory, ignore=unneeded)
-
-
-def _copy_files(files: Files, work: Path) -> None:
-    for name, path in files.items():
-        (work / name).parent.mkdir(parents=True, exist_ok=True)
-        shutil.copyfile(path, work / name)

@@ -5,6 +5,8 @@ A roster is a teacher's own table, a Canvas gradebook, or a Moodle grading works
 
 from __future__ import annotations
 
+import html
+import itertools
 import re
 import unicodedata
 from collections import defaultdict
@@ -14,10 +16,11 @@ from pathlib import Path
 from typing import Literal
 
 from kubelab.grading.assignment import GradingError
+from kubelab.grading.lms import clean_group_name
 from kubelab.grading.sheets import Sheet, get_cell, normalize_heading, read_sheet
 
 ROSTER_NAME = "seeds.csv"
-MAX_NAME_LENGTH = 300
+MAX_NAME_LENGTH, MAX_WORDS = 300, 20
 NAMES = ("student", "student name", "full name", "name")
 FIRST_NAMES = ("first name", "given name")
 LAST_NAMES = ("last name", "surname", "family name")
@@ -28,8 +31,12 @@ HEADINGS = set(map(normalize_heading, NAMES + FIRST_NAMES + LAST_NAMES + ACCOUNT
 # A spreadsheet may show 17 as 17.0 or 17,00. It is unclear whether 17.000 means 17 or 17000.
 SEED = re.compile(r"['+]?(\d{1,18})(?:[.,]00?)?")
 MOODLE_PARTICIPANT = re.compile(r"\D+(\d+)")
-MOODLE_NUMBER = re.compile(r"\d+[.,]\d+")
+MOODLE_NUMBER = re.compile(r"\d+(?:[.,]\d+)?")
+COPY_MARK = re.compile(
+    r"(?i)^copy of |(?: ?\((?:\d{1,2}|copy)\)|(?: - |[ _-])copy ?\d*|\.(?:ipynb|ya?ml|py))$"
+)
 MIN_MOODLE_COLUMNS = 6
+MAX_SUMMARY_ROWS = 3
 
 
 @dataclass(eq=False)
@@ -59,12 +66,17 @@ class Roster:
 
     def find(self, name: str, lms_id: str = "") -> list[Member]:
         """Return the students that a name may refer to, using the strictest rule that matches."""
+        members = self.find_exactly(name) or self._index["letters", _join_letters(name)]
         if lms_id and self.lms:
-            members = self._index["id", lms_id]
             # Moodle numbers groups and participants separately, so the number alone can mislead.
             is_conclusive = self.lms == "Canvas" or name == "Participant"
-            return [one for one in members if is_conclusive or _shares_word(name, one.name)]
-        members = self.find_exactly(name) or self._index["letters", "".join(_split_plain(name))]
+            return [
+                one
+                for one in self._index["id", lms_id]
+                if is_conclusive or one in members or _shares_word(name, one.name)
+            ]
+        if not self.find_exactly(name) and (original := strip_copy_marks(name)) != name:
+            members = list(dict.fromkeys([*members, *self.find(original)]))
         numbered = self._index["exact", lms_id] if lms_id else []
         return [one for one in numbered if one in members or one.name == lms_id] or members
 
@@ -72,9 +84,22 @@ class Roster:
         """Return the students who have a name, apart from case and punctuation."""
         return self._index["exact", fold_name(name)] or self._index["words", _join_words(name)]
 
-    def find_group(self, name: str) -> list[Member]:
-        """Return the members of a Moodle group that hands in together."""
-        return self._index["group", "".join(_split_plain(name))]
+    def find_within(self, name: str) -> list[Member]:
+        """Return the students whose name is a part of another, such as `ada lovelace final`."""
+        words = _split_plain(name)[:MAX_WORDS]
+        spans = itertools.combinations(range(len(words) + 1), 2)
+        parts = [_join_letters(" ".join(words[start:end])) for start, end in spans]
+        # A short number is more likely to be that of a week or a version than a student's ID.
+        parts = [part for part in parts if not part.isdecimal() or len(part) > 3]
+        return [member for part in parts for member in self._index["letters", part]]
+
+    def find_group(self, name: str, lms_id: str) -> list[Member]:
+        """Return the members of the Moodle groups that a name may refer to."""
+        # In an export, a name can be the exact one of one group and the cleaned one of another.
+        exact = [] if lms_id else self._index["group", name]
+        if members := exact or self._index["group folder", clean_group_name(name)]:
+            return members
+        return [] if self.find_exactly(name) else self._index["group letters", _join_letters(name)]
 
     def _read_members(self) -> Iterator[Member]:
         sheet, find = self.sheet, self.sheet.find_column
@@ -109,7 +134,8 @@ class Roster:
                 raise GradingError(f"{where}: a name is too long; is a quotation mark missing?")
             if aliases:
                 number = int(match[1]) if match else None
-                yield Member(line, aliases[0], aliases, number, lms_id, get_cell(row, group))
+                group_name = unicodedata.normalize("NFC", get_cell(row, group))
+                yield Member(line, aliases[0], aliases, number, lms_id, group_name)
 
 
 def is_points_row(row: list[str]) -> bool:
@@ -146,18 +172,32 @@ def _identify_lms(sheet: Sheet) -> Literal["Canvas", "Moodle", ""]:
     is_translated = (
         len(sheet.header) >= MIN_MOODLE_COLUMNS
         and not has(*NAMES, *FIRST_NAMES, *LAST_NAMES)
-        and all(MOODLE_PARTICIPANT.fullmatch(row[0]) for row in sheet.rows.values())
+        # A teacher may have added a row of totals or averages.
+        and len(sheet.rows) - len(_list_participant_rows(sheet)) <= MAX_SUMMARY_ROWS
         and find_maximum_column(sheet) is not None
     )
     return "Moodle" if is_translated else ""
 
 
+def _list_participant_rows(sheet: Sheet) -> list[list[str]]:
+    return [row for row in sheet.rows.values() if MOODLE_PARTICIPANT.fullmatch(row[0])]
+
+
 def find_maximum_column(sheet: Sheet) -> int | None:
-    """Find Moodle's maximum grade: the last column with the same decimal number in every row."""
-    for column in reversed(range(len(sheet.header))):
-        values = {get_cell(row, column) for row in sheet.rows.values()}
-        if len(values) == 1 and MOODLE_NUMBER.fullmatch(min(values)):
+    """Find Moodle's maximum grade: the last column with the same number in every row."""
+    rows, seed = _list_participant_rows(sheet), sheet.find_column(*SEEDS)
+    for column in reversed(range(1, len(sheet.header))):
+        values = {get_cell(row, column) for row in rows}
+        if len(values) != 1 or not MOODLE_NUMBER.fullmatch(min(values)):
+            continue
+        if not min(values).isdecimal():
             return column
+        # A spreadsheet saves 100,00 as 100, which could also be a year or a seed.
+        grades = filter(None, (get_cell(row, column - 1) for row in rows))
+        is_last = column == len(sheet.header) - 1
+        if not is_last and seed not in (column - 1, column):
+            if all(map(MOODLE_NUMBER.fullmatch, grades)):
+                return column
     return None
 
 
@@ -176,13 +216,17 @@ def _drop_repeats(path: Path, members: list[Member]) -> list[Member]:
 def _list_keys(member: Member) -> Iterator[tuple[str, str]]:
     yield "id", member.lms_id
     if member.group:
-        yield "group", "".join(_split_plain(member.group))
+        yield "group", member.group
+        yield "group folder", clean_group_name(member.group)
+        yield "group folder", clean_group_name(html.escape(member.group, quote=False))
+        yield "group letters", _join_letters(member.group)
     for alias in member.aliases:
         yield "exact", fold_name(alias)
         yield "words", _join_words(alias)
         # Canvas writes Ada Lovelace as `lovelaceada`.
         words = _split_plain(alias)
-        yield from (("letters", "".join(words[n:] + words[:n])) for n in range(len(words)))
+        for n in range(len(words)):
+            yield "letters", _join_letters(" ".join(words[n:] + words[:n]))
 
 
 def fold_name(name: str) -> str:
@@ -205,5 +249,17 @@ def _split_plain(name: str) -> list[str]:
     return "".join(c if unicodedata.category(c)[0] in "LMN" else " " for c in letters).split()
 
 
+def _join_letters(name: str) -> str:
+    """Reduce a name to its letters and digits. Numbers stay apart, since 1-12 is not 11-2."""
+    return re.sub(r"(?<!\d) | (?!\d)", "", " ".join(_split_plain(name)))
+
+
 def _shares_word(first: str, second: str) -> bool:
-    return not set(_split_plain(first)).isdisjoint(_split_plain(second))
+    return any(len(word) > 1 and word in _split_plain(second) for word in _split_plain(first))
+
+
+def strip_copy_marks(name: str) -> str:
+    """Remove what browsers, file managers, Jupyter and Colab add to the name of a second copy."""
+    while (shorter := COPY_MARK.sub("", name)) not in (name, ""):
+        name = shorter
+    return name

@@ -16,6 +16,8 @@ from kubelab.grading.assignment import GradingError
 MAX_BYTES = 20_000_000
 MAX_TITLE_ROWS = 20
 DELIMITERS = ",;\t|"
+# Excel's plain CSV format uses the Windows code page. This table also fills its five gaps.
+WINDOWS_1252 = "".join(bytes([n]).decode("cp1252", "ignore") or chr(n) for n in range(256))
 WORKBOOK_SIGNATURES = (b"PK\x03\x04", b"\xd0\xcf\x11\xe0")
 
 
@@ -27,6 +29,13 @@ class Sheet(NamedTuple):
     rows: dict[int, list[str]]
     delimiter: str
     has_byte_order_mark: bool
+    # Whether the file is not Unicode, so that its encoding had to be assumed.
+    is_legacy: bool
+
+    def encode(self, text: str) -> bytes:
+        """Encode a copy of the table, in which even a misread cell keeps its bytes."""
+        mark = codecs.BOM_UTF8 if self.has_byte_order_mark else b""
+        return mark + (bytes(map(WINDOWS_1252.index, text)) if self.is_legacy else text.encode())
 
     def find_column(self, *headings: str) -> int | None:
         """Return the index of the first of these headings that the table has."""
@@ -68,7 +77,8 @@ def read_sheet(path: Path, score_header: Callable[[list[str]], int]) -> Sheet:
         raise GradingError(f"{path} is larger than the limit of {MAX_BYTES // 10**6} MB")
     # Moodle puts a student's whole online text into one cell.
     csv.field_size_limit(MAX_BYTES)
-    text = _decode(data).replace("\0", "").rstrip("\x1a")
+    text, is_legacy = _decode(data)
+    text = text.replace("\0", "").rstrip("\x1a")
     text = re.sub(r'(?i)\A"?sep=[^\r\n]*', "", text)
     delimiter, header_line, best_score = max(DELIMITERS, key=text.count), 0, 0
     for candidate in (delimiter, *DELIMITERS):
@@ -78,20 +88,20 @@ def read_sheet(path: Path, score_header: Callable[[list[str]], int]) -> Sheet:
     rows = _parse_rows(text, delimiter)
     header = rows.get(header_line, [])
     rows = {line: row for line, row in rows.items() if line > header_line and row != header}
-    return Sheet(path, header, rows, delimiter, data.startswith(codecs.BOM_UTF8))
+    return Sheet(path, header, rows, delimiter, data.startswith(codecs.BOM_UTF8), is_legacy)
 
 
-def _decode(data: bytes) -> str:
-    has_mark = data.startswith((codecs.BOM_UTF8, codecs.BOM_UTF16_LE, codecs.BOM_UTF16_BE))
-    if has_mark:
-        return manifests.decode_text(data)
+def _decode(data: bytes) -> tuple[str, bool]:
+    """Return a file's text, and whether Windows-1252 had to be assumed."""
+    if data.startswith((codecs.BOM_UTF16_LE, codecs.BOM_UTF16_BE)):
+        return manifests.decode_text(data), False
     if b"\0" in data[:2]:
-        return data.decode("utf-16-le" if data[0] else "utf-16-be", "replace")
+        return data.decode("utf-16-le" if data[0] else "utf-16-be", "replace"), False
+    data = data.removeprefix(codecs.BOM_UTF8)
     try:
-        return data.decode()
+        return data.decode(), False
     except UnicodeDecodeError:
-        # Excel's plain CSV format uses the Windows code page.
-        return data.decode("cp1252", "replace")
+        return "".join(WINDOWS_1252[byte] for byte in data), True
 
 
 def _parse_rows(text: str, delimiter: str, limit: int | None = None) -> dict[int, list[str]]:

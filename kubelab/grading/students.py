@@ -6,7 +6,7 @@ from collections import Counter, defaultdict
 from collections.abc import Sequence
 from dataclasses import dataclass, field
 
-from kubelab.grading.roster import Member, Roster, fold_name
+from kubelab.grading.roster import Member, Roster, fold_name, strip_copy_marks
 from kubelab.grading.sheets import get_cell
 from kubelab.grading.submissions import Submission
 
@@ -24,7 +24,7 @@ class Student:
     seed: int | None = None
     # Whether the class has seeds, but this student's could not be found.
     lacks_seed: bool = False
-    # Whether the student has no submission, but one that matched no name could be theirs.
+    # Whether a submission that matched no name could be this student's.
     may_be_unmatched: bool = False
     warnings: list[str] = field(default_factory=list)
 
@@ -49,11 +49,8 @@ def match_students(
         if student.submissions or not (is_canvas and student.name in CANVAS_TEST_STUDENT)
     ]
     students = sorted([*enrolled, *unlisted], key=lambda one: fold_name(one.name))
-    # A Canvas ID that is not in the gradebook is that of a student who has left the course.
-    has_unknown_owner = any(
-        not (is_canvas and one.submissions[0].lms_id.isdecimal()) for one in unlisted
-    )
-    namesakes = [member for one in unlisted if roster for member in roster.find(one.name)]
+    for stray in unlisted:
+        _flag_possible_owners(stray, students, roster)
     for student in students:
         if any(submission.is_late for submission in student.submissions):
             student.warnings.append("Canvas marks this hand-in as LATE.")
@@ -62,9 +59,6 @@ def match_students(
             status = get_cell(sheet.rows[student.member.line], sheet.find_column("status"))
             if "late" in status.split():
                 student.warnings.append(f"Moodle reports: {status}.")
-        student.may_be_unmatched = not student.submissions and (
-            has_unknown_owner or student.member in namesakes
-        )
         if roster and seeds and student.member:
             member = student.member
             student.seed = member.seed if seeds is roster else _find_seed(member, roster, seeds)
@@ -82,27 +76,61 @@ def _find_owners(
 ) -> dict[Submission, list[Member]]:
     owners: dict[Submission, list[Member]] = {}
     claims: defaultdict[Member, list[Submission]] = defaultdict(list)
+    group_claims: defaultdict[tuple[Member, ...], list[Submission]] = defaultdict(list)
     for submission in submissions:
-        if group := roster.find_group(submission.name):
-            owners[submission] = group
+        if members := roster.find_group(submission.name, submission.lms_id):
+            if len({member.group for member in members}) == 1:
+                group_claims[tuple(members)].append(submission)
         elif len(members := roster.find(submission.name, submission.lms_id)) == 1:
             claims[members[0]].append(submission)
+    for group, rivals in group_claims.items():
+        if len({one.lms_id for one in rivals if one.lms_id}) > 1:
+            rivals = [one for one in rivals if one.name == group[0].group]
+        if len({one.lms_id for one in rivals if one.lms_id}) <= 1:
+            owners |= {one: list(group) for one in rivals}
     for member, rivals in claims.items():
-        # Submissions with merely similar names, or with different IDs, may be from two people.
-        exact = [one for one in rivals if one.lms_id or roster.find_exactly(one.name)]
-        if len({one.lms_id for one in exact if one.lms_id}) > 1:
-            exact = [one for one in exact if one.lms_id in member.aliases]
-        owners |= {one: [member] for one in (exact if len(rivals) > 1 else rivals)}
+        if len({fold_name(strip_copy_marks(one.name)) for one in rivals}) > 1:
+            # Submissions with merely similar names may be from two people.
+            rivals = [one for one in rivals if one.lms_id or _has_exact_name(one, roster)]
+        if len({one.lms_id for one in rivals if one.lms_id}) > 1:
+            rivals = [one for one in rivals if one.lms_id in member.aliases]
+        owners |= {one: [member] for one in rivals}
     return owners
 
 
+def _has_exact_name(submission: Submission, roster: Roster) -> bool:
+    return any(map(roster.find_exactly, (submission.name, strip_copy_marks(submission.name))))
+
+
 def _explain_mismatch(submission: Submission, roster: Roster) -> str:
+    if members := roster.find_group(submission.name, submission.lms_id):
+        groups = " or ".join(dict.fromkeys(member.group for member in members))
+        return f"This group is ambiguous in the roster. It could be {groups}, or a namesake."
     if members := roster.find(submission.name, submission.lms_id):
         lines = " or ".join(f"{one.name} (line {one.line})" for one in members[:3])
         return f"This name is ambiguous in the roster. It could be {lines}, or a namesake."
     if roster.find(submission.name):
         return f"This name is in the roster, but not with the ID {submission.lms_id}."
     return "This name is not in the roster."
+
+
+def _flag_possible_owners(stray: Student, students: list[Student], roster: Roster | None) -> None:
+    """Flag the students to whom a submission that matches nobody could belong."""
+    name, lms_id = stray.name, stray.submissions[0].lms_id
+    members: list[Member] = []
+    if roster is not None:
+        members = [*roster.find(name), *roster.find_group(name, lms_id)]
+        members += [] if lms_id else roster.find_within(name)
+    # A Canvas ID that is not in the gradebook is that of a student who has left the course.
+    has_left = roster is not None and roster.lms == "Canvas" and lms_id.isdecimal()
+    original = fold_name(strip_copy_marks(name))
+    for student in students:
+        if not student.submissions:
+            student.may_be_unmatched |= student.member in members or not has_left
+        elif student is not stray and not lms_id:
+            if student.member in members or fold_name(student.name) == original:
+                student.may_be_unmatched = True
+                student.warnings.append(f"The hand-in named {name} may also be this student's.")
 
 
 def _find_seed(member: Member, gradebook: Roster, seeds: Roster) -> int | None:

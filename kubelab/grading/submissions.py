@@ -7,15 +7,18 @@ import re
 import tempfile
 import unicodedata
 from collections.abc import Callable, Iterator, Sequence
+from contextlib import suppress
 from dataclasses import dataclass, field
 from pathlib import Path, PurePosixPath
 
+from kubelab import course_files
 from kubelab.api.links import DownloadError
 from kubelab.grading import lms
 from kubelab.grading.assignment import GradingError
 from kubelab.grading.roster import fold_name
 from kubelab.learn import work_file
 from kubelab.practice import archives
+from kubelab.storage import NewerVersionError
 
 MAX_EXPORT_BYTES, MAX_EXPORT_FILES = 500_000_000, 50_000
 MAX_STUDENT_BYTES, MAX_STUDENT_FILES = 200_000_000, 5_000
@@ -39,6 +42,8 @@ class Submission:
     seed: int | None = None
     is_late: bool = False
     files: Files = field(default_factory=dict)
+    # The fingerprints of the course's files, from the record that `kubelab lab` left among them.
+    shipped: dict[str, str] = field(default_factory=dict)
     # Why some of the files could not be read.
     problems: list[str] = field(default_factory=list)
     size: int = 0
@@ -83,7 +88,7 @@ def _walk(folder: Path, excluded: set[str]) -> Iterator[tuple[str, Path]]:
 
 
 def _is_hidden(name: str) -> bool:
-    return name.startswith(".") or name in CLUTTER
+    return name in CLUTTER or (name.startswith(".") and name != course_files.RECORD_NAME)
 
 
 def _unpack(name: str, path: Path, scratch: Path, limits: tuple[int, int]) -> Files:
@@ -104,6 +109,8 @@ def group_files(files: Files, scratch: Path, is_listed: Callable[[str], bool]) -
     """Group a class's files by student. A name in the roster is never taken for an exported one."""
     submissions: dict[tuple[str, str], Submission] = {}
     for name, path in files.items():
+        if name == course_files.RECORD_NAME:
+            continue
         top, slash, rest = unicodedata.normalize("NFC", name).partition("/")
         owner = top if slash else PurePosixPath(top.removesuffix(".gz")).stem
         exported = None if is_listed(owner) else lms.parse_name(top, bool(slash))
@@ -153,6 +160,9 @@ def _add_file(submission: Submission, name: str, path: Path, scratch: Path, dept
                 _add_file(submission, inner_name, file, scratch, depth + 1)
         elif PurePosixPath(name).name == work_file.MANIFEST:
             submission.seed = work_file.parse_manifest(path.read_bytes(), name) or submission.seed
+        elif PurePosixPath(name).name == course_files.RECORD_NAME:
+            with suppress(NewerVersionError):
+                submission.shipped |= course_files.read_record(path.parent, path.name)
         else:
             add_without_replacing(submission.files, name, path)
     except (DownloadError, ValueError) as error:

@@ -6,7 +6,7 @@ import sys
 from pathlib import Path
 
 from kubelab.api.manifests import decode_text
-from kubelab.grading import links, manifests, notebooks, widgets
+from kubelab.grading import lessons, links, manifests, notebooks, widgets
 from kubelab.grading.job import Job
 from kubelab.grading.limits import limit_resources
 
@@ -21,6 +21,10 @@ def main() -> None:
 def run_job(job: Job) -> None:
     """Grade a job's files, and write the results to its log."""
     try:
+        # This must happen before the student's code can import the checks in its own directory.
+        exercises = [item.location for item in job.items if item.kind == "exercise"]
+        for folder in lessons.list_lesson_folders(exercises):
+            lessons.import_lesson(folder)
         texts = {name: decode_text(Path(name).read_bytes()) for name in job.files}
         name, text = next(iter(texts.items()))
         if job.format == "manifest":

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import io
 import json
+import os
 import unicodedata
 import zipfile
 from pathlib import Path
@@ -168,6 +169,141 @@ def test_other_moodle_tables(book, mark):
     export = {"Al Bo_5_assignsubmission_file/a.yaml": RIGHT}
     assert run(export, {"book.csv": book.format("")}, "--gradebook", "book.csv") == 0
     assert read_gradebook() == book.format(mark)
+
+
+GERMAN = """\
+ID;Vollständiger Name;Status;Bewertung;Bestwertung;Bewertung kann geändert werden
+Teilnehmer/in5;Al Bo;;{};100;Ja
+Teilnehmer/in6;Cy Do;;100;100;Ja
+"""
+TOTALS = MOODLE.replace("Élodie Un", "Al Bo").replace("501", "5") + "Total,,,,,300.00,\n"
+
+
+@pytest.mark.parametrize("book", [GERMAN, GERMAN + "Summe;;;100;200;\n", TOTALS])
+def test_a_worksheet_from_a_spreadsheet_keeps_its_maximum(book):
+    export = {"Al Bo_5_assignsubmission_file/a.yaml": RIGHT}
+    assert run(export, {"book.csv": book.format("", "", "")}, "--gradebook", "book.csv") == 0
+    assert read_gradebook() == book.format(100, "", "")
+
+
+def test_a_roster_with_a_constant_number_is_not_a_worksheet():
+    write_files(Path(), {"a.csv": "ID,Email,Seed,Year,Section,Term\ns12,al@b.org,17,2027,A,Fall"})
+    assert not Roster(Path("a.csv")).lms
+
+
+@pytest.mark.parametrize(
+    ("groups", "folders", "marks"),
+    [
+        (("Lab 1-12", "Lab 11-2"), ("Lab 1-12", "Lab 11-2"), (10, 0)),
+        (("C++", "C#"), ("C++", "C#"), (10, 0)),
+        (("Team a", "Team A"), ("Team a", "Team A"), (10, 0)),
+        (("Équipe", "Equipe"), ("E\u0301quipe", "Equipe"), (10, 0)),
+        (("Pods & Pals", "Bo's: a_b"), ("Pods amp; Pals", "Bos a b"), (10, 0)),
+        (("Lab 11-2", "Red"), ("Lab 1-12", "red"), ("", 0)),
+        (("C#", "Red"), ("C++", "C#"), (0, "")),
+        (("A/B", "AB"), ("AB",), ("", "")),
+        (("", ""), ("Group A", "Group B"), ("", "")),
+    ],
+)
+def test_groups_with_similar_names_do_not_share_a_mark(capsys, groups, folders, marks):
+    book = "Identifier,Full name,Group,Grade,Maximum grade\n"
+    book += "Participant 1,Student A,{},{{}},10.00\nParticipant 2,Student B,{},{{}},10.00\n"
+    book = book.format(*groups)
+    export = {
+        f"{name}_{number}_assignsubmission_file/a.yaml": answer
+        for name, number, answer in zip(folders, (1, 2), (RIGHT, WRONG), strict=False)
+    }
+    assert run(export, {"book.csv": book.format("", "")}, "--gradebook", "book.csv") == 0
+    assert read_gradebook() == book.format(*marks)
+    assert ("in the roster" in capsys.readouterr().err) == ("" in marks)
+
+
+@pytest.mark.parametrize(
+    "name", ["Al Bo (1)", "al bo copy 2", "Al Bo - Copy (2)", "Al Bo-Copy1", "Copy of Al Bo"]
+)
+def test_a_second_copy_belongs_to_its_student(name):
+    export = {"Al Bo.yaml": WRONG, f"{name}.yaml": make_config_map(17), "Seeds.CSV": "Al Bo,17"}
+    assert run(export, {}) == 0
+    assert {k: row["points"] for k, row in read_grades(Path("grades")).items()} == {"Al Bo": "1"}
+
+
+@pytest.mark.parametrize(
+    ("name", "roster"),
+    [
+        ("Al Bo (1)", {}),
+        ("bo_al_final", {"seeds.csv": "Al Bo,0\ncy,0"}),
+        ("albo", {"seeds.csv": "Al Bo,0\ncy,0"}),
+    ],
+)
+def test_a_hand_in_with_nearly_a_students_name_flags_only_that_student(name, roster):
+    assert run({"Al Bo.yaml": WRONG, f"{name}.yaml": RIGHT, "cy.yaml": WRONG, **roster}, {}) == 0
+    rows = read_grades(Path("grades"))
+    assert (rows["Al Bo"]["review"], rows["cy"]["points"]) == (ITEM, "0")
+    assert name in rows["Al Bo"]["comments"]
+
+
+@pytest.mark.parametrize(
+    ("tables", "status", "message"),
+    [
+        ({"seeds.csv": "al,0", "seeds (1).csv": "al,17"}, 1, "choose one with --roster"),
+        ({"seeds.xlsx": make_zip({"a": ""})}, 1, "save the table as CSV"),
+        ({"seeds.xlsx": make_zip({"a": ""}), "seeds.csv": "al,0\nbo,0"}, 0, "bo: Nothing was"),
+        ({"roster.csv": "al,17"}, 0, "if it is the roster, name it with --roster"),
+    ],
+)
+def test_a_roster_is_never_overlooked_silently(capsys, tables, status, message):
+    assert run({"al.yaml": RIGHT, **tables}, {}, "--dry-run") == status
+    assert message in capsys.readouterr().err
+
+
+@pytest.mark.parametrize(
+    ("name", "encoding"), [("Żółć Ťuk", "cp1250"), ("Ѓорѓи", "cp1251"), ("山田", "shift_jis")]
+)
+def test_a_gradebook_in_a_windows_code_page_keeps_its_bytes(capsys, name, encoding):
+    book = f"Student,ID,SIS Login ID,Week 3 (55)\r\nPoints Possible,,,10\r\n{name},1001,a,"
+    tables = {"book.csv": book.encode(encoding)}
+    assert run({"a_1001_7_a.yaml": RIGHT}, tables, "--gradebook", "book.csv") == 0
+    assert Path("grades/gradebook.csv").read_bytes() == f"{book}10\r\n".encode(encoding)
+    assert "Windows-1252 was assumed" in capsys.readouterr().err
+
+
+def test_a_run_sets_aside_what_an_earlier_one_wrote(capsys):
+    def list_outputs():
+        paths = Path("grades").rglob("*")
+        return {p.relative_to("grades").as_posix(): p.read_bytes() for p in paths if p.is_file()}
+
+    export = {"Sam Lee_502_assignsubmission_file/a.yaml": RIGHT}
+    for _ in range(2):
+        run(export, {"book.csv": MOODLE.format("", "", "")}, "--gradebook", "book.csv")
+    assert "Kept" not in capsys.readouterr().out
+    write_files(Path("grades"), {"feedback/mine.txt": "well done", "notes.txt": "mine"})
+    before = list_outputs()
+    assert run({"al.yaml": RIGHT}, {}) == 0
+    after = list_outputs()
+    current = {name for name in after if ".previous" not in name}
+    assert current == {"grades.csv", "junit.xml", "overview.html", "feedback/al.txt", "notes.txt"}
+    kept = {name.replace(".previous", ""): after[name] for name in after.keys() - current}
+    assert kept == {
+        name: before[name] for name in before.keys() - {"junit.xml", "overview.html", "notes.txt"}
+    }
+    assert "Kept the previous feedback.zip as feedback.previous.zip" in capsys.readouterr().out
+
+
+def test_reports_among_the_hand_ins_are_never_graded():
+    for answer in (RIGHT, WRONG, RIGHT):
+        write_files(Path(), {"week3/setting.yaml": TASK, "class/al.yaml": answer})
+        assert main(["grade", ITEM, "class", "-o", "class"]) == 0
+    assert list(read_grades(Path("class"))) == ["al"]
+
+
+def test_an_output_folder_that_cannot_be_written_is_refused_before_grading(capsys):
+    Path("grades/feedback").mkdir(parents=True)
+    Path("grades").chmod(0o555)
+    # Permissions do not stop root, but a file in place of the folder does.
+    folder = "export.zip" if os.access("grades", os.W_OK) else "grades"
+    assert run({"al.yaml": RIGHT}, {}, "-o", folder) == 1
+    out, err = capsys.readouterr()
+    assert not out and f"cannot write to {folder}" in err
 
 
 def test_namesakes_do_not_share_a_seed(capsys):

@@ -31,7 +31,9 @@ MAX_FILES = archives.MAX_FILES - 2
 # The room that is left for the manifest and for the archive's own headers.
 RESERVED_BYTES = 2_000_000
 SIZE_LIMIT = f"a work file is limited to {MAX_BYTES // 10**6} MB"
-GENERATED_FOLDERS = ("__pycache__", "__MACOSX", "node_modules")
+INVALID_NAME = "its name is not valid on every system"
+# `Icon\r` holds the icon of a folder on macOS.
+GENERATED_NAMES = ("Icon\r", "__pycache__", "__MACOSX", "node_modules")
 # Other hidden files can hold credentials, or configure programs that would run what they contain.
 HARMLESS_HIDDEN_FILES = (".dockerignore", ".gitignore", ".helmignore")
 # The modification time of the originals on the website. Every file access is a slow request there,
@@ -47,6 +49,7 @@ class Work:
     entries: Entries
     seed: int
     left_out: dict[str, str] = field(default_factory=dict)
+    executables: set[str] = field(default_factory=set)
 
 
 def collect_work(folder: Path) -> Work:
@@ -62,7 +65,8 @@ def collect_work(folder: Path) -> Work:
             del files[name]
     room = MAX_BYTES - RESERVED_BYTES - len(progress.format_entries(work.entries))
     # Start with the small files, so that one large download cannot crowd out the notebooks.
-    for size, name in sorted((path.stat().st_size, name) for name, path in files.items()):
+    statuses = {name: path.stat() for name, path in files.items()}
+    for size, name in sorted((status.st_size, name) for name, status in statuses.items()):
         if name in (MANIFEST, progress.FILE):
             work.left_out[name] = "this version of kubelab cannot use it"
         elif size > room:
@@ -76,6 +80,8 @@ def collect_work(folder: Path) -> Work:
             if not _is_work_file(data):
                 work.files[name] = data
                 room -= size
+            if statuses[name].st_mode & stat.S_IXUSR:
+                work.executables.add(name)
     return work
 
 
@@ -102,7 +108,7 @@ def _list_edited_files(folder: Path, left_out: dict[str, str]) -> dict[str, Path
             elif not stat.S_ISREG(status.st_mode):
                 left_out[name] = "it is a link or a special file"
             elif not paths.is_plain_name(name):
-                left_out[name] = "its name is not valid on every system"
+                left_out[name] = INVALID_NAME
             elif not _is_original(status):
                 files[name] = path
         except OSError as error:
@@ -126,7 +132,7 @@ def _is_original(status: os.stat_result) -> bool:
 
 
 def _is_ignored(name: str) -> bool:
-    return name in GENERATED_FOLDERS or (name[:1] == "." and name not in HARMLESS_HIDDEN_FILES)
+    return name in GENERATED_NAMES or (name[:1] == "." and name not in HARMLESS_HIDDEN_FILES)
 
 
 def _is_work_file(data: bytes) -> bool:
@@ -152,7 +158,10 @@ def format_work(work: Work) -> bytes:
     buffer = io.BytesIO()
     with zipfile.ZipFile(buffer, "w") as archive:
         for name in sorted(files):
-            archive.writestr(zipfile.ZipInfo(name), files[name], zipfile.ZIP_DEFLATED)
+            row = zipfile.ZipInfo(name)
+            if name in work.executables:
+                row.external_attr = (stat.S_IFREG | 0o755) << 16
+            archive.writestr(row, files[name], zipfile.ZIP_DEFLATED)
     return buffer.getvalue()
 
 
@@ -176,22 +185,32 @@ def read_work(data: bytes, name: str) -> Work:
         is_notebook = name.endswith(".ipynb")
         remedy = "; upload a single notebook in Jupyter's file browser" if is_notebook else ""
         raise ValueError(f"{error}{remedy}") from None
-    for path in members:
-        if not paths.is_plain_name(path):
-            raise ValueError(f"{name} is damaged: {path[:200]!r} is not a path inside a folder")
-    # Safari unpacks downloads, and compressing the result again adds a top folder.
-    files = archives.pack_from_files(name, members).files
-    if MANIFEST not in files:
-        raise ValueError(f"{name} is not a work file; choose a file that save_work created")
-    work = Work({}, {}, parse_manifest(files.pop(MANIFEST), name))
-    if progress.FILE in files:
-        work.entries = progress.parse_entries(files.pop(progress.FILE), f"the progress in {name}")
-    for path, contents in files.items():
-        if any(map(_is_ignored, path.split("/"))):
+    members = {path: one for path, one in members.items() if not archives.CLUTTER.search(path)}
+    top = _find_top_folder(members, name)
+    work = Work({}, {}, parse_manifest(members.pop(top + MANIFEST), name))
+    if (entries := members.pop(top + progress.FILE, None)) is not None:
+        work.entries = progress.parse_entries(entries, f"the progress in {name}")
+    for member, contents in members.items():
+        path = member.removeprefix(top)
+        if not member.startswith(top):
+            work.left_out[member[:200]] = "it is outside the folder that has your work"
+        elif not paths.is_plain_name(path):
+            work.left_out[path[:200]] = INVALID_NAME
+        elif any(map(_is_ignored, path.split("/"))):
             work.left_out[path] = "it is a hidden or generated file"
         else:
             work.files[path] = contents
+    work.executables = {one.removeprefix(top) for one in archives.list_executables(data)}
     return work
+
+
+def _find_top_folder(members: archives.Files, name: str) -> str:
+    """Return the prefix of the manifest. Compressing a download that Safari unpacked adds one."""
+    tops = [one.removesuffix(MANIFEST) for one in members if f"/{one}".endswith(f"/{MANIFEST}")]
+    top = min(tops, key=len, default=None)
+    if top is None or not all(one.startswith(top) for one in tops):
+        raise ValueError(f"{name} is not a work file; choose a file that save_work created")
+    return top
 
 
 def restore_files(work: Work, folder: Path) -> dict[str, str]:
@@ -208,16 +227,20 @@ def restore_files(work: Work, folder: Path) -> dict[str, str]:
         data = work.files[name]
         try:
             target = paths.resolve_inside(folder, name)
-            if target.is_file() and target.read_bytes() == data:
-                continue
-            is_taken = target.exists() and not (name in unedited or _is_original(target.stat()))
+            is_same = target.is_file() and target.read_bytes() == data
+            is_taken = target.exists() and not (
+                is_same or name in unedited or _is_original(target.stat())
+            )
             if is_taken and name in only_run:
                 del work.files[name]
                 continue
             if is_taken:
                 target = storage.choose_free_name(target, "restored", data)
-            target.parent.mkdir(parents=True, exist_ok=True)
-            storage.write_file(target, data)
+            if not is_same:
+                target.parent.mkdir(parents=True, exist_ok=True)
+                storage.write_file(target, data)
+            if name in work.executables:
+                _make_executable(target)
             if is_taken:
                 copies[name] = target.name
         except paths.UnsafePathError:
@@ -225,3 +248,10 @@ def restore_files(work: Work, folder: Path) -> dict[str, str]:
         except OSError as error:
             work.left_out[name] = str(error.strerror)
     return copies
+
+
+def _make_executable(path: Path) -> None:
+    """Allow execution wherever reading is allowed. Some file systems have no such permission."""
+    with suppress(OSError):
+        mode = stat.S_IMODE(path.stat().st_mode)
+        path.chmod(mode | (mode & 0o444) >> 2)

@@ -12,6 +12,7 @@ import io
 import os
 import re
 import shutil
+import stat
 import struct
 import sys
 import tarfile
@@ -33,7 +34,7 @@ ITEMS = (".yaml", ".yml")
 _UTF8_FLAG = 0x800
 _ENDING = re.compile(r"\.(?:zip|tgz|tar\.gz)$", re.I)
 # Metadata files that operating systems and Git add.
-_CLUTTER = re.compile(r"(?:^|/)(?:__MACOSX|\.git|\.DS_Store|\._[^/]*)(?:/|$)")
+CLUTTER = re.compile(r"(?:^|/)(?:__MACOSX|\.git|\.DS_Store|Icon\r|\._[^/]*)(?:/|$)")
 
 # File contents by path within the pack.
 Files = dict[str, bytes]
@@ -129,7 +130,7 @@ def pack_from_files(name: str, files: Files) -> PackFiles:
     files = {
         path: data
         for path, data in files.items()
-        if paths.is_plain_name(path) and not _CLUTTER.search(path)
+        if paths.is_plain_name(path) and not CLUTTER.search(path)
     }
     tops = {one.partition("/")[0] for one in files}
     if len(tops) == 1 and all("/" in one for one in files):
@@ -141,7 +142,7 @@ def pack_from_files(name: str, files: Files) -> PackFiles:
 def _read_zip(data: bytes, max_bytes: int, max_files: int) -> Files | None:
     """Return the files in a zip archive, or None if they exceed the limits."""
     with zipfile.ZipFile(io.BytesIO(data)) as archive:
-        rows = [row for row in archive.infolist() if not row.is_dir()]
+        rows = [row for row in archive.infolist() if not _decode_name(row).endswith("/")]
         if sum(row.file_size for row in rows) > max_bytes or len(rows) > max_files:
             return None
         files = {}
@@ -154,12 +155,22 @@ def _read_zip(data: bytes, max_bytes: int, max_files: int) -> Files | None:
         return files
 
 
+def list_executables(data: bytes) -> set[str]:
+    """Return the names of the executable files in a zip archive that `read_files` has accepted."""
+    with suppress(zipfile.BadZipFile), zipfile.ZipFile(io.BytesIO(data)) as archive:
+        rows = archive.infolist()
+        return {_decode_name(row) for row in rows if (row.external_attr >> 16) & stat.S_IXUSR}
+    return set()
+
+
 def _decode_name(row: zipfile.ZipInfo) -> str:
     """Return an entry's name. Many tools write UTF-8 without setting the flag that says so."""
+    # Some Windows tools separate folders with backslashes.
+    name = row.filename.replace("\\", "/")
     if not row.flag_bits & _UTF8_FLAG:
         with suppress(UnicodeError):
-            return row.filename.encode("cp437").decode()
-    return row.filename
+            return name.encode("cp437").decode()
+    return name
 
 
 def _read_tar(data: bytes, max_bytes: int, max_files: int) -> Files | None:

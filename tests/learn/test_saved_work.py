@@ -197,7 +197,7 @@ def test_a_huge_file_is_named_and_the_rest_is_saved(monkeypatch, capsys):
         (lambda: make_zip({work_file.MANIFEST: '{"version": 2}', "a": ""}), "upgrade kubelab"),
         (lambda: make_zip({work_file.MANIFEST: json.dumps({"version": 1, "seed": -1})}), "damaged"),
         (lambda: make_zip({**MANIFEST, progress.FILE: "[", "a": ""}), "damaged"),
-        (lambda: make_zip({**MANIFEST, "../a": ""}), "not a path inside"),
+        (lambda: make_zip({f"{top}/{work_file.MANIFEST}": "{}" for top in "ab"}), "not a work"),
         (lambda: make_zip({**MANIFEST, "a": bytes(work_file.MAX_BYTES)}), "limited to 50 MB"),
     ],
 )
@@ -216,6 +216,30 @@ def test_a_repacked_file_is_restored_without_hidden_files_or_following_links(tmp
     assert learn.restore_work("../work.zip").plain().count("Left out") == 2
     assert Path("notes.md").exists()
     assert not Path(".profile").exists() and not (tmp_path / "outside").exists()
+
+
+@pytest.mark.parametrize("top", ["", "my-work/", "my-work\\", "Downloads/10:30/", "./"])
+def test_an_odd_name_costs_only_its_own_file(top):
+    files = {**MANIFEST, "app\\": "", "app\\notes.md": "mine", "Icon\r": "", "../a": "", "b:c": ""}
+    Path("../work.zip").write_bytes(make_zip({top + name: text for name, text in files.items()}))
+    report = learn.restore_work("../work.zip").plain()
+    assert report.count("Left out") == 2 and "Left out ../a: its name" in report
+    assert read_folder().keys() - {progress.FILE} == {"app/notes.md"}
+    assert not Path("../a").exists()
+
+
+@pytest.mark.native
+@pytest.mark.skipif(os.name == "nt", reason="Windows has no execute bit")
+def test_a_script_stays_executable(start_kernel):
+    write({"run.sh": "echo one", "changed.sh": "echo two", "notes.md": "", "Icon\r": ""})
+    for name in ("run.sh", "changed.sh"):
+        Path(name).chmod(0o755)
+    assert learn.save_work("../work.zip")
+    start_kernel("tuesday")
+    write({"changed.sh": "echo three"})
+    assert learn.restore_work("../work.zip")
+    executables = {name for name in read_folder() if os.stat(name).st_mode & 0o100}
+    assert executables == {"run.sh", "changed.restored.sh"}
 
 
 @pytest.mark.parametrize(("source", "is_work"), [("shipped", False), ("mine", True)])

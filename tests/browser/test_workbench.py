@@ -46,6 +46,10 @@ def test_add_an_app_scale_it_and_expose_it(open_bench, keyboard):
     assert bench.root.get_attribute("data-short") is None
     bench.press("Undo")
     assert list(read(bench, "Service")) == ["kubernetes"]
+    bench.press("Redo")
+    assert len(list_endpoints(bench)) == 3
+    assert bench.root.get_by_role("button", name="Redo").count() == 0
+    bench.press("Undo")
     bench.select("Node", "node-2").press("Cordon")
     assert read(bench, "Node")["node-2"]["spec"]["unschedulable"]
 

@@ -280,7 +280,9 @@ def test_a_link_repeats_controls_and_undo():
     other.reply("undo")
     other.reply("undo")
     assert "3/3" in other.run("k get deployment web")
-    other.share()
+    other.reply("redo")
+    assert "4/4" in other.run("k get deployment web")
+    assert "4/4" in other.share().run("k get deployment web")
 
 
 def test_a_link_repeats_the_laboratories_but_no_what_if():

@@ -22,6 +22,7 @@ from kubelab.client import verbs
 from kubelab.sim import time_skip
 from kubelab.sim.history import ExternalInput
 from kubelab.sim.kernel import Event
+from kubelab.sim.trace import Trace
 from kubelab.views.core.controls.control import Refused
 from kubelab.views.core.desk import get_desk
 
@@ -311,7 +312,8 @@ class Journal:
             self.undone.clear()
 
     def _is_rewound(self, mark: Mark) -> bool:
-        trace, event = self.cluster.trace, mark.last_event
+        trace: Trace = self.cluster.trace
+        event = mark.last_event
         if event is None or event.id <= trace.begins:
             return False
         return event.id > len(trace) or trace[event.id - 1] != event

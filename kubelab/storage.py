@@ -16,12 +16,14 @@ import os
 import stat
 import sys
 import time
+import zlib
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager, suppress
 from pathlib import Path
 from typing import BinaryIO
 
 PRIVATE = 0o600
+GZIP_WINDOW_BITS = 16 + zlib.MAX_WBITS
 LOCK_TIMEOUT_SECONDS = 10
 LOCK_RETRY_SECONDS = 0.005
 # A draft of this age was left by a process that died while it was writing.
@@ -68,6 +70,31 @@ def write_file(path: StrPath, data: bytes | str, mode: int | None = None) -> Non
             _replace(Path(os.path.realpath(path)), content, mode, existing)
     except OSError as error:
         raise OSError(error.errno, error.strerror, os.fspath(path)) from None
+
+
+def save_file(path: StrPath, data: bytes | str, signature: bytes = b"") -> None:
+    """Write a file whose name the user has chosen, and may have mistyped. Raises OSError.
+
+    An existing file that does not start with `signature`, apart from any gzip compression, is a
+    different kind of file. It is backed up first, with a notice.
+    """
+    refuse_read_only(path)
+    if signature and os.path.isfile(path):
+        with open(path, "rb") as file:
+            start = file.read(4096)
+        with suppress(zlib.error):
+            start = zlib.decompressobj(GZIP_WINDOW_BITS).decompress(start, len(signature))
+        if start and not start.startswith(signature):
+            copy = back_up(path, "previous")
+            sys.stderr.write(f"{path} was a different kind of file, which is kept as {copy}.\n")
+    write_file(path, data)
+
+
+def refuse_read_only(path: StrPath) -> None:
+    """Raise PermissionError for a read-only file, which `write_file` would replace regardless."""
+    if os.path.isfile(path) and not os.stat(path).st_mode & 0o222:
+        reason = "The file is read-only; choose another name, or make it writable"
+        raise PermissionError(errno.EACCES, reason, os.fspath(path))
 
 
 def _replace(path: Path, data: bytes, mode: int | None, existing: os.stat_result | None) -> None:

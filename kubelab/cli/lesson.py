@@ -103,6 +103,6 @@ def _write_slides(arguments: argparse.Namespace) -> int:
     list_ids(lesson)
     page = slides.build_deck(lesson.find_notebook(), labels=lesson.labels, language=lesson.language)
     target.parent.mkdir(parents=True, exist_ok=True)
-    storage.write_file(target, page)
+    storage.save_file(target, page)
     sys.stdout.write(f"Wrote {target}. Open it in a browser.\n")
     return 0

@@ -1443,7 +1443,8 @@ class Cluster(InspectionMixin):
         It holds no history and no Python classes. Saving does not change the cluster.
 
         Args:
-            path: The file to write or replace, by convention with the suffix `.kubelab`.
+            path: The file to write or replace, by convention with the suffix `.kubelab`. Any
+                other kind of file with that name is first copied to `NAME.previous.EXT`.
 
         Returns:
             A report whose `not_saved` lists what the file cannot hold.

@@ -65,7 +65,7 @@ def save(program: type, folder: str | os.PathLike[str] = FOLDER) -> str:
             "that does not help, give each global variable its value in a single assignment."
         )
     path.parent.mkdir(parents=True, exist_ok=True)
-    storage.write_file(path, source)
+    storage.save_file(path, source)
     return CommandOutput(f"Saved {program.__name__} in {path.parent} as {path.name}.\n")
 
 

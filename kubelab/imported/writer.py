@@ -16,6 +16,8 @@ from kubelab import storage
 from kubelab.imported.dump import Dump
 from kubelab.imported.files import to_document
 
+SIGNATURE = b'{"apiVersion":"v1","kind":"List",'
+
 
 def save(dump: Dump, path: str | os.PathLike[str]) -> int:
     """Write a dump and return its size in bytes. Raises OSError on failure."""
@@ -25,13 +27,14 @@ def save(dump: Dump, path: str | os.PathLike[str]) -> int:
     target = Path(path)
     if target.suffix != ".json":
         data = gzip.compress(data, 6, mtime=0)
-    storage.write_file(target, data)
+    storage.save_file(target, data, SIGNATURE)
     return len(data)
 
 
 def check_writable(path: str | os.PathLike[str]) -> None:
     """Raise OSError if the file is not writable, so that a save can fail early."""
     target = Path(path)
+    storage.refuse_read_only(target)
     if target.is_dir():
         raise IsADirectoryError(errno.EISDIR, os.strerror(errno.EISDIR), str(path))
     if not target.exists() or target.is_file():

@@ -81,5 +81,5 @@ def write_decks(source: Path, target: Path) -> int:
     for lesson in lessons:
         page = build_deck(lesson)
         target.mkdir(parents=True, exist_ok=True)
-        storage.write_file(target / f"{lesson.stem}.html", page)
+        storage.save_file(target / f"{lesson.stem}.html", page)
     return len(lessons)

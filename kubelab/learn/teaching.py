@@ -91,6 +91,8 @@ def write_assignment(notebook: Path, target: Path) -> int:
     exercises.
     """
     book = json.loads(notebook.read_text("utf-8-sig"))
+    if target.exists() and target.samefile(notebook):
+        raise ValueError(f"{target} is the lesson itself; write the assignment to another file")
     # This makes the IDs of a lesson folder known outside that folder.
     packs.find_lesson(str(notebook.resolve().parent))
     cells: list[dict[str, Any]] = []
@@ -106,5 +108,5 @@ def write_assignment(notebook: Path, target: Path) -> int:
             cells.insert(0, cell)
     book["cells"] = cells
     target.parent.mkdir(parents=True, exist_ok=True)
-    storage.write_file(target, json.dumps(book, indent=1, ensure_ascii=False) + "\n")
+    storage.save_file(target, json.dumps(book, indent=1, ensure_ascii=False) + "\n")
     return sum(bool(c["metadata"].get("nbgrader", {}).get("grade")) for c in cells)

@@ -65,6 +65,7 @@ def save_work(path: str | os.PathLike[str] = DEFAULT_NAME) -> WorkReport:
     """
     try:
         target = _parse_path(path)
+        storage.refuse_read_only(target)
         work = work_file.collect_work(course.find_work_folder())
         data = work_file.format_work(work)
         lines = [f"Saved {_summarize(work)} to {target}."]

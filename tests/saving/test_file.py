@@ -8,8 +8,9 @@ from typing import get_args
 
 import pytest
 
-from kubelab import Cluster
+from kubelab import Cluster, views
 from kubelab.cluster.saving import codec, file, schema
+from kubelab.imported import files, writer
 from kubelab.sim.rng import Rng
 from kubelab.sim.tree import freeze, walk_leaves, with_
 
@@ -99,3 +100,27 @@ def test_a_missing_file_or_folder_is_explained_without_a_traceback(tmp_path):
         c.save(tmp_path / "results" / "day2.kubelab")
     expected = f"{tmp_path / 'results'}: No such folder; create it first."
     assert caught.value._render_traceback_() == [expected]
+
+
+@pytest.mark.parametrize(
+    "write",
+    [
+        lambda c, path: c.save(path),
+        lambda c, path: writer.save(files.load(json.loads(c.kubectl("get nodes -o json"))), path),
+        lambda c, path: views.export(views.cluster(c), path, steps=1),
+    ],
+    ids=["cluster", "dump", "page"],
+)
+def test_saving_keeps_another_kind_of_file_and_refuses_a_read_only_one(write, tmp_path, capsys):
+    c, path = Cluster(nodes=1, dns=False), tmp_path / "my.ipynb"
+    c.run(1)
+    path.write_text('{"cells": []}')
+    write(c, path)
+    assert "my.previous.ipynb" in capsys.readouterr().err
+    write(c, path)
+    assert [one.read_text() for one in tmp_path.glob("*previous*")] == ['{"cells": []}']
+    saved = path.read_bytes()
+    path.chmod(0o444)
+    with pytest.raises(PermissionError, match="read-only"):
+        write(c, path)
+    assert path.read_bytes() == saved

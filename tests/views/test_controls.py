@@ -291,6 +291,7 @@ def test_save_keeps_other_files_and_can_download(c, page, tmp_path):
     assert "already exists" in page.use("save", {"file": str(path)})
     assert page.use("save", {"file": str(path), "replaces": "true"}) == ""
     assert Cluster.open(path).get("deployment/web")
+    assert (tmp_path / "mine.previous.kubelab").read_text() == "earlier work"
     get_journal(c).downloads = True
     page.use("save", {"file": "other"})
     path.write_bytes(b64decode(page.reply["download"]["data"]))

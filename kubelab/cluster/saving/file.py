@@ -20,6 +20,8 @@ from kubelab.cluster.saving.schema import SavedCluster, SavedDocker
 
 FORMAT = 2
 KINDS = {SavedCluster: "kubelab cluster", SavedDocker: "kubelab images"}
+# How a cluster's document starts, unless a newer version of kubelab wrote it.
+SIGNATURE = f'{{"kind":"{KINDS[SavedCluster]}","format":{FORMAT},'.encode()
 # The limits of the uncompressed document. Parsing needs memory for each object and array.
 MAX_BYTES = 200_000_000
 MAX_BRACKETS = 10_000_000
@@ -43,8 +45,13 @@ def dump(contents: SavedCluster | SavedDocker) -> bytes:
 
 def write(path: storage.StrPath, document: bytes, mode: int | None = None) -> None:
     """Write a document. Raises OSError, or ValueError if it would be too large to open."""
+    storage.write_file(path, compress(path, document), mode)
+
+
+def compress(path: storage.StrPath, document: bytes) -> bytes:
+    """Return the contents of a document's file. Raises ValueError if it is too large."""
     _check_size(path, document)
-    storage.write_file(path, gzip.compress(document, compresslevel=3, mtime=0), mode)
+    return gzip.compress(document, compresslevel=3, mtime=0)
 
 
 def read(path: storage.StrPath) -> bytes:

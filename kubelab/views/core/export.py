@@ -224,5 +224,5 @@ def _require_view(given: Any) -> View:
 
 def _write_if_requested(text: str, path: str | Path | None) -> str:
     if path is not None:
-        storage.write_file(path, text)
+        storage.save_file(path, text, b"<!DOCTYPE html>")
     return text

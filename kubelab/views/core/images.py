@@ -64,7 +64,7 @@ def save_frame(
     """
     target = _check_arguments(view, path, (".svg", ".png"), theme, scale)
     svg = render_frame_svg(view, caption=caption, theme=theme)
-    storage.write_file(target, svg if target.suffix.lower() == ".svg" else rasterize(svg, scale))
+    storage.save_file(target, svg if target.suffix.lower() == ".svg" else rasterize(svg, scale))
     return target
 
 
@@ -107,7 +107,7 @@ def save_animation(
         raise Misuse(f"seconds must be a number from 0.1 to 60, got {seconds!r}")
     if target.suffix.lower() == ".svg":
         svg = render_animation_svg(view, steps=steps, seconds=seconds, caption=caption, theme=theme)
-        storage.write_file(target, svg)
+        storage.save_file(target, svg)
         return target
     pictures = _record(view, steps, caption)
     pngs = [rasterize(picture.svg(THEMES[theme]), scale) for picture in pictures]
@@ -117,7 +117,7 @@ def save_animation(
     first, *rest = (Image.open(BytesIO(png)).convert("RGB") for png in pngs)
     output, form = BytesIO(), target.suffix[1:]
     first.save(output, form, save_all=True, append_images=rest, duration=seconds * 1000, loop=0)
-    storage.write_file(target, output.getvalue())
+    storage.save_file(target, output.getvalue())
     return target
 
 

@@ -70,6 +70,15 @@ def test_add_an_app_scale_it_and_expose_it(bench, server):
     bench.page.wait_for_selector("text=Not connected")
 
 
+def test_a_fork_has_undo_and_redo(bench):
+    bench.use("add-configmap").press("Undo").press("Go back in a fork")
+    bench.use("add-configmap", name="mine")
+    bench.root.press("u")
+    assert bench.wait().command.startswith("# undone")
+    bench.root.press("Shift+U")
+    assert bench.wait().command.startswith("# redone: kubectl create configmap mine")
+
+
 def test_drag_a_request_until_the_winner_changes(bench, server):
     bench.tab("Scheduler").use("scene-uneven").drag("cpu", 1000, 2000, 3000)
     wait_for_update(bench)

@@ -25,7 +25,7 @@ COMMANDS = (
     "kubectl config set-context {}",
     "(sleep 9999; echo {}) &",
 )
-LOOKS = ("kubectl get pods", "ls", "kubectl get nodes | wc -l", "cat ~/.kube/config", "nonsense")
+LOOKS = ("kubectl get pods", "ls", "kubectl get nodes | wc -l", "etcdctl get a", "nonsense")
 
 
 def edit_in_vi(c, word):

@@ -386,6 +386,9 @@ def _is_change(one: ExternalInput) -> bool:
     if one.verb == "ask":
         request = one.args[1]
         return request.method != "GET" or request.path.endswith(("/exec", "/attach"))
+    if one.verb in ("call", "relay"):
+        # A request to etcd, from Python or from etcdctl.
+        return one.args[2:3] != ("range",)
     return one.target != time_skip.NAME and one.verb != "close"
 
 

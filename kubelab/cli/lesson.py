@@ -28,7 +28,7 @@ def add_commands(commands: argparse._SubParsersAction[argparse.ArgumentParser]) 
         "--from",
         dest="example",
         metavar="NUMBER",
-        help="copy a lesson of the course: 04 (etcd), 07 or 08 (scheduler), or 15 (DNS)",
+        help="copy a lesson of the course, such as 07",
     )
     test.add_argument("--seeds", type=int, default=3, help="the number of seeds (default: 3)")
     slides.add_argument(

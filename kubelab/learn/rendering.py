@@ -22,6 +22,7 @@ from kubelab.practice.rendering import format_html_table as format_html_table
 from kubelab.practice.rendering import format_table as format_table
 from kubelab.practice.rendering import is_static as is_static
 from kubelab.practice.rendering import pluralize as pluralize
+from kubelab.sim.templates import describe_component as describe_component
 
 PROJECTED_FONT_SIZE = 26
 

@@ -1,4 +1,8 @@
-"""Clusters and manifests for hidden test cases, with random names and sizes to deter guessing."""
+"""Clusters and manifests for hidden test cases, with random names and sizes to deter guessing.
+
+A copy of a lesson freezes the path of every name that it imports. The lessons therefore import a
+few names from here that are defined in internal modules.
+"""
 
 from __future__ import annotations
 
@@ -6,12 +10,19 @@ from collections.abc import Callable
 from functools import lru_cache, wraps
 from typing import Any, TypeVar, cast
 
-from kubelab.api.objects import name_of
-from kubelab.api.rest import resolve_kind
+from kubelab.api.objects import Obj, name_of
+from kubelab.api.podstatus import PodSummary
+from kubelab.api.rest import resolve_kind as resolve_kind
+from kubelab.api.status_conditions import is_ready as is_ready
+from kubelab.client.operator import validate_controller as validate_controller
 from kubelab.cluster.cluster import Cluster
+from kubelab.etcd.member import Member as Member
+from kubelab.kubectl.errors import KubectlError as KubectlError
 from kubelab.learn.checks import is_ready_and_active
+from kubelab.network.load_balancer import is_manual as is_manual
 from kubelab.practice.verdicts import fork_cluster as fork_cluster
 from kubelab.sim import time_skip
+from kubelab.sim.mistakes import hide_mistakes as hide_mistakes
 from kubelab.sim.rng import Rng
 
 Make = TypeVar("Make", bound=Callable[..., Any])
@@ -131,6 +142,11 @@ def build_service(name: str, port: int = 80, target: Any = 8080, **more: Any) ->
 def find_object(c: Cluster, kind: str, name: str, namespace: str = "default") -> Any:
     """Return a stored object, or None, without advancing the simulation."""
     return c.moment().find(resolve_kind(kind), name, namespace)
+
+
+def get_pod_status(pod: Obj) -> str:
+    """Return a pod's STATUS column in `kubectl get pods`."""
+    return PodSummary(pod).word
 
 
 def list_ready_pods(c: Cluster, label: str, namespace: str = "default") -> list[Any]:

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from kubelab.api.errors import ApiError
 from kubelab.api.objects import get, name_of
-from kubelab.cluster.cluster import Cluster
+from kubelab.cluster import Cluster
 from kubelab.learn import checks, worlds
 from kubelab.learn.rendering import format_table
 

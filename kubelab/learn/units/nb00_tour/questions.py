@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from kubelab.api.objects import get
-from kubelab.cluster.cluster import Cluster
+from kubelab.cluster import Cluster
 from kubelab.learn import traces, worlds
 from kubelab.learn.catalog import ELSE
 from kubelab.learn.rendering import join_names

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import Any
 
-from kubelab.cluster.cluster import Cluster
+from kubelab.cluster import Cluster
 from kubelab.learn import checks, worlds
 from kubelab.learn.checks import require
 from kubelab.learn.units.board import is_writable

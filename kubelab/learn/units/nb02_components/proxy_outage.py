@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from kubelab.cluster.cluster import Cluster
+from kubelab.cluster import Cluster
 from kubelab.learn import traces, worlds
 from kubelab.learn.catalog import ELSE
 

@@ -5,13 +5,12 @@ from __future__ import annotations
 from typing import Any
 
 from kubelab.api.objects import get, name_of
-from kubelab.api.status_conditions import is_ready
-from kubelab.cluster.cluster import Cluster
-from kubelab.kubectl.errors import KubectlError
+from kubelab.cluster import Cluster
 from kubelab.learn import checks, traces, worlds
 from kubelab.learn.catalog import ELSE
 from kubelab.learn.rendering import join_names
 from kubelab.learn.units.board import board, is_responding, is_writable
+from kubelab.learn.worlds import KubectlError, is_ready
 
 __all__ = ["board", "build_cluster"]
 

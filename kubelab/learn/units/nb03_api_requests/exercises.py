@@ -7,7 +7,7 @@ from collections.abc import Callable
 from typing import Any
 
 from kubelab.api.objects import get, name_of
-from kubelab.cluster.cluster import Cluster, Watch
+from kubelab.cluster import Cluster, Watch
 from kubelab.learn import checks, worlds
 from kubelab.learn.checks import CannotGradeError, require
 

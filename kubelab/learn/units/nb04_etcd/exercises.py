@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 from typing import Any
 
-from kubelab.etcd.cluster import EtcdCluster
+from kubelab.etcd import EtcdCluster
 from kubelab.learn import checks, worlds
 from kubelab.learn.checks import require
 from kubelab.sim.rng import Rng

@@ -5,8 +5,8 @@ from __future__ import annotations
 import json
 from typing import Any
 
-from kubelab.cluster.cluster import Cluster
-from kubelab.etcd.records import EtcdError
+from kubelab.cluster import Cluster
+from kubelab.etcd import EtcdError
 from kubelab.learn import traces, worlds
 from kubelab.learn.catalog import ELSE
 from kubelab.learn.rendering import join_names

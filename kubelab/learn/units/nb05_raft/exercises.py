@@ -5,8 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 from typing import Any
 
-from kubelab.etcd.cluster import EtcdCluster
-from kubelab.etcd.records import EtcdError
+from kubelab.etcd import EtcdCluster, EtcdError
 from kubelab.learn import checks, worlds
 from kubelab.learn.checks import CannotGradeError, CheckFailedError, require
 

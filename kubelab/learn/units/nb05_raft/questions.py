@@ -4,12 +4,11 @@ from __future__ import annotations
 
 from typing import Any
 
-from kubelab.etcd.cluster import EtcdCluster
-from kubelab.etcd.member import Member
-from kubelab.etcd.records import EtcdError
+from kubelab.etcd import EtcdCluster, EtcdError
 from kubelab.learn import traces
 from kubelab.learn.catalog import ELSE
 from kubelab.learn.units.nb05_raft.exercises import try_write
+from kubelab.learn.worlds import Member
 
 ORDER = b"/order"
 

@@ -6,7 +6,7 @@ from collections import Counter
 from typing import Any
 
 from kubelab.api.objects import get, name_of
-from kubelab.cluster.cluster import Cluster
+from kubelab.cluster import Cluster
 from kubelab.learn import traces, worlds
 from kubelab.learn.catalog import ELSE
 from kubelab.learn.units.nb06_controllers.exercises import make_replicaset

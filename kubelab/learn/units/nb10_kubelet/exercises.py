@@ -6,10 +6,10 @@ from typing import Any
 
 from kubelab.api.errors import ApiError
 from kubelab.api.objects import get, name_of, uid_of
-from kubelab.cluster.cluster import Cluster
-from kubelab.kubectl.errors import KubectlError
+from kubelab.cluster import Cluster
 from kubelab.learn import checks, traces, worlds
 from kubelab.learn.checks import CannotGradeError, CheckFailedError, require
+from kubelab.learn.worlds import KubectlError
 
 
 def check_repair(thing: Any, seed: int) -> str:

@@ -7,11 +7,10 @@ from collections.abc import Iterator
 from typing import Any
 
 from kubelab.api.objects import get, uid_of
-from kubelab.api.podstatus import PodSummary
-from kubelab.cluster.cluster import Cluster
-from kubelab.kubectl.errors import KubectlError
+from kubelab.cluster import Cluster
 from kubelab.learn import traces, worlds
 from kubelab.learn.catalog import ELSE
+from kubelab.learn.worlds import KubectlError
 from kubelab.sim.kernel import Event
 
 APP = worlds.build_pod(
@@ -306,14 +305,14 @@ def answer_stale_status(c: Cluster) -> str | None:
         return None
     pod = worlds.find_object(c, "Pod", "app")
     is_there = pod and get(pod, "spec", "nodeName") == _find_stopped_kubelet(c)[1]
-    return "running" if is_there and PodSummary(pod).word == "Running" else ELSE
+    return "running" if is_there and worlds.get_pod_status(pod) == "Running" else ELSE
 
 
 def explain_stale_status(c: Cluster) -> str:
     """Report how long the kubelet has been silent, and the pod's status."""
     event, node = _find_stopped_kubelet(c)
     pod = worlds.find_object(c, "Pod", "app")
-    status = f"is listed as {PodSummary(pod).word}" if pod else "does not exist"
+    status = f"is listed as {worlds.get_pod_status(pod)}" if pod else "does not exist"
     seconds = traces.get_seconds_between(c, event, len(c.trace))
     return f"{seconds:.0f} s after the kubelet on {node} stopped, app {status}."
 

@@ -6,7 +6,7 @@ from typing import Any
 
 from kubelab.api.errors import ApiError
 from kubelab.api.objects import get, name_of
-from kubelab.cluster.cluster import Cluster
+from kubelab.cluster import Cluster
 from kubelab.learn import checks, worlds
 from kubelab.learn.checks import CannotGradeError, require
 

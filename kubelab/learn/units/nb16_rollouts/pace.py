@@ -7,7 +7,7 @@ from collections.abc import Iterable
 from itertools import pairwise
 
 from kubelab.api.objects import get, name_of
-from kubelab.cluster.cluster import Cluster
+from kubelab.cluster import Cluster
 from kubelab.learn import traces, worlds
 from kubelab.learn.catalog import ELSE
 

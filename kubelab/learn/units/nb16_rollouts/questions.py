@@ -7,7 +7,7 @@ from typing import Any
 from urllib.parse import urlsplit
 
 from kubelab.api.objects import get, name_of
-from kubelab.cluster.cluster import Cluster
+from kubelab.cluster import Cluster
 from kubelab.learn import checks, traces, worlds
 from kubelab.learn.catalog import ELSE
 from kubelab.learn.rendering import format_table, join_names

@@ -5,7 +5,7 @@ from __future__ import annotations
 from typing import Any
 
 from kubelab.api.objects import get, name_of
-from kubelab.cluster.cluster import Cluster
+from kubelab.cluster import Cluster
 from kubelab.learn import traces, worlds
 from kubelab.learn.catalog import ELSE
 from kubelab.learn.rendering import join_names

@@ -4,10 +4,9 @@ from __future__ import annotations
 
 from collections.abc import Callable
 from itertools import pairwise
-from typing import Any
 
 from kubelab.api.objects import get
-from kubelab.cluster.cluster import Cluster
+from kubelab.cluster import Cluster
 from kubelab.learn import checks, traces, worlds
 from kubelab.learn.rendering import Note, Renderable, format_html_table, format_table
 from kubelab.sim.kernel import Event
@@ -114,7 +113,7 @@ def _match_ready(c: Cluster, pod: str) -> Callable[[Event], bool]:
     def holds(event: Event) -> bool:
         if event.verb != "txn" or event.detail.get("key") != f"/registry/pods/default/{pod}":
             return False
-        result = c.at(event=event.id).find(_kind_of("Pod"), pod, "default")
+        result = c.at(event=event.id).find(worlds.resolve_kind("Pod"), pod, "default")
         return result is not None and checks.is_ready_and_active(result)
 
     return holds
@@ -128,7 +127,7 @@ def _match_endpoint(c: Cluster, pod: str) -> Callable[[Event], bool]:
         if event.verb != "txn" or not key.startswith(f"/registry/endpointslices/default/{APP}-"):
             return False
         piece = c.at(event=event.id).find(
-            _kind_of("EndpointSlice"), key.rpartition("/")[2], "default"
+            worlds.resolve_kind("EndpointSlice"), key.rpartition("/")[2], "default"
         )
         rows = get(piece or {}, "endpoints", default=()) or ()
         ready = [row for row in rows if get(row, "conditions", "ready", default=True)]
@@ -149,12 +148,6 @@ def _match_rule(c: Cluster, address: str) -> Callable[[Event], bool]:
         return any(str(end).startswith(f"{address}:") for end in change.get("after", ()))
 
     return holds
-
-
-def _kind_of(name: str) -> Any:
-    from kubelab.api.rest import resolve_kind
-
-    return resolve_kind(name)
 
 
 # The card-sorting activity.

@@ -6,7 +6,7 @@ import json
 from functools import cache
 from itertools import pairwise
 
-from kubelab.cluster.cluster import Cluster
+from kubelab.cluster import Cluster
 from kubelab.learn import traces, worlds
 from kubelab.learn.catalog import ELSE
 from kubelab.learn.units.nb18_end_to_end.exercises import first_answer

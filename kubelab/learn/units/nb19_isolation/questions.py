@@ -2,12 +2,12 @@
 
 from __future__ import annotations
 
-from kubelab.cluster.cluster import Cluster
+from kubelab.cluster import Cluster
 from kubelab.learn import traces, worlds
 from kubelab.learn.catalog import ELSE
+from kubelab.learn.rendering import describe_component
 from kubelab.learn.units.nb19_isolation.exercises import make_namespace, set_namespace
 from kubelab.sim.kernel import Event
-from kubelab.sim.templates import describe_component
 
 IDLE_CONTAINER = {"command": ["sleep", "infinity"], "image": "busybox"}
 OBJECTS = [

@@ -6,12 +6,11 @@ from functools import partial
 from typing import Any
 
 from kubelab.api.objects import get, labels_of, name_of
-from kubelab.client.operator import validate_controller
-from kubelab.cluster.cluster import Cluster
+from kubelab.cluster import Cluster
 from kubelab.learn import checks, worlds
 from kubelab.learn.checks import require
 from kubelab.learn.units import crews
-from kubelab.sim.mistakes import hide_mistakes
+from kubelab.learn.worlds import hide_mistakes, validate_controller
 from kubelab.sim.rng import Rng
 
 NAME = "operator/mine"

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import Any
 
-from kubelab.cluster.cluster import Cluster
+from kubelab.cluster import Cluster
 from kubelab.learn import traces
 from kubelab.learn.catalog import ELSE
 from kubelab.learn.units import crews

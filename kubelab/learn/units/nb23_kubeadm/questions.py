@@ -5,7 +5,7 @@ from __future__ import annotations
 from typing import Any
 
 from kubelab.api.errors import ApiError
-from kubelab.cluster.cluster import Cluster
+from kubelab.cluster import Cluster
 from kubelab.learn import checks, traces, worlds
 from kubelab.learn.checks import CannotGradeError, require
 from kubelab.learn.units.nb23_kubeadm.predictions import MACHINE as MACHINE

@@ -6,7 +6,7 @@ from itertools import pairwise
 from typing import NamedTuple
 
 from kubelab.api.objects import name_of
-from kubelab.cluster.cluster import Cluster
+from kubelab.cluster import Cluster
 from kubelab.learn import traces, worlds
 from kubelab.learn.catalog import ELSE
 from kubelab.learn.rendering import pluralize

@@ -6,7 +6,7 @@ from typing import Any
 
 from kubelab.api.objects import get, name_of
 from kubelab.api.quantity import milli_value
-from kubelab.cluster.cluster import Cluster
+from kubelab.cluster import Cluster
 from kubelab.learn import worlds
 
 METRICS_PATH = "/apis/metrics.k8s.io/v1beta1/namespaces/default/pods"

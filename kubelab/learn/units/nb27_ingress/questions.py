@@ -5,7 +5,7 @@ from __future__ import annotations
 from typing import Any
 
 from kubelab.addons.ingress import nginx
-from kubelab.cluster.cluster import Cluster
+from kubelab.cluster import Cluster
 from kubelab.learn import worlds
 from kubelab.learn.catalog import ELSE
 from kubelab.learn.units.nb27_ingress.exercises import (

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from kubelab.api.objects import get
-from kubelab.cluster.cluster import Cluster
+from kubelab.cluster import Cluster
 from kubelab.learn import worlds
 from kubelab.learn.checks import require
 from kubelab.learn.units.nb19_isolation.exercises import apply_or_refuse, require_kinds

@@ -5,7 +5,7 @@ from __future__ import annotations
 import yaml
 
 from kubelab.api.objects import Obj, get, name_of
-from kubelab.cluster.cluster import Cluster
+from kubelab.cluster import Cluster
 from kubelab.learn import worlds
 from kubelab.learn.catalog import ELSE
 from kubelab.learn.rendering import join_names

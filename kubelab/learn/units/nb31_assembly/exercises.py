@@ -3,11 +3,10 @@
 from __future__ import annotations
 
 from kubelab.api.objects import get
-from kubelab.api.status_conditions import is_ready
 from kubelab.learn import checks
+from kubelab.learn.checks import CheckFailedError
 from kubelab.learn.units.nb31_assembly.progress import OUTCOMES, STARTUP_SECONDS, measure_progress
-from kubelab.network.load_balancer import is_manual
-from kubelab.practice.verdicts import CheckFailedError
+from kubelab.learn.worlds import is_manual, is_ready
 
 
 def check_cluster(thing: object, seed: int) -> str:

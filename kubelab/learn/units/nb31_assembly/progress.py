@@ -6,7 +6,7 @@ from contextlib import suppress
 
 from kubelab.api.errors import ApiError
 from kubelab.api.objects import get, name_of
-from kubelab.cluster.cluster import Cluster
+from kubelab.cluster import Cluster
 from kubelab.learn import worlds
 
 PHASE, CIDR = "kubeadm init phase", "--pod-network-cidr=10.244.0.0/16"

@@ -4,14 +4,14 @@ from __future__ import annotations
 
 from functools import partial
 
-from kubelab.cluster.cluster import Cluster
+from kubelab.cluster import Cluster
 from kubelab.learn.catalog import ELSE
 from kubelab.learn.units.nb31_assembly.progress import (
     OUTCOMES,
     build_cluster,
     measure_progress,
 )
-from kubelab.network.load_balancer import is_manual
+from kubelab.learn.worlds import is_manual
 
 
 def explain_progress(c: Cluster) -> str:

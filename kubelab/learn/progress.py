@@ -9,7 +9,7 @@ from html import escape
 from typing import Any
 
 from kubelab.learn import catalog, student
-from kubelab.learn.misconceptions import CLAIMS, claim_of, get_correction
+from kubelab.learn.misconceptions import claim_of, get_correction, is_misconception
 from kubelab.learn.rendering import Renderable, format_html_table, format_table
 from kubelab.practice import course
 from kubelab.practice.packs import PackError, find_lesson, list_ids, load_pack
@@ -91,7 +91,7 @@ class ProgressReport(Renderable):
         matches = {
             one["misconception"]: None for one in self.entries.values() if one.get("misconception")
         }
-        return sorted(name for name in matches if name in CLAIMS)
+        return sorted(name for name in matches if is_misconception(name))
 
     def summarize_confidence(self) -> str:
         """Summarize how often the learner was correct at each confidence level."""

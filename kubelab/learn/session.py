@@ -9,6 +9,7 @@ solutions that raise.
 from __future__ import annotations
 
 import difflib
+from itertools import islice
 from pathlib import Path
 from typing import Any
 
@@ -494,12 +495,13 @@ def recall(number: str) -> Renderable:
     if str(number) in catalog.CORE_PATH:
         # A learner on the core path has not seen the optional lessons.
         choices = [one for one in choices if one in catalog.CORE_PATH]
-    earlier = [variants.list_variants(one) for one in choices if one < str(number)]
-    earlier = [questions for questions in earlier if questions]
+    # Only the four most recent notebooks that have review questions are loaded.
+    candidates = (variants.list_variants(one) for one in reversed(choices) if one < str(number))
+    earlier = list(islice(filter(None, candidates), 4))
     if not earlier:
         return ReviewQuestions([])
-    near = earlier[-1][0]
-    far = earlier[-4:][0][:2][-1]
+    near = earlier[0][0]
+    far = earlier[-1][:2][-1]
     chosen = [near] if far.id == near.id else [near, far]
     return ReviewQuestions([one.shuffle_options(student.get_seed()) for one in chosen])
 

@@ -9,8 +9,7 @@ from collections import Counter
 import pytest
 
 from kubelab.learn import catalog, guide
-from kubelab.learn.misconceptions import CLAIMS
-from kubelab.learn.statements import CORRECTIONS
+from kubelab.learn.tables import load_table
 from tests.tidy import ROOT
 
 UNITS = catalog.load_units()
@@ -43,13 +42,13 @@ def test_notebook_uses_all_questions_and_cards_of_its_unit(unit):
     assert list(dict.fromkeys(asked)) == [moment.id for moment in unit.moments]
     for item in (*unit.moments, *unit.exercises):
         assert f'check("{item.id}"' in text
-    assert set(unit.kills) <= distractors([unit]) <= set(CLAIMS)
+    assert set(unit.kills) <= distractors([unit]) <= set(load_table("misconceptions"))
     assert text.splitlines()[0] == f"# {unit.title}"
 
 
 @pytest.mark.parametrize("number", NOTEBOOKS)
 def test_lesson_shows_only_cards_that_correct_a_belief(number):
-    assert cards(number) <= set(CORRECTIONS)
+    assert cards(number) <= set(load_table("corrections"))
 
 
 @pytest.mark.parametrize("number", NOTEBOOKS)

@@ -6,7 +6,7 @@ import pytest
 
 from kubelab.cluster import Cluster
 from kubelab.learn import catalog, causes, guide, session
-from kubelab.learn.misconceptions import CLAIMS
+from kubelab.learn.tables import load_table
 from tests.learn.case import SEEDS
 from tests.test_docs import ASKED, VOTE, sheets
 from tests.tidy import ROOT
@@ -75,7 +75,7 @@ def test_wrong_options_name_their_misconceptions(moment):
     keys = [option.key for option in moment.options]
     assert len(set(keys)) == len(keys) and 2 <= len(keys) <= 6
     named = [option.misconception for option in moment.options if option.misconception]
-    assert set(named) <= set(CLAIMS)
+    assert set(named) <= set(load_table("misconceptions"))
     assert named or any(option.feedback for option in moment.options)
 
 

@@ -256,11 +256,11 @@ def test_required_raises_an_assertion_for_graders():
 
 
 def test_inventory_reports_the_gain_between_its_two_forms():
-    right = [concepts.find_correct_key(one.moment) for one in concepts.QUESTIONS]
+    right = [concepts.find_correct_key(one.moment) for one in concepts.load_questions()]
     letters = {
         form: "".join(
             "abcdefgh"[[key for key, _ in one.order_options(form)].index(key)]
-            for one, key in zip(concepts.QUESTIONS, right, strict=True)
+            for one, key in zip(concepts.load_questions(), right, strict=True)
         )
         for form in concepts.FORMS
     }
@@ -281,7 +281,7 @@ def test_inventory_requires_fifteen_answers(answers, said):
 
 
 def test_inventory_questions_have_the_options_of_the_originals():
-    for one in concepts.QUESTIONS:
+    for one in concepts.load_questions():
         assert set(one.options) == {option.key for option in find_by_id(one.moment).options}
 
 

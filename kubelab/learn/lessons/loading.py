@@ -12,7 +12,7 @@ from kubelab.api.objects import thaw
 from kubelab.learn import checks
 from kubelab.learn.catalog import ELSE, LETTERS, Exercise, Option, PredictionQuestion, Unit
 from kubelab.learn.lessons import modules
-from kubelab.learn.misconceptions import CLAIMS
+from kubelab.learn.misconceptions import is_misconception
 from kubelab.practice import source
 from kubelab.practice.fields import Fields
 from kubelab.practice.labels import load_labels
@@ -84,7 +84,7 @@ class _LessonParser:
             if key == ELSE:
                 raise PackError(NAME, key.line, f"`{ELSE}` is reserved; choose another key")
             more = _get_text(option, "misconception", ""), _get_text(option, "because", "")
-            if more[0] and more[0] not in CLAIMS:
+            if more[0] and not is_misconception(more[0]):
                 raise option.build_error("misconception", "the course has no such misconception")
             options.append(Option(str(key), _get_text(option, "say"), *more))
         if not 2 <= len(options) <= len(LETTERS):

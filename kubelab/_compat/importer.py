@@ -186,7 +186,8 @@ class CompatFinder(MetaPathFinder):
         if current != name:
             exists = name in MOVED or find_spec(current) is not None
             return ModuleSpec(name, _AliasLoader()) if exists else None
-        if not any(name in table for table in (RENAMED, SPLIT, OLD_SUBMODULES, LAZY_PACKAGES)):
+        tables = (RENAMED, SPLIT, OLD_SUBMODULES, LAZY_PACKAGES)
+        if not name.startswith(UNITS_PREFIX) and not any(name in table for table in tables):
             return None
         for finder in sys.meta_path:
             if isinstance(finder, CompatFinder):

@@ -93,6 +93,8 @@ def test_what_never_existed_is_reported_as_usual():
         "import kubelab.views.cluster.board, kubelab.views.export\n"
         "assert callable(kubelab.views.cluster) and callable(kubelab.views.export)",
         "import kubelab.views.cluster_view.board as board; board.__name__",
+        "from kubelab.learn.units.nb28_pod_network.questions import MOMENTS, UNIT\n"
+        "assert UNIT.moments == MOMENTS and MOMENTS[0].id == '28.a'",
     ],
 )
 def test_old_imports_work_without_warnings_in_a_new_process(program):

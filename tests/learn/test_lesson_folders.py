@@ -1,5 +1,6 @@
 """A teacher's lesson folder: loading, translating, testing and grading it."""
 
+import inspect
 import json
 import re
 import shutil
@@ -15,7 +16,8 @@ from kubelab.learn import catalog, teaching
 from kubelab.learn.lessons import scaffold
 from kubelab.learn.lessons.loading import load_lesson
 from kubelab.learn.session import QuestionModel
-from kubelab.practice import attempts, lesson_file, packs
+from kubelab.practice import attempts, course, lesson_file, packs
+from tests.public_api.declared import find_names_in_code, join_cells, read_declared_names
 from tests.tidy import ROOT
 
 SOLUTION = "max(0, min(replicas, limit - used))"
@@ -217,17 +219,39 @@ def test_a_lesson_becomes_an_nbgrader_assignment(lesson, monkeypatch):
     assert f"{SOLUTION}\\n### END SOLUTION" in Path("out.ipynb").read_text("utf-8")
 
 
-@pytest.mark.parametrize("number", scaffold.EXAMPLES)
+def describe_items(unit):
+    questions = [(q.asks, [(o.key, o.text, o.feedback) for o in q.options]) for q in unit.moments]
+    return questions, [(one.asks, one.hints) for one in unit.exercises]
+
+
+@pytest.mark.parametrize("number", sorted(filter(str.isdecimal, course.list_notebook_files())))
 def test_a_copy_of_a_built_in_lesson_has_its_own_ids_code_and_files(tmp_path, number):
     folder = tmp_path / "mine"
-    files = scaffold.create_lesson(folder, number)
-    copy, original = load_lesson(folder), catalog.load_unit(number)
-    assert [one.asks for one in copy.moments] == [one.asks for one in original.moments]
-    assert Path(copy.moments[0].answer.__code__.co_filename).parent == folder
-    text = (folder / "mine.ipynb").read_text("utf-8")
+    scaffold.create_lesson(folder, number)
+    copy = load_lesson(folder)
+    if number in catalog.list_numbers():
+        assert describe_items(copy) == describe_items(catalog.load_unit(number))
+    assert not copy.former
+    assert all(Path(inspect.getfile(one.tells)).parent == folder for one in copy.moments)
+    text = join_cells((folder / "mine.ipynb").read_text("utf-8"))
     questions, exercises = packs.list_ids(lesson_file.read_lesson_file(folder))
-    assert {*re.findall(r'(?:check|challenge)\(\\"(.+?)\\"', text)} == {*questions, *exercises}
-    assert {*re.findall(r"(?:manifests|figures)/[\w-]+\.\w+", text)} <= {*files}
+    used = re.findall(r'(?:predict|check|hint|challenge)\("(?!incident)(.+?)"', text)
+    assert set(used) == {*questions, *exercises}
+    for path in re.findall(r"(?<!/)(?:manifests|figures)/[\w./-]*\w", text):
+        original = ROOT / "notebooks" / path
+        for file in (original, *original.rglob("*")):
+            assert (folder / file.relative_to(ROOT / "notebooks")).exists() == file.exists()
+    # Whatever the copy imports must keep working in later releases.
+    declared, _ = read_declared_names()
+    for file in folder.glob("*.py"):
+        assert find_names_in_code(file.read_text("utf-8")) <= declared, file.name
+
+
+@pytest.mark.parametrize("number", ["", "99", "sandbox.ipynb", "../07"])
+def test_an_unknown_lesson_cannot_be_copied(tmp_path, number):
+    with pytest.raises(ValueError, match=r"there is no lesson .*; choose one of 0, 00, 01"):
+        scaffold.create_lesson(tmp_path / "mine", number)
+    assert not (tmp_path / "mine").exists()
 
 
 def test_the_examples_in_the_manual_work(lesson):
@@ -247,6 +271,14 @@ def test_the_examples_in_the_manual_work(lesson):
 def run_lesson_test():
     command = [sys.executable, "-m", "kubelab", "lesson", "test", ".", "--seeds=1"]
     return subprocess.run(command, capture_output=True, encoding="utf-8", check=False)
+
+
+@pytest.mark.native
+def test_lesson_test_passes_a_copy_that_borrows_code_from_another_lesson(tmp_path, monkeypatch):
+    assert "nb19_exercises.py" in scaffold.create_lesson(tmp_path / "jobs", "29")
+    monkeypatch.chdir(tmp_path / "jobs")
+    result = run_lesson_test()
+    assert result.returncode == 0, result.stdout + result.stderr
 
 
 @pytest.mark.native

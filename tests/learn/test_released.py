@@ -78,5 +78,7 @@ def test_letters_select_the_options_that_they_did_before_options_were_numbered(m
     monkeypatch.setattr(get_progress_store(), "entries", {})
     orders = json.loads(Path(__file__).with_name("released_letters.json").read_text("utf-8"))
     for number, keys in orders.items():
+        # An exercise has no options.
+        assert isinstance(find_by_id(number), Exercise) == (not keys)
         for letter, key in zip("abcdefgh", keys.split(), strict=False):
             assert predict(number, letter).guess["key"] == key, number

@@ -1,6 +1,8 @@
 """Read the declared public API, and find the names of kubelab that a text uses."""
 
+import ast
 import importlib
+import inspect
 import json
 import re
 
@@ -47,3 +49,20 @@ def resolve(name):
     except ModuleNotFoundError:
         parent, _, attribute = name.rpartition(".")
         return getattr(resolve(parent), attribute)
+
+
+def find_names_in_code(code):
+    """Return the dotted names that Python code imports from kubelab or reads from its modules."""
+    nodes, imported = list(ast.walk(ast.parse(code))), {}
+    for node in nodes:
+        if isinstance(node, ast.ImportFrom) and (node.module or "").startswith("kubelab"):
+            imported |= {one.asname or one.name: f"{node.module}.{one.name}" for one in node.names}
+        elif isinstance(node, ast.Import):
+            paths = [one for one in node.names if one.name.startswith("kubelab")]
+            imported |= {one.asname or one.name: one.name for one in paths}
+    modules = {name: path for name, path in imported.items() if inspect.ismodule(resolve(path))}
+    return set(imported.values()) | {
+        f"{modules[node.value.id]}.{node.attr}"
+        for node in nodes
+        if isinstance(node, ast.Attribute) and getattr(node.value, "id", None) in modules
+    }

@@ -320,12 +320,6 @@ def new_service_unavailable(message: str) -> ApiError:
     return new_status_error(503, message, "ServiceUnavailable")
 
 
-def new_timeout_error(message: str, *, retry_after: int = 0) -> ApiError:
-    """Return a 504 error for a request that timed out."""
-    details = {"retryAfterSeconds": retry_after} if retry_after else {}
-    return new_status_error(504, f"Timeout: {message}", "Timeout", details)
-
-
 def too_large_resource_version(asked: int, current: int) -> ApiError:
     """Return a 504 error for a resourceVersion that the server has not reached yet."""
     cause = {"reason": "ResourceVersionTooLarge", "message": "Too large resource version"}

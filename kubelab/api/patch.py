@@ -13,7 +13,7 @@ from __future__ import annotations
 import re
 from typing import Any
 
-from kubelab.api import bodies, errors
+from kubelab.api import errors
 from kubelab.api.strategic import create_three_way_patch as create_three_way_patch
 from kubelab.api.strategic import strategic_merge_patch as strategic_merge_patch
 from kubelab.sim.tree import Arr, Obj, freeze
@@ -24,27 +24,6 @@ _INDEX = re.compile(r"-?\d+")
 
 class _OperationError(Exception):
     """Raised when an operation cannot be applied to the object."""
-
-
-def decode_patch(body: Any, wanted: type, *, strategic: bool = False) -> Any:
-    """Decode a patch from a body that is text or parsed JSON. Raises a 400 ApiError."""
-    prefix = "" if strategic else "error decoding patch: "
-    if isinstance(body, bytes):
-        body = body.decode("utf-8", "replace")
-    if isinstance(body, str):
-        try:
-            body, _ = bodies.parse_json(body)
-        except bodies.BodyError as error:
-            raise errors.bad_request(f"{prefix}{error}") from None
-    if not isinstance(body, wanted):
-        json_type = (
-            "array" if isinstance(body, list) else "object" if isinstance(body, dict) else ""
-        )
-        json_type = json_type or ("string" if isinstance(body, str) else "number")
-        into = "[]handlers.jsonPatchOp" if wanted is list else "map[string]interface {}"
-        message = f"json: cannot unmarshal {json_type} into Go value of type {into}"
-        raise errors.bad_request(f"{prefix}{message}")
-    return freeze(body)
 
 
 def merge_patch(value: Any, patch: Any) -> Any:

@@ -285,15 +285,6 @@ def has_valid_rsa_signature(csr: CertificateRequest) -> bool:
         return False
 
 
-def read_subject_and_modulus(text: str) -> tuple[tuple[tuple[str, str], ...], int]:
-    """Return the subject and the modulus of a request with an RSA key. Raises ValueError."""
-    csr = read_request(text)
-    try:
-        return csr.subject, _get_rsa_numbers(csr.public_key)[0]
-    except IndexError as error:
-        raise ValueError("the request does not have an RSA key") from error
-
-
 def encode_pem(what: str, data: bytes) -> str:
     """Encode bytes as a PEM block."""
     text = base64.b64encode(data).decode()

@@ -301,15 +301,6 @@ def is_streaming_request(request: Request) -> bool:
     return request.path.endswith("/log") and follow not in (None, "", "0", "false")
 
 
-METHOD_PHRASES = {
-    "GET": "ask for",
-    "POST": "ask to create",
-    "PUT": "ask to replace",
-    "PATCH": "ask to change",
-    "DELETE": "ask to delete",
-}
-
-
 def _summarize_chunk(piece: Obj) -> dict[str, Any]:
     """Summarize a chunk of a stream for the trace."""
     data = piece["data"]

@@ -44,7 +44,6 @@ MAX_SOLUTIONS_PER_ROUND = 12
 MAX_NAMED_NODES = 4
 # Owners that roll out template changes, and owners whose pods must be deleted first.
 ROLLS = ("Deployment", "DaemonSet")
-STAYS = ("StatefulSet", "ReplicaSet", "ReplicationController")
 OF_JOB = (
     "controller-uid",
     "job-name",

@@ -34,11 +34,6 @@ PROXY_REQUEST_COST = 0.0002
 _STRESS_CPU, _STRESS_MEMORY = r"-c|--cpu|--?cpus", r"--vm-bytes|--?mem-total"
 
 
-def get_cpu_usage(config: ContainerConfig) -> str:
-    """Return the CPU usage that a container's environment or `stress` options ask for."""
-    return dict(config.env).get("CPU") or _stress_option(config, _STRESS_CPU) or DEFAULT_CPU
-
-
 def get_memory_usage(config: ContainerConfig, program: object = None) -> str:
     """Return the memory that a container uses from its start, as a quantity."""
     amount = (

@@ -8,7 +8,7 @@ Upstream: the "Allocated resources" section of `kubectl describe node`.
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Mapping
+from collections.abc import Iterable
 from fractions import Fraction
 from functools import lru_cache
 from typing import Any, NamedTuple
@@ -138,19 +138,6 @@ def _parse_usage(resource: str, value: str) -> int:
     return int(quantity.parse(value) * (1000 if resource == "cpu" else 1))
 
 
-def with_scheduler_numbers(
-    room: Mapping[str, Allocation], numbers: Mapping[str, Any]
-) -> dict[str, Allocation]:
-    """Override a node's allocation with the numbers that the scheduler recorded, where available.
-
-    These include assumed pods, whose bindings have not been stored yet.
-    """
-    out = dict(room)
-    for name, compared in numbers.items():
-        out[name] = Allocation(compared["of"] - compared["free"], compared["of"])
-    return out
-
-
 @lru_cache(maxsize=4096)
 def format_amount(resource: str, amount: int) -> str:
     """Format an amount as in a manifest: CPU in cores, and memory in Mi or Gi."""
@@ -165,50 +152,3 @@ def format_amount(resource: str, amount: int) -> str:
             return f"{amount / (1 << 30):.1f}Gi"
         return quantity.format_quantity(amount, quantity.BINARY)
     return str(amount)
-
-
-def describe_insufficiency(
-    asks: Mapping[str, int], room: Mapping[str, Allocation], reason: str
-) -> str:
-    """Explain a reason such as `Insufficient cpu` with numbers. Return "" for other reasons."""
-    if reason == "Too many pods" and "pods" in room:
-        return f"runs {room['pods'].asked} of at most {room['pods'].total} pods"
-    resource = reason.removeprefix("Insufficient ")
-    if resource == reason or resource not in room:
-        return ""
-    wanted, place = asks.get(resource, 0), room[resource]
-    return (
-        f"the pod requests {format_amount(resource, wanted)}, but only "
-        f"{format_amount(resource, max(place.free, 0))} "
-        f"of {format_amount(resource, place.total)} is free"
-    )
-
-
-def describe_fit(asks: Mapping[str, int], room: Mapping[str, Allocation]) -> str:
-    """Describe the requested and free CPU on a node where the pod fits."""
-    if "cpu" not in room:
-        return ""
-    wanted = format_amount("cpu", asks.get("cpu", 0))
-    free = format_amount("cpu", max(room["cpu"].free, 0))
-    return f"the pod requests {wanted} CPU, and {free} is free"
-
-
-def describe_shortfall(asks: Mapping[str, int], room: Mapping[str, Allocation], reason: str) -> str:
-    """Describe how much of a resource is missing, such as `1 cpu short`, or return ""."""
-    resource = reason.removeprefix("Insufficient ")
-    if resource == reason or resource not in room:
-        return ""
-    short = asks.get(resource, 0) - room[resource].free
-    return f"{format_amount(resource, short)} {resource} short" if short > 0 else ""
-
-
-def get_shortfall_fraction(
-    asks: Mapping[str, int], room: Mapping[str, Allocation], reason: str
-) -> float:
-    """Return the shortfall as a fraction of the request, or 1 if the reason is not about a
-    resource.
-    """
-    resource = reason.removeprefix("Insufficient ")
-    if resource == reason or resource not in room or not asks.get(resource):
-        return 1.0
-    return (asks[resource] - room[resource].free) / asks[resource]

@@ -8,7 +8,9 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from kubelab.api import bodies, errors, patch
+from kubelab.api import bodies, errors
+from kubelab.api.rest import JSON_PATCH, MERGE_PATCH, Request
+from kubelab.apiserver.handlers.patch import parse_patch
 
 
 @pytest.mark.parametrize(
@@ -58,26 +60,26 @@ def test_non_object_body_is_shown_as_truncated_hex(text, shown):
 
 
 @pytest.mark.parametrize(
-    ("body", "wanted", "message"),
+    ("body", "media", "message"),
     [
-        ("{", list, "error decoding patch: unexpected end of JSON input"),
+        ("{", JSON_PATCH, "error decoding patch: unexpected end of JSON input"),
         (
             {"op": "add"},
-            list,
+            JSON_PATCH,
             "error decoding patch: json: cannot unmarshal object into Go value of type "
             "[]handlers.jsonPatchOp",
         ),
         (
             [],
-            dict,
+            MERGE_PATCH,
             "error decoding patch: json: cannot unmarshal array into Go value of type "
             "map[string]interface {}",
         ),
     ],
 )
-def test_malformed_patch_is_a_bad_request(body, wanted, message):
+def test_malformed_patch_is_a_bad_request(body, media, message):
     with pytest.raises(errors.ApiError) as caught:
-        patch.decode_patch(body, wanted)
+        parse_patch(Request("PATCH", "/", body=body), media)
     assert (caught.value.code, str(caught.value)) == (400, message)
 
 

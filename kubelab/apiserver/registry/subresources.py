@@ -163,12 +163,6 @@ def handle_unstored_kind(server: APIServer, pending: PendingRequest) -> Conditio
     raise errors.new_status_error(501, text, "NotImplemented")
 
 
-def handle_unsimulated(server: APIServer, pending: PendingRequest) -> Response:
-    """Raise a 501 error for a subresource that exists in Kubernetes but is not simulated."""
-    resource = f"{pending.route.kind.plural}/{pending.route.subresource}"
-    raise errors.new_status_error(501, f"{resource} is not simulated yet", "NotImplemented")
-
-
 def handle_status(server: APIServer, pending: PendingRequest) -> ConditionalWrite | Response:
     """Handle a GET, PUT or PATCH of the status subresource."""
     if pending.request.method == "GET":

@@ -13,7 +13,7 @@ from __future__ import annotations
 from collections.abc import Iterable, Sequence
 from typing import Any, NamedTuple
 
-from kubelab.api.objects import Obj, annotations_of, get, labels_of, name_of, without
+from kubelab.api.objects import Obj, annotations_of, get, name_of, without
 from kubelab.sim.kernel import parse_timestamp
 from kubelab.sim.tree import memoize_by_identity
 
@@ -281,8 +281,3 @@ def find_expired_replica_sets(deployment: Obj, old: Sequence[Obj]) -> list[Obj]:
         and item["metadata"].get("generation", 0)
         <= get(item, "status", "observedGeneration", default=0)
     ]
-
-
-def get_template_hash(replicaset: Obj) -> str:
-    """Return the pod-template-hash label of a ReplicaSet."""
-    return str(labels_of(replicaset).get(HASH_LABEL, ""))

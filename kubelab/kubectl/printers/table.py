@@ -113,11 +113,6 @@ def read_columns_file(path: str) -> str:
     return ",".join(f"{name}:{path}" for name, path in zip(names, paths, strict=True))
 
 
-def format_custom_columns(template: str, objects: Sequence[Obj], *, headers: bool = True) -> str:
-    """Format objects with a spec such as `NAME:.metadata.name,NODE:.spec.nodeName`."""
-    return tabwriter.format_rows(get_custom_lines(template, objects, headers=headers))
-
-
 def get_custom_lines(
     template: str, objects: Sequence[Obj], *, headers: bool = True
 ) -> list[list[str]]:

@@ -69,12 +69,6 @@ class ObservedState(NamedTuple):
     version: str = VERSION
 
 
-def build_default_manifest(name: str) -> Obj:
-    """Return a minimal Node manifest with only a name."""
-    result: Obj = freeze({"apiVersion": "v1", "kind": "Node", "metadata": {"name": name}})
-    return result
-
-
 def get_platform_labels(name: str) -> dict[str, str]:
     """Return the labels that every kubelet sets on its node."""
     return {

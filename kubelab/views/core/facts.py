@@ -24,8 +24,6 @@ from kubelab.views.etcd_view.authors import list_authors
 MAX_CHANGES_SHOWN, MAX_VALUE_LENGTH = 8, 120
 HEAL = Control("heal", "Heal all links", run="heal")
 
-# The cluster-scoped kinds that views can show.
-CLUSTER_SCOPED_KINDS = ("Node", "Namespace", "PersistentVolume")
 
 # Selectable items that are neither API objects nor components.
 ENTRIES = {"key": entries.describe_key, "hop": entries.describe_hop}

@@ -164,18 +164,6 @@ def draw_share_bar(
     return out
 
 
-def draw_cylinder(w: float, h: float, actor: str = "etcd") -> str:
-    """Draw a data store as a cylinder."""
-    n = format_number
-    body = draw_path(
-        f"M0 10V{n(h - 10)}A{n(w / 2)} 10 0 0 0 {n(w)} {n(h - 10)}V10", fill="paper", stroke="edge"
-    )
-    return body + (
-        f'<ellipse cx="{n(w / 2)}" cy="10" rx="{n(w / 2)}" ry="10" fill="{get_color_var(actor)}" '
-        f'stroke="{get_color_var("ink")}" stroke-width="1.5"/>'
-    )
-
-
 def _draw_arrow(tone: str, dash: str = "") -> str:
     body = draw_path("M1 11H26", stroke=tone, width=2, dash=dash)
     return body + draw_path("M33 11L24 6V16Z", fill=tone)

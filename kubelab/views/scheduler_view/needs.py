@@ -6,8 +6,6 @@ the changes that it lists are sufficient. It lists nothing if no change is known
 
 from __future__ import annotations
 
-from typing import Any
-
 from kubelab.api.clusterlike import ClusterLike
 from kubelab.api.errors import ApiError
 from kubelab.scheduler.framework.interface import Status
@@ -60,11 +58,6 @@ def find_smallest_change(cluster: ClusterLike, decision: Event) -> dict[str, str
     best = remedies[0]
     where = f" The pod then fits on {join_names(list(best.nodes))}." if best.nodes else ""
     return {"text": f"Smallest change: {best.words}.{where}", "command": best.command}
-
-
-def get_rejection_reasons(cluster: ClusterLike, event: int, item: Any) -> dict[str, list[Status]]:
-    """Return every reason for rejection on the nodes that a `Decision` rejected."""
-    return find_rejections(cluster, event, item.pod, [name for name, _ in item.failures])
 
 
 def describe_remedy(refusals: list[Status]) -> str:

@@ -10,6 +10,7 @@ from kubelab.api.objects import Obj, name_of, namespace_of
 from kubelab.api.origins import find_write_event
 from kubelab.apiserver.storage import etcd_keys
 from kubelab.etcd.records import KeyValue
+from kubelab.explain.writers import find_writer
 from kubelab.sim.tables import Table, Tabular
 from kubelab.sim.trace import format_time_of_day
 
@@ -142,8 +143,6 @@ def read_changes(
 
 
 def _build_change(cluster: InspectionMixin, old: KeyValue | None, new: KeyValue) -> Change:
-    from kubelab.views.etcd_view.writes import find_writer
-
     before = etcd_keys.decode(old) if old else None
     after = etcd_keys.decode(new) if new.version else None
     obj, key = after or before, etcd_keys.decode_key(new.key)

@@ -1,7 +1,7 @@
 """Under faults, the etcd, Raft, DNS, traffic and scheduler views claim only what happened."""
 
 from kubelab import Cluster, views
-from kubelab.views.etcd_view.writes import trace_request
+from kubelab.explain.writers import trace_request
 from tests.views import request_stories as stories
 from tests.views.test_raft import led
 from tests.views.test_request_truth import read

@@ -3,8 +3,8 @@
 import pytest
 
 from kubelab import Cluster, views
+from kubelab.explain.writers import find_writer
 from kubelab.views.core.causes import split_sentence
-from kubelab.views.etcd_view.writes import find_writer
 from tests.load.apps import URL, web
 from tests.views.truth import frames
 

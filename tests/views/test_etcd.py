@@ -8,7 +8,7 @@ import pytest
 
 from kubelab import Cluster, views
 from kubelab.etcd import EtcdCluster
-from kubelab.views.etcd_view.writes import find_writer
+from kubelab.explain.writers import find_writer
 from tests.browser import cast
 from tests.views.stand_in import node, story
 from tests.views.test_scheduler import drawn_text, settled

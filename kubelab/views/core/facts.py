@@ -13,21 +13,21 @@ import yaml
 
 from kubelab.api.clusterlike import ClusterLike, SnapshotLike
 from kubelab.api.objects import Obj, get
-from kubelab.views import entries
 from kubelab.views.capacity import format_amount, measure_cpu
+from kubelab.views.core.authors import list_authors
 from kubelab.views.core.changes import BOOKKEEPING, diff_fields, read_key_at
 from kubelab.views.core.controls.control import Control
 from kubelab.views.core.descriptions import describe_component
 from kubelab.views.core.palette import get_label
-from kubelab.views.etcd_view.authors import list_authors
 
 MAX_CHANGES_SHOWN, MAX_VALUE_LENGTH = 8, 120
 HEAL = Control("heal", "Heal all links", run="heal")
 
 
 # Selectable items that are neither API objects nor components.
-ENTRIES = {"key": entries.describe_key, "hop": entries.describe_hop}
 NON_OBJECT_KINDS = (
+    "key",
+    "hop",
     "failure",
     "revision",
     "query",
@@ -127,8 +127,6 @@ def describe_selection(
         return _describe_event(cluster, int(name))
     if kind == "message":
         return _describe_link(cluster, name)
-    if kind in ENTRIES:
-        return ENTRIES[kind](cluster, event, name)
     if kind in NON_OBJECT_KINDS:
         title = "Why the request failed" if kind == "failure" else name
         return {"kind": kind, "name": name, "title": title, "rows": [], "kubectl": "", "event": 0}

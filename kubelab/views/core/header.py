@@ -122,6 +122,8 @@ def _build_side_panel(view: View, frame: dict[str, Any]) -> dict[str, Any] | Non
     cursor, selection = view.cursor, view.desk.selection
     if view.by == SWEEP:
         return None
+    if selection is not None and (describe := view.kind.panels.get(selection[0])):
+        return describe(view.cluster, cursor.event, selection[1])
     panel = describe_selection(view.cluster, cursor.event, selection, cursor.focus)
     if panel is None or selection is None or panel["rows"]:
         return panel

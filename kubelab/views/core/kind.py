@@ -11,7 +11,7 @@ while a step's messages are still traveling.
 from __future__ import annotations
 
 from collections.abc import Callable, Mapping
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from typing import TYPE_CHECKING, Any
 
 from kubelab.sim.kernel import Event
@@ -66,6 +66,10 @@ class Kind:
     span: Callable[[View, float, float], tuple[int, int]] | None = None
     # Returns the side panel's label and value rows for an item that is not an API object.
     details: Callable[[Any, Cursor, dict[str, Any], str, str], list[list[str]]] | None = None
+    # For a type of item that only this view has, returns the whole side panel of a named item.
+    panels: Mapping[str, Callable[[ClusterLike, int, str], dict[str, Any]]] = field(
+        default_factory=dict, hash=False
+    )
     # Returns whether periodic timers count as stops, in which case Step waits for them.
     routine: Callable[[Any, str, dict[str, Any]], bool] | None = None
     # Returns the frame before the step, with the actor highlighted, or None if no message travels.

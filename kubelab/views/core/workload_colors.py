@@ -14,9 +14,9 @@ from functools import lru_cache, partial
 
 from kubelab.api.clusterlike import ClusterLike
 from kubelab.api.objects import get
+from kubelab.explain.writers import iter_causes
 from kubelab.sim.kernel import Event
 from kubelab.sim.trace import Trace
-from kubelab.views.core.chapters.milestones import iter_causes
 from kubelab.views.core.cursor import MAX_SCANNED_EVENTS
 from kubelab.views.core.palette import SYSTEM_TONE, WORKLOAD_TONES
 

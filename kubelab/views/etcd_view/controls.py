@@ -22,9 +22,9 @@ from kubelab.views.core.controls.control import (
     parse_word,
 )
 from kubelab.views.core.controls.objects import list_repairs
+from kubelab.views.core.etcd_journal import USER_CLIENT, get_journal
 from kubelab.views.core.view import View
 from kubelab.views.etcd_members import ANY_MEMBER, BOOT, ELECTION_SECONDS, Members
-from kubelab.views.etcd_view.journal import USER_CLIENT, get_journal
 from kubelab.views.etcd_view.model import split_key
 from kubelab.views.etcd_view.reading import Read
 

@@ -14,6 +14,17 @@ from kubelab.views.core import scrolling
 from kubelab.views.core.changes import diff_fields, diff_keys
 from kubelab.views.core.cursor import Cursor
 from kubelab.views.core.desk import get_desk
+from kubelab.views.core.etcd_journal import (
+    NOISE,
+    Entry,
+    Journal,
+    get_journal,
+    get_kind_of_key,
+    get_notified_kind,
+    get_prefix_of_kind,
+    is_expired_watch,
+    is_visible,
+)
 from kubelab.views.core.evidence import (
     Fact,
     cite,
@@ -25,17 +36,6 @@ from kubelab.views.core.evidence import (
 )
 from kubelab.views.core.stand_ins import get_stand_in_name
 from kubelab.views.core.workload_colors import KINDS, get_workload_tone
-from kubelab.views.etcd_view.journal import (
-    NOISE,
-    Entry,
-    Journal,
-    get_journal,
-    get_kind_of_key,
-    get_notified_kind,
-    get_prefix_of_kind,
-    is_expired_watch,
-    is_visible,
-)
 from kubelab.views.etcd_view.leases import describe_lease
 from kubelab.views.etcd_view.reading import describe_read
 from kubelab.views.etcd_view.watchers import describe_expiry, describe_watchers

@@ -10,6 +10,7 @@ from kubelab.views.core.arguments import Misuse, require_cluster, require_string
 from kubelab.views.core.palette import get_actor
 from kubelab.views.core.view import Kind, View
 from kubelab.views.core.words import Table, Words, join_names, plural
+from kubelab.views.entries import describe_key
 from kubelab.views.etcd_view import controls, drawing, model
 
 # A step by decision waits this long for the writes that follow from it.
@@ -242,4 +243,5 @@ KIND = Kind(
     pick=on_pick,
     before=drawing.build_frame_before_step,
     lands_ns=LANDS_NS,
+    panels={"key": describe_key},
 )

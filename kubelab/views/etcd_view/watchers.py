@@ -23,11 +23,7 @@ from kubelab.api.selectors import (
     parse_labels,
 )
 from kubelab.views.core.changes import read_key_at
-from kubelab.views.core.evidence import Fact, cite, compute
-from kubelab.views.core.facts import find_object
-from kubelab.views.core.palette import get_actor, get_label
-from kubelab.views.core.words import join_names
-from kubelab.views.etcd_view.journal import (
+from kubelab.views.core.etcd_journal import (
     TOO_OLD,
     USER_CLIENT,
     Journal,
@@ -35,6 +31,10 @@ from kubelab.views.etcd_view.journal import (
     get_kind_of_key,
     is_expired_watch,
 )
+from kubelab.views.core.evidence import Fact, cite, compute
+from kubelab.views.core.facts import find_object
+from kubelab.views.core.palette import get_actor, get_label
+from kubelab.views.core.words import join_names
 from kubelab.views.outages import list_stopped_components
 
 MAX_ROWS = 5

@@ -5,15 +5,11 @@ from __future__ import annotations
 from kubelab.api.clusterlike import ClusterLike
 from kubelab.api.objects import get
 from kubelab.api.status_conditions import is_ready
+from kubelab.explain.writers import iter_causes
 from kubelab.sim.kernel import Event
 from kubelab.sim.trace import Trace
 from kubelab.views.core.chapters.chapter import ENDING, Chapter
-from kubelab.views.core.chapters.milestones import (
-    Milestone,
-    describe_action,
-    is_action,
-    iter_causes,
-)
+from kubelab.views.core.chapters.milestones import Milestone, describe_action, is_action
 from kubelab.views.core.chapters.outline import Outline, Wave
 from kubelab.views.core.chapters.story import Story
 from kubelab.views.core.chapters.transitions import NETWORK, USER

@@ -16,11 +16,11 @@ from urllib.parse import urlsplit
 
 from kubelab.api.clusterlike import ClusterLike
 from kubelab.api.objects import EMPTY, get, key_of
+from kubelab.explain.writers import iter_causes
 from kubelab.sim.kernel import Event
 from kubelab.views import sweeps
 from kubelab.views.core.arguments import Misuse, parse_pod_name, require_one_of, require_string
 from kubelab.views.core.causes import format_elapsed
-from kubelab.views.core.chapters.milestones import iter_causes
 from kubelab.views.core.controls.control import Control, join_command
 from kubelab.views.core.cursor import Cursor
 from kubelab.views.core.desk import index_of
@@ -30,7 +30,7 @@ from kubelab.views.core.palette import get_label
 from kubelab.views.core.picture import Picture
 from kubelab.views.core.view import Kind, View
 from kubelab.views.core.words import Table, Words, plural
-from kubelab.views.entries import get_last_rule_change
+from kubelab.views.entries import describe_hop, get_last_rule_change
 from kubelab.views.outages import list_stopped_components
 from kubelab.views.request_view import play
 from kubelab.views.request_view.chapters import get_request_stages
@@ -486,4 +486,5 @@ KIND = Kind(
     stages=lambda cluster, event, options: get_request_stages(
         cluster, event, count_parts(cluster, event, options)
     ),
+    panels={"hop": describe_hop},
 )

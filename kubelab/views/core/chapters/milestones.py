@@ -11,6 +11,7 @@ from kubelab.api.clusterlike import ClusterLike
 from kubelab.api.objects import Obj, freeze, get, namespace_of
 from kubelab.controllers.deployment.rolling import REVISION
 from kubelab.controllers.podautoscaler.horizontal import HorizontalController
+from kubelab.explain.writers import iter_causes
 from kubelab.sim.kernel import SECOND, Event
 from kubelab.sim.templates import format_subject
 from kubelab.sim.trace import Trace
@@ -30,7 +31,6 @@ UNIQUE_KINDS = ("Pod", "Deployment", "StatefulSet", "DaemonSet")
 BOOT_NS = 10 * SECOND
 # etcd may have compacted older revisions, in which case reading one replays the simulation.
 UNCOMPACTED_NS = 300 * SECOND
-MAX_CAUSES = 60
 NODE_COMMAND_VERBS = ("shell", "login", "login_input")
 # A fault calls the first replica of these "the scheduler", as if there were no other.
 REPLICATED_COMPONENTS = {
@@ -76,15 +76,6 @@ def is_action(event: Event) -> bool:
         return event.detail.get("command") not in (None, "", "exit")
     is_question = str(event.detail.get("path", "")).endswith("reviews")
     return (is_user_action(event) and not is_question) or is_direct_etcd_write(event)
-
-
-def iter_causes(trace: Trace, event: Event) -> Iterator[Event]:
-    """Yield an event and then its nearest causes."""
-    for _ in range(MAX_CAUSES):
-        yield event
-        if not event.cause:
-            return
-        event = trace[event.cause - 1]
 
 
 def get_workload(pod: Obj) -> str:

@@ -25,11 +25,11 @@ from kubelab.controllers.nodelifecycle.node_lifecycle_controller import (
     MONITOR_PERIOD_SECONDS,
 )
 from kubelab.controllers.podautoscaler import horizontal
+from kubelab.explain.writers import iter_causes
 from kubelab.kubelet.node import runtime_state
 from kubelab.sim.kernel import SECOND, Event, World
 from kubelab.sim.templates import format_subject
 from kubelab.sim.trace import Trace
-from kubelab.views.core.chapters.milestones import iter_causes
 from kubelab.views.core.chapters.transitions import PRESSURES
 from kubelab.views.core.facts import find_object
 from kubelab.views.outages import list_stopped_components

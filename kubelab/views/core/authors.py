@@ -5,10 +5,10 @@ from __future__ import annotations
 from typing import NamedTuple
 
 from kubelab.api.clusterlike import ClusterLike
+from kubelab.explain.writers import find_writer
 from kubelab.sim.templates import describe_component
 from kubelab.views.core.changes import BOOKKEEPING, diff_fields, read_key_at
-from kubelab.views.etcd_view.journal import get_journal
-from kubelab.views.etcd_view.writes import find_writer
+from kubelab.views.core.etcd_journal import get_journal
 
 MAX_VERSIONS = 100
 OTHER_FIELDS = "all other fields"

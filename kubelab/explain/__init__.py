@@ -1,0 +1,1 @@
+"""Explanations of what happened in a cluster, and why."""

@@ -18,8 +18,8 @@ from kubelab.controllers.nodelifecycle.node_lifecycle_controller import (
     MONITOR_PERIOD_SECONDS,
 )
 from kubelab.playground import worker
+from kubelab.sim.plurals import join_names
 from kubelab.views.core.controls.journal import get_journal
-from kubelab.views.core.words import join_names
 from kubelab.views.outages import list_stopped_components
 
 REQUESTS_PER_SECOND = 20

@@ -13,8 +13,6 @@ Upstream: pkg/controller/namespace/deletion/namespaced_resources_deleter.go.
 
 from __future__ import annotations
 
-from collections.abc import Sequence
-
 from kubelab.api import kinds
 from kubelab.api.kinds import Kind
 from kubelab.api.objects import NOTHING, Arr, Obj, get, key_of, with_
@@ -24,6 +22,7 @@ from kubelab.client.informer import Informer
 from kubelab.client.workqueue import RetryPolicy
 from kubelab.controllers.garbagecollector import get_graph_kinds
 from kubelab.controllers.util import conditions
+from kubelab.controllers.util.conditions import update_condition
 from kubelab.controllers.util.pods import is_terminal, is_terminating
 
 GRACE_SECONDS = 5
@@ -202,24 +201,10 @@ class NamespaceController(Controller):
                 "reason": other if text else reason,
                 "message": text or message,
             }
-            status = _set_condition(status, new)
+            status = update_condition(status, new)
         changed = with_(namespace, ("status", "conditions"), Arr(status))
         if changed["status"] != namespace.get("status"):
             self.update_status(changed)
-
-
-def _set_condition(existing: Sequence[Obj], new: dict[str, str]) -> list[Obj]:
-    """Return the conditions with one replaced in place or appended."""
-    out = list(existing)
-    for index, item in enumerate(out):
-        if item["type"] == new["type"]:
-            if item["status"] == new["status"] and item["message"] == new["message"]:
-                return out
-            if item["status"] == new["status"]:
-                new = {**new, "lastTransitionTime": item["lastTransitionTime"]}
-            out[index] = Obj(new)
-            return out
-    return [*out, Obj(new)]
 
 
 def _format_resource(kind: Kind) -> str:

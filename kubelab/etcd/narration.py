@@ -16,7 +16,7 @@ from kubelab.sim.templates import (
     choose_sentence,
     default_sentence,
     describe_component,
-    join_names,
+    join_object_names,
 )
 from kubelab.sim.templates import tell as from_table
 
@@ -347,7 +347,7 @@ def _derive_values(event: Event) -> dict[str, Any]:
     detail = event.detail
     succeeded, actual, expected = (detail.get(k) for k in ("succeeded", "found", "expected"))
     change, failed = detail.get("change"), succeeded is False
-    notified = join_names([describe_component(name) for name in detail.get("woken") or ()])
+    notified = join_object_names([describe_component(name) for name in detail.get("woken") or ()])
     entries, before = detail.get("entries") or 0, detail.get("index") or 0
     first, last = detail.get("overwritten") or (0, 0)
     return {
@@ -382,7 +382,7 @@ def _derive_values(event: Event) -> dict[str, Any]:
         "single": entries == 1,
         "first": before + 1,
         "last": before + entries,
-        "late": join_names(
+        "late": join_object_names(
             dict.fromkeys(describe_component(name) for name in detail.get("timed_out") or ())
         ),
     }

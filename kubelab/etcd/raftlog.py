@@ -140,7 +140,7 @@ class RaftLog:
         return None
 
     def find_conflict_by_term(self, index: int, term: int) -> int:
-        """Return the last index up to `index` whose term is at most `get_term`."""
+        """Return the last index up to `index` whose term is at most `term`."""
         index = min(index, self.last_index)
         while index > self.start:
             own = self.get_term(index)

@@ -11,7 +11,7 @@ from typing import Any
 
 from kubelab.client import narration
 from kubelab.sim.kernel import Event
-from kubelab.sim.templates import Outcomes, Table, choose_sentence, join_names
+from kubelab.sim.templates import Outcomes, Table, choose_sentence, join_object_names
 from kubelab.sim.templates import tell as from_table
 
 DECISIONS: Outcomes = {
@@ -279,7 +279,7 @@ def _derive_values(event: Event) -> dict[str, Any]:
         "still_passing": outcome == "success",
         "skipped": SKIP_REASONS.get(str(detail.get("skipped"))),
         "left": f"{left:.0f}" if left is not None else None,
-        "waits_for": join_names(detail["waits_for"]) if detail.get("waits_for") else None,
+        "waits_for": join_object_names(detail["waits_for"]) if detail.get("waits_for") else None,
         "image_back_off": detail.get("reason") == "ImagePullBackOff",
         "restarts": event.verb == "relist" and detail.get("starts") in status.get("ended", ()),
         "ready_for_start": START_REASONS.get(call)

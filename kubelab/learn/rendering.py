@@ -22,16 +22,15 @@ from kubelab.practice.rendering import format_html_table as format_html_table
 from kubelab.practice.rendering import format_table as format_table
 from kubelab.practice.rendering import is_static as is_static
 from kubelab.practice.rendering import pluralize as pluralize
+from kubelab.sim import plurals
 from kubelab.sim.templates import describe_component as describe_component
 
 PROJECTED_FONT_SIZE = 26
 
 
 def join_names(names: Iterable[str], most: int = 5) -> str:
-    """Join the first `most` names, and add a count of the rest."""
-    choices = list(names)
-    rest = len(choices) - most
-    return ", ".join(choices[:most]) + (f" … ({rest} more)" if rest > 0 else "")
+    """Join the names in a question's evidence. The result is empty if there are none."""
+    return plurals.join_names(names, most, empty="")
 
 
 def format_answer_call(question: PredictionQuestion, more: str = "") -> str:

@@ -100,11 +100,3 @@ def format_duration(ns: int) -> str:
 def format_age(text: str | None, now_ns: int) -> str:
     """Format the time since an API timestamp, or return "" if there is none."""
     return format_duration(now_ns - parse_timestamp(text)) if text else ""
-
-
-def join_names(names: list[str] | tuple[str, ...], most: int = 3) -> str:
-    """Join names as `a, b and c`, or `a, b, c and 5 more` if there are too many."""
-    shown = list(names[:most])
-    if len(names) > most:
-        shown.append(f"{len(names) - most} more")
-    return f"{', '.join(shown[:-1])} and {shown[-1]}" if len(shown) > 1 else "".join(shown)

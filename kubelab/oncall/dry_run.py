@@ -12,13 +12,14 @@ from typing import Any, NamedTuple
 
 from kubelab.api.clusterlike import ClusterLike
 from kubelab.api.objects import Obj, get, key_of
-from kubelab.oncall.answer import format_count, join_names
+from kubelab.oncall.answer import format_count
 from kubelab.scheduler.framework.interface import CycleState
 from kubelab.scheduler.framework.pod_info import PodInfo
 from kubelab.scheduler.framework.resources import Resources
 from kubelab.scheduler.schedule_one import build_decision, schedule_pod, select_host
 from kubelab.scheduler.scheduler import Scheduler
 from kubelab.scheduler.whatif.decide import reconfigure
+from kubelab.sim.plurals import join_names
 
 # The sample size for comparing weights.
 MAX_COMPARED_PODS = 200

@@ -8,7 +8,8 @@ from kubelab.api.podstatus import is_true
 from kubelab.api.selectors import parse_labels
 from kubelab.network.policy import parse_policy
 from kubelab.oncall import coverage
-from kubelab.oncall.answer import Answer, format_age, format_count, join_names
+from kubelab.oncall.answer import Answer, format_age, format_count
+from kubelab.sim.plurals import join_names
 
 # The conditions that are False on a healthy object.
 NEGATIVE_CONDITIONS = ("ScalingLimited", "Degraded", "Stalled", "Failed", "Denied", "Dangling")

@@ -15,13 +15,14 @@ from kubelab.api.objects import Obj, get, key_of, labels_of, name_of, namespace_
 from kubelab.api.podstatus import TERMINAL_PHASES, PodSummary, is_true
 from kubelab.kubectl.errors import KubectlError
 from kubelab.oncall import coverage, unknowns
-from kubelab.oncall.answer import NO_ANSWER, format_count, format_duration, join_names
+from kubelab.oncall.answer import NO_ANSWER, format_count, format_duration
 from kubelab.oncall.replacements import ReplacementAnalyzer, UnreplacedPods, is_terminating
 from kubelab.oncall.waiting import summarize_rejections
 from kubelab.scheduler.whatif.decide import is_running, preview_decision
 from kubelab.sim import time_skip
 from kubelab.sim.gc_pause import pause_gc
 from kubelab.sim.kernel import SECOND, parse_timestamp
+from kubelab.sim.plurals import join_names
 
 # The API server's message when a PodDisruptionBudget blocks an eviction.
 WOULD_VIOLATE = "would violate the pod's disruption budget"

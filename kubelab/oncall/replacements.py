@@ -14,7 +14,7 @@ from kubelab.api.objects import Obj, controller_of, get, key_of, name_of, namesp
 from kubelab.api.podstatus import is_true
 from kubelab.controllers.nodelifecycle.condition_taints import UNREACHABLE
 from kubelab.controllers.nodelifecycle.taint_eviction import get_min_toleration_seconds
-from kubelab.oncall.answer import format_duration, join_names
+from kubelab.oncall.answer import format_duration
 from kubelab.oncall.owners import KINDS, TERMINAL_PHASES
 from kubelab.oncall.rejected import format_rejection_message
 from kubelab.oncall.templates import (
@@ -24,6 +24,7 @@ from kubelab.oncall.templates import (
     get_owner_uid,
 )
 from kubelab.sim.kernel import SECOND, parse_timestamp
+from kubelab.sim.plurals import join_names
 
 SILENT = Obj(key=UNREACHABLE, effect="NoExecute")
 

@@ -12,8 +12,9 @@ from kubelab.api.clusterlike import ClusterLike
 from kubelab.api.objects import EMPTY, Obj, get, name_of, namespace_of
 from kubelab.api.podstatus import PodSummary, is_true
 from kubelab.api.status_conditions import get_condition
-from kubelab.oncall.answer import Answer, format_age, format_count, format_duration, join_names
+from kubelab.oncall.answer import Answer, format_age, format_count, format_duration
 from kubelab.sim.kernel import SECOND, parse_timestamp
+from kubelab.sim.plurals import join_names
 
 # Event reasons that explain why containers cannot be created.
 STARTUP_FAILURE_REASONS = (

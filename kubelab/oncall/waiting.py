@@ -16,20 +16,13 @@ from kubelab.api.clusterlike import ClusterLike
 from kubelab.api.objects import Obj, get, name_of, namespace_of
 from kubelab.api.podresources import get_pod_requests, to_node_units
 from kubelab.imported.agreement import SchedulerVerdicts, get_unschedulable_message
-from kubelab.oncall.answer import (
-    CERTAIN,
-    LIKELY,
-    UNKNOWN,
-    Answer,
-    format_age,
-    format_count,
-    join_names,
-)
+from kubelab.oncall.answer import CERTAIN, LIKELY, UNKNOWN, Answer, format_age, format_count
 from kubelab.oncall.remedies import find_remedies, iter_uncertain_remedies
 from kubelab.oncall.running import format_latest_event_message
 from kubelab.scheduler.framework.interface import Status
 from kubelab.scheduler.whatif.closest_miss import format_amount
 from kubelab.scheduler.whatif.decide import preview_decision
+from kubelab.sim.plurals import join_names
 
 TROUBLE = "node.kubernetes.io/"
 # The maximum number of reasons that get their own line.

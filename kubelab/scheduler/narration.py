@@ -16,7 +16,7 @@ from kubelab.scheduler.decision import MAX_TRIMMED_NODES, NOMINATED, Decision
 from kubelab.scheduler.framework.pod_info import PodInfo
 from kubelab.scheduler.whatif.closest_miss import describe_closest_miss
 from kubelab.sim.kernel import Event
-from kubelab.sim.templates import Table, choose_sentence, join_names
+from kubelab.sim.templates import Table, choose_sentence, join_object_names
 from kubelab.sim.templates import tell as from_table
 from kubelab.sim.tree import Obj, intern_array
 
@@ -226,7 +226,7 @@ def _derive_values(event: Event) -> dict[str, Any]:
         "lonely": detail.get("total") == 1,
         "unfit": detail.get("total") == 1,
         "woken_names": _summarize_pods(detail.get("woken"), detail.get("count", 0)),
-        "victim_names": join_names(detail.get("victims") or ()),
+        "victim_names": join_object_names(detail.get("victims") or ()),
         "changed": _describe_cluster_event(detail),
     }
     if event.verb == "schedule_one":

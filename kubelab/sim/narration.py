@@ -5,7 +5,7 @@ from __future__ import annotations
 from typing import Any
 
 from kubelab.sim.kernel import Event
-from kubelab.sim.templates import Table, describe_component, join_names
+from kubelab.sim.templates import Table, describe_component, join_object_names
 from kubelab.sim.templates import tell as from_table
 
 FAULTS: Table = {
@@ -56,8 +56,12 @@ def tell(event: Event, table: Table = FAULTS) -> str:
         "parts": len(sides),
         "between": " and ".join(map(describe_component, detail.get("between") or ())),
         "share": round(100 * detail.get("loss", 0)),
-        "stopped": join_names([describe_component(name) for name in detail.get("stopped") or ()]),
-        "started": join_names([describe_component(name) for name in detail.get("started") or ()]),
+        "stopped": join_object_names(
+            [describe_component(name) for name in detail.get("stopped") or ()]
+        ),
+        "started": join_object_names(
+            [describe_component(name) for name in detail.get("started") or ()]
+        ),
     }
     return from_table(table, event, **values) or "You inject a fault."
 
@@ -75,4 +79,4 @@ def _describe_side(group: Any) -> str:
         *machines,
         *(describe_component(name) for name in group if not machines or "/" not in name),
     ]
-    return join_names(names)
+    return join_object_names(names)

@@ -1,6 +1,8 @@
-"""English plurals for narration, views and reports."""
+"""English plurals and lists for narration, views and reports."""
 
 from __future__ import annotations
+
+from collections.abc import Iterable
 
 
 def pluralize(noun: str) -> str:
@@ -13,3 +15,13 @@ def pluralize(noun: str) -> str:
 def format_count(count: int, noun: str) -> str:
     """Return a number with its noun: `1 pod`, `2 addresses`, `5,000 nodes`."""
     return f"{count:,} {noun if count == 1 else pluralize(noun)}"
+
+
+def join_names(names: Iterable[str], most: int = 3, *, empty: str = "none") -> str:
+    """Join names as `a, b and c`, or as `a, b, c and 4 more` if there are more than `most`."""
+    shown = list(names)
+    if len(shown) > most:
+        shown[most:] = [f"{len(shown) - most} more"]
+    if len(shown) > 1:
+        return f"{', '.join(shown[:-1])} and {shown[-1]}"
+    return shown[0] if shown else empty

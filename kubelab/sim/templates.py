@@ -25,6 +25,7 @@ from typing import Any
 from kubelab.sim.kernel import Event
 from kubelab.sim.links import get_role
 from kubelab.sim.plurals import format_count as format_count
+from kubelab.sim.plurals import join_names
 
 Outcomes = Mapping[str, str]
 Table = Mapping[str, Outcomes]
@@ -174,12 +175,10 @@ def truncate_words(text: str, room: int) -> str:
     return " ".join(kept[: ends[-1]] if ends else kept).rstrip(".:;,") + ("" if ends else "…")
 
 
-def join_names(names: Any) -> str:
-    """Join names as `a, b and c`, or as `a, b, c and 4 more` if there are many."""
+def join_object_names(names: Any) -> str:
+    """Join names without the default namespace. A single extra name is shown, not counted."""
     shown = [_strip_default_namespace(name) for name in names]
-    if len(shown) > MAX_NAMES + 1:
-        shown = [*shown[:MAX_NAMES], f"{len(shown) - MAX_NAMES} more"]
-    return " and ".join([", ".join(shown[:-1]), shown[-1]] if shown[1:] else shown) or "none"
+    return join_names(shown, MAX_NAMES + 1 if len(shown) == MAX_NAMES + 1 else MAX_NAMES)
 
 
 def _strip_default_namespace(value: Any) -> str:
@@ -198,7 +197,7 @@ class _SentenceFormatter(Formatter):
         if isinstance(value, float):
             return f"{value:g}"
         return (
-            join_names(value)
+            join_object_names(value)
             if isinstance(value, (list, tuple))
             else _strip_default_namespace(value)
         )

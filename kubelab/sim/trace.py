@@ -296,7 +296,7 @@ def pack_chunk(events: list[Event]) -> PackedChunk:
 
 
 def _unpack_chunk(chunk: PackedChunk, first: int) -> list[Event]:
-    """Restore a chunk of events, numbering them from `get_root_cause_id`."""
+    """Restore a chunk of events, numbering them from `first`."""
     columns, details = unpack_value(chunk.rest)
     rows = enumerate(zip(*columns, details, chunk.causes, strict=True), first)
     return [

@@ -49,7 +49,7 @@ def get_available_replicas(replicaset: Obj) -> int:
 
 
 def resolve_int_or_percent(value: Any, total: int, *, up: bool) -> int:
-    """Resolve an integer, or a percentage of `get_total_replicas` rounded up or down."""
+    """Resolve an integer, or a percentage of `total` rounded up or down."""
     if isinstance(value, str) and value.endswith("%"):
         product = int(value[:-1]) * total
         return -(-product // 100) if up else product // 100

@@ -274,7 +274,9 @@ class JobController(PodBatches):
             return
         reason, text = SUSPENDED if suspended else RESUMED
         new = {**new_job_condition("Suspended", reason, text, self._now), "status": str(suspended)}
-        status["conditions"] = _set_condition(list(conditions.get_conditions(job)), new)
+        status["conditions"] = conditions.replace_condition(
+            list(conditions.get_conditions(job)), new
+        )
         if suspended:
             # The deadline does not run while the Job is suspended, and restarts when it resumes.
             status.pop("startTime", None)
@@ -426,10 +428,3 @@ def _omit_empty_fields(status: dict[str, Any]) -> Obj:
     return freeze(  # type: ignore[no-any-return]
         {name: value for name, value in status.items() if value or name not in optional}
     )
-
-
-def _set_condition(held: list[Obj], new: dict[str, Any]) -> list[Obj]:
-    """Return the conditions with one replaced in place or appended."""
-    if conditions.find_condition(held, new["type"]) is None:
-        return [*held, Obj(new)]
-    return [Obj(new) if item["type"] == new["type"] else item for item in held]

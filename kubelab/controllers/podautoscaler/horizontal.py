@@ -396,16 +396,8 @@ def _get_tolerance(scaler: Obj) -> Tolerance:
 
 
 def _set_condition(hpa_conditions: list[Obj], new: Condition, now: str) -> list[Obj]:
-    """Return the conditions with one replaced in place or appended."""
-    condition = Obj(zip(("type", "status", "reason", "message"), new, strict=True))
-    old = conditions.find_condition(hpa_conditions, new[0])
-    since = old["lastTransitionTime"] if old and old["status"] == new[1] else now
-    condition = Obj({**condition, "lastTransitionTime": since})
-    return (
-        [condition if item is old else item for item in hpa_conditions]
-        if old
-        else [*hpa_conditions, condition]
-    )
+    fields = dict(zip(("type", "status", "reason", "message"), new, strict=True))
+    return conditions.update_condition(hpa_conditions, {**fields, "lastTransitionTime": now})
 
 
 SUCCEEDED_GET_SCALE = (

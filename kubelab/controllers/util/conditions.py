@@ -1,7 +1,7 @@
 """Read, set and remove the conditions in an object's status.
 
-A condition is replaced only if its status or reason changes. It then moves to the end of the list,
-and keeps its last transition time if the status is unchanged.
+`set_condition` replaces a condition only if its status or reason changes, and moves it to the end
+of the list. Jobs, namespaces and autoscalers keep their conditions in place instead.
 
 Upstream: SetDeploymentCondition and its equivalents for other kinds in pkg/controller.
 """
@@ -46,3 +46,18 @@ def set_condition(conditions: Sequence[Obj], new: dict[str, Any]) -> list[Obj]:
     if old is not None and old["status"] == new["status"]:
         new = {**new, "lastTransitionTime": old["lastTransitionTime"]}
     return [*remove_condition(conditions, new["type"]), Obj(new)]
+
+
+def replace_condition(conditions: Sequence[Obj], new: dict[str, Any]) -> list[Obj]:
+    """Return the conditions with `new` in the place of the one of its type, or else appended."""
+    if find_condition(conditions, new["type"]) is None:
+        return [*conditions, Obj(new)]
+    return [Obj(new) if item["type"] == new["type"] else item for item in conditions]
+
+
+def update_condition(conditions: Sequence[Obj], new: dict[str, Any]) -> list[Obj]:
+    """Replace a condition in place, but keep its transition time if its status is unchanged."""
+    old = find_condition(conditions, new["type"])
+    if old is not None and old["status"] == new["status"]:
+        new = {**new, "lastTransitionTime": old["lastTransitionTime"]}
+    return replace_condition(conditions, new)

@@ -6,6 +6,7 @@ from collections.abc import Callable
 
 from kubelab.api.clusterlike import ClusterLike
 from kubelab.sim.links import get_role
+from kubelab.sim.plurals import join_names
 from kubelab.views.architecture_view import controls
 from kubelab.views.architecture_view.drawing import draw
 from kubelab.views.architecture_view.frame import Frame, build_frame, get_in_transit_frame
@@ -15,7 +16,7 @@ from kubelab.views.architecture_view.steps import build_step_filter
 from kubelab.views.core.kind import Side
 from kubelab.views.core.picture import Picture
 from kubelab.views.core.view import Kind, View
-from kubelab.views.core.words import Table, Words, join_names, plural
+from kubelab.views.core.words import Table, Words, plural
 
 
 def architecture(

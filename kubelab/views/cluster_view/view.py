@@ -6,6 +6,7 @@ from typing import Any
 
 from kubelab.api.clusterlike import ClusterLike
 from kubelab.sim.links import get_role
+from kubelab.sim.plurals import join_names
 from kubelab.views.cluster_view import board, mosaic, search
 from kubelab.views.cluster_view.frame import build_frame, make_stop_filter
 from kubelab.views.cluster_view.shown import LANDS_NS
@@ -13,7 +14,7 @@ from kubelab.views.core.kind import Side
 from kubelab.views.core.landing import are_alike
 from kubelab.views.core.picture import Picture
 from kubelab.views.core.view import Kind, View
-from kubelab.views.core.words import Table, Words, join_names, plural
+from kubelab.views.core.words import Table, Words, plural
 
 
 def cluster(

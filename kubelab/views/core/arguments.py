@@ -7,7 +7,7 @@ from __future__ import annotations
 
 from typing import Any
 
-from kubelab.views.core.words import join_names
+from kubelab.sim.plurals import join_names
 
 # The views that support a standalone etcd cluster.
 ETCD_VIEWS = ("raft", "etcd", "timeline")

@@ -30,9 +30,9 @@ STEP, CHAPTER, STATE = range(3)
 class Cursor(NamedTuple):
     """The moment just after `event`, described by the event `focus` and shown up to `part`.
 
-    A `focus` of 0 means that nothing has happened yet. `since` and `find_last_stop` are the
-    previous step's `event` and `focus`. Anything that changed after them is the result of this
-    step. `ns` is the time on the clock, if it is later than that of `event`.
+    A `focus` of 0 means that nothing has happened yet. `since` and `told` are the previous step's
+    `event` and `focus`. Anything that changed after them is the result of this step. `shows` is
+    STEP, CHAPTER or STATE. `ns` is the time on the clock, if it is later than that of `event`.
     """
 
     event: int

@@ -11,6 +11,7 @@ from collections.abc import Sequence
 from typing import Any
 
 from kubelab.api.clusterlike import ClusterLike
+from kubelab.sim.plurals import join_names
 from kubelab.sim.public import PublicApi
 from kubelab.views.core import by_chapter, causes, header, headline, playback, still
 from kubelab.views.core.arguments import Misuse, require_cluster, require_integer
@@ -34,7 +35,7 @@ from kubelab.views.core.nesting import Nesting
 from kubelab.views.core.picture import WIDTH, Picture, find_changed_keys, find_removed_labels
 from kubelab.views.core.quiz import NEXT_ACTOR_QUIZ, QuizSession
 from kubelab.views.core.shapes import build_legend
-from kubelab.views.core.words import Words, join_names, mark_changed_cells, plural
+from kubelab.views.core.words import Words, mark_changed_cells, plural
 from kubelab.views.core.workload_colors import inherit_colors
 
 __all__ = ["DETAIL_LEVELS", "Kind", "View"]

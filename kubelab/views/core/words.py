@@ -78,15 +78,6 @@ class Words:
 plural = format_count
 
 
-def join_names(names: list[str], most: int = 3) -> str:
-    """Join names as `a, b and c`, or as `a, b, c and 4 more` if there are too many."""
-    if len(names) > most:
-        return f"{', '.join(names[:most])} and {len(names) - most} more"
-    if len(names) > 1:
-        return f"{', '.join(names[:-1])} and {names[-1]}"
-    return names[0] if names else "none"
-
-
 def get_natural_sort_key(name: str) -> tuple[str, int, str]:
     """Return a sort key that puts `node-2` before `node-10`."""
     head = name.rstrip("0123456789")

@@ -5,11 +5,12 @@ from __future__ import annotations
 from typing import Any
 
 from kubelab.api.clusterlike import ClusterLike
+from kubelab.sim.plurals import join_names
 from kubelab.sim.templates import describe_component, format_subject
 from kubelab.views.core.arguments import Misuse, require_cluster, require_string
 from kubelab.views.core.palette import get_actor
 from kubelab.views.core.view import Kind, View
-from kubelab.views.core.words import Table, Words, join_names, plural
+from kubelab.views.core.words import Table, Words, plural
 from kubelab.views.entries import describe_key
 from kubelab.views.etcd_view import controls, drawing, model
 

@@ -22,6 +22,7 @@ from kubelab.api.selectors import (
     parse_fields,
     parse_labels,
 )
+from kubelab.sim.plurals import join_names
 from kubelab.views.core.changes import read_key_at
 from kubelab.views.core.etcd_journal import (
     TOO_OLD,
@@ -34,7 +35,6 @@ from kubelab.views.core.etcd_journal import (
 from kubelab.views.core.evidence import Fact, cite, compute
 from kubelab.views.core.facts import find_object
 from kubelab.views.core.palette import get_actor, get_label
-from kubelab.views.core.words import join_names
 from kubelab.views.outages import list_stopped_components
 
 MAX_ROWS = 5

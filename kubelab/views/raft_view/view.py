@@ -13,6 +13,7 @@ from typing import Any
 
 from kubelab.api.clusterlike import ClusterLike
 from kubelab.sim.kernel import Event
+from kubelab.sim.plurals import join_names
 from kubelab.views import sweeps
 from kubelab.views.core import by_chapter
 from kubelab.views.core.arguments import Misuse
@@ -26,7 +27,7 @@ from kubelab.views.core.past import inspect_at
 from kubelab.views.core.picture import Picture
 from kubelab.views.core.stand_ins import get_stand_in_name
 from kubelab.views.core.view import Kind, View
-from kubelab.views.core.words import Table, Words, join_names, plural
+from kubelab.views.core.words import Table, Words, plural
 from kubelab.views.etcd_members import ANY_MEMBER, Members
 from kubelab.views.raft_view import motion, ring
 

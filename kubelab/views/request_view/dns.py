@@ -19,14 +19,16 @@ from kubelab.network import resolvconf
 from kubelab.network.addresses import is_address
 from kubelab.network.payloads import describe_reply
 from kubelab.sim.kernel import Event
+from kubelab.sim.plurals import join_names
 from kubelab.views.core.arguments import Misuse, parse_pod_name, require_one_of, require_string
 from kubelab.views.core.cursor import Cursor
 from kubelab.views.core.evidence import cite, cite_object
 from kubelab.views.core.facts import find_object
 from kubelab.views.core.palette import get_label
 from kubelab.views.core.view import Kind, View
-from kubelab.views.core.words import Table, Words, join_names, plural
+from kubelab.views.core.words import Table, Words, plural
 from kubelab.views.core.workload_colors import get_workload_tone
+from kubelab.views.entries import describe_hop
 from kubelab.views.outages import list_stopped_components
 from kubelab.views.request_view import play
 from kubelab.views.request_view.chapters import get_lookup_stages
@@ -471,4 +473,5 @@ KIND = Kind(
     pick=on_pick,
     before=build_frame_before,
     stages=get_lookup_stages,
+    panels={"hop": describe_hop},
 )

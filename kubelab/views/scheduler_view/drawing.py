@@ -8,6 +8,7 @@ from __future__ import annotations
 
 from typing import Any
 
+from kubelab.sim.plurals import join_names
 from kubelab.views.core.diagram import (
     draw_heading,
     draw_heptagon,
@@ -30,7 +31,7 @@ from kubelab.views.core.picture import (
     draw_text,
     escape_text,
 )
-from kubelab.views.core.words import join_names, plural
+from kubelab.views.core.words import plural
 from kubelab.views.scheduler_view import queue
 from kubelab.views.scheduler_view.arithmetic import DEFAULT_REQUESTS
 from kubelab.views.scheduler_view.drawing_preemption import add_preemption

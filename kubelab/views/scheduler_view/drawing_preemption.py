@@ -6,6 +6,7 @@ from __future__ import annotations
 
 from typing import Any
 
+from kubelab.sim.plurals import join_names
 from kubelab.views.core.diagram import (
     draw_heading,
     draw_label,
@@ -19,7 +20,7 @@ from kubelab.views.core.evidence import constant
 from kubelab.views.core.fonts import measure_text
 from kubelab.views.core.palette import SYSTEM_TONE
 from kubelab.views.core.picture import STACK_BELOW, Picture, draw_path, draw_rect, draw_text
-from kubelab.views.core.words import join_names, plural
+from kubelab.views.core.words import plural
 from kubelab.views.scheduler_view.parts import (
     MAX_HEIGHT,
     PICTURE_HEIGHT,

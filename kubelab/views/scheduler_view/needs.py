@@ -12,8 +12,9 @@ from kubelab.scheduler.framework.interface import Status
 from kubelab.scheduler.framework.profile import REGISTRY
 from kubelab.scheduler.whatif.closest_miss import describe_closest_miss
 from kubelab.sim.kernel import Event
+from kubelab.sim.plurals import join_names
 from kubelab.views.core.facts import find_object
-from kubelab.views.core.words import get_natural_sort_key, join_names
+from kubelab.views.core.words import get_natural_sort_key
 
 MAX_CLOSEST_NODES = 3
 # In a larger cluster, the search for the smallest change would make a step too slow.

@@ -8,8 +8,9 @@ from kubelab.scheduler.decision import MAX_TRIMMED_NODES
 from kubelab.scheduler.framework.pod_info import parse_pod
 from kubelab.scheduler.preemption.select_victims import CRITERIA, NO_VICTIMS, DisruptionBudget
 from kubelab.sim.kernel import Event
+from kubelab.sim.plurals import join_names
 from kubelab.views.core.evidence import cite, compute, constant
-from kubelab.views.core.words import get_natural_sort_key, join_names, plural
+from kubelab.views.core.words import get_natural_sort_key, plural
 from kubelab.views.scheduler_view.nodes import (
     Scene,
     describe_node,

@@ -5,13 +5,14 @@ from __future__ import annotations
 from typing import Any
 
 from kubelab.api.clusterlike import ClusterLike
+from kubelab.sim.plurals import join_names
 from kubelab.sim.templates import format_subject
 from kubelab.views import sweeps
 from kubelab.views.core.arguments import Misuse, parse_pod_name
 from kubelab.views.core.cursor import Cursor
 from kubelab.views.core.fonts import get_workload_name
 from kubelab.views.core.view import Kind, View
-from kubelab.views.core.words import Table, Words, join_names, plural
+from kubelab.views.core.words import Table, Words, plural
 from kubelab.views.scheduler_view import controls, drawing, model, needs, play, queue
 from kubelab.views.scheduler_view.arithmetic import explain_score
 from kubelab.views.scheduler_view.chapters import get_stages

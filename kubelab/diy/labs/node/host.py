@@ -20,7 +20,7 @@ from kubelab.diy.hosting import FAILED, Program
 from kubelab.diy.objects import Manifest, require_object
 from kubelab.sim.guard import get_host
 from kubelab.sim.kernel import RoutineTimer
-from kubelab.sim.templates import join_names
+from kubelab.sim.templates import join_object_names
 
 PHRASES = {
     "mark": "marks {} as unreachable",
@@ -129,7 +129,9 @@ class NodeLoop(HostedController, NodeLifecycleController):
             names.setdefault(verb, []).append(name_of(obj))
             self._carry_out(verb, obj)
         self.note(
-            act=", and ".join(PHRASES[verb].format(join_names(names[verb])) for verb in names)
+            act=", and ".join(
+                PHRASES[verb].format(join_object_names(names[verb])) for verb in names
+            )
         )
 
     def _is_needed(self, verb: str, obj: Obj) -> bool:

@@ -21,8 +21,9 @@ from kubelab.etcd import EtcdCluster, status
 from kubelab.etcd.member import Member
 from kubelab.etcd.raft import FOLLOWER
 from kubelab.etcd.raftlog import APPEND, APPEND_RESULT, VOTE, VOTE_RESULT, Message
+from kubelab.sim.plurals import join_names
 from kubelab.sim.rng import Rng
-from kubelab.sim.templates import format_count, join_names
+from kubelab.sim.templates import format_count
 
 # How long an election may take, and how long its winner must then stay the leader.
 ELECTION_SECONDS, STABLE_SECONDS = 15, 2.5

@@ -25,7 +25,7 @@ from kubelab.diy.hosting import FAILED, Program, validate_delay
 from kubelab.diy.objects import Manifest, require_object
 from kubelab.sim.guard import get_host
 from kubelab.sim.plurals import format_count
-from kubelab.sim.templates import join_names
+from kubelab.sim.templates import join_object_names
 
 # Changes that arrive within this time are handled by one call.
 BATCH_SECONDS = 0.05
@@ -165,10 +165,11 @@ class ReplicaSetLoop(HostedController, built_in.ReplicaSetController):
         names: dict[str, list[str]] = {}
         for verb, pod in self.requests:
             names.setdefault(verb, []).append(name_of(pod))
-        return " and ".join(
-            f"{verb} {format_count(len(pods), 'pod') if verb == 'creates' else join_names(pods)}"
-            for verb, pods in names.items()
-        )
+        phrases = []
+        for verb, pods in names.items():
+            what = format_count(len(pods), "pod") if verb == "creates" else join_object_names(pods)
+            phrases.append(f"{verb} {what}")
+        return " and ".join(phrases)
 
     def _build_options(self) -> dict[str, Any]:
         reply = f"controllers.{self.name}.on_response"

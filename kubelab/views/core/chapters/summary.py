@@ -14,6 +14,7 @@ from kubelab.api.podstatus import PodSummary, is_true
 from kubelab.api.status_conditions import get_condition
 from kubelab.sim.kernel import SECOND, Event, World, to_datetime
 from kubelab.sim.links import Links, get_role
+from kubelab.sim.plurals import join_names
 from kubelab.sim.templates import format_subject
 from kubelab.sim.times import format_timestamp
 from kubelab.views.core.chapters import transitions
@@ -22,7 +23,7 @@ from kubelab.views.core.chapters.titles import shorten_note, to_lower
 from kubelab.views.core.desk import index_of
 from kubelab.views.core.facts import get_replica_failure
 from kubelab.views.core.past import inspect_at
-from kubelab.views.core.words import join_names, plural
+from kubelab.views.core.words import plural
 from kubelab.views.outages import Outages, list_stopped_components, list_unstarted_components
 
 MAX_PROBLEMS = 2

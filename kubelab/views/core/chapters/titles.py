@@ -4,9 +4,10 @@ from __future__ import annotations
 
 from collections.abc import Container, Iterable, Sequence
 
+from kubelab.sim.plurals import join_names
 from kubelab.views.core.chapters.milestones import Milestone
 from kubelab.views.core.chapters.transitions import NETWORK, USER
-from kubelab.views.core.words import get_natural_sort_key, join_names, plural
+from kubelab.views.core.words import get_natural_sort_key, plural
 
 MAX_NOTE_LENGTH = 130
 COMMON_NOUNS = {

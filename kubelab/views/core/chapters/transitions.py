@@ -12,7 +12,8 @@ from typing import NamedTuple, TypeGuard
 from kubelab.api.objects import Obj, get
 from kubelab.api.podstatus import PodSummary, is_true
 from kubelab.api.status_conditions import get_condition
-from kubelab.views.core.words import join_names, plural
+from kubelab.sim.plurals import join_names
+from kubelab.views.core.words import plural
 
 USER, NETWORK, NODE, SCALING, STORAGE = "user", "network", "node", "scaling", "storage"
 STORAGE_KINDS = ("PersistentVolumeClaim", "PersistentVolume", "VolumeAttachment")

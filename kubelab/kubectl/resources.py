@@ -66,6 +66,13 @@ def get_kind_word(kind: Kind) -> str:
 
 def resolve_kind(session: Session, word: str) -> Kind:
     """Resolve a resource type to its kind."""
+    if word.endswith("."):
+        # An empty group, as in `svc.` or `deployments.v1.`, means any group.
+        name, _, version = word[:-1].partition(".")
+        named = resolve_kind(session, name)
+        if version in ("", named.version):
+            return named
+        word = f"{name}.{version}.{named.group}"
     kind = (
         kinds.resolve(word)
         or _discover_kind(session, word)

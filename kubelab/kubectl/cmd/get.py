@@ -5,9 +5,10 @@ Upstream: k8s.io/kubectl/pkg/cmd/get.
 
 from __future__ import annotations
 
+import re
 from typing import Any
 
-from kubelab.api import bodies, jsonpath
+from kubelab.api import jsonpath
 from kubelab.api.durations import format_age
 from kubelab.api.errors import ApiError
 from kubelab.api.kinds import Kind
@@ -35,7 +36,12 @@ def run(session: Session, args: list[str]) -> None:
     """Run `kubectl get`."""
     flags = session.flags
     if flags.has("raw"):
-        session.out.append(_get_raw(session, flags.get_string("raw")))
+        path = flags.get_string("raw")
+        is_endless = re.search(r"[?&]watch=(true|1)|/watch/", path) and "timeoutSeconds" not in path
+        if is_endless and not hasattr(session.cluster, "settle"):
+            # The response of a remote server would never be complete.
+            raise make_command_error(output.RAW_STREAM)
+        session.out.append(output.format_raw(session.call("GET", path), path))
         return
     if session.files:
         targets = from_files(session)
@@ -64,11 +70,6 @@ def run(session: Session, args: list[str]) -> None:
         _print_objects(session, targets, form)
     else:
         raise output.build_unknown_format_error(form, output.TABLES)
-
-
-def _get_raw(session: Session, path: str) -> str:
-    body = session.call("GET", path)
-    return bodies.encode_response(body, path) if isinstance(body, dict) else str(body)
 
 
 def _validate_template(form: str) -> None:

@@ -21,6 +21,7 @@ from kubelab.kubectl import filesystem
 from kubelab.kubectl.errors import make_command_error
 from kubelab.kubectl.printers import go_template
 
+RAW_STREAM = "the built-in kubectl cannot follow a stream with --raw; use get -w or logs -f"
 FORMATS = (
     "go-template",
     "go-template-file",
@@ -196,7 +197,12 @@ def print_result(session: Any, obj: Obj, shown: str, verb: str, *, as_sent: bool
 
 
 def format_raw(answer: Any, path: str) -> str:
-    """Return a response body as the server sent it."""
+    """Return a response body as the server sent it. Raises CommandError for a stream."""
+    if hasattr(answer, "cancel"):
+        answer.cancel()
+        raise make_command_error(RAW_STREAM)
+    if isinstance(answer, bytes):
+        return answer.decode(errors="replace")
     return answer if isinstance(answer, str) else bodies.encode_response(answer, path)
 
 

@@ -19,19 +19,13 @@ from kubelab.api import manifests
 from kubelab.api.objects import Obj, freeze, thaw
 from kubelab.kubectl import filesystem
 from kubelab.kubectl.cmd.kustomize import builtin_plugins, generators, name_references, transformers
+from kubelab.kubectl.cmd.kustomize.fields import FIELDS, validate_types
 from kubelab.kubectl.cmd.kustomize.name_references import Resource
 from kubelab.kubectl.errors import CommandError, make_command_error
 from kubelab.kubectl.printers import output
 from kubelab.kubectl.session import Session
 
 FILES = ("kustomization.yaml", "kustomization.yml", "Kustomization")
-FIELDS = (
-    "apiVersion", "kind", "metadata", "resources", "bases", "components", "namePrefix",
-    "nameSuffix", "namespace", "commonLabels", "labels", "commonAnnotations", "images", "replicas",
-    "patches", "patchesStrategicMerge", "patchesJson6902", "configMapGenerator", "secretGenerator",
-    "generatorOptions", "replacements", "sortOptions", "buildMetadata", "configurations", "crds",
-    "openapi", "generators", "transformers", "validators", "helmCharts", "helmGlobals", "vars",
-)  # fmt: skip
 UNSUPPORTED_FIELDS = (
     "configurations",
     "crds",
@@ -98,9 +92,12 @@ def build(folder: str) -> tuple[list[Obj], list[str]]:
         raise make_command_error(
             f"invalid Kustomization: an entry is missing the field {error}"
         ) from None
-    except (AttributeError, TypeError, ValueError) as error:
+    except ValueError as error:
+        raise make_command_error(f"invalid Kustomization: {error}") from None
+    except (AttributeError, TypeError):
         raise make_command_error(
-            f"invalid Kustomization: a field has the wrong type or format ({error})"
+            "invalid Kustomization: an entry is empty, or a field of a resource, patch or "
+            "transformer has the wrong type"
         ) from None
     if order == "legacy":
         resources.sort(key=_get_legacy_sort_key)
@@ -139,11 +136,12 @@ def _load_kustomization(folder: str) -> dict[str, Any]:
     if not documents or not documents[0]:
         raise make_command_error(f"{candidates[0]} is empty")
     kustomization: dict[str, Any] = thaw(documents[0])
+    validate_types(kustomization)
     if kustomization.get("kind", "Kustomization") not in ("Kustomization", "Component"):
         why = "kind should be Kustomization or Component"
         raise make_command_error(f"Failed to read kustomization file under {folder}:\n{why}")
     for name in kustomization:
-        if name not in FIELDS:
+        if name not in (*FIELDS, *UNSUPPORTED_FIELDS):
             raise make_command_error(f'invalid Kustomization: json: unknown field "{name}"')
         if name in UNSUPPORTED_FIELDS and kustomization[name]:
             raise make_command_error(

@@ -67,11 +67,14 @@ def _read(folder: str, path: str) -> str:
 
 def _parse_patches(text: str) -> list[Any]:
     try:
-        return [thaw(freeze(part)) for part in manifests.load_documents(text) if part]
+        parts = [thaw(freeze(part)) for part in manifests.load_documents(text) if part]
     except manifests.ManifestError as error:
         raise make_command_error(
             f"unable to parse SM or JSON patch from [{text}]: {error}"
         ) from None
+    if not all(isinstance(part, (dict, list)) for part in parts):
+        raise make_command_error(f"unable to parse SM or JSON patch from [{text}]")
+    return parts
 
 
 def _merge_named(part: Any, resources: list[Resource]) -> None:

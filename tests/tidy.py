@@ -53,6 +53,7 @@ TOUCHES_ALL = (
     "kubelab/serve/",
     "kubelab/magics.py",
     "kubelab/etcd/connection.py",
+    "kubelab/sim/reruns.py",
     "kubelab/views/",
     "kubelab/learn/page.py",
 )

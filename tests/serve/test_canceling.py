@@ -63,13 +63,16 @@ def test_ctrl_c_takes_a_typed_command_back(server, line):
 def test_a_watch_outlasts_a_canceled_command():
     c = Cluster(1, dns=False)
     c.settle()
-    with c.serve(http=True) as server, connect(get_url(server)) as link:
-        with urlopen(f"{server.url}/api/v1/configmaps?watch=true", timeout=60) as watch:
-            start_long_command(link, c)
-            assert "canceled" in ask(link, "cancel")["alert"]
-            type_line(link, "kubectl create configmap next")
-            while b'"next"' not in (line := watch.readline()):
-                assert line and b'"late"' not in line
+    with (
+        c.serve(http=True) as server,
+        connect(get_url(server)) as link,
+        urlopen(f"{server.url}/api/v1/configmaps?watch=true", timeout=60) as watch,
+    ):
+        start_long_command(link, c)
+        assert "canceled" in ask(link, "cancel")["alert"]
+        type_line(link, "kubectl create configmap next")
+        while b'"next"' not in (line := watch.readline()):
+            assert line and b'"late"' not in line
 
 
 def test_closing_the_page_or_stopping_the_server_cancels(server):

@@ -246,6 +246,7 @@ def test_the_memory_warning_comes_twice_and_changes_no_event(monkeypatch):
         return history.world
 
     quiet = run()
+    monkeypatch.setattr(memory, "_warned", [])
     monkeypatch.setattr(memory, "read_resident_bytes", lambda: None)
     monkeypatch.setenv("MEM_LIMIT", str(len(quiet.trace) * memory.BYTES_PER_EVENT))
     with warnings.catch_warnings(record=True) as caught:
@@ -255,7 +256,17 @@ def test_the_memory_warning_comes_twice_and_changes_no_event(monkeypatch):
     assert warned.trace == quiet.trace
 
 
-def test_a_small_history_in_a_large_process_is_not_blamed(monkeypatch, recwarn):
+@pytest.mark.parametrize(("limit", "count"), [(None, 0), (100 << 30, 0), (9 << 30, 1)])
+def test_the_warning_is_about_the_process_and_its_real_limit(monkeypatch, recwarn, limit, count):
+    warnings.simplefilter("always", RuntimeWarning)
+    monkeypatch.setattr(memory, "_warned", [])
     monkeypatch.setattr(memory, "read_resident_bytes", lambda: 8 << 30)
-    start_shop()
-    assert not recwarn
+    monkeypatch.setenv("MEM_LIMIT", str(limit or ""))
+    for _ in range(3):
+        History(World()).inject("clock", "skip_heartbeats", 0)
+    assert len(recwarn) == count
+
+
+def test_memory_is_not_measured_without_sysconf(monkeypatch):
+    monkeypatch.delattr("os.sysconf", raising=False)
+    assert memory.read_resident_bytes() is None

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import sys
-from types import SimpleNamespace
 from typing import Any
 
 import pytest
@@ -137,29 +136,6 @@ def test_the_widget_is_part_of_the_bundle(monkeypatch: pytest.MonkeyPatch) -> No
     view.live.close()
     monkeypatch.setenv("KUBELAB_STILL", "1")
     assert set(views.etcd(story())._repr_mimebundle_()) == {"text/plain", "text/html"}
-
-
-def test_a_cell_keeps_the_views_of_its_last_run(monkeypatch: pytest.MonkeyPatch) -> None:
-    """Rerunning a cell closes its earlier views, except those that another cell also shows."""
-    pytest.importorskip("anywidget")
-    monkeypatch.delenv("KUBELAB_STILL", raising=False)
-    cluster = story()
-    one, two, three, four = (views.etcd(cluster) for _ in range(4))
-    for run, view in (("a 1", one), ("a 1", two), ("b 1", two), ("a 2", three), ("a 2", four)):
-        monkeypatch.setattr(widget, "_get_execution_ids", lambda run=run: (run[0], run))
-        widget.show(view)
-    assert [view.live is not None for view in (one, two, three, four)] == [False, True, True, True]
-    for view in (two, three, four):
-        view.live.close()
-
-
-def test_the_running_cell_is_known_in_jupyterlite(monkeypatch: pytest.MonkeyPatch) -> None:
-    """The Pyodide kernel's `get_parent` takes no channel, unlike that of ipykernel."""
-    ipython = pytest.importorskip("IPython")
-    parent = {"metadata": {"cellId": "cell"}, "header": {"msg_id": "run"}}
-    shell = SimpleNamespace(kernel=SimpleNamespace(get_parent=lambda: parent))
-    monkeypatch.setattr(ipython, "get_ipython", lambda: shell)
-    assert widget._get_execution_ids() == ("cell", "run")
 
 
 @pytest.mark.native

@@ -56,7 +56,11 @@ def define_widget(module: str, css: str) -> Any:
         def close(self) -> None:
             # The page keeps the state of closed widgets, so make that state small.
             self.still = {}
-            self.unobserve_all("pauses")
+            # A container keeps its closed children, so let go of the callbacks and their cluster.
+            self.unobserve_all()
+            self._msg_callbacks.callbacks.clear()
+            # A widget does not close its layout, which is a separate widget.
+            self.layout.close()
             super().close()
 
     # anywidget keeps one style sheet per class name, so each kind of widget needs its own name.

@@ -13,7 +13,7 @@ from __future__ import annotations
 from functools import lru_cache
 from typing import TYPE_CHECKING, Any
 
-from kubelab.sim import optional
+from kubelab.sim import optional, reruns
 from kubelab.sim.gc_pause import pause_gc
 from kubelab.views.core import causes, commands, page, still
 from kubelab.views.core.controls.control import Refused
@@ -26,13 +26,9 @@ from kubelab.views.core.saved_output import Still, define_widget
 if TYPE_CHECKING:
     from kubelab.views.core.view import View
 
-# The maximum number of displayed views to keep if the front end does not send cell IDs.
-MAX_OPEN_VIEWS = 20
 MAX_ERROR_LENGTH = 2000
 REDRAWING_COMMANDS = ("here", "fit", "whole")
 
-# The views that each cell has displayed, so that running a cell again closes its earlier views.
-_VIEWS_BY_CELL: dict[str, list[LiveView]] = {}
 _HOOKED: list[bool] = []
 
 
@@ -55,7 +51,7 @@ def show(view: View) -> dict[str, str]:
         view.prepare_display()
         return still.render_bundle(view.innermost.state())
     live = _connect(view)
-    _track_view(live)
+    reruns.track_output(live)
     if live.still is None:
         live.still = Still(live.widget, lambda: still.render_bundle(live.state))
     else:
@@ -66,7 +62,11 @@ def show(view: View) -> dict[str, str]:
 def embed(view: View) -> Any:
     """Return a view's widget for a container. Raises RuntimeError without anywidget."""
     optional.require("anywidget", "view.widget", RuntimeError)
-    return _connect(view).widget
+    live = _connect(view)
+    if not live.is_embedded:
+        live.is_embedded = True
+        reruns.track_output(live)
+    return live.widget
 
 
 def _connect(view: View) -> LiveView:
@@ -95,8 +95,8 @@ class LiveView:
         self.widget = widget
         self.number = 0
         self.sent: dict[str, Any] = {}
-        # The ID of the cell execution that last displayed the view.
-        self.run = ""
+        # Whether the user has taken the widget, to put it into a container.
+        self.is_embedded = False
         # The number of pages that display the view, and whether the last of them has removed it.
         self.pages, self.left = 0, False
         # The sections that are open. `tables` and `passed` can be long, so they are only sent if
@@ -113,6 +113,11 @@ class LiveView:
     def view(self) -> View:
         """The view that is displayed, which can be a tab, a what-if or a preview."""
         return self.root.innermost
+
+    @property
+    def is_in_use(self) -> bool:
+        """Whether a container may be showing the widget, in any cell."""
+        return self.is_embedded and not self.left
 
     def link_traits(self) -> None:
         """Keep the widget's `selection` and `step` in agreement with the view."""
@@ -268,16 +273,17 @@ class LiveView:
 
     def close(self) -> None:
         """Close the widget, which clears its output and frees its memory."""
+        if self.root.live is not self:
+            return
         self.root.live = None
         for view in (self.root, self.view):
             view.desk.leave(view)
         # The page keeps the state of closed widgets, so make that state as small as possible.
         self.widget.whole = {}
-        for widget in (self.panel, self.widget):
-            # A widget does not close its layout, which is a separate widget.
-            for part in (widget, getattr(widget, "layout", None)):
-                if part is not None:
-                    part.close()
+        self.widget.close()
+        if self.panel is not None:
+            self.panel.layout.close()
+            self.panel.close()
 
 
 def dock(view: View) -> None:
@@ -293,32 +299,6 @@ def dock(view: View) -> None:
     copy.live.panel = panel
     view.desk.docked.append(copy)
     _install_cell_hook()
-
-
-def _get_execution_ids() -> tuple[str, str]:
-    """Return the IDs of the running cell, if the front end sends one, and of this execution."""
-    try:
-        from IPython import get_ipython
-
-        # JupyterLite's kernel takes no channel argument. In ipykernel, the default is "shell".
-        parent = get_ipython().kernel.get_parent()
-        return str(parent["metadata"].get("cellId") or ""), str(parent["header"]["msg_id"])
-    except Exception:
-        return "", ""
-
-
-def _track_view(live: LiveView) -> None:
-    """Track a displayed view, and close the views from earlier executions of the same cell."""
-    cell, live.run = _get_execution_ids()
-    for others in _VIEWS_BY_CELL.values():
-        if live in others:
-            others.remove(live)
-    shown = _VIEWS_BY_CELL.setdefault(cell, [])
-    shown.append(live)
-    outdated = [one for one in shown if one.run != live.run] if cell else shown[:-MAX_OPEN_VIEWS]
-    for earlier in outdated:
-        shown.remove(earlier)
-        earlier.close()
 
 
 def _install_cell_hook() -> None:

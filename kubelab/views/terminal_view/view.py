@@ -13,7 +13,7 @@ from pathlib import Path
 from typing import Any
 
 from kubelab.api.clusterlike import ClusterLike
-from kubelab.sim import arguments
+from kubelab.sim import arguments, reruns
 from kubelab.views.core import widget
 from kubelab.views.core.bundling import bundle_module
 from kubelab.views.core.palette import build_theme_css
@@ -39,6 +39,8 @@ def load_stylesheet() -> str:
 
 class TerminalView:
     """An interactive terminal. `screen` is the text that it shows."""
+
+    is_in_use = False
 
     def __init__(self, session: Any, rows: int) -> None:
         self.session, self.rows = session, rows
@@ -114,7 +116,14 @@ class TerminalView:
             self.widget = widget_class()
             self.widget.on_msg(self._on_message)
             self._still = Still(self.widget, self._render_still)
+        reruns.track_output(self)
         return self._still.show()
+
+    def close(self) -> None:
+        """Close the widget. Displaying the terminal again opens another one."""
+        if self._still is not None:
+            self.widget.close()
+            self._still = None
 
 
 def terminal(cluster: ClusterLike, *, rows: int = 18) -> TerminalView:

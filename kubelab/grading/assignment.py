@@ -131,8 +131,9 @@ def _parse_entries(entries: list[object], file: Path) -> list[GradedItem]:
 def _parse_entry(entry: object, file: Path) -> tuple[str, float | None]:
     """Return the ID and the points of an entry, which is an ID or a mapping with these fields."""
     fields = dict(entry) if isinstance(entry, dict) else {"id": entry}
-    if isinstance(fields.get("<<"), dict):
-        fields = fields.pop("<<") | fields
+    merged = fields.pop("<<", None)
+    if isinstance(merged, dict):
+        fields = merged | fields
     name, points = fields.get("id"), source.to_python(fields.get("points"))
     if not (name and isinstance(name, str) and fields.keys() <= {"id", "points"}):
         raise GradingError(f"{file}: an item has the fields `id` and `points`, got {entry!r}")

@@ -188,10 +188,12 @@ def _list_course_fingerprints() -> dict[str, list[str]]:
 def _is_other_lesson(name: str, text: str, items: Sequence[GradedItem]) -> bool:
     """Recognize a complete notebook of the course that has nothing to do with this assignment."""
     file = PurePosixPath(name).name
+    # Most lessons contain some word of a challenge's ID, such as 07 or pending.
+    candidates = [item for item in items if item.id in text or not item.id[0].isdecimal()]
     return (
         any(lesson.name == file for lesson in COURSE.rglob("*.ipynb"))
         and '"nbformat"' in text
-        and not any(is_mentioned(item, text) for item in items)
+        and not any(is_mentioned(item, text) for item in candidates)
     )
 
 

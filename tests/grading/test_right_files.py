@@ -94,6 +94,12 @@ def test_a_whole_course_folder_is_graded_like_the_answer_in_it():
     assert "only the files that were handed out" in rows["untouched"]["comments"]
 
 
+def test_another_lesson_is_not_run_for_a_word_in_the_id_of_a_challenge():
+    notebook = json.loads(make_notebook("raise ValueError('pending')")) | {"nbformat": 4}
+    rows = grade(Path(), "07/pending", {"al/14-kube-proxy.ipynb": json.dumps(notebook)})
+    assert "not part of this assignment" in rows["al"]["comments"]
+
+
 def load(text):
     write_files(Path(), {"a.yaml": text})
     title, items = load_assignment("a.yaml")

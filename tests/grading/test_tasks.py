@@ -113,7 +113,7 @@ def test_link_that_fails_after_replaying_differently_is_flagged(tmp_path):
         "passes.txt": make_link(ITEM, f"k {CREATE}{COLORS[0]}", last=[1, "other", "event"]),
         "differs.txt": make_link(ITEM, f"k {CREATE}red", last=[1, "other", "event"]),
         "renamed-pod.txt": make_link(ITEM, "k delete pod web-5d9c7b6f4-x7k2q"),
-        "newer.txt": make_link(ITEM, version=4),
+        "newer.txt": make_link(ITEM, version=99),
         "wrong.txt": make_link(ITEM, f"k {CREATE}red"),
     }
     rows = grade(tmp_path, ITEM, files | {"seeds.csv": "passes,17\nwrong,42"})

@@ -214,9 +214,9 @@ class Candidate(Client):
     def on_stopped_leading(self) -> None:
         """Exit. The kubelet restarts a container, and any other process restarts at once."""
         self.hang_up()
-        self.world.stop_component(self.name)
         process = self.process()
         if process is None:
+            self.world.stop_component(self.name)
             self.world.begin(self.name)
             return
         failure = f"failed to renew lease {self.lease_namespace}/{self.lease_name}"

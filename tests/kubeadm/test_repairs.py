@@ -4,6 +4,7 @@ from datetime import datetime, timezone
 
 import pytest
 
+from kubelab import Cluster
 from kubelab.kubeadm import certificates, manifests
 from kubelab.kubectl.errors import KubectlError
 from tests.kubeadm.clusters import KINDS, create_cluster
@@ -192,3 +193,14 @@ def test_a_leader_that_loses_its_lease_exits_and_is_restarted(ready):
         assert '"leaderelection lost"' in c.kubectl(f"logs -n kube-system {name} -p --tail=3")
     c.kubectl("scale deployment web --replicas=2")
     assert c.run_until("deployment/web jsonpath={.status.readyReplicas}=2")
+
+
+def test_a_cluster_that_is_saved_as_a_leader_exits_keeps_that_component(ready, tmp_path):
+    c = ready.fork()
+    c.faults.stop("apiserver")
+    while c.trace[-1].detail.get("act") != "stop leading":
+        c.step()
+    c.save(tmp_path / "exiting.kubelab")
+    opened = Cluster.open(tmp_path / "exiting.kubelab")
+    names = opened.shell("control-plane", f"ls {MANIFESTS}").split()
+    assert names == ["etcd.yaml", "kube-controller-manager.yaml", "kube-scheduler.yaml"]

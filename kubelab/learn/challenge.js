@@ -1,5 +1,6 @@
 // Renders the task and the buttons of a challenge. Its workbench is the next output of the cell.
 
+import { isNotebookKey, keepKeys } from "../views/core/web/notebook_keys.js";
 import { element, renderInlineCode } from "./element.js";
 
 function renderParagraph(text) {
@@ -10,7 +11,9 @@ function render({ model, el, signal }) {
   const { id, title, text, labels, answer } = model.get("whole");
   const field = element("input", { type: "text", size: 12 });
   const send = (what) => model.send({ do: what, answer: field.value });
-  field.addEventListener("keydown", (event) => event.key === "Enter" && send("check"));
+  field.addEventListener("keydown", (event) => {
+    if (event.key === "Enter" && !isNotebookKey(event)) send("check");
+  });
   const [check, hint, again] = ["check", "hint", "again"].map((what) =>
     element("button", { "data-do": what, onclick: () => send(what) }, labels[what]),
   );
@@ -32,8 +35,7 @@ function render({ model, el, signal }) {
     renderParagraph(text.replace(/(\S)\n(?![\s*-]|\d+\. )/g, "$1 ")),
     messages,
   );
-  // Disable JupyterLab's keyboard shortcuts while the challenge has focus.
-  root.dataset.lmSuppressShortcuts = "true";
+  keepKeys(root);
   el.append(root);
   // On a laptop, the task pushes the controls of a selected object below the window's edge.
   const revealControls = (event) => {

@@ -1,6 +1,7 @@
 // Renders prediction questions (options, confidence and candidate causes) in a notebook.
 // The full state arrives in the trait `whole`, and buttons send {do, id, …}. All logic is in Python.
 
+import { keepKeys } from "../views/core/web/notebook_keys.js";
 import { element } from "./element.js";
 
 // Build the message that submits the option and the confidence selected in the form.
@@ -105,8 +106,7 @@ function renderQuestion(item, send, serial) {
 
 function render({ model, el, signal }) {
   const root = element("div", { class: "klq", tabindex: "-1" });
-  // Disable JupyterLab's keyboard shortcuts while a question has focus.
-  root.dataset.lmSuppressShortcuts = "true";
+  keepKeys(root);
   el.append(root);
   const serial = String(model.model_id || "0").slice(0, 8);
   const send = (message) => model.send(message);

@@ -1,6 +1,7 @@
 // Renders a practice task in a notebook: its text, a terminal and the buttons.
 // The full state arrives in the trait `whole`, and every action sends {do, id, …}.
 
+import { keepKeys } from "../views/core/web/notebook_keys.js";
 import { Terminal } from "../views/terminal_view/terminal.js";
 import { element, renderInlineCode } from "./element.js";
 
@@ -41,8 +42,7 @@ function render({ model, el, signal }) {
   const messages = element("div", { "aria-live": "polite" }, said, alert);
   const root = element("div", { class: "klq", tabindex: "-1", "data-task": getItem().id });
   root.append(text, screen, buttons, messages);
-  // Disable JupyterLab's keyboard shortcuts while the task has focus.
-  root.dataset.lmSuppressShortcuts = "true";
+  keepKeys(root);
   el.append(root);
   const terminal = new Terminal(screen, (message) => say({ do: "terminal", ...message }), {
     hasClock: false,

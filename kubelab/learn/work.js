@@ -1,6 +1,7 @@
 // The buttons that download and restore a student's work, and the copy of it that the browser keeps
 // on Binder. The kernel (work.py) creates and reads the zip file.
 
+import { keepKeys } from "../views/core/web/notebook_keys.js";
 import { element } from "./element.js";
 import {
   deleteCopy,
@@ -122,13 +123,14 @@ function render({ model, el }) {
   el.append(
     element(
       "div",
-      { class: "klq", "data-work": true, "data-lm-suppress-shortcuts": "true" },
+      { class: "klq", "data-work": true },
       element("p", { class: "klq-text" }, element("b", {}, first), ["", ...rest].join("\n")),
       controls,
       status,
       problem,
     ),
   );
+  keepKeys(el.lastChild);
 
   const context = model.widget_manager?.context;
   const { signal } = lifetime;

@@ -18,6 +18,8 @@ def test_an_app_is_edited_deployed_and_previewed(notebook):
     cell.get_by_label("Speed of simulated time").select_option("10")
     run("vi index.html")
     cell.get_by_label("File contents").fill("<h1>Mine</h1>")
+    cell.get_by_label("File contents").press("Shift+Enter")
+    expect(cell.get_by_label("File contents")).to_have_value("<h1>Mine</h1>\n")
     cell.get_by_role("button", name="Save and close").click()
     line.fill("cat ind")
     line.press("Tab")

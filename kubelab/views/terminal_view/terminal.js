@@ -1,5 +1,6 @@
 // A terminal for a notebook: the command line, a file editor, a preview and the cluster's clock.
 
+import { isNotebookKey, keepKeys } from "../core/web/notebook_keys.js";
 import { LineEditor } from "./line_editor.js";
 
 export const TICK_MS = 500;
@@ -44,7 +45,6 @@ export class Terminal {
     this.root.className = "kl kt";
     this.root.innerHTML = LAYOUT;
     // Keep JupyterLab's own shortcuts away from the keys that are typed here.
-    this.root.dataset.lmSuppressShortcuts = "true";
     this.lineEditor = new LineEditor(this.find("screen"), {
       send: (kind, text = "") => this.send(MESSAGE_TYPES[kind], { text }),
       complete: (text) =>
@@ -90,7 +90,7 @@ export class Terminal {
     };
     for (const [name, action] of Object.entries(clicks)) this.find(name).onclick = action;
     this.find("address").onkeydown = (event) => {
-      if (event.key === "Enter") loadPage();
+      if (event.key === "Enter" && !isNotebookKey(event)) loadPage();
     };
     this.find("text").onkeydown = (event) => {
       if (event.key === "s" && (event.ctrlKey || event.metaKey)) {
@@ -98,7 +98,7 @@ export class Terminal {
         this.closeEditor("save");
       }
     };
-    this.root.onkeydown = (event) => event.stopPropagation();
+    keepKeys(this.root);
   }
 
   showPane(name) {

@@ -2,6 +2,7 @@
 
 import { LineEditor } from "../../terminal_view/line_editor.js";
 import { button, listen, make } from "./dom.js";
+import { isNotebookKey } from "./notebook_keys.js";
 
 // A longer command is shown in two smaller lines.
 const LONG_COMMAND = 76;
@@ -33,7 +34,7 @@ export function createConsole(send) {
   const box = make("div", { class: "kl-console", hidden: "" }, screen, expander, copy);
   listen(screen, "keydown", (event) => {
     if (event.key === "Escape") expand(false);
-    else event.stopPropagation();
+    else if (!isNotebookKey(event)) event.stopPropagation();
   });
   function expand(isOpen) {
     expander.ariaExpanded = String(isOpen);

@@ -1,5 +1,7 @@
 // Helpers that build elements.
 
+import { isNotebookKey } from "./notebook_keys.js";
+
 export const SVG = "http://www.w3.org/2000/svg";
 
 // A browser sometimes keeps an element of a closed view, whose listeners would keep the rest alive.
@@ -37,9 +39,8 @@ export function button(text, act, extra = {}) {
 // Handle Enter explicitly, because some pages suppress the browser's default action.
 export function entered(field, act) {
   listen(field, "keydown", (event) => {
-    if (event.key !== "Enter") return;
+    if (event.key !== "Enter" || isNotebookKey(event)) return;
     event.preventDefault();
-    event.stopPropagation();
     act();
   });
 }

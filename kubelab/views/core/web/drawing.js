@@ -2,6 +2,7 @@
 
 import { SVG } from "./dom.js";
 import { LABELS, createMotion } from "./motion.js";
+import { isNotebookKey } from "./notebook_keys.js";
 import { applyScrolling, watchScrolling } from "./scrolling.js";
 import { strokes } from "./strokes.js";
 import { difference } from "./updates.js";
@@ -65,15 +66,14 @@ export function drawing(send) {
   });
   svg.addEventListener("keydown", (event) => {
     const group = event.target.closest("g[data-name]");
-    if (!group) return;
+    if (!group || isNotebookKey(event)) return;
     const all = selectable(),
       at = all.indexOf(group);
     if (event.key === "Enter") select(group);
-    else if (event.key === "ArrowDown" && all[at + 1]) all[at + 1].focus();
-    else if (event.key === "ArrowUp" && all[at - 1]) all[at - 1].focus();
+    else if (event.key === "ArrowDown") all[at + 1]?.focus();
+    else if (event.key === "ArrowUp") all[at - 1]?.focus();
     else return;
     event.preventDefault();
-    event.stopPropagation();
   });
   // Highlight the item under the pointer in every view of the same cluster.
   const tell = (group) =>

@@ -2,6 +2,7 @@
 
 import { button, listen, make } from "./dom.js";
 import { buildControl } from "./fields.js";
+import { isNotebookKey } from "./notebook_keys.js";
 
 export function createForm() {
   const box = make("div", { class: "kl-controls kl-form", role: "group", hidden: "" });
@@ -47,7 +48,7 @@ export function createForm() {
     box.scrollIntoView({ block: "nearest" });
   }
   listen(box, "keydown", (event) => {
-    event.stopPropagation();
+    if (!isNotebookKey(event)) event.stopPropagation();
     if (event.key === "Escape") cancel();
   });
   return { box, open, close };

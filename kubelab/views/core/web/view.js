@@ -7,6 +7,7 @@ import { make, removeListeners } from "./dom.js";
 import { download } from "./download.js";
 import { drawing } from "./drawing.js";
 import { watchKeys } from "./keyboard.js";
+import { keepKeys } from "./notebook_keys.js";
 import { createPlayback } from "./playback.js";
 import { quiz } from "./quiz.js";
 import { buildSections, showSections } from "./sections.js";
@@ -18,16 +19,7 @@ import { applied } from "./updates.js";
 const SENT = { table: "tables", passed: "passed" };
 
 export function render({ model, el, signal }) {
-  const root = make("div", {
-    class: "kl",
-    tabindex: "0",
-    role: "group",
-    "data-lm-suppress-shortcuts": "true",
-  });
-  // JupyterLab matches its shortcuts on the focused element before it looks at any ancestor.
-  root.addEventListener("focusin", ({ target }) => {
-    target.dataset.lmSuppressShortcuts = "true";
-  });
+  const root = make("div", { class: "kl", tabindex: "0", role: "group" });
   const calm = matchMedia("(prefers-reduced-motion: reduce)");
   let shown = null,
     asked = false;
@@ -163,6 +155,7 @@ export function render({ model, el, signal }) {
     { signal },
   );
   watchKeys(view, signal);
+  keepKeys(root, signal);
   el.classList.add("kl-row");
   el.append(root);
   // A widget opens with an empty state, so the picture may be missing. The response to "here"

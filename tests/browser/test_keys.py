@@ -1,0 +1,64 @@
+"""The keys that a view uses stay in it, and the others reach the notebook."""
+
+import pytest
+
+from kubelab import Cluster, views
+
+pytestmark = [pytest.mark.browser, pytest.mark.slow]
+
+# VS Code, like this listener, acts on every key that reaches the window, even a canceled one.
+LISTEN = "() => { window.leaked = []; addEventListener('keydown', e => leaked.push(e.key)); }"
+SHORTCUTS = ["b", "n", "ArrowLeft", "ArrowRight", "Home", "End", "Space", "Space", "w", "t", "?"]
+
+
+def find_leaks(target, *keys):
+    target.page.evaluate("() => { leaked.length = 0; }")
+    for key in keys:
+        target.press(key)
+    return [key for key in target.page.evaluate("leaked") if key not in ("Shift", "Control")]
+
+
+def test_only_unused_keys_leave_a_view(stage):
+    c = Cluster(nodes=1)
+    c.settle()
+    stage.show(c.show(), "bench").page.evaluate(LISTEN)
+    line, piece = stage.root.get_by_label("Command line"), stage.root.locator("g[data-name]").first
+    step = stage.root.get_by_role("button", name="Step", exact=True)
+    for target, keys in (
+        (line, ["b", "x", "Home", "ArrowUp", "Control+u"]),
+        (piece, ["ArrowUp", "ArrowDown", "Enter"]),
+        (step, ["Enter", "Space"]),
+        (stage.root, [*SHORTCUTS, "Escape"]),
+    ):
+        assert find_leaks(target, *keys) == []
+        stage.wait()
+        assert find_leaks(target, "Shift+Enter", "Control+Enter") == ["Enter", "Enter"]
+    assert find_leaks(stage.root, "x", "Control+s") == ["x", "s"]
+    stage.show(views.etcd(c))
+    assert find_leaks(stage.root, "f") == []
+
+
+@pytest.mark.parametrize(
+    ("source", "selector"),
+    [
+        ("views.etcd(Cluster(nodes=1))", ".kl"),
+        ("views.terminal(Cluster(nodes=1))", ".kt-screen textarea"),
+        ("from kubelab import learn\nlearn.predict('07.a')", ".klq input"),
+    ],
+)
+def test_in_jupyterlab_letters_leave_the_cell_alone_and_shift_enter_runs_it(
+    notebook, source, selector
+):
+    page = notebook.page
+    notebook.python("globals().update(runs=[])")
+    target = notebook.cell(f"runs.append(1)\n{source}").locator(selector).first
+    page.evaluate(LISTEN)
+    count = page.locator(".jp-Cell").count()
+    assert find_leaks(target, "b") == []
+    for key in ("x", "a", "m"):
+        target.press(key)
+    notebook.lab.idle(page)
+    assert page.locator(".jp-Cell").count() == page.locator(".jp-CodeCell").count() == count
+    target.press("Shift+Enter")
+    page.locator(".jp-Cell").nth(count).wait_for()
+    assert notebook.python("len(runs)") == "2"

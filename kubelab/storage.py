@@ -13,6 +13,7 @@ from __future__ import annotations
 import errno
 import itertools
 import os
+import re
 import stat
 import sys
 import time
@@ -28,12 +29,23 @@ LOCK_TIMEOUT_SECONDS = 10
 LOCK_RETRY_SECONDS = 0.005
 # A draft of this age was left by a process that died while it was writing.
 STALE_DRAFT_SECONDS = 3600
+# A quoted string, the start of a UNC path, a backslash that separates folders, or any other escape.
+_BACKSLASH = re.compile(
+    r"""'[^']*'|"(?:[^"\\]|\\.)*"|(?<![^\s=])(\\\\(?=\w))|(\\(?=[\w.~@%+-]| +-|\s*$))|\\."""
+)
 
 StrPath = str | os.PathLike[str]
 
 
 class NewerVersionError(ValueError):
     """A newer version of kubelab wrote the file, so this version must not read or change it."""
+
+
+def keep_windows_paths(line: str) -> str:
+    """On Windows, escape the backslashes of unquoted paths, which a POSIX shell would remove."""
+    if os.sep != "\\":
+        return line
+    return _BACKSLASH.sub(lambda match: match[0] * 2 if match.lastindex else match[0], line)
 
 
 def check_version(name: StrPath, version: object, newest: int) -> int:

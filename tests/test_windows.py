@@ -1,11 +1,17 @@
-"""The commands work without Unix-only calls and with cp1252 output, as on Windows."""
+"""The commands work without Unix-only calls, with cp1252 output and with Windows paths."""
 
 import os
+import shutil
 import subprocess
 import sys
+from pathlib import Path
+from types import SimpleNamespace
 
 import pytest
 
+from kubelab import Cluster, magics, storage
+from kubelab.kubectl import commands
+from kubelab.practice import packs
 from tests.practice.test_sitting import TASK
 from tests.tidy import ROOT
 
@@ -67,3 +73,50 @@ def test_serve_updates_an_existing_kubeconfig(tmp_path):
         # On Windows, `terminate` gives the process no chance to clean up.
         assert process.stdout.read() == ("" if os.name == "nt" else f"{notice} It was kubelab.\n")
     assert os.listdir(tmp_path) == ["kubeconfig"]
+
+
+@pytest.mark.parametrize(
+    ("line", "words"),
+    [
+        (r"-f lab\web.yaml", ["-f", r"lab\web.yaml"]),
+        (r"-f C:\Users\JOS~1\é\1.yaml", ["-f", r"C:\Users\JOS~1\é\1.yaml"]),
+        (r"--filename=..\..\.hidden\a", [r"--filename=..\..\.hidden\a"]),
+        (r"-f \\server\share\a.yaml", ["-f", r"\\server\share\a.yaml"]),
+        ("-k .\\lab\\ -f lab\\", ["-k", ".\\lab\\", "-f", "lab\\"]),
+        (r"""-f "my lab\a" -f 'my lab\b'""", ["-f", r"my lab\a", "-f", r"my lab\b"]),
+        (r"-f lab\\a my\ file {\"a\":1}", ["-f", r"lab\a", "my file", '{"a":1}']),
+        ("get \\\n pods", ["get", "\n", "pods"]),
+    ],
+)
+def test_backslashes_separate_folders_and_still_escape_quotes(line, words, monkeypatch):
+    monkeypatch.setattr(storage, "os", SimpleNamespace(sep="\\"))
+    assert commands.split_line(line) == words
+
+
+@pytest.mark.parametrize("is_absolute", [False, True])
+def test_kubectl_and_the_magics_take_native_paths(is_absolute, tmp_path, monkeypatch, capsys):
+    monkeypatch.chdir(tmp_path)
+    folder = (tmp_path if is_absolute else Path()) / "lab"
+    folder.mkdir()
+    web, names = folder / "web.yaml", folder / "names.txt"
+    c = Cluster(nodes=1)
+    variables = {"c": c}
+    magics.manifest(variables, str(web), "{apiVersion: v1, kind: ConfigMap, metadata: {name: a}}")
+    (folder / "kustomization.yaml").write_text("{resources: [web.yaml], namePrefix: my-}")
+    assert "configmap/a created" in c.kubectl(f"apply -f {web}")
+    assert "configmap/my-a created" in c.kubectl(f"apply -k {folder}")
+    c.kubectl(f"create configmap b --from-file={web}")
+    assert list(c.get("ConfigMap", "b")["data"]) == ["web.yaml"]
+    for line in (f"get -f {web}", f"get -f - < {web}", f"get -f {web} -o name | cat > {names}"):
+        assert magics.run_kubectl(variables, line) == 0, capsys.readouterr()
+    assert names.read_text() == "configmap/a\n"
+    magics.run_terminal(variables, f"--files {folder}", "grep -r kind: .")
+    assert "kind: ConfigMap" in capsys.readouterr().out
+
+
+def test_an_item_is_found_by_a_native_path(tmp_path):
+    (tmp_path / "week").mkdir()
+    (tmp_path / "week" / "more.yaml").write_text(TASK)
+    archive = shutil.make_archive(tmp_path / "pack", "zip", tmp_path / "week")
+    for place in (tmp_path / "week", Path(archive)):
+        assert packs.resolve_location(str(place / "more"))[1] == "more"

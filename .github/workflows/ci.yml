@@ -40,6 +40,11 @@ jobs:
           python-version: ${{ matrix.python }}
           cache: pip
       - run: python scripts/start.py test
+      - name: Test the files, locks and commands that differ on Windows
+        if: runner.os == 'Windows'
+        run: >-
+          python scripts/start.py test --tier=all
+          tests/test_windows.py tests/test_storage.py tests/second_day/test_lab_command.py
 
   coverage:
     runs-on: ubuntu-latest

@@ -17,6 +17,7 @@ from collections.abc import Callable, Sequence
 from importlib import import_module
 from typing import Any
 
+from kubelab import storage
 from kubelab.api.errors import ApiError
 from kubelab.kubectl import help, options
 from kubelab.kubectl.errors import (
@@ -121,6 +122,7 @@ def split_line(line: str) -> list[str]:
     Before `--`, a comment is dropped and a shell operator is refused, because kubectl would take
     the words after either for the names of more objects.
     """
+    line = storage.keep_windows_paths(line)
     kept, start = "", 0
     for word in _WORD.finditer(line):
         if word[0] == "--":

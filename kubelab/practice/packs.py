@@ -276,7 +276,7 @@ def resolve_location(what: str | os.PathLike[str]) -> tuple[Pack, str]:
         return _locate_item_file(path)
     if sources.is_url_or_archive(text):
         return _fetch_pack(text)
-    head, slash, name = text.rstrip("/").rpartition("/")
+    head, slash, name = text.replace(os.sep, "/").rstrip("/").rpartition("/")
     if not slash or path.is_dir():
         return load_pack(text), ""
     pack = load_pack(head)

@@ -10,6 +10,7 @@ See `github.py` for the other GitHub URLs.
 
 from __future__ import annotations
 
+import os
 import re
 from pathlib import Path, PurePosixPath
 from urllib.parse import unquote, urlsplit
@@ -46,7 +47,7 @@ def _split_archive_path(what: str) -> tuple[str, str]:
     """Split a path into a local archive and an item within it."""
     if archives.is_archive(what):
         return what, ""
-    file, _, item = what.rpartition("/")
+    file, _, item = what.replace(os.sep, "/").rpartition("/")
     return (file, item) if archives.is_archive(file) else ("", "")
 
 

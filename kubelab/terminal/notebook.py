@@ -7,6 +7,7 @@ web pages get a `TerminalSession`, whose files exist only in memory.
 from __future__ import annotations
 
 import os
+import re
 from functools import partial
 from pathlib import Path
 
@@ -44,6 +45,7 @@ class NotebookFiles(FileSystem):
     def text(self, path: str) -> str | None:
         if path.startswith("/dev/"):
             return super().text(path)
+        path = _to_host_path(path)
         if path in self.unsaved or not os.path.isfile(path):
             return self.unsaved.get(path)
         if os.path.getsize(path) > MAX_TEXT_LENGTH:
@@ -53,22 +55,27 @@ class NotebookFiles(FileSystem):
     def is_file(self, path: str) -> bool:
         if path.startswith("/dev/"):
             return super().is_file(path)
+        path = _to_host_path(path)
         return path in self.unsaved or os.path.isfile(path)
 
     def is_directory(self, path: str) -> bool:
-        return super().is_directory(path) if f"{path}/".startswith("/dev/") else os.path.isdir(path)
+        if f"{path}/".startswith("/dev/"):
+            return super().is_directory(path)
+        return os.path.isdir(_to_host_path(path))
 
     def get_entry(self, path: str) -> str:
         return self.text(path) or ""
 
     def names(self, path: str) -> list[str]:
         self.flush()
+        path = _to_host_path(path)
         return sorted(os.listdir(path)) if os.path.isdir(path) else []
 
     def write(self, path: str, text: str, *, append: bool = False) -> None:
         if path.startswith("/dev/"):
             super().write(path, text, append=append)
             return
+        path = _to_host_path(path)
         if not os.path.isdir(os.path.dirname(path)):
             raise FileNotFoundError(path)
         if append and not text and self.is_file(path):
@@ -84,7 +91,7 @@ class NotebookFiles(FileSystem):
         if path.startswith("/dev/"):
             super().make_directory(path)
         else:
-            os.makedirs(path, exist_ok=True)
+            os.makedirs(_to_host_path(path), exist_ok=True)
 
     def remove(self, path: str) -> bool:
         raise ReadOnly(path)
@@ -144,6 +151,14 @@ class NotebookShell(TerminalSession):
 def _to_shell_path(path: str) -> str:
     """Return an absolute path without its drive, which Windows takes to be the current one."""
     return os.path.splitdrive(path)[1].replace(os.sep, "/")
+
+
+def _to_host_path(path: str) -> str:
+    """Return the computer's own form of a path that the shell has resolved."""
+    if os.name != "nt":
+        return path
+    # The shell takes an absolute Windows path for a relative one, and puts its directory first.
+    return os.path.normpath(re.sub(r"^.*/(?=[A-Za-z]:|\\)", "", path))
 
 
 def _refuse(script: Script, args: list[str]) -> int:

@@ -1,5 +1,6 @@
 """An assignment, a roster, a pack and links from release 9db6b6d, with the grades that it gave."""
 
+import sys
 from pathlib import Path
 
 import pytest
@@ -13,6 +14,7 @@ FOLDER = Path(__file__).parent / "9db6b6d" / "grading"
 
 @pytest.mark.native
 @pytest.mark.slow
+@pytest.mark.skipif(sys.platform == "win32", reason="grading needs Unix")
 def test_the_class_gets_the_same_grades(tmp_path):
     """One link types a generated pod name. The wrong one is flagged if it replays differently."""
     arguments = FOLDER / "assignment.yaml", FOLDER / "hand-ins", "--output", tmp_path

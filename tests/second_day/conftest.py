@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import os
+import shutil
 import subprocess
 import sys
 import sysconfig
@@ -22,18 +23,20 @@ def installation(wheel, tmp_path_factory):
     The dependencies come from the environment of the tests.
     """
     folder = tmp_path_factory.mktemp("installation")
-    venv.create(folder, symlinks=True)
-    python = folder / "bin" / "python"
+    venv.create(folder, symlinks=os.name == "posix")
+    scripts = folder / ("bin" if os.name == "posix" else "Scripts")
+    python = shutil.which("python", path=scripts)
     options = ["--quiet", "--no-deps", "--no-index", "--no-compile", "--disable-pip-version-check"]
     subprocess.run(
         [sys.executable, "-m", "pip", "--python", python, "install", *options, wheel], check=True
     )
     # Python does not process the .pth files of this folder, one of which points to the checkout.
-    packages = next(folder.glob("lib/*/site-packages"))
+    packages = next(folder.glob("**/site-packages"))
     (packages / "dependencies.pth").write_text(sysconfig.get_path("purelib"))
-    for name in ("etc", "share"):
+    # Only the browser tests need Jupyter's files, and on Windows, links need special privileges.
+    for name in ("etc", "share") if os.name == "posix" else ():
         (folder / name).symlink_to(Path(sys.prefix, name))
-    return folder / "bin"
+    return scripts
 
 
 @dataclass
@@ -43,9 +46,11 @@ class User:
     home: Path
     env: dict[str, str]
 
-    def run(self, *command, cwd=None, check=True, **env):
+    def run(self, program, *arguments, cwd=None, check=True, **env):
+        # Windows would look for the program on the PATH of this process.
+        program = shutil.which(program, path=env.get("PATH", self.env["PATH"])) or program
         result = subprocess.run(
-            command,
+            [program, *arguments],
             cwd=cwd or self.home,
             env={**self.env, **env},
             stdin=subprocess.DEVNULL,
@@ -67,4 +72,4 @@ def user(installation, tmp_path):
     own = ("KUBE", "XDG_", "PYTHON", "JUPYTER")
     env = {name: value for name, value in os.environ.items() if not name.startswith(own)}
     path = os.pathsep.join([str(installation), sysconfig.get_path("scripts"), env["PATH"]])
-    return User(home, {**env, "HOME": str(home), "PATH": path})
+    return User(home, {**env, "HOME": str(home), "USERPROFILE": str(home), "PATH": path})

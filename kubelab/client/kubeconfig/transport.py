@@ -126,7 +126,8 @@ class Connection(http.client.HTTPConnection):
         super().connect()
         self.sock.setsockopt(socket.SOL_SOCKET, socket.SO_KEEPALIVE, 1)
         for option, value in KEEPALIVE_OPTIONS:
-            if hasattr(socket, option):
+            # Not every system has these options, or accepts the ones that it has.
+            with suppress(AttributeError, OSError):
                 self.sock.setsockopt(socket.IPPROTO_TCP, getattr(socket, option), value)
         if self.trust is not None:
             self.sock = self.trust.wrap_socket(self.sock, server_hostname=self.name)

@@ -15,6 +15,7 @@ import sys
 import tempfile
 from typing import Any
 
+from kubelab import storage
 from kubelab.api import kinds, manifests, strategic
 from kubelab.api.errors import ApiError
 from kubelab.api.objects import Arr, Obj, annotations_of, freeze, get, name_of, with_
@@ -126,7 +127,8 @@ def _launch_editor(text: str, form: str) -> tuple[str, str]:
     with os.fdopen(handle, "w", encoding="utf-8") as file:
         file.write(text)
     try:
-        ended = subprocess.run([*shlex.split(editor), path], check=False)
+        command = shlex.split(storage.keep_windows_paths(editor))
+        ended = subprocess.run([*command, path], check=False)
     except OSError:
         raise make_command_error(f'unable to launch the editor "{editor}"') from None
     if ended.returncode:

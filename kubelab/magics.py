@@ -31,7 +31,7 @@ from kubelab.cluster.cluster import Cluster
 from kubelab.kubectl import commands, completion
 from kubelab.kubectl.errors import KubectlError
 from kubelab.kubectl.printers import output
-from kubelab.learn import errors, experiments
+from kubelab.learn import course_copy, errors, experiments
 from kubelab.runtime.shell.language.lexer import Lexer, ShellSyntaxError
 from kubelab.sim.tables import Printer, format_printable
 
@@ -138,7 +138,7 @@ def _run_in_shell(variables: dict[str, Any], cluster: Cluster, line: str, cell: 
     if shell.cluster is not cluster:
         shell.set_cluster(cluster)
     try:
-        result = shell.run_line(f"kubectl {line}", cell)
+        result = shell.run_line(f"kubectl {storage.keep_windows_paths(line)}", cell)
     except (OSError, ValueError) as error:
         sys.stderr.write(f"%kubectl: {error}\n")
         return 1
@@ -151,7 +151,8 @@ def run_terminal(variables: dict[str, Any], line: str, cell: str | None = None) 
     try:
         cluster = find_current_cluster(variables)
         syntax = Syntax("e|echo p|pause= t|timeout= f|files= x|experiment= s|start=")
-        options = syntax.parse([] if cell is None else shlex.split(line))
+        words = [] if cell is None else shlex.split(storage.keep_windows_paths(line))
+        options = syntax.parse(words)
         if options.operands:
             raise ValueError(f"put the commands below the first line, which is {TERMINAL_USAGE}")
         if ("x" in options) != ("s" in options):
@@ -241,9 +242,13 @@ def mark_extension_unloaded(_: Any = None) -> None:
         shell.extension_manager.loaded.discard("kubelab")
 
 
-def _build_completion_matcher(shell: Any) -> Any:
-    """Wrap `complete_kubectl` as an IPython completion matcher."""
-    from IPython.core.completer import SimpleCompletion, context_matcher
+def _register_completion(shell: Any) -> None:
+    """Make `complete_kubectl` IPython's tab completion for `%kubectl`."""
+    try:
+        from IPython.core.completer import SimpleCompletion, context_matcher
+    except ImportError:
+        # Colab has IPython 7, which lacks this API.
+        return
 
     @context_matcher(identifier="kubelab.kubectl")  # type: ignore[untyped-decorator]
     def match_line(context: Any) -> dict[str, Any]:
@@ -255,7 +260,7 @@ def _build_completion_matcher(shell: Any) -> Any:
         completions = [SimpleCompletion(text=word, type="keyword") for word in words]
         return {"completions": completions, "matched_fragment": last, "suppress": True}
 
-    return match_line
+    shell.Completer.custom_matchers.append(match_line)
 
 
 def register_magics(shell: Any) -> None:
@@ -310,8 +315,9 @@ def register_magics(shell: Any) -> None:
             manifest(shell.user_ns, line, cell)
 
     shell.register_magics(KubelabMagics)
-    shell.Completer.custom_matchers.append(_build_completion_matcher(shell))
+    _register_completion(shell)
     shell.display_formatter.formatters["text/plain"].for_type(Obj, show_object)
     errors.install_exception_handler(shell)
     experiments.follow_cells(shell)
+    shell.events.register("pre_run_cell", lambda info: course_copy.warn_if_missing(info.raw_cell))
     shell.events.register("post_run_cell", mark_extension_unloaded)

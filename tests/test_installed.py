@@ -12,9 +12,10 @@ import yaml
 import kubelab
 from kubelab import Cluster, editable, views
 from kubelab.cli import main
-from kubelab.cli.course_copy import update_copy
 from kubelab.course_files import read_course
 from kubelab.kubectl import completion
+from kubelab.learn import course_copy
+from kubelab.learn.course_copy import update_copy
 
 completer = pytest.importorskip("IPython.core.completer", reason="no IPython")
 
@@ -98,3 +99,14 @@ def test_tab_completion_hides_internals(cluster: Any) -> None:
     assert dir(views) == sorted(views.__all__)
     assert {"kubectl", "step", "faults"} <= set(dir(cluster))
     assert not {"world", "history", "lock"} & set(dir(cluster))
+
+
+def test_a_lesson_without_its_files_says_how_to_get_them(tmp_path, monkeypatch, capsys) -> None:
+    monkeypatch.chdir(tmp_path)
+    cell = "%kubectl apply -f manifests/07-tenant.yaml"
+    course_copy.warn_if_missing('c.apply("manifests/my.yaml")')
+    assert capsys.readouterr().err == ""
+    course_copy.warn_if_missing(cell)
+    exec(capsys.readouterr().err.split("`")[1])
+    course_copy.warn_if_missing(cell)
+    assert capsys.readouterr().err == "" and Path("manifests/07-tenant.yaml").is_file()

@@ -1,4 +1,5 @@
-# Run the long sweeps every week, with a real control plane and several versions of Python.
+# Run the long sweeps every week, with a real control plane, several versions of Python, Firefox
+# and the lowest dependency versions.
 name: sweep
 on:
   schedule:
@@ -27,7 +28,7 @@ jobs:
         with:
           init-shell: none
       - uses: astral-sh/setup-uv@v6
-      - run: .ci/install-system
+      - run: .ci/install-system --firefox
       - run: uv python install 3.10 3.14 && uv python dir --bin >> "$GITHUB_PATH"
       - run: uv venv --seed --python /usr/bin/python3 && uv pip install -e '.[dev]'
       - run: . .venv/bin/activate && .ci/sweep ${{ matrix.tests }}

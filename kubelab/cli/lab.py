@@ -13,7 +13,7 @@ from importlib.util import find_spec
 from pathlib import Path
 
 from kubelab import course_files, storage
-from kubelab.cli.course_copy import update_copy
+from kubelab.learn.course_copy import update_copy
 
 DEFAULT_FOLDER = Path("kubelab-notebooks")
 TOUR = "00-tour.ipynb"

@@ -21,6 +21,7 @@ solutions are checked) and one of the units.
 
 from kubelab.learn.challenge_widget import challenge
 from kubelab.learn.concepts import inventory
+from kubelab.learn.course_copy import copy_course
 from kubelab.learn.experiments import experiment
 from kubelab.learn.lab import incident
 from kubelab.learn.manifest_display import show_manifest
@@ -35,6 +36,7 @@ __all__ = [
     "card",
     "challenge",
     "check",
+    "copy_course",
     "experiment",
     "hint",
     "incident",

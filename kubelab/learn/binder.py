@@ -56,4 +56,4 @@ def _start_autosave() -> None:
 
 
 def _identify_cell(info: ExecutionInfo) -> str | None:
-    return info.cell_id or info.raw_cell
+    return getattr(info, "cell_id", None) or info.raw_cell

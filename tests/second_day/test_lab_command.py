@@ -12,7 +12,7 @@ import pytest
 
 from kubelab import course_files
 from kubelab.cli import lab
-from kubelab.cli.course_copy import update_copy
+from kubelab.learn.course_copy import update_copy
 from tests.tidy import ROOT
 
 pytestmark = pytest.mark.slow
@@ -26,11 +26,12 @@ signal.signal(signal.SIGXFSZ, signal.SIG_DFL)
 resource.setrlimit(resource.RLIMIT_CORE, (0, 0))
 resource.setrlimit(resource.RLIMIT_FSIZE, ({0}, {0}))
 """
+needs_limits = pytest.mark.skipif(sys.platform == "win32", reason="needs resource limits")
 
 
 @pytest.fixture(scope="module")
 def course(installation):
-    return course_files.read_course(next(installation.parent.glob("lib/*/site-packages/kubelab")))
+    return course_files.read_course(next(installation.parent.glob("**/site-packages/kubelab")))
 
 
 @pytest.fixture
@@ -136,6 +137,7 @@ def test_a_folder_that_cannot_be_updated(user, folder):
     assert read_files(folder) == {lab.TOUR: b"newer"}
 
 
+@needs_limits
 def test_an_upgrade_that_was_killed_is_completed(user, folder, course):
     unpack_release("b8b38ae", folder)
     mine = add_cell(folder / OLD_LESSON, "mine = 1")
@@ -173,6 +175,7 @@ WRITERS = {
 }
 
 
+@needs_limits
 @pytest.mark.parametrize("name", WRITERS)
 def test_a_killed_write_leaves_the_previous_file(user, name):
     setup, write = WRITERS[name]

@@ -44,7 +44,6 @@ export class Terminal {
     this.root = element.appendChild(document.createElement("div"));
     this.root.className = "kl kt";
     this.root.innerHTML = LAYOUT;
-    // Keep JupyterLab's own shortcuts away from the keys that are typed here.
     this.lineEditor = new LineEditor(this.find("screen"), {
       send: (kind, text = "") => this.send(MESSAGE_TYPES[kind], { text }),
       complete: (text) =>

@@ -7,6 +7,8 @@ the next launch completes an update that was interrupted.
 from __future__ import annotations
 
 import os
+import re
+import sys
 from collections.abc import Mapping
 from dataclasses import dataclass, field
 from pathlib import Path
@@ -17,6 +19,7 @@ from kubelab._compat.course import RENAMED_NOTEBOOKS
 # Replaced files are kept here, because the originals in a clone may have held a learner's work.
 BACKUP_FOLDER = ".kubelab-replaced"
 MAX_LISTED_FILES = 5
+MANIFEST_PATH = re.compile(r"(?<![\w/])manifests/[\w.-]+")
 
 
 @dataclass
@@ -46,6 +49,38 @@ class Changes:
             lines.append(f"Kept, because you have edited or run them: {', '.join(self.kept)}")
             lines.append("To get the current version of one, rename your copy and start again.")
         return lines or ["Nothing needed updating."]
+
+
+def copy_course() -> None:
+    """Copy the course into the working directory, for a lesson that was opened without its files.
+
+    This is what `kubelab lab` does before it starts JupyterLab. Files that you have edited are
+    never replaced.
+
+    Raises:
+        OSError: The folder cannot be written.
+
+    Example:
+        >>> learn.copy_course()
+        The course is in ...
+    """
+    folder = Path.cwd().resolve()
+    if folder in (course_files.SOURCE, course_files.SOURCE / "notebooks"):
+        sys.stdout.write("This folder holds the original course, so nothing was copied.\n")
+        return
+    changes = update_copy(folder, course_files.read_course())
+    sys.stdout.write("\n  ".join([f"The course is in {folder}", *changes.describe()]) + "\n")
+
+
+def warn_if_missing(cell: str | None) -> None:
+    """Say how to get the course's manifests, if a cell names one in a folder that has none."""
+    names = MANIFEST_PATH.findall(cell or "")
+    is_shipped = any(os.path.exists(course_files.SOURCE / "notebooks" / name) for name in names)
+    if is_shipped and not os.path.exists("manifests"):
+        sys.stderr.write(
+            "The course's files are not in this folder. "
+            "Next: run `from kubelab import learn; learn.copy_course()`, and then this cell.\n"
+        )
 
 
 def update_copy(folder: Path, course: Mapping[str, bytes]) -> Changes:

@@ -146,7 +146,7 @@ def find_object(c: Cluster, kind: str, name: str, namespace: str = "default") ->
 
 def get_pod_status(pod: Obj) -> str:
     """Return a pod's STATUS column in `kubectl get pods`."""
-    return PodSummary(pod).word
+    return str(PodSummary(pod).word)
 
 
 def list_ready_pods(c: Cluster, label: str, namespace: str = "default") -> list[Any]:

@@ -32,5 +32,6 @@ def describe_state(computer: Computer) -> tuple[object, ...]:
         (tables, shell.directory, shell.umask),
         (shell.paused, list(process.jobs), dict(process.timers)),
         (computer.kubeconfig, computer.stand_in_runs),
+        (computer.chance.state, process.files.draws),
         [len(cluster.history.inputs) for cluster in computer.list_other_clusters()],
     )

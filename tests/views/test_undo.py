@@ -143,7 +143,8 @@ def test_a_copied_cell_is_exact_or_marks_the_gap(seed):
 
 
 @pytest.mark.parametrize(
-    "line", ["echo a > web.yaml", "kubectl config set-context --current --namespace=shop"]
+    "line",
+    ["echo $RANDOM", "echo a > web.yaml", "kubectl config set-context --current --namespace=shop"],
 )
 def test_a_copied_cell_marks_what_was_prepared_in_the_terminal(c, line):
     c.terminal(line)

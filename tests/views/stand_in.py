@@ -99,6 +99,9 @@ class Parts:
 class StandIn:
     """A fake cluster that plays scripted events."""
 
+    has_terminal = False
+    journal = None
+
     def __init__(self) -> None:
         self.trace = Trace()
         self.future: list[Event] = []

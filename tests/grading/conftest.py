@@ -23,6 +23,7 @@ def in_process(monkeypatch, tmp_path):
             patch.setattr(practice_widget, "_SESSIONS", {})
             # An IPython shell would outlive the test.
             patch.setitem(sys.modules, "IPython.core.interactiveshell", None)
+            patch.delitem(sys.modules, "IPython", raising=False)
             worker.run_job(job)
         return "it did not finish"
 

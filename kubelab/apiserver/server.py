@@ -18,7 +18,7 @@ from __future__ import annotations
 
 import json
 import logging
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
 from typing import Any
 
 from kubelab.api import errors, kinds, x509
@@ -39,7 +39,7 @@ from kubelab.apiserver.storage import etcd_keys
 from kubelab.apiserver.storage.cacher import BOOKMARK_SECONDS, CacherMixin
 from kubelab.apiserver.storage.watch_cache import UNCACHED_PREFIX, WatchCache, Watcher
 from kubelab.etcd import records
-from kubelab.sim.kernel import Event, to_datetime
+from kubelab.sim.kernel import Event, World, to_datetime
 from kubelab.sim.links import is_user_client
 from kubelab.sim.metrics import Family, Histogram
 from kubelab.sim.tree import intern_array, intern_object
@@ -76,12 +76,15 @@ class APIServer(CacherMixin, WebhookMixin):
         service_cidrs: Sequence[str] = service_allocator.CIDRS,
         restored: bool = False,
         watched: bool = False,
+        explain_image: Callable[[World, Obj, str], str] | None = None,
     ) -> None:
         super().__init__(name)
         # Whether the store holds an imported cluster, in which case no defaults are created.
         self.restored = restored
         # Whether this is a read-only mirror of a cluster that runs elsewhere.
         self.watched = watched
+        # Returns kubelab's warning about a container's image, given the previous image.
+        self.explain_image = explain_image
         # The ClusterIP ranges, one per IP family, with the default first.
         self.service_cidrs = tuple(service_cidrs)
         self.allow_privileged = allow_privileged

@@ -10,7 +10,7 @@ from collections.abc import Callable, Iterator
 from typing import Any
 
 from kubelab.api.kinds import CustomKind, Kind
-from kubelab.api.objects import EMPTY, NOTHING, Obj, annotations_of, get
+from kubelab.api.objects import EMPTY, NOTHING, Obj, annotations_of, controller_of, get
 from kubelab.api.podspecs import make_empty_check
 
 # The Ingress controllers that kubelab simulates once they are installed.
@@ -70,6 +70,23 @@ def get_unsimulated_warnings(
             f"kubelab does not simulate {text}" for text in _iter_unsimulated_fields(spec, path)
         ]
     return messages
+
+
+def get_image_warnings(
+    kind: Kind, obj: Obj, old: Obj | None, explain: Callable[[Obj, str], str]
+) -> list[str]:
+    """Return what `explain` says about each container with a new image, given its previous one."""
+    if isinstance(kind, CustomKind) or controller_of(obj) is not None:
+        return []
+    previous = {one["name"]: one.get("image", "") for one in _list_containers(kind, old or EMPTY)}
+    pairs = ((one, previous.get(one["name"], "")) for one in _list_containers(kind, obj))
+    texts = (explain(one, image) for one, image in pairs if one.get("image") != image)
+    return list(filter(None, texts))
+
+
+def _list_containers(kind: Kind, obj: Obj) -> list[Obj]:
+    spec = _find_pod_spec(kind, obj)[0] or EMPTY
+    return [*(spec.get("initContainers") or NOTHING), *(spec.get("containers") or NOTHING)]
 
 
 def get_webhook_warnings(kind: Kind, obj: Obj) -> list[str]:

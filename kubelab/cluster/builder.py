@@ -24,6 +24,7 @@ from kubelab.client.user import UserClient
 from kubelab.cluster import nodes as machines
 from kubelab.cluster import preregistered
 from kubelab.cluster.faults import FaultInjector
+from kubelab.cluster.image_warnings import explain_image
 from kubelab.cluster.options import ClusterOptions
 from kubelab.controllers.manager import create_controller_manager
 from kubelab.etcd.member import Member
@@ -59,7 +60,9 @@ def build_cluster(world: World, nodes: list[Obj], options: ClusterOptions) -> No
         world.add(member, start=starts_directly)
     for name in servers:
         address, cidrs = machines.CONTROL_PLANE, machines.get_service_cidrs(options.ip_families)
-        server = APIServer(name, etcd=members, address=address, service_cidrs=cidrs)
+        server = APIServer(
+            name, etcd=members, address=address, service_cidrs=cidrs, explain_image=explain_image
+        )
         world.add(server, start=starts_directly)
     count = options.control_plane_machines
     hosts = [] if starts_directly else machines.find_control_plane_hosts(nodes, count)
@@ -144,7 +147,12 @@ def build_imported_cluster(
     )
     world.add(
         APIServer(
-            "apiserver-1", address=address, service_cidrs=cidrs, restored=True, watched=watched
+            "apiserver-1",
+            address=address,
+            service_cidrs=cidrs,
+            restored=True,
+            watched=watched,
+            explain_image=explain_image,
         )
     )
     machines.add_network(world, address)

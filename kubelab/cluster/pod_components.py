@@ -17,6 +17,7 @@ from kubelab.kubelet.kubelet import Kubelet
 from kubelab.network.load_balancer import is_manual
 from kubelab.proxy import config as proxy_config
 from kubelab.proxy.proxy import KubeProxy
+from kubelab.runtime.arguments import PORT
 from kubelab.runtime.host_shell import Command
 from kubelab.runtime.hosted import HostedProgram, Maker, StatefulHostedProgram
 from kubelab.runtime.process import ANONYMOUS, TOKEN_PATH, Process
@@ -128,19 +129,25 @@ def _add_component(process: Process, component: Client) -> str:
 
 
 def make_coredns(process: Process) -> HostedProgram:
-    return CoreDns(start_coredns)
+    return CoreDns(start_coredns, f"--?conf[ =]{COREFILE}")
 
 
 def make_ingress_nginx(process: Process) -> HostedProgram:
-    return HostedProgram(start_ingress_nginx)
+    flags = (
+        "election-id|controller-class|ingress-class|watch-ingress-without-class"
+        "|publish-service|publish-status-address"
+    )
+    return HostedProgram(start_ingress_nginx, "/nginx-ingress-controller", rf"--({flags})[ =]\S+")
 
 
 def make_traefik(process: Process) -> HostedProgram:
-    return HostedProgram(start_traefik)
+    return HostedProgram(start_traefik, r"--providers\.kubernetesingress(\S+publishedservice=\S+)?")
 
 
 def make_nginx_gateway(process: Process) -> HostedProgram:
-    return HostedProgram(start_nginx_gateway)
+    names = "--gateway-ctlr-name=gateway.nginx.org/nginx-gateway-controller|--gatewayclass=nginx"
+    lease = r"--leader-election-lock-name[ =]\S+"
+    return HostedProgram(start_nginx_gateway, "controller", names, lease)
 
 
 def make_gateway_proxy(process: Process) -> HostedProgram:
@@ -155,7 +162,9 @@ def make_device_driver(process: Process) -> HostedProgram | None:
 
 
 def make_metrics_adapter(process: Process) -> HostedProgram:
-    return HostedProgram(start_metrics_adapter)
+    return HostedProgram(
+        start_metrics_adapter, rf"--secure-port[ =]{PORT}", r"--prometheus-url[ =]\S+"
+    )
 
 
 def start_kube_proxy(process: Process) -> str:
@@ -171,7 +180,8 @@ def start_kube_proxy(process: Process) -> str:
 
 def make_kube_proxy(process: Process) -> HostedProgram | None:
     """Return the kube-proxy program, or None if the node runs kube-proxy outside of a pod."""
-    return StatefulHostedProgram(start_kube_proxy) if get_kube_proxy_name(process) else None
+    used = r"--(config|hostname-override)[ =]\S+"
+    return StatefulHostedProgram(start_kube_proxy, used) if get_kube_proxy_name(process) else None
 
 
 def make_control_plane_program(process: Process) -> HostedProgram | None:

@@ -25,7 +25,12 @@ def add_replicas(world: World, node: str) -> None:
     members = (*first.members, member)
     for replica in (
         Member(member, joining=True),
-        APIServer(server, address=first.address, service_cidrs=first.service_cidrs),
+        APIServer(
+            server,
+            address=first.address,
+            service_cidrs=first.service_cidrs,
+            explain_image=first.explain_image,
+        ),
         create_controller_manager(servers, name=manager, elects=True, alone=False),
         Scheduler(scheduler, servers, parts["scheduler"].configuration, elects=True, alone=False),
     ):

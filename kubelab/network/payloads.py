@@ -20,6 +20,7 @@ if TYPE_CHECKING:
 MAX_BODY_LINES = 5
 
 # The payload of a request to the standard gRPC health service.
+NOTE_HEADER = "Kubelab-Note"
 GRPC_HEALTH = "grpc.health.v1.Health/Check"
 
 
@@ -49,6 +50,12 @@ class HttpResponse(NamedTuple):
     headers: tuple[tuple[str, str], ...] = ()
     tls: bool = False
     certificate: str = ""
+
+
+def get_note(payload: object) -> str:
+    """Return the notice of a response that is not the real program's, or an empty string."""
+    headers = payload.headers if isinstance(payload, HttpResponse) else ()
+    return next((f"kubelab: {text}" for name, text in headers if name == NOTE_HEADER), "")
 
 
 class Hop(NamedTuple):
@@ -253,6 +260,8 @@ class Exchange(NamedTuple):
         body = self.body.splitlines()
         if len(body) > MAX_BODY_LINES:
             body[MAX_BODY_LINES:] = [f"… ({len(body)} lines in .body)"]
+        if (note := get_note(self.payload)) and note not in body:
+            body.append(note)
         rows = []
         for hop in self.hops:
             if hop.chain == "DNS":

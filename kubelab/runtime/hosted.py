@@ -11,6 +11,7 @@ from __future__ import annotations
 from collections.abc import Callable, Mapping
 from typing import Any
 
+from kubelab.runtime.arguments import report_unused_arguments
 from kubelab.runtime.images import ImageReference
 from kubelab.runtime.process import Process, Server
 
@@ -19,15 +20,20 @@ TASKS = {"generate-certs"}
 
 
 class HostedProgram(Server):
-    """A container that hosts a component. `begin` creates the component and returns its name."""
+    """A container that hosts a component. `begin` creates the component and returns its name.
 
-    def __init__(self, begin: Callable[[Process], str]) -> None:
-        self.begin_component = begin
+    `used` matches the arguments that the component acts on, unless it reports the others itself.
+    """
+
+    def __init__(self, begin: Callable[[Process], str], *used: str) -> None:
+        self.begin_component, self.used = begin, used
         self.component = ""
         # Whether the container comes from a saved cluster, in which it had completed its startup.
         self.was_serving = False
 
     def start(self, process: Process) -> None:
+        if self.used:
+            report_unused_arguments(process, *self.used)
         self.component = self.begin_component(process)
 
     def timer(self, process: Process, name: str) -> None:

@@ -182,6 +182,13 @@ def is_well_known(reference: ImageReference) -> bool:
     return name in NAMES.get(place, ())
 
 
+def knows_tags(reference: ImageReference) -> bool:
+    """Check whether a wrong tag of an image would be recognized. kubelab's own have every tag."""
+    if reference.path.startswith("kubelab/") or reference.path.replace("_", "-") in SAMPLE_TAGS:
+        return True
+    return reference.repository.removeprefix(f"{HUB}/") in VERSIONS
+
+
 def _is_wrong_repository(domain: str, place: str, name: str) -> bool:
     """Check whether an unlisted repository is a mistaken reference to a well-known one."""
     likely = (*VERSIONS, "hello-world") if place == HUB else NAMES.get(place, ())

@@ -364,3 +364,113 @@ def test_configz_shows_the_running_configuration(c):
     c.run(5)
     config = json.loads(c.kubectl("get --raw /api/v1/nodes/node-1/proxy/configz"))["kubeletconfig"]
     assert (config["maxPods"], config["imageMinimumGCAge"]) == (20, "1m30s")
+
+
+def get_warnings(c, line):
+    status, _, errors = commands.execute(c, line)
+    assert status == 0, errors
+    return errors
+
+
+@pytest.mark.parametrize(
+    "line",
+    [
+        "run app --image=canteen/menu:1",
+        "create deployment app --image=quay.io/metallb/controller:v0.14.9 -- /controller",
+        "create cronjob app --image=canteen/menu:1 --schedule=@daily",
+        "set image -n kube-system deployment/coredns *=canteen/menu:1",
+    ],
+)
+def test_the_command_that_introduces_a_stand_in_says_so(c, line):
+    assert get_warnings(c, line).count("a stand-in runs in its place") == 1
+
+
+@pytest.mark.parametrize(
+    "image",
+    [
+        "nginx:1.27",
+        "kubelab/http:1",
+        "polinux/stress",
+        "registry.k8s.io/serve_hostname",
+        "registry.k8s.io/coredns/coredns:v1.12.0",
+        "ngnix",
+        "described:1",
+        "canteen/menu:1 -- sh -c true",
+        "canteen/menu:1 --dry-run=server",
+    ],
+)
+def test_an_image_that_gets_no_stand_in_causes_no_warning(c, image):
+    c.add_image("described", "{ports: [80]}")
+    assert get_warnings(c, f"run app --image={image}") == ""
+
+
+@pytest.mark.parametrize(
+    ("image", "tag", "is_unchecked"),
+    [
+        ("canteen/menu", "999.0.0", True),
+        ("traefik/whoami", "999.0.0", True),
+        ("canteen/menu", "missing", False),
+        ("nginx", "999.0.0", False),
+        ("nginx", "1.28", False),
+        ("kubelab/http", "2", False),
+    ],
+)
+def test_a_new_tag_that_cannot_be_checked_causes_a_warning(c, image, tag, is_unchecked):
+    c.kubectl(f"create deployment app --image={image}:1")
+    warnings = get_warnings(c, f"set image deployment/app *={image}:{tag}")
+    assert (f"cannot check that the image {image}:{tag} exists" in warnings) == is_unchecked
+    assert warnings.count("\n") == is_unchecked
+    assert get_warnings(c, "label deployment app a=b") == ""
+
+
+def test_a_client_says_once_that_a_stand_in_has_answered(c):
+    declared = start(c, "declared", "canteen/menu:1", ports=[{"containerPort": 3000}])
+    silent = start(c, "silent", "canteen/menu:1")
+    for url in (f"{declared}:3000", silent):
+        assert str(c.curl("client", url)).count("a stand-in's answer") == 1
+        for line in ("curl -s {}", "curl -s {} | jq .", "curl -so /dev/null {}", "wget -qO- {}"):
+            assert sh(c, "client", line.format(url)).count("a stand-in's answer") == 1, line
+
+
+SERVICE_URL = "tcp://10.96.0.9:6379"
+AGNHOST = "registry.k8s.io/e2e-test-images/agnhost:2.53"
+
+
+@pytest.mark.parametrize(
+    ("image", "line", "error"),
+    [
+        ("redis", f"redis-server --port {SERVICE_URL}", "couldn't be parsed into an integer"),
+        ("redis", "--port 70000", "between 0 and 65535"),
+        ("redis", "--appendonly true", "must be 'yes' or 'no'"),
+        ("redis", "/etc/redis/redis.conf", "can't open config file"),
+        ("redis", f"sh -c 'exec redis-server --port {SERVICE_URL}'", "FATAL CONFIG FILE ERROR"),
+        (AGNHOST, f"netexec --http-port={SERVICE_URL}", 'for "--http-port" flag'),
+    ],
+)
+def test_a_server_exits_if_a_simulated_option_is_invalid(c, image, line, error):
+    start(c, "server", image, args=shlex.split(line))
+    assert get_exit(c, "server") == 1 and error in c.kubectl("logs server")
+
+
+@pytest.mark.parametrize(
+    ("image", "line", "ignored"),
+    [
+        ("redis", "redis-server --prot 7000 --appendonly yes", "--prot"),
+        ("redis", "redis-server --save '' --port 7000 --maxmemory 2mb", ""),
+        ("mongo", f"mongod --port {SERVICE_URL}", f"--port {SERVICE_URL}"),
+        ("mongo", "mongod --port 27018", ""),
+        ("memcached", "memcached -m 64", "-m 64"),
+        ("nginx", "nginx -g 'daemon off;' -c /etc/other.conf", "-c /etc/other.conf"),
+        ("nginx", "nginx -g 'daemon off;'", ""),
+        ("hashicorp/http-echo", "-text=a b -listen=:80 -txet=c", "-txet=c"),
+        ("traefik/whoami", f"--port {SERVICE_URL}", f"--port {SERVICE_URL}"),
+        (AGNHOST, "netexec --http-port=80 --prot=1", "--prot=1"),
+        ("kubelab/http", "--port=9000", "--port=9000"),
+        ("coredns/coredns", "-conf /etc/coredns/Corefile -dns.port 54", "-dns.port 54"),
+    ],
+)
+def test_a_server_logs_the_arguments_that_it_ignores(c, image, line, ignored):
+    start(c, "server", image, args=shlex.split(line))
+    notices = [row for row in c.kubectl("logs server").splitlines() if row.startswith("kubelab:")]
+    assert get_exit(c, "server") is None
+    assert [row.partition("ignored: ")[2] for row in notices] == [ignored] * bool(ignored)

@@ -25,7 +25,7 @@ from kubelab.api.objects import EMPTY, NOTHING, Obj, get, key_of, name_of, names
 from kubelab.client.operator import Operator, OperatorController
 from kubelab.client.reconcile import Api
 from kubelab.network.payloads import HttpRequest, HttpResponse
-from kubelab.runtime.programs.agnhost import get_option
+from kubelab.runtime.arguments import get_option
 from kubelab.sim.kernel import Event
 
 if TYPE_CHECKING:

@@ -36,7 +36,7 @@ from kubelab.api.objects import (
 from kubelab.client.events import EventRecorder
 from kubelab.client.leaderelection import Candidate
 from kubelab.network.payloads import HttpRequest, HttpResponse
-from kubelab.runtime.programs.agnhost import get_option
+from kubelab.runtime.arguments import get_option
 from kubelab.sim.kernel import SECOND, RoutineTimer
 
 if TYPE_CHECKING:

@@ -10,6 +10,7 @@ Upstream: sigs.k8s.io/prometheus-adapter and sigs.k8s.io/custom-metrics-apiserve
 
 from __future__ import annotations
 
+import re
 from collections.abc import Sequence
 from pathlib import Path
 from typing import TYPE_CHECKING, Any, NamedTuple
@@ -23,7 +24,7 @@ from kubelab.api.rest import Request, Response, build_url
 from kubelab.api.selectors import SelectorError, parse_labels
 from kubelab.network.kernel import Kernel
 from kubelab.network.payloads import HttpRequest, HttpResponse
-from kubelab.runtime.programs.agnhost import get_option
+from kubelab.runtime.arguments import PORT, get_option
 from kubelab.sim.kernel import format_timestamp
 
 if TYPE_CHECKING:
@@ -110,9 +111,8 @@ class PrometheusAdapter(MetricsServer):
         # The adapter needs no RBAC role, because its values would really come from Prometheus.
         super().__init__(servers, name, user="")
         self.place = (process.runtime.node, process.ip) if process is not None else None
-        self.port = (
-            int(get_option(process.argv, "secure-port", "443")) if process is not None else 0
-        )
+        port = get_option(process.argv, "secure-port") if process is not None else ""
+        self.port = int(port) if re.fullmatch(PORT, port) else 443 if process is not None else 0
 
     def start(self) -> None:
         super().start()

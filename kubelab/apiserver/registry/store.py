@@ -139,6 +139,7 @@ def plan_create(
     admission.validate_admission(server, pending, obj, creates=True)
     classes = partial(server.get_cached_object, "/registry/ingressclasses/")
     pending.warn(*unsimulated.get_unsimulated_warnings(kind, obj, classes))
+    _warn_about_images(server, pending, kind, obj, None)
     object_name = name_of(obj)
     key = etcd_keys.build_key_path(kind, route.namespace, object_name)
     stored = conversion_webhook.convert_for_storage(server, pending, kind, obj)
@@ -293,6 +294,7 @@ def plan_update(
     admission.validate_admission(server, pending, new, creates=False)
     if not route.subresource:
         pending.warn(*unsimulated.get_webhook_warnings(kind, new))
+        _warn_about_images(server, pending, kind, new, old)
     new = etcd_keys.without_revision(new)
     stored = conversion_webhook.convert_for_storage(server, pending, kind, new)
     key = etcd_keys.build_key_path(kind, route.namespace, route.name)
@@ -371,3 +373,11 @@ def _should_delete_during_update(kind: Kind, obj: Obj) -> bool:
     if kind.kind == "Namespace" and get(obj, "spec", "finalizers"):
         return False
     return not metadata.get("deletionGracePeriodSeconds")
+
+
+def _warn_about_images(
+    server: APIServer, pending: PendingRequest, kind: Kind, obj: Obj, old: Obj | None
+) -> None:
+    if server.explain_image is not None and not pending.dry:
+        explain = partial(server.explain_image, server.world)
+        pending.warn(*unsimulated.get_image_warnings(kind, obj, old, explain))

@@ -11,6 +11,7 @@ from typing import NamedTuple
 from urllib.parse import urlsplit
 
 from kubelab.network.payloads import Exchange, HttpRequest, HttpResponse
+from kubelab.runtime.arguments import report_unused_arguments
 from kubelab.runtime.custom_images.description import (
     DEFAULT_ROUTE,
     PLACEHOLDER,
@@ -50,6 +51,7 @@ class DescribedServer(Server):
         self.pending: dict[int, PendingRequest] = {}
 
     def start(self, process: Process) -> None:
+        report_unused_arguments(process)
         for name in self.description.required_env:
             if not process.env.get(name):
                 process.log(f"error: the environment variable {name} is not set")

@@ -16,6 +16,7 @@ from typing import Any
 from urllib.parse import parse_qs, urlsplit
 
 from kubelab.network.payloads import Exchange, HttpRequest, HttpResponse
+from kubelab.runtime.arguments import get_option, report_unused_arguments
 from kubelab.runtime.process import Forward, Process, Refuse, Server
 from kubelab.runtime.programs import mounttest
 from kubelab.sim.kernel import to_datetime
@@ -31,12 +32,17 @@ PORTS = {
     "grpc-health-checking": (5000, "port"),
     "fake-gitserver": (8000, ""),
 }
+OTHER_OPTIONS = {"netexec": "udp-port", "grpc-health-checking": "delay-unhealthy-sec"}
+NUMBER_OPTIONS = ("http-port", "udp-port", "port", "delay-unhealthy-sec", "retry_time")
 
 
-def get_option(words: tuple[str, ...], name: str, default: str = "") -> str:
-    """Return the value of an option given as `--name=value` or `--name value`."""
-    match = re.search(rf"(?:^| )--?{name}[ =](\S+)", " ".join(words)) if name else None
-    return match[1] if match else default
+def _find_invalid_number(words: tuple[str, ...]) -> str:
+    """Return the flag parser's error for the first option that should be a number but is not."""
+    for name in NUMBER_OPTIONS:
+        if not re.fullmatch(r"-?[0-9]{1,18}", value := get_option(words, name, "0")):
+            reason = f'strconv.ParseInt: parsing "{value}": invalid syntax'
+            return f'Error: invalid argument "{value}" for "--{name}" flag: {reason}'
+    return ""
 
 
 class Agnhost(Server):
@@ -57,8 +63,15 @@ class Agnhost(Server):
             # The subcommand was once an image of its own.
             words = ("liveness",)
         self.command = words[0] if words else "pause"
-        if self.command in PORTS:
+        if problem := _find_invalid_number(words):
+            process.log(problem)
+            process.exit(1)
+        elif self.command in PORTS:
             port, name = PORTS[self.command]
+            options = "|".join(filter(None, (name, OTHER_OPTIONS.get(self.command))))
+            report_unused_arguments(
+                process, r"\S*agnhost|/server", self.command, rf"--?({options})[ =]\S+"
+            )
             process.listen(int(get_option(words, name, str(port))))
             if self.command == "netexec":
                 process.listen(int(get_option(words, "udp-port", "8081")), "UDP")

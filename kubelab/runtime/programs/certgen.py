@@ -16,8 +16,8 @@ import json
 from typing import Any
 
 from kubelab.network.payloads import Exchange
+from kubelab.runtime.arguments import get_option
 from kubelab.runtime.process import TOKEN_PATH, Process, Server
-from kubelab.runtime.programs.agnhost import get_option
 
 WEBHOOK_API_PATH = "/apis/admissionregistration.k8s.io/v1"
 

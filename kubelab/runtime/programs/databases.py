@@ -21,7 +21,9 @@ from itertools import pairwise
 from typing import Any, NamedTuple
 
 from kubelab.network.payloads import GRPC_HEALTH, Exchange, HttpRequest, HttpResponse
+from kubelab.runtime.arguments import PORT, list_arguments, report_ignored, report_unused_arguments
 from kubelab.runtime.filesystem import base_images
+from kubelab.runtime.filesystem.disk import normalize_path
 from kubelab.runtime.filesystem.tar import write_entry
 from kubelab.runtime.process import Deferred, Process, Server
 from kubelab.runtime.programs.redis_protocol import SimpleString, decode, with_password
@@ -38,6 +40,18 @@ DATA_DIRECTORIES = {
     "mysql": "/var/lib/mysql",
     "mariadb": "/var/lib/mysql",
     "mongo": "/data/db",
+}
+SERVER_COMMANDS = (
+    r"(?:\S*/)?(?:redis-server|postgres|mysqld|mariadbd|mongod|memcached|rabbitmq-server|etcd)"
+)
+# The Redis settings that are simulated, with their valid values and the error for any other value.
+REDIS_SETTINGS = {
+    "port": (PORT, "argument couldn't be parsed into an integer"),
+    "appendonly": ("yes|no", "argument must be 'yes' or 'no'"),
+    "maxmemory": (r"[0-9]{1,18}([kmg]b?|b)?", "argument must be a memory value"),
+    "save": (r"(\d+ +\d+( +|$))*|['\"]{2}", "Invalid save parameters"),
+    **dict.fromkeys(("replicaof", "slaveof"), (r"\S+ +\d{1,5}|no one", "Invalid master port")),
+    **dict.fromkeys(("requirepass", "masterauth", "maxmemory-policy", "include"), (".*", "")),
 }
 # The Redis commands that only read data, which are the ones that a replica accepts.
 READ_COMMANDS = (
@@ -127,7 +141,7 @@ class TcpServer(Server):
             with suppress(OSError):
                 if path:
                     write_entry(process.files, path, json.dumps([self.accounts, self.databases]))
-        port = self.get_port(process)
+        port = self.read_port(process)
         process.listen(port)
         declared = [port for port, protocol in process.config.ports if protocol == "TCP"]
         # A vendor's image may be configured for other ports.
@@ -135,10 +149,12 @@ class TcpServer(Server):
             process.listen(other)
         process.log(f"{self.name}: ready to accept connections on port {port}")
 
-    def get_port(self, process: Process) -> int:
-        """Return the port on the server's command line, or else the default one."""
-        match = re.search(r"(?:--port[ =]|-c port=)(\d{1,5})\b", " ".join(process.argv))
-        return int(match[1]) if match and 0 < int(match[1]) < 65536 else self.ports[self.name]
+    def read_port(self, process: Process) -> int:
+        """Return the port on the command line or the default one, and report other arguments."""
+        option = rf"(?:--port[ =]|-c ?port=)({PORT})\b"
+        report_unused_arguments(process, SERVER_COMMANDS, option)
+        match = re.search(option, " ".join(process.argv))
+        return int(match[1]) if match else self.ports[self.name]
 
     def _get_accounts_path(self, process: Process) -> str:
         """Return the file that keeps the accounts, if the data directory is on a volume."""
@@ -240,7 +256,10 @@ class Redis(TcpServer):
         self.settings = {"maxmemory": "0", "maxmemory-policy": "noeviction", "appendonly": "no"}
 
     def start(self, process: Process) -> None:
-        self._load_settings(process)
+        if error := self._load_settings(process):
+            process.write(f"{error}\n")
+            process.exit(1)
+            return
         self.saved_ns = process.now
         self.load_keys(_read_dump(process))
         super().start(process)
@@ -291,8 +310,8 @@ class Redis(TcpServer):
         self.held = json.loads(dump) if dump else {}
         self.deadlines = self.held.pop(DEADLINES, {})
 
-    def _load_settings(self, process: Process) -> None:
-        """Read the configuration file and the options on the server's command line."""
+    def _load_settings(self, process: Process) -> str:
+        """Read the configuration file and the command line, and return a fatal error or ""."""
         settings, name = self.settings, ""
         if base_images.is_bitnami(process.image):
             settings["requirepass"] = process.get_setting("REDIS_PASSWORD")
@@ -300,25 +319,47 @@ class Redis(TcpServer):
             # The guestbook's followers have the name of their primary built in.
             primary = "redis-leader" if "follower" in process.image.last else "redis-master"
             settings["replicaof"] = f"{primary} 6379"
-        for word in process.argv:
+        ignored = []
+        for word in list_arguments(process):
             if word.startswith("--"):
                 name, _, value = word[2:].partition(" ")
-                settings[name] = value
+                settings[name := name.lower()] = value
             elif name and name != "include":
                 settings[name] = f"{settings[name]} {word}".strip()
-            else:
-                for line in (process.files.text(word) or "").splitlines():
-                    key, _, value = line.strip().partition(" ")
-                    value = value.strip().strip('"')
-                    # Each `save` line adds a save point, and an empty one removes them all.
-                    earlier = settings.get(key, "") if key == "save" and value else ""
-                    settings[key] = f"{earlier} {value}".strip()
+            elif (
+                text := process.files.text(normalize_path(word, process.working_dir))
+            ) is not None:
+                self._read_configuration(text)
+            elif not re.fullmatch(rf"{SERVER_COMMANDS}|\S*entrypoint\.sh", word):
+                if not process.unknown and process.custom is None and word.endswith(".conf"):
+                    return (
+                        f"Fatal error, can't open config file '{word}': No such file or directory"
+                    )
+                ignored.append(word)
+        if settings.get("port") == "0":
+            # Redis then listens only on its TLS port or its socket.
+            ignored.append(f"--port {settings.pop('port')}")
+        for name, value in settings.items():
+            pattern, reason = REDIS_SETTINGS.get(name, (".*", ""))
+            if name == "port" and value.isdecimal():
+                reason = "argument must be between 0 and 65535 inclusive"
+            if not re.fullmatch(pattern, value, re.IGNORECASE | re.DOTALL):
+                return f"*** FATAL CONFIG FILE ERROR ***\n>>> '{name} \"{value}\"'\n{reason}"
+        ignored += [f"--{name}" for name in settings if name not in REDIS_SETTINGS]
+        report_ignored(process, " ".join(ignored))
         settings.setdefault("save", DEFAULT_SAVE_POINTS)
         settings["maxmemory"] = _parse_size(settings["maxmemory"])
+        return ""
 
-    def get_port(self, process: Process) -> int:
-        port = self.settings.get("port", "")
-        return int(port) if re.fullmatch(r"[1-9][0-9]{0,4}", port) else self.ports[self.name]
+    def _read_configuration(self, text: str) -> None:
+        for key, value in re.findall(r"^[ \t]*([^\s#]\S*)(.*)", text, re.MULTILINE):
+            key, value = key.lower(), value.strip().strip("\"'")
+            # Each `save` line adds a save point, and an empty one removes them all.
+            earlier = self.settings.get(key, "") if key == "save" and value else ""
+            self.settings[key] = f"{earlier} {value}".strip()
+
+    def read_port(self, process: Process) -> int:
+        return int(self.settings.get("port", self.ports[self.name]))
 
     @property
     def primary(self) -> tuple[str, int] | None:

@@ -3,9 +3,9 @@
 It listens on the container's declared ports and on those used by its probes and hooks, with or
 without TLS, and always reports that it is healthy. A well-known server also listens on its usual
 ports, and any other image that declares no port answers on all of them. As a webhook, it allows
-every request. A container that is expected to finish exits after one second. Its log says that it
-is a stand-in. Its executables can be copied into
-another container, where they behave the same way.
+every request. A container that is expected to finish exits after one second. Its log and its
+responses say that it is a stand-in. Its executables can be copied into another container,
+where they behave the same way.
 """
 
 from __future__ import annotations
@@ -16,13 +16,14 @@ from contextlib import suppress
 from typing import Any
 
 from kubelab.network.kernel import ANY_PORT
-from kubelab.network.payloads import GRPC_HEALTH, HttpRequest, HttpResponse
+from kubelab.network.payloads import GRPC_HEALTH, NOTE_HEADER, HttpRequest, HttpResponse
 from kubelab.runtime import images
 from kubelab.runtime.process import Process
 from kubelab.runtime.programs.lab import SleepProgram
 
 # The prefix of a simulated executable. The name of its source image follows.
 MAGIC = "\x7fELF "
+PORT_OPTION = r"-[\w.-]*(?:port|listen|addr|address|bind)[ =]\"?(?:\S*:)?(\d{1,5})\b"
 
 
 # The ports on which well-known servers listen by default, by the last segment of the image name.
@@ -73,7 +74,7 @@ class GenericProgram(SleepProgram):
     steady = True
     stays = False
 
-    def begin(self, process: Process) -> None:
+    def start(self, process: Process) -> None:
         if process.is_expected_to_exit and not self.stays:
             process.after(1, "done")
         required = self.get_required_ports(process)
@@ -141,16 +142,14 @@ class GenericProgram(SleepProgram):
         if notice or is_browser or (port, protocol) not in process.config.ports:
             body += f"{self.get_notice(process)}\n"
         body = _build_review_response(payload.body, notice) or body
-        headers = (("Server", "kubelab-stand-in"),)
+        note = self.get_notice(process).removeprefix("kubelab: ")
+        headers = (("Server", "kubelab-stand-in"), (NOTE_HEADER, note))
         return HttpResponse(200, body, headers, tls=payload.tls)
 
 
 def find_configured_ports(process: Process) -> tuple[int, ...]:
     """Return the ports that a container's options and environment tell its server to listen on."""
-    line = " ".join(process.argv)
-    words = re.findall(
-        r"-[\w.-]*(?:port|listen|addr|address|bind)[ =]\"?(?:\S*:)?(\d{1,5})\b", line
-    )
+    words = re.findall(PORT_OPTION, " ".join(process.argv))
     words += [
         value
         for name, value in process.env.items()

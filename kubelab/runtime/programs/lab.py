@@ -9,6 +9,7 @@ from __future__ import annotations
 from typing import Any
 
 from kubelab.network.payloads import HttpRequest, HttpResponse
+from kubelab.runtime.arguments import report_unused_arguments
 from kubelab.runtime.process import Process, Program, Refuse
 
 
@@ -31,6 +32,7 @@ class LabProgram(Program):
     """The base class of kubelab's own images, which handles SIGTERM."""
 
     def start(self, process: Process) -> None:
+        report_unused_arguments(process)
         try:
             self.begin(process)
         except BadSetting as error:

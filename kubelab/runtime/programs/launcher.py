@@ -13,7 +13,6 @@ from kubelab.runtime import images
 from kubelab.runtime.cri.api import ExecResult
 from kubelab.runtime.cri.container import Container
 from kubelab.runtime.cri.errors import CannotStart
-from kubelab.runtime.custom import selection
 from kubelab.runtime.filesystem import base_images
 from kubelab.runtime.filesystem.disk import normalize_path
 from kubelab.runtime.filesystem.modes import EXECUTE
@@ -50,7 +49,7 @@ class ProgramLauncher:
         program = catalog.find_copied_program(process, process.argv)
         if program is None and process.custom is not None:
             env = process.environment()
-            program = selection.program_for(process, process.argv, process.working_dir, env)
+            program = _select_custom_program(process, process.argv, process.working_dir, env)
         if program is not None:
             return program
         reference, argv = process.image, _wrap_script(process.argv, process)
@@ -78,7 +77,7 @@ class ProgramLauncher:
     ) -> Program | None:
         return (
             catalog.find_copied_program(process, argv)
-            or selection.program_for(process, argv, directory, env)
+            or _select_custom_program(process, argv, directory, env)
             or catalog.find_called_program(process.image, argv, exits=process.is_expected_to_exit)
         )
 
@@ -137,6 +136,15 @@ def _is_simple_server(
     is_hosted = any(f"/{reference.path}".endswith(f"/{image}") for image in hosted)
     is_stress = "stress" in " ".join((name, *command, *args))
     return type(program) in SIMPLE_SERVERS and not is_hosted and not is_stress
+
+
+def _select_custom_program(
+    process: Process, argv: tuple[str, ...], directory: str, env: dict[str, str]
+) -> Program | None:
+    # Imported here because most clusters run no image of the user's.
+    from kubelab.runtime.custom import selection
+
+    return selection.program_for(process, argv, directory, env)
 
 
 def _report_syntax_error(problem: ShellSyntaxError) -> ExecResult:

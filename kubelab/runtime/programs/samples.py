@@ -18,6 +18,7 @@ from typing import TYPE_CHECKING, Any, NamedTuple
 import yaml
 
 from kubelab.network.payloads import Exchange, HttpRequest
+from kubelab.runtime.arguments import PORT, report_unused_arguments
 from kubelab.runtime.custom.described import DescribedServer, PendingRequest
 from kubelab.runtime.custom_images.description import Dependency, ImageDescription, Route
 from kubelab.runtime.filesystem import base_images
@@ -40,6 +41,13 @@ PAGE = """<!DOCTYPE html>
 NOT_SIMULATED = Route("/*", status=501, body="kubelab: this path of the app is not simulated\n")
 HEALTHY = Route("/*", body="OK\n")
 MAX_DELAY_SECONDS = 10
+# What a flag's value looks like, by the last word of the variable that it sets.
+FLAG_VALUES = {
+    "PORT": rf"({PORT})(?= |$)",
+    "NUMBER": rf"({PORT})(?= |$)",
+    "LISTEN": rf"""(['"]?[^\s/]*:{PORT}['"]?)(?= |$)""",
+}
+TEXT_VALUE = r"(.*?)(?= --?\w|$)"
 _URL = re.compile(r"\w+://(?:([^:@]*):([^@]*)@)?([\w.-]+)(?::(\d+))?")
 
 
@@ -122,9 +130,12 @@ class SampleServer(DescribedServer):
             name: process.get_setting(name) or text.replace("{{ image.tag }}", self.tag)
             for name, text in sample.env.items()
         }
+        used = []
         for flag, name in sample.flags.items():
-            if match := re.search(rf"(?:^| )--?{flag}[ =](.*?)(?= --?\w|$)", line):
+            used.append(f"--?{flag}[ =]{FLAG_VALUES.get(name.rpartition('_')[2], TEXT_VALUE)}")
+            if match := re.search(rf"(?:^| ){used[-1]}", line):
                 self.variables[name] = match[1].strip("'\"")
+        report_unused_arguments(process, *used)
         if url := _URL.match(self.variables.get("ME_CONFIG_MONGODB_URL", "")):
             parts = zip(
                 ("ADMINUSERNAME", "ADMINPASSWORD", "SERVER", "PORT"), url.groups(), strict=True

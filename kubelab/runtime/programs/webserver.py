@@ -18,17 +18,22 @@ from typing import Any, NamedTuple
 
 from kubelab.network.addresses import is_address
 from kubelab.network.payloads import Exchange, HttpRequest, HttpResponse, Resolution
+from kubelab.runtime.arguments import report_unused_arguments
 from kubelab.runtime.filesystem import base_images
 from kubelab.runtime.filesystem.base_images import CONFIGURATION, DOCUMENT_ROOTS
 from kubelab.runtime.filesystem.files import ReadOnly
 from kubelab.runtime.process import Forward, Process, Server
 from kubelab.runtime.programs import nginx_config
-from kubelab.runtime.programs.generic import find_configured_ports
+from kubelab.runtime.programs.generic import PORT_OPTION, find_configured_ports
 from kubelab.runtime.programs.nginx_config import BadConfiguration, Directive, find_directive
 from kubelab.runtime.programs.nginx_directives import check_directives
 from kubelab.sim.kernel import to_datetime
 
 SOFTWARE = {"nginx": "nginx/1.29.1", "httpd": "Apache/2.4.65 (Unix)"}
+# The servers' own commands, and the options that keep them in the foreground.
+USUAL_ARGUMENTS = (
+    r"\S*(nginx(-debug)?|httpd(-foreground)?|apachectl)|-g ?daemon off;|-D ?FOREGROUND"
+)
 REASON_PHRASES = {
     301: "Moved Permanently",
     302: "Found",
@@ -93,6 +98,7 @@ class WebServer(Server):
 
     def start(self, process: Process) -> None:
         self.software = get_software(self.name, process)
+        report_unused_arguments(process, USUAL_ARGUMENTS, *[PORT_OPTION] * process.unknown)
         if self.name == "nginx" and not self.load_config(process):
             process.exit(1)
             return

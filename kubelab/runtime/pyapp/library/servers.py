@@ -19,7 +19,7 @@ from functools import partial
 from typing import TYPE_CHECKING, Any, NoReturn
 from urllib.parse import unquote, unquote_to_bytes
 
-from kubelab.network.payloads import HttpRequest, HttpResponse
+from kubelab.network.payloads import NOTE_HEADER, HttpRequest, HttpResponse
 from kubelab.runtime.pyapp.library import files, logs
 from kubelab.runtime.pyapp.library.attributes import pick_attributes
 from kubelab.runtime.pyapp.library.system import OUTPUT, StreamCutOff, get_current_time
@@ -136,7 +136,7 @@ def _call_wsgi(
         except StreamCutOff:
             notice = "this stream does not end, so only its beginning was sent"
             OUTPUT.write(f"kubelab: {request.path}: {notice}\n")
-            heads.append(heads[-1]._replace(headers=(*heads[-1].headers, ("Kubelab-Note", notice))))
+            heads.append(heads[-1]._replace(headers=(*heads[-1].headers, (NOTE_HEADER, notice))))
         finally:
             if hasattr(chunks, "close"):
                 chunks.close()

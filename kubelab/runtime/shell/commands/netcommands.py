@@ -17,7 +17,7 @@ from urllib.parse import quote_plus, urljoin, urlsplit
 
 from kubelab.api.command_line import NotSimulated, Syntax
 from kubelab.network.addresses import join_host_port
-from kubelab.network.payloads import Exchange, Resolution
+from kubelab.network.payloads import Exchange, Resolution, get_note
 from kubelab.runtime.shell.commands import benchmarks, clients, dnscommands, ping
 from kubelab.runtime.shell.commands.nc import finish_nc, nc
 from kubelab.runtime.shell.commands.textcommands import NO_SUCH_FILE, resolve_path
@@ -207,6 +207,13 @@ def _report_public_name(script: Script, result: object) -> None:
             return
 
 
+def _report_note(script: Script, exchange: Exchange, output: str) -> None:
+    """Say so if a response is a stand-in's, unless the user is about to read that in its body."""
+    is_shown = output in ("", "-") and script.frames[-1].out.kind == "out"
+    if (note := get_note(exchange.payload)) and not (is_shown and note in exchange.body):
+        script.error(note)
+
+
 def on_network_result(script: Script, result: Any) -> Any:
     """Handle the network result that a command is waiting for. Return its exit code or WAIT."""
     _report_public_name(script, result)
@@ -227,6 +234,7 @@ def on_network_result(script: Script, result: Any) -> Any:
     if result.error.startswith("kubelab: "):
         script.error(result.error)
         return 1
+    _report_note(script, result, words[1] if tool == "wget" else words[0])
     if tool == "wget":
         return _finish_wget(script, result, *words)
     return _finish_curl(script, result, *words)

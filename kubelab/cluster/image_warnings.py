@@ -1,0 +1,74 @@
+"""The API server's warning about an image that will seem to work, whatever the real one does."""
+
+from __future__ import annotations
+
+from kubelab.api.objects import NOTHING, Obj
+from kubelab.cluster.pod_components import PROGRAM_FACTORIES
+from kubelab.runtime import images, registry
+from kubelab.runtime.cri.errors import CannotStart
+from kubelab.runtime.custom_images import store
+from kubelab.runtime.programs import catalog
+from kubelab.runtime.programs.generic import GenericProgram
+from kubelab.sim.kernel import World
+
+# Their effect is simulated elsewhere: the metrics API, and the CPU and memory that stress uses.
+SIMULATED_ELSEWHERE = ("metrics-server", "stress", "stress-ng")
+
+
+def explain_image(world: World, container: Obj, previous: str) -> str:
+    """Return the warning for a container whose image was `previous`, or an empty string."""
+    try:
+        name = container["image"]
+        reference = images.parse(name)
+        images.fetch_image(name)
+    except (KeyError, images.InvalidName, images.PullError):
+        # The pod's status reports this.
+        return ""
+    if _has_same_repository(previous, reference) and not registry.knows_tags(reference):
+        warning = (
+            f"kubelab cannot check that the image {name} exists, and assumes that it does; to make "
+            'the pull fail, use the tag "missing"'
+        )
+    elif _gets_stand_in(container, reference):
+        warning = (
+            f"kubelab does not simulate the image {name}: a stand-in runs in its place and looks "
+            "healthy, but does none of its work"
+        )
+    else:
+        return ""
+    return "" if _is_users_image(world, reference) else warning
+
+
+def _has_same_repository(name: str, reference: images.ImageReference) -> bool:
+    try:
+        return images.parse(name).repository == reference.repository
+    except images.InvalidName:
+        return False
+
+
+def _gets_stand_in(container: Obj, reference: images.ImageReference) -> bool:
+    if any(f"/{reference.path}".endswith(f"/{image}") for image in PROGRAM_FACTORIES):
+        return False
+    command, args = (tuple(container.get(field) or ()) for field in ("command", "args"))
+    folders = tuple(mount["mountPath"] for mount in container.get("volumeMounts") or NOTHING)
+    # A script in a volume really runs.
+    if reference.last in SIMULATED_ELSEWHERE or (command and command[0].startswith(folders)):
+        return False
+    stdin = bool(container.get("stdin"))
+    terminal = stdin and bool(container.get("tty")) and not container.get("ports")
+    try:
+        program = catalog.program_for(reference, command, args, {}, stdin=stdin, terminal=terminal)
+    except CannotStart:
+        return False
+    return isinstance(program, GenericProgram)
+
+
+def _is_users_image(world: World, reference: images.ImageReference) -> bool:
+    """Check whether the user has added, built or loaded an image."""
+    classes = getattr(world.components.get("you"), "programs", ())
+    if reference.path in classes or reference.last in classes:
+        return True
+    nodes = (part for name, part in world.components.peek_items() if name.startswith("runtime/"))
+    loaded = (node.images.get(reference.full) for node in nodes)
+    is_added = store.has_repository(store.added_images(world), reference)
+    return is_added or any(image and image.custom for image in loaded)

@@ -11,7 +11,7 @@ from __future__ import annotations
 
 import re
 from collections import deque
-from collections.abc import Callable, Collection, Mapping, Sequence
+from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from functools import cached_property
 from typing import Literal, NamedTuple
@@ -104,11 +104,21 @@ class Options:
 
 
 class Declaration(NamedTuple):
-    """An option's first name, the suffix that describes its value, and why it is refused."""
+    """An option's names, the suffix that describes its value, and why it is refused."""
 
-    name: str
+    names: tuple[str, ...]
     suffix: str
     advice: str | None
+
+    @property
+    def name(self) -> str:
+        """The name under which the option is stored."""
+        return self.names[0]
+
+    @property
+    def value_count(self) -> int:
+        """The number of values that the option requires."""
+        return 0 if self.suffix.startswith("=?") else self.suffix.count("=")
 
 
 @dataclass(frozen=True)
@@ -117,6 +127,7 @@ class Syntax:
 
     Spaces separate the options, and `|` separates the names of one option. The suffix `=` means
     that it takes a value, `==` that it takes two, and `=?` that a value may be attached.
+    kubectl adds the type of the value after that (see `kubectl/flags.py`).
 
     Attributes:
         implemented: The options that the command acts on.
@@ -154,8 +165,8 @@ class Syntax:
         ):
             for word in text.split():
                 head, equals, tail = word.partition("=")
-                names = head.split("|")
-                table.update(dict.fromkeys(names, Declaration(names[0], equals + tail, advice)))
+                names = tuple(head.split("|"))
+                table.update(dict.fromkeys(names, Declaration(names, equals + tail, advice)))
         return table
 
     def extend(
@@ -250,52 +261,72 @@ class Syntax:
             return True
         return bool(self.operand and re.fullmatch(self.operand, word))
 
-    def _parse_word(self, word: str, words: deque[str], options: Options) -> None:
-        if self.number and word[1:].isdecimal():
-            options.add(self.number, word[1:])
-        elif word.startswith("--") or self.style == "go":
+    def read_options(
+        self, word: str, words: deque[str]
+    ) -> Iterator[tuple[str, Declaration, str | None]]:
+        """Yield each option in a word, with its declaration and its value if it has one.
+
+        A required value that is not part of the word is removed from `words`.
+        """
+        for option, value in self._split_word(word):
+            declaration = self._look_up(option)
+            if not declaration.value_count:
+                yield option, declaration, value
+                continue
+            if value is not None:
+                words.appendleft(value)
+            if len(words) < declaration.value_count:
+                raise MissingValue(option)
+            for _ in range(declaration.value_count):
+                yield option, declaration, words.popleft()
+
+    def _split_word(self, word: str) -> Iterator[tuple[str, str | None]]:
+        if word.startswith("--") or self.style == "go":
             option, equals, value = word.partition("=")
-            self._store(option, value if equals else None, words, options)
-        else:
-            for position, letter in enumerate(word[1:], 2):
-                option, rest = f"-{letter}", word[position:]
-                if self.style == "pflag" and rest.startswith("="):
-                    self._store(option, rest[1:], words, options)
-                    return
-                if self._look_up(option).suffix:
-                    self._store(option, rest or None, words, options)
-                    return
-                options.add(self._look_up(option).name)
+            yield option, value if equals else None
+            return
+        for position, letter in enumerate(word[1:], 2):
+            option, rest = f"-{letter}", word[position:]
+            if self.style == "pflag" and rest.startswith("="):
+                yield option, rest[1:]
+                return
+            if self._look_up(option).suffix:
+                yield option, rest or None
+                return
+            yield option, None
 
     def _look_up(self, option: str) -> Declaration:
         name = option[1:].removeprefix("-")
         declaration = self.declarations.get(name)
-        if declaration is None or (self.style == "gnu" and option != _spell(name)):
+        if declaration is None:
+            raise UnknownOption(option, self)
+        # To pflag, the first name is a long one even if it is a single letter, as in `--v`.
+        is_long = self.style == "pflag" and name == declaration.name
+        if self.style != "go" and option != _spell(name) and not is_long:
             raise UnknownOption(option, self)
         if declaration.advice is not None:
             raise NotSimulated(f"option {option}", declaration.advice)
         return declaration
 
-    def _store(self, option: str, value: str | None, words: deque[str], options: Options) -> None:
-        name, suffix, _ = self._look_up(option)
-        if suffix in ("=", "=="):
-            if value is not None:
-                words.appendleft(value)
-            if len(words) < len(suffix):
-                raise MissingValue(option)
-            for _ in suffix:
-                options.add(name, words.popleft())
-        elif suffix or value is None:
-            options.add(name, value or "")
-        elif self.style == "gnu":
-            raise ValueError(f"option '{option}' doesn't allow an argument")
-        elif value.lower() not in GO_BOOLEANS:
-            raise ValueError(f'invalid argument "{value}" for "{option}" flag: use true or false')
-        elif GO_BOOLEANS[value.lower()]:
-            options.add(name)
-        else:
-            options.values.pop(name, None)
-            options.sequence.append((name, "false"))
+    def _parse_word(self, word: str, words: deque[str], options: Options) -> None:
+        if self.number and word[1:].isdecimal():
+            options.add(self.number, word[1:])
+            return
+        for option, declaration, value in self.read_options(word, words):
+            name = declaration.name
+            if declaration.suffix or value is None:
+                options.add(name, value or "")
+            elif self.style == "gnu":
+                raise ValueError(f"option '{option}' doesn't allow an argument")
+            elif value.lower() not in GO_BOOLEANS:
+                raise ValueError(
+                    f'invalid argument "{value}" for "{option}" flag: use true or false'
+                )
+            elif GO_BOOLEANS[value.lower()]:
+                options.add(name)
+            else:
+                options.values.pop(name, None)
+                options.sequence.append((name, "false"))
 
 
 def _spell(name: str) -> str:

@@ -1,7 +1,7 @@
 """Parse a command line into flags and arguments, as kubectl's parser (pflag) does.
 
 Each command declares its flags in one line (see `options.py`), and these take precedence over the
-global flags. The notation is:
+global flags. The notation and the parser are those of `api/command_line.py`, with these types:
 
 - `name`: a boolean
 - `name=`: a string
@@ -9,10 +9,10 @@ global flags. The notation is:
 - `name=~`: a duration
 - `name=*`: a repeatable string
 - `name=+`: a repeatable, comma-separated list
-- `name==`: repeatable `key=value` pairs
-- `name?x`: a string that is `x` if the flag is given without a value
+- `name=:`: repeatable `key=value` pairs
+- `name=?x`: a string that is `x` if the flag is given without a value
 
-A shorthand follows a comma, as in `output,o=`. Everything after `--` is left unparsed.
+A shorthand follows the name, as in `output|o=`. Everything after `--` is left unparsed.
 
 Upstream: spf13/pflag and spf13/cobra.
 """
@@ -20,57 +20,39 @@ Upstream: spf13/pflag and spf13/cobra.
 from __future__ import annotations
 
 import csv
+from collections import deque
 from collections.abc import Sequence
 from functools import cache
-from typing import Any, NamedTuple
+from typing import Any
 
+from kubelab.api.command_line import Declaration, MissingValue, Syntax, UnknownOption
 from kubelab.kubectl.errors import CommandError, build_usage_error
 
 GLOBAL = (
     "as= as-group=* as-uid= as-user-extra=* cache-dir= certificate-authority= client-certificate= "
-    "client-key= cluster= context= disable-compression help,h insecure-skip-tls-verify kubeconfig= "
-    "kuberc= log-flush-frequency=~ match-server-version namespace,n= password= profile= "
-    "profile-output= proxy-url= request-timeout= server,s= tls-server-name= token= user= username= "
-    "v,v=# vmodule= warnings-as-errors"
+    "client-key= cluster= context= disable-compression help|h insecure-skip-tls-verify kubeconfig= "
+    "kuberc= log-flush-frequency=~ match-server-version namespace|n= password= profile= "
+    "profile-output= proxy-url= request-timeout= server|s= tls-server-name= token= user= username= "
+    "v|v=# vmodule= warnings-as-errors"
 )
 TRUE = ("true", "True", "TRUE", "t", "T", "1")
 FALSE = ("false", "False", "FALSE", "f", "F", "0")
-
-
-class Flag(NamedTuple):
-    """A flag definition. `takes` is the type character that follows `=` in the notation."""
-
-    name: str
-    short: str
-    switch: bool
-    takes: str
-    alone: str | None
-
-    @property
-    def many(self) -> bool:
-        """Whether the flag is repeatable."""
-        return self.takes in ("*", "+", "=")
-
-    @property
-    def shown(self) -> str:
-        """The flag's name in error messages, such as `-w, --watch`."""
-        return f"-{self.short}, --{self.name}" if self.short else f"--{self.name}"
+REPEATABLE = ("=*", "=+", "=:")
 
 
 @cache
-def parse_flag_definitions(line: str) -> dict[str, Flag]:
+def _build_syntax(line: str) -> Syntax:
+    return Syntax(line, style="pflag")
+
+
+def parse_flag_definitions(line: str) -> dict[str, Declaration]:
     """Parse a line of flag definitions, and index them by long and short name."""
-    flags: dict[str, Flag] = {}
-    for word in line.split():
-        names, optional, alone = word.partition("?")
-        names, equals, takes = names.partition("=")
-        name, _, short = names.partition(",")
-        switch = not equals and not optional
-        flag = Flag(name, short, switch, takes, alone if optional else None)
-        flags[name] = flag
-        if short:
-            flags[short] = flag
-    return flags
+    return _build_syntax(line).declarations
+
+
+def format_flag_names(flag: Declaration) -> str:
+    """Return a flag's names as messages show them, such as `-w, --watch`."""
+    return ", ".join([*(f"-{short}" for short in flag.names[1:]), f"--{flag.name}"])
 
 
 class Flags:
@@ -81,62 +63,33 @@ class Flags:
         self.args: list[str] = []
         self.rest: list[str] | None = None
         self.values: dict[str, Any] = {}
-        self._table = parse_flag_definitions(f"{GLOBAL} {line}")
         self._given: list[str] = []
-        self._words = list(words)
-        while self._words:
-            self._parse_word(self._words.pop(0))
-
-    def _parse_word(self, word: str) -> None:
-        if word == "--":
-            self.rest, self._words = self._words, []
-        elif word.startswith("--"):
-            name, equals, value = word[2:].partition("=")
-            flag = self._table.get(name) if len(name) > 1 or name == "v" else None
-            if flag is None:
-                raise self._build_usage_error(f"unknown flag: --{name}")
-            self._set_value(flag, value if equals else None, f"--{name}")
-        elif word.startswith("-") and word != "-":
-            self._parse_shorthands(word[1:])
-        else:
-            self.args.append(word)
-
-    def _parse_shorthands(self, letters: str) -> None:
-        while letters:
-            letter, rest = letters[0], letters[1:]
-            flag = self._table.get(letter)
-            if flag is None:
-                raise self._build_usage_error(f"unknown shorthand flag: '{letter}' in -{letters}")
-            if rest.startswith("="):
-                self._set_value(flag, rest[1:], f"-{letter}")
-                return
-            if flag.switch or flag.alone is not None:
-                self._set_value(flag, None, f"-{letter}")
-                letters = rest
-                continue
-            self._set_value(flag, rest or None, f"'{letter}' in -{letter}")
-            return
-
-    def _set_value(self, flag: Flag, value: str | None, shown: str) -> None:
-        if value is None:
-            if flag.switch:
-                value = "true"
-            elif flag.alone is not None:
-                value = flag.alone
-            elif self._words:
-                value = self._words.pop(0)
+        syntax, remaining = _build_syntax(f"{GLOBAL} {line}"), deque(words)
+        while remaining and self.rest is None:
+            word = remaining.popleft()
+            if word == "--":
+                self.rest = list(remaining)
+            elif word == "-" or not word.startswith("-"):
+                self.args.append(word)
             else:
-                raise self._build_usage_error(f"flag needs an argument: {shown}")
+                try:
+                    for _, flag, value in syntax.read_options(word, remaining):
+                        self._set_value(flag, value)
+                except (UnknownOption, MissingValue) as problem:
+                    raise self._build_usage_error(_describe_problem(problem, word)) from None
+
+    def _set_value(self, flag: Declaration, value: str | None) -> None:
+        if value is None:
+            value = flag.suffix.removeprefix("=?") or "true"
         self._given.append(f"--{flag.name}={value}")
-        trouble = _validate_value(flag, value)
-        if trouble:
+        if trouble := _validate_value(flag, value):
             raise self._build_usage_error(
-                f'invalid argument "{value}" for "{flag.shown}" flag: {trouble}'
+                f'invalid argument "{value}" for "{format_flag_names(flag)}" flag: {trouble}'
             )
-        if flag.switch:
+        if not flag.suffix:
             self.values[flag.name] = value in TRUE
-        elif flag.many:
-            parts = next(csv.reader([value]), []) if flag.takes in ("+", "=") else [value]
+        elif flag.suffix in REPEATABLE:
+            parts = [value] if flag.suffix == "=*" else next(csv.reader([value]), [])
             self.values.setdefault(flag.name, []).extend(parts)
         else:
             self.values[flag.name] = value
@@ -188,15 +141,25 @@ def name_from_args(flags: Flags, args: list[str]) -> str:
     return args[0]
 
 
-def _validate_value(flag: Flag, value: str) -> str:
+def _describe_problem(problem: UnknownOption | MissingValue, word: str) -> str:
+    """Return pflag's error message for a word of the command line."""
+    is_unknown, letter = isinstance(problem, UnknownOption), problem.option[1]
+    if word.startswith("--"):
+        return f"{'unknown flag' if is_unknown else 'flag needs an argument'}: {problem.option}"
+    if is_unknown:
+        return f"unknown shorthand flag: '{letter}' in -{word[word.index(letter, 1) :]}"
+    return f"flag needs an argument: '{letter}' in -{letter}"
+
+
+def _validate_value(flag: Declaration, value: str) -> str:
     """Return Go's error message for an invalid flag value, or "" if it is valid."""
-    if flag.switch and value not in (*TRUE, *FALSE):
+    if not flag.suffix and value not in (*TRUE, *FALSE):
         return f'strconv.ParseBool: parsing "{value}": invalid syntax'
-    if flag.takes == "#" and not value.lstrip("+-").isdecimal():
+    if flag.suffix == "=#" and not value.lstrip("+-").isdecimal():
         return f'strconv.ParseInt: parsing "{value}": invalid syntax'
-    if flag.takes == "=" and not all("=" in pair for pair in value.split(",")):
+    if flag.suffix == "=:" and not all("=" in pair for pair in value.split(",")):
         return "malformed pair, expect string=string"
-    if flag.takes == "~":
+    if flag.suffix == "=~":
         try:
             parse_duration(value)
         except ValueError as error:

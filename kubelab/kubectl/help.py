@@ -22,8 +22,9 @@ from dataclasses import dataclass, field
 from functools import cache
 from pathlib import Path
 
+from kubelab.api.command_line import Declaration
 from kubelab.kubectl import options
-from kubelab.kubectl.flags import GLOBAL, Flag, parse_flag_definitions
+from kubelab.kubectl.flags import GLOBAL, REPEATABLE, format_flag_names, parse_flag_definitions
 
 SHARED = "shared flags"
 IGNORED = "The built-in kubectl accepts this flag but ignores it."
@@ -86,13 +87,13 @@ def load_help_sections() -> dict[str, HelpSection]:
     return result
 
 
-def get_command_flags(command: str) -> list[Flag]:
+def get_command_flags(command: str) -> list[Declaration]:
     """Return the flags on a command's help page, sorted by name."""
     line = GLOBAL if command == "options" else options.load_commands()[command].flags
     return sorted(set(parse_flag_definitions(line).values()), key=lambda flag: flag.name)
 
 
-def explain_flag(command: str, flag: Flag) -> tuple[str, str]:
+def explain_flag(command: str, flag: Declaration) -> tuple[str, str]:
     """Return the default value and the explanation of a command's flag."""
     own, parent, shared = (
         load_help_sections()[name] for name in (command, command.split()[0], SHARED)
@@ -104,10 +105,10 @@ def explain_flag(command: str, flag: Flag) -> tuple[str, str]:
     return defaults.get(flag.name, _get_zero_value(flag)), explanation
 
 
-def _get_zero_value(flag: Flag) -> str:
-    if flag.switch:
+def _get_zero_value(flag: Declaration) -> str:
+    if not flag.suffix:
         return "false"
-    return "[]" if flag.many else {"#": "0", "~": "0s"}.get(flag.takes, "''")
+    return "[]" if flag.suffix in REPEATABLE else {"=#": "0", "=~": "0s"}.get(flag.suffix, "''")
 
 
 def render_help_page(command: str) -> str:
@@ -142,9 +143,9 @@ def _format_root_page() -> str:
     return "\n\n".join(parts) + "\n"
 
 
-def _format_flag(command: str, flag: Flag) -> str:
+def _format_flag(command: str, flag: Declaration) -> str:
     default, explanation = explain_flag(command, flag)
-    return f"    {flag.shown}={default}:\n\t{explanation}"
+    return f"    {format_flag_names(flag)}={default}:\n\t{explanation}"
 
 
 def _format_commands(names: list[str]) -> str:

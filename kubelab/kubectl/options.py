@@ -26,10 +26,10 @@ class Command(NamedTuple):
 
 
 GROUPS = {
-    "PRINT": "output,o= template= show-managed-fields allow-missing-template-keys",
-    "FILES": "filename,f=+ kustomize,k= recursive,R",
-    "MAKE": "dry-run?unchanged field-manager= save-config validate?strict",
-    "CHANGE": "dry-run?unchanged field-manager=",
+    "PRINT": "output|o= template= show-managed-fields allow-missing-template-keys",
+    "FILES": "filename|f=+ kustomize|k= recursive|R",
+    "MAKE": "dry-run=?unchanged field-manager= save-config validate=?strict",
+    "CHANGE": "dry-run=?unchanged field-manager=",
 }
 ALIASES = {
     "create cm": "configmap", "create cj": "cronjob", "create deploy": "deployment",
@@ -88,7 +88,7 @@ def _get_first_positional(words: list[str], name: str) -> int | None:
             return at
         flag = known.get(word.lstrip("-"))
         alone = "=" in word or (len(word) > 2 and word[1] != "-")
-        at += 1 if alone or (flag and (flag.switch or flag.alone is not None)) else 2
+        at += 1 if alone or (flag and not flag.value_count) else 2
     return None
 
 

@@ -55,5 +55,5 @@ class ListResult(list[Obj]):
             printer.text("No resources found")
             return
         every = len({obj["metadata"].get("namespace") for obj in self}) > 1
-        flags = Flags("get", ["-A"] if every else [], "all-namespaces,A")
+        flags = Flags("get", ["-A"] if every else [], "all-namespaces|A")
         printer.text(printers.format_table_text([self.table()], flags).rstrip("\n"))

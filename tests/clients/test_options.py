@@ -37,7 +37,11 @@ def test_every_command_has_the_real_flags() -> None:
             for short, long, default in FLAG.findall(page)
         }
         known = parse_flag_definitions(GLOBAL if name == "options" else command.flags).values()
-        ours = {flag.name: (flag.short, flag.switch) for flag in known if flag.name not in HIDDEN}
+        ours = {
+            flag.name: ("".join(flag.names[1:]), not flag.suffix)
+            for flag in known
+            if flag.name not in HIDDEN
+        }
         ours.pop("help", None)
         assert ours == real, name
         listed = re.findall(r"^  ([a-z][\w-]+) {2,}\S", page, re.MULTILINE)

@@ -17,7 +17,7 @@ from kubelab.kubectl.flags import Flags, parse_duration
 from kubelab.kubectl.printers import go_template, output, tabwriter
 from kubelab.sim.kernel import SECOND
 
-LINE = "output,o= all watch,w filename,f=* cascade?background"
+LINE = "output|o= all watch|w filename|f=* cascade=?background"
 
 
 def test_flags_are_parsed_in_any_form_and_position() -> None:
@@ -44,6 +44,8 @@ def test_flag_with_an_optional_value_uses_its_default() -> None:
     [
         (["--foo"], "unknown flag: --foo"),
         (["-z"], "unknown shorthand flag: 'z' in -z"),
+        (["-wzo"], "unknown shorthand flag: 'z' in -zo"),
+        (["--o=x"], "unknown flag: --o"),
         (["-o"], "flag needs an argument: 'o' in -o"),
         (["--output"], "flag needs an argument: --output"),
         (["--all=maybe"], 'invalid argument "maybe" for "--all" flag'),

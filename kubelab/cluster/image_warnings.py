@@ -6,6 +6,7 @@ from kubelab.api.objects import NOTHING, Obj
 from kubelab.cluster.pod_components import PROGRAM_FACTORIES
 from kubelab.runtime import images, registry
 from kubelab.runtime.cri.errors import CannotStart
+from kubelab.runtime.cri.runtime_service import Runtime
 from kubelab.runtime.custom_images import store
 from kubelab.runtime.programs import catalog
 from kubelab.runtime.programs.generic import GenericProgram
@@ -68,7 +69,7 @@ def _is_users_image(world: World, reference: images.ImageReference) -> bool:
     classes = getattr(world.components.get("you"), "programs", ())
     if reference.path in classes or reference.last in classes:
         return True
-    nodes = (part for name, part in world.components.peek_items() if name.startswith("runtime/"))
+    nodes = (part for _, part in world.components.peek_items() if isinstance(part, Runtime))
     loaded = (node.images.get(reference.full) for node in nodes)
     is_added = store.has_repository(store.added_images(world), reference)
     return is_added or any(image and image.custom for image in loaded)

@@ -8,14 +8,14 @@ Upstream: runc exec, through a containerd task. Not simulated: sending signals t
 
 from __future__ import annotations
 
+from kubelab.runtime import sessions
 from kubelab.runtime.cri.api import ExecResult
 from kubelab.runtime.process import Process
-from kubelab.runtime.sessions import Session
 from kubelab.runtime.shell.dispatch import ShellScript, create_script
 from kubelab.runtime.shell.language import invocation
 
 
-class ExecSession(Session):
+class ExecSession(sessions.Session):
     """A command whose output is collected until it ends."""
 
     script: ShellScript

@@ -237,6 +237,8 @@ def test_a_copy_of_a_built_in_lesson_has_its_own_ids_code_and_files(tmp_path, nu
     questions, exercises = packs.list_ids(lesson_file.read_lesson_file(folder))
     used = re.findall(r'(?:predict|check|hint|challenge)\("(?!incident)(.+?)"', text)
     assert set(used) == {*questions, *exercises}
+    # An experiment is found by the ID of its question or exercise.
+    assert not re.search(rf"(?:experiment|start)\W+{number}\.\w\b", text)
     for path in re.findall(r"(?<!/)(?:manifests|figures)/[\w./-]*\w", text):
         original = ROOT / "notebooks" / path
         for file in (original, *original.rglob("*")):

@@ -98,7 +98,8 @@ def _rename_ids(number: str, name: str, text: str) -> str:
     """Turn `07.a` into `NAME/a` and `07/pending` into `NAME/pending`, but leave other numbers."""
     text = re.sub(rf"(?<![\w.:/-]){number}(?:\.(?=[a-z]\b)|/(?=[a-z]))", f"{name}/", text)
     # An exercise's ID looks like a decimal number, so only its context identifies it.
-    text = re.sub(rf'((?:check|hint)\(\\?"){number}\.(?=\d\b)', rf"\g<1>{name}/", text)
+    call = r'(?:check|hint|experiment)\("|start="|--experiment |--start '
+    text = re.sub(rf"({call}){number}\.(?=\d\b)", rf"\g<1>{name}/", text)
     return re.sub(rf"(xercise |^#+ ){number}\.(?=\d\b)", r"\1", text, flags=re.M)
 
 

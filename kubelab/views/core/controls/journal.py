@@ -22,7 +22,6 @@ from kubelab.client import verbs
 from kubelab.sim import time_skip
 from kubelab.sim.history import ExternalInput
 from kubelab.sim.kernel import Event
-from kubelab.sim.trace import Trace
 from kubelab.views.core.controls.control import Refused
 from kubelab.views.core.desk import get_desk
 
@@ -312,11 +311,10 @@ class Journal:
             self.undone.clear()
 
     def _is_rewound(self, mark: Mark) -> bool:
-        trace: Trace = self.cluster.trace
-        event = mark.last_event
+        trace, event = self.cluster.trace, mark.last_event
         if event is None or event.id <= trace.begins:
             return False
-        return event.id > len(trace) or trace[event.id - 1] != event
+        return event.id > len(trace) or bool(trace[event.id - 1] != event)
 
     def undo(self, *, force: bool = False, restore_view: RestoreView = None) -> None:
         """Return the cluster to the moment before the last action. Raises Refused."""

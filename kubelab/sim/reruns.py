@@ -48,7 +48,7 @@ _last_runs: dict[str, str] = {}
 
 def _get_shell() -> InteractiveShell | None:
     ipython = sys.modules.get("IPython")
-    shell = ipython.get_ipython() if hasattr(ipython, "get_ipython") else None
+    shell = getattr(ipython, "get_ipython", lambda: None)()
     return shell if hasattr(shell, "kernel") else None
 
 

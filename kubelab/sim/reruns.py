@@ -13,6 +13,7 @@ from dataclasses import dataclass, field
 from typing import TYPE_CHECKING, Protocol
 
 from kubelab.sim import memory
+from kubelab.sim.cache import clear_memos
 
 if TYPE_CHECKING:
     from IPython.core.interactiveshell import ExecutionResult, InteractiveShell
@@ -90,6 +91,7 @@ def _on_cell_ended(outcome: ExecutionResult | None) -> None:
     _replace_earlier_runs(run)
     if _last_runs.get(run.cell or run.source) == run.id:
         if _first_runs[run.cell or run.source] != run.id:
+            clear_memos()
             # Clusters contain cycles, and the collector rarely runs by itself (`gc_pause.py`).
             gc.collect()
         memory.check()

@@ -35,7 +35,8 @@ def test_the_fields_of_the_format_have_not_changed(update_golden):
         kind = pending.pop()
         pending += get_args(kind)
         if hasattr(kind, "_fields") and kind not in records:
-            records[kind] = f"{kind.__name__}: {' '.join(kind._fields)}\n"
+            names = (codec.STORED_NAMES.get(name, name) for name in kind._fields)
+            records[kind] = f"{kind.__name__}: {' '.join(names)}\n"
             pending += codec.get_field_types(kind).values()
     golden, text = HERE / f"format-{file.FORMAT}.txt", "".join(sorted(records.values()))
     if update_golden:

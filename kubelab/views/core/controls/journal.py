@@ -314,7 +314,7 @@ class Journal:
         trace, event = self.cluster.trace, mark.last_event
         if event is None or event.id <= trace.begins:
             return False
-        return event.id > len(trace) or bool(trace[event.id - 1] != event)
+        return event.id > len(trace) or trace[event.id - 1] != event
 
     def undo(self, *, force: bool = False, restore_view: RestoreView = None) -> None:
         """Return the cluster to the moment before the last action. Raises Refused."""
@@ -383,7 +383,7 @@ class Journal:
 def _is_change(one: ExternalInput) -> bool:
     if one.verb == "ask":
         request = one.args[1]
-        return request.method != "GET" or request.path.endswith(("/exec", "/attach"))
+        return bool(request.method != "GET" or request.path.endswith(("/exec", "/attach")))
     if one.verb in ("call", "relay"):
         # A request to etcd, from Python or from etcdctl.
         return one.args[2:3] != ("range",)

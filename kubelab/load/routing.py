@@ -513,11 +513,10 @@ class Router:
         key = f"{proxy.name} {target.path.port} {request}"
         behind = Destination(key, client, request.host, target.path.port, request, proxy.name)
         call = OutboundCall("its backend", ingress.CONNECT_SECONDS, True, 502, 504, relay=True)
-        container = self.generator.world.components[f"runtime/{proxy.node}"].containers[
-            proxy.container
-        ]
+        runtime, container_id = proxy.container
+        container = self.generator.world.components[runtime].containers[container_id]
         return target._replace(
-            container=proxy.container,
+            container=container_id,
             cost=resource_usage.request_cost(
                 container, RequestWork(resource_usage.PROXY_REQUEST_COST)
             ),

@@ -26,7 +26,7 @@ from kubelab.api.rest import Response
 from kubelab.apiserver import server
 from kubelab.apiserver.handlers import decoding, get_list_watch, versioning
 from kubelab.apiserver.handlers.pending import ConditionalWrite, PendingRequest
-from kubelab.apiserver.registry import deletion, strategy
+from kubelab.apiserver.registry import deletion, service_allocator, strategy
 from kubelab.apiserver.storage import etcd_keys
 from kubelab.apiserver.storage.watch_cache import UNCACHED_PREFIX, WatchCacheEvent, Watcher
 from kubelab.diy.embedding import EmbeddingHost, is_defined
@@ -447,7 +447,7 @@ class APIServerHost(EmbeddingHost, server.APIServer):
         # The IPAddress objects of a Service are written in the same transaction.
         extra = operation.write.extra if operation.write and call.value is not None else ()
         if call.value is None and operation.model is not None:
-            extra = deletion.list_released_keys(pending.route.kind, operation.model)
+            extra = service_allocator.list_released_keys(pending.route.kind, operation.model)
         write = ConditionalWrite("", call.key, call.value, call.expected or 0, EMPTY, extra=extra)
         request = etcd_keys.build_transaction(write, operation.lease)
         # Both branches also read the previous record, for the audit.

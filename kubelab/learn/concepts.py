@@ -17,7 +17,7 @@ from kubelab.learn.checks import truncate_value
 from kubelab.learn.misconceptions import get_correction
 from kubelab.learn.progress import get_progress_store
 from kubelab.learn.rendering import Note, Renderable
-from kubelab.learn.tables import load_table
+from kubelab.learn.tables.loading import load_table
 
 FORMS = ("before", "after")
 

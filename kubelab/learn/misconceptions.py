@@ -6,7 +6,7 @@ after the trace has shown what really happens.
 
 from __future__ import annotations
 
-from kubelab.learn.tables import load_table
+from kubelab.learn.tables.loading import load_table
 
 
 def is_misconception(name: str) -> bool:

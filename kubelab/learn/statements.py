@@ -10,7 +10,7 @@ from __future__ import annotations
 from html import escape
 
 from kubelab.learn.rendering import BOX, Note, Renderable
-from kubelab.learn.tables import load_table
+from kubelab.learn.tables.loading import load_table
 
 
 class StatementCards(Renderable):

@@ -15,7 +15,7 @@ from typing import Any
 from kubelab.learn import catalog
 from kubelab.learn.catalog import REVIEW_SUFFIX, PredictionQuestion, UnknownIdError
 from kubelab.learn.concepts import load_questions
-from kubelab.learn.tables import load_table
+from kubelab.learn.tables.loading import load_table
 
 Text = tuple[str, dict[str, str]]
 

@@ -9,7 +9,7 @@ from collections import Counter
 import pytest
 
 from kubelab.learn import catalog, guide
-from kubelab.learn.tables import load_table
+from kubelab.learn.tables.loading import load_table
 from tests.tidy import ROOT
 
 UNITS = catalog.load_units()

@@ -6,7 +6,7 @@ import pytest
 
 from kubelab.cluster import Cluster
 from kubelab.learn import catalog, causes, guide, session
-from kubelab.learn.tables import load_table
+from kubelab.learn.tables.loading import load_table
 from tests.learn.case import SEEDS
 from tests.test_docs import ASKED, VOTE, sheets
 from tests.tidy import ROOT

@@ -14,7 +14,8 @@ import dis
 import inspect
 import traceback
 from collections import Counter
-from collections.abc import Callable, Iterable
+from collections.abc import Callable, Iterable, Iterator
+from contextlib import contextmanager
 from types import FunctionType
 from typing import Any
 
@@ -25,7 +26,10 @@ from kubelab.api.status_conditions import is_ready
 from kubelab.client.user import Stream
 from kubelab.cluster.cluster import Cluster, Watch
 from kubelab.etcd.cluster import EtcdCluster
+from kubelab.etcd.records import EtcdError
+from kubelab.kubectl.errors import KubectlError
 from kubelab.learn import traces
+from kubelab.practice.rendering import Verdict
 from kubelab.practice.verdicts import CannotGradeError as CannotGradeError
 from kubelab.practice.verdicts import CheckFailedError as CheckFailedError
 from kubelab.practice.verdicts import NotStartedError as NotStartedError
@@ -103,6 +107,22 @@ def require_manifest(thing: Any) -> list[dict[str, Any]]:
         ) from error
 
 
+@contextmanager
+def explain_invalid_manifest(takes: str, thing: object) -> Iterator[None]:
+    """If a judge stumbles over an invalid manifest, raise what the API server says about it."""
+    try:
+        yield
+    except (LookupError, TypeError, AttributeError, ApiError):
+        try:
+            if takes == "manifest":
+                Cluster(nodes=1).apply(require_manifest(thing))
+        except (ApiError, ValueError) as error:
+            if not isinstance(error, ApiError) or error.code in (400, 422):
+                message = f"the manifest is not valid: {truncate_value(str(error))}"
+                raise CannotGradeError(message, "fix the manifest") from error
+        raise
+
+
 def describe_value(thing: Any) -> str:
     """Describe a value for an error message."""
     if thing is None:
@@ -170,6 +190,17 @@ def overrides_equality(given: Any) -> bool:
     if isinstance(given, (list, tuple, set, frozenset)) and any(map(overrides_equality, given)):
         return True
     return isinstance(type(given).__eq__, FunctionType) and type(given) is not Counter
+
+
+def report_error(id: str, error: Exception) -> Verdict:
+    """Return the verdict for a check that has raised. Only the cluster's own errors are quoted."""
+    if isinstance(error, ApiError | EtcdError | KubectlError | TimeoutError):
+        message = f"This could not be checked: {truncate_value(str(error))}."
+        todo = "make sure that all components are running and that the objects in the task exist"
+    else:
+        message = "This could not be checked, because the check does not expect such an answer."
+        todo = "start over, and change only what the task asks for, or show this to your teacher"
+    return Verdict(id, "refused", message, todo=todo, error=error)
 
 
 def find_error_line(error: BaseException) -> int:

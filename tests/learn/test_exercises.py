@@ -2,9 +2,11 @@
 
 from __future__ import annotations
 
+from dataclasses import replace
+
 import pytest
 
-from kubelab.learn import catalog, session
+from kubelab.learn import catalog, checks, session
 from kubelab.learn.catalog import Exercise
 from tests.learn.case import SEEDS, cases
 
@@ -74,3 +76,26 @@ def test_invalid_submission_gets_a_message_and_no_traceback(number, thing):
     assert not found.passed
     assert "Traceback" not in found.plain()
     assert found.todo or found.hint, found
+
+
+@pytest.mark.parametrize("number", [n for n in IDS if catalog.find_by_id(n).takes == "manifest"])
+@pytest.mark.parametrize("field", ["spec", "metadata"])
+def test_incomplete_manifest_gets_a_message_about_the_manifest(number, field):
+    solution = next(iter(TRIED[number].right.values()))(0)
+    objects = checks.require_manifest(solution)
+    verdict(number, [{k: v for k, v in one.items() if k != field} for one in objects], 0)
+
+
+def test_a_replaced_deployment_is_told_what_it_lacks():
+    c = TRIED["07.1"].start(0)
+    c.kubectl("delete deployment stuck")
+    c.kubectl("create deployment stuck --image=nginx")
+    found = verdict("07.1", c, 0)
+    assert (found.saw, found.wanted) == ("no CPU request", "a CPU request of 3, as before")
+
+
+def test_an_error_inside_a_check_is_not_shown():
+    exercise = replace(catalog.find_by_id("07.1"), judge=lambda *_: {}["requests"])
+    found = session.check_exercise(exercise, "an answer")
+    assert isinstance(found.error, KeyError)
+    assert "requests" not in found.plain() and "components" not in found.plain()

@@ -34,14 +34,15 @@ def check_unblocked(thing: Any, seed: int) -> str:
     pods = worlds.list_ready_pods(c, "app=stuck")
     require(pods, "the pod with app=stuck", "none is ready", "ready")
     for pod in pods:
-        cpu_request = get(pod, "spec", "containers")[0]["resources"]["requests"].get("cpu")
+        cpu_request = get(pod["spec"]["containers"][0], "resources", "requests", "cpu")
         ok = str(cpu_request) == "3"
         require(
             ok,
             f"pod {name_of(pod)}",
-            f"a CPU request of {cpu_request}",
+            f"a CPU request of {cpu_request}" if cpu_request else "no CPU request",
             "a CPU request of 3, as before",
         )
+        require(get(pod, "spec", "nodeName"), f"pod {name_of(pod)}", "no node", "a node")
     checks.require_scheduled(c, pods)
     where = pods[0]["spec"]["nodeName"]
     return f"{name_of(pods[0])} was assigned to {where}, and no other pod was deleted."

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Iterable
 from typing import Any
 
 from kubelab.api.errors import ApiError
@@ -137,7 +138,9 @@ def check_queries(thing: Any, seed: int) -> str:
     """Compare the function with the queries that a pod's resolver sends for nonexistent names."""
     function = checks.require_function(thing, "name", "namespace")
     count = checks.run_test_cases(
-        function, build_query_cases(seed), same=lambda a, b: list(a or ()) == b
+        function,
+        build_query_cases(seed),
+        same=lambda a, b: isinstance(a, Iterable) and list(a) == b,
     )
     return f"For all {count} names, your function listed the same queries as the resolver."
 

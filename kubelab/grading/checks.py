@@ -8,6 +8,7 @@ from kubelab.grading.assignment import GradedItem
 from kubelab.grading.limits import TimeLimitExceeded
 from kubelab.grading.results import Mark, flag_item
 from kubelab.learn import catalog, lab
+from kubelab.learn.checks import explain_invalid_manifest
 from kubelab.practice.checks import iter_checks
 from kubelab.practice.rendering import Verdict
 from kubelab.practice.stage import Stage
@@ -40,7 +41,8 @@ def grade_exercise(item: GradedItem, answer: object, seed: int) -> Mark:
         if item.kind == "exercise" and (folders := lessons.list_lesson_folders([item.location])):
             lessons.run_check(exercise, answer, seed, folders[0])
         else:
-            exercise.judge(answer, seed)
+            with explain_invalid_manifest(exercise.takes, answer):
+                exercise.judge(answer, seed)
     except NotStartedError:
         return Mark(item.id, 0, NOT_ATTEMPTED, NOT_ATTEMPTED, is_fallback=True)
     except CheckFailedError as error:
@@ -65,7 +67,7 @@ def grade_incident(item: GradedItem, answer: object) -> Mark:
         missing = "The repair, its lack of side effects or the root cause is missing."
         return Mark(item.id, share, missing, missing)
     if isinstance(verdict, Verdict) and verdict.error is not None:
-        return flag_item(item, f"{UNCHECKABLE} {verdict.plain()}")
+        return flag_item(item, f"The check raised {describe_exception(verdict.error)}.")
     return Mark(item.id, share, verdict.plain(), "The cluster was not repaired.")
 
 

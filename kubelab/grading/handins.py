@@ -5,17 +5,21 @@ from __future__ import annotations
 import re
 from collections import defaultdict
 from collections.abc import Mapping, Sequence
+from contextlib import suppress
 from functools import cache
 from pathlib import Path, PurePosixPath
 from typing import Literal, NamedTuple
 
 from kubelab import course_files
 from kubelab.api import manifests
+from kubelab.grading import view_work
 from kubelab.grading.assignment import GradedItem, is_mentioned
 from kubelab.grading.results import Mark, Outcome, flag_item
 from kubelab.grading.roster import fold_name
 from kubelab.grading.submissions import Files
+from kubelab.learn import lab
 from kubelab.practice import attempts, packs, progress
+from kubelab.practice.attempts import Attempt
 from kubelab.storage import NewerVersionError
 
 MAX_HAND_INS = 200
@@ -47,11 +51,17 @@ class HandIn(NamedTuple):
     format: Format
     files: tuple[str, ...]
     items: tuple[GradedItem, ...]
+    # The work in views to repeat between the cells of a notebook.
+    attempts: tuple[Attempt, ...] = ()
+    # The share of an item that makes this hand-in unnecessary for it.
+    enough: float = 1
 
 
 def plan_hand_ins(files: Files, items: Sequence[GradedItem]) -> tuple[list[HandIn], Outcome]:
     """Return what to grade, and the flags and notes for the files that cannot be graded."""
     tasks = tuple(item for item in items if item.kind == "task")
+    replayable = tuple(item for item in items if item.kind in ("task", "incident"))
+    recorded: list[Attempt] = []
     manifest_items = [item for item in items if item.takes_manifest]
     hand_ins: list[HandIn] = []
     rest = Outcome([], [])
@@ -62,8 +72,11 @@ def plan_hand_ins(files: Files, items: Sequence[GradedItem]) -> tuple[list[HandI
         if _is_course_material(name, text):
             continue
         format_ = _detect_format(name, text)
-        if tasks and (format_ == "attempts" or attempts.MIME_TYPE in text):
-            hand_ins.insert(0, HandIn("attempts", (name,), tasks))
+        if format_ == "attempts" or attempts.MIME_TYPE in text:
+            hand_ins[:0] = [HandIn("attempts", (name,), replayable)] if replayable else []
+            # A damaged record is reported by its replay, or by the result that it fails to back.
+            with suppress(ValueError):
+                recorded += attempts.read_file(name, text)
         if _is_progress(name, text):
             rest.marks.extend(_flag_unrecorded_tasks(data, tasks))
         if not text.strip():
@@ -88,6 +101,8 @@ def plan_hand_ins(files: Files, items: Sequence[GradedItem]) -> tuple[list[HandI
             unplanned["unknown"].append(name)
         elif len(files) == 1:
             rest.notes.append(f"{name} has stored results, which are never trusted.")
+    work = view_work.list_runs(recorded, items)
+    hand_ins = [run for hand_in in hand_ins for run in _add_view_work(hand_in, work)]
     hand_ins += [
         HandIn("manifest", names, (item,))
         for item in manifest_items
@@ -107,6 +122,17 @@ def plan_hand_ins(files: Files, items: Sequence[GradedItem]) -> tuple[list[HandI
         reason = f"Only the first {MAX_HAND_INS} hand-ins were graded."
         rest.marks.extend(flag_item(item, reason) for item in skipped.items)
     return hand_ins[:MAX_HAND_INS], rest
+
+
+def _add_view_work(hand_in: HandIn, runs: list[tuple[Attempt, ...]]) -> list[HandIn]:
+    """Run code with the work in views. If that fails, try it in other ways, and last without."""
+    if not runs or hand_in.format not in ("notebook", "script"):
+        return [hand_in]
+    recorded = tuple(item for item in hand_in.items if item.id in {one.item for one in runs[0]})
+    # An incident has this share once it is repaired.
+    retry = hand_in._replace(items=recorded, enough=lab.REPAIRED / 100)
+    retries = [retry._replace(attempts=run) for run in [*runs[1:], ()]]
+    return [hand_in._replace(attempts=runs[0]), *retries]
 
 
 def _flag_unrecorded_tasks(data: bytes, tasks: Sequence[GradedItem]) -> list[Mark]:

@@ -36,6 +36,8 @@ class Job:
     lacks_seed: bool = False
     # The IDs of the items that have full marks, and so need no further checks.
     passed: list[str] = field(default_factory=list)
+    # The work in views to repeat between the cells, as stored attempts.
+    attempts: list[dict[str, object]] = field(default_factory=list)
 
     def to_json(self) -> str:
         """Serialize the job for its process."""

@@ -1,7 +1,7 @@
 """Grade a notebook or a Python file by running its code and checking what it passes to `check`.
 
-Stored verdicts are never read. Only the arguments of `check` and the clusters of practice tasks
-count, so printing a verdict or redefining `check` earns nothing.
+Stored verdicts earn nothing. Only the arguments of `check` and the clusters of practice tasks
+count, so printing a verdict or redefining `check` has no effect on the points.
 """
 
 from __future__ import annotations
@@ -22,10 +22,12 @@ from kubelab.grading import checks
 from kubelab.grading.assignment import GradedItem, is_mentioned
 from kubelab.grading.handins import POSSIBLE_ANSWER, is_named_after
 from kubelab.grading.job import Job
-from kubelab.grading.limits import limit_time
+from kubelab.grading.limits import TimeLimitExceeded, limit_time
 from kubelab.grading.results import Mark, flag_item
 from kubelab.grading.tasks import AssignedTasks
+from kubelab.grading.view_work import ViewWork
 from kubelab.learn import practice_widget, student
+from kubelab.learn.experiments import REPLACES_CLUSTER
 from kubelab.practice import attempts
 from kubelab.practice.hooks import grading_hook
 from kubelab.practice.items import Pack
@@ -33,17 +35,18 @@ from kubelab.practice.rendering import Note, Renderable
 from kubelab.practice.stage import Stage
 
 WIDGET_MIME_TYPE = "application/vnd.jupyter.widget-view+json"
-OPENS_TASK = re.compile(r"(?:practice|challenge)\(")
+OPENS_TASK = re.compile(r"""(?:practice|challenge)\(\s*["']?([^"',)]*)""")
 # Code that says which exercise, task or lab it is for.
 STATES_PURPOSE = re.compile(r"\b(?:check|practice|challenge)\(|\bdiy\b")
 
 
 class Cell(NamedTuple):
-    """A code cell, the MIME types of its stored outputs, and the exercise that it is for."""
+    """A code cell, its stored outputs' MIME types and text, and the exercise that it is for."""
 
     source: str
     output_types: frozenset[str] = frozenset()
     exercise: str = ""
+    text: str = ""
 
 
 def parse_cells(text: str) -> list[Cell]:
@@ -54,6 +57,10 @@ def parse_cells(text: str) -> list[Cell]:
                 "".join(cell["source"]),
                 frozenset(key for one in cell.get("outputs", ()) for key in one.get("data", ())),
                 str(cell.get("metadata", {}).get("exercise", "")),
+                "\n".join(
+                    "".join(one.get("text") or one.get("data", {}).get("text/plain", ""))
+                    for one in cell.get("outputs", ())
+                ),
             )
             for cell in json.loads(text)["cells"]
             if cell["cell_type"] == "code"
@@ -66,10 +73,14 @@ def make_cell_runner(namespace: dict[str, object]) -> Callable[[str], object]:
     """Return a function that runs one cell, with magics if IPython is installed."""
     try:
         from IPython.core.interactiveshell import InteractiveShell
+        from traitlets.config import Config
     except ImportError:
         return lambda source: exec(compile(source, "<cell>", "exec"), namespace)
     # The output is discarded, so the value of a cell's last line is not rendered.
-    shell = InteractiveShell.instance(user_ns=namespace, ast_node_interactivity="none")
+    config = Config(HistoryManager={"enabled": False})
+    shell = InteractiveShell.instance(
+        config=config, user_ns=namespace, ast_node_interactivity="none"
+    )
     vars(shell)["showtraceback"] = lambda *_, **__: None
     # `%matplotlib inline` asks for an event loop, which only a kernel has.
     vars(shell)["enable_gui"] = lambda *_, **__: None
@@ -91,10 +102,21 @@ class CodeGrader:
         # The exercises whose answer has reached `check`, or whose cell has failed.
         self.attempted: set[str] = set()
         self.namespace: dict[str, object] = {"__name__": "__main__"}
+        self.view_work = {
+            attempt.item: ViewWork(self.items[attempt.item.lower()], attempt)
+            for attempt in map(attempts.Attempt.from_json, job.attempts)
+        }
+        # The answer that was last passed to `check`, for each item with work in views.
+        self.answers: dict[str, object] = {}
 
     def run(self) -> None:
         """Run the cells, and then grade the tasks and classes that they leave behind."""
         copy_context().run(self._run_cells)
+        for work in list(self.view_work.values()):
+            # The student may have run a cell twice, or removed one, before this work.
+            if work.pending and self._repeat(work, to_end=True) and work.item.id in self.answers:
+                answer = self.answers[work.item.id]
+                self.job.grade(work.item, partial(self._grade_answer, work.item, answer))
         for stage, item in self.stages.items():
             self.job.grade(item, partial(self._grade_final_state, item, stage))
         for item in self.job.items:
@@ -135,6 +157,9 @@ class CodeGrader:
             self.job.flag("its magics need IPython; run `pip install ipython`", self.mentioned)
         run_cell = make_cell_runner(self.namespace)
         for number, cell in enumerate(self.cells, 1):
+            for work in list(self.view_work.values()):
+                is_current = _uses_current_cluster(work.item, self.cells[number - 1 :])
+                self._repeat(work, self.namespace.get("c") if is_current else None)
             try:
                 with limit_time(self.job.step_seconds):
                     run_cell(cell.source)
@@ -148,6 +173,19 @@ class CodeGrader:
                     self.mentioned or None,
                     is_fallback=is_own_mistake or not self.mentioned,
                 )
+
+    def _repeat(self, work: ViewWork, cluster: object = None, *, to_end: bool = False) -> bool:
+        """Repeat the work in views that is due. If that fails, flag its item and return False."""
+        try:
+            with limit_time(self.job.step_seconds):
+                work.follow(cluster)
+                work.advance(to_end=to_end)
+        except (Exception, TimeLimitExceeded) as error:
+            del self.view_work[work.item.id]
+            problem = f"the replay of the work on {work.item.id} {self.job.explain_error(error)}"
+            self.job.flag(problem, [work.item])
+            return False
+        return True
 
     def _get_seed(self) -> int:
         """Return the roster's seed, or else the one that the notebook has set."""
@@ -169,23 +207,30 @@ class CodeGrader:
     def on_task_checked(self, stage: Stage) -> None:
         """Grade a task's cluster as it is now."""
         if item := self.stages.get(stage):
+            if work := self.view_work.get(item.id):
+                self._repeat(work)
             self.job.grade(item, partial(checks.grade_task, item, stage))
 
     def _grade_final_state(self, item: GradedItem, stage: Stage) -> Mark:
         if len(stage.cluster.trace) != stage.since or stage.runner.answer:
             return checks.grade_task(item, stage)
-        types = {name for cell in self.cells for name in cell.output_types}
-        if self.job.format == "script" or attempts.MIME_TYPE in types:
-            return Mark(item.id, 0, checks.NOT_ATTEMPTED, checks.NOT_ATTEMPTED, is_fallback=True)
-        # The notebook may be from an older release, or its outputs may have been cleared.
         reason = "The task was opened, but the notebook has no record of commands in its widget."
-        return flag_item(item, reason, is_fallback=WIDGET_MIME_TYPE not in types)
+        if any(_lacks_record(cell, item) for cell in self.cells):
+            return flag_item(item, reason)
+        has_outputs = any(cell.output_types or cell.text for cell in self.cells)
+        if self.job.format == "notebook" and not has_outputs:
+            # Clearing the outputs also removes the record.
+            return flag_item(item, reason, is_fallback=True)
+        return Mark(item.id, 0, checks.NOT_ATTEMPTED, checks.NOT_ATTEMPTED, is_fallback=True)
 
     def on_check(self, id: str, thing: object) -> Renderable:
         """Grade a call to `check` immediately, because later cells may change the answer."""
         item = self.items.get(" ".join(str(id).lower().split())) or self.tasks.find_item(str(id))
         if item is not None and item.kind != "lab":
             self.attempted.add(item.id.lower())
+            if (work := self.view_work.get(item.id)) and not isinstance(thing, int):
+                self.answers[item.id] = thing
+                self._repeat(work, thing[0] if isinstance(thing, tuple) and thing else thing)
             self.job.grade(item, partial(self._grade_answer, item, thing))
         return _Submitted("submitted for grading")
 
@@ -229,6 +274,25 @@ class _Submitted(Note):
 
     def required(self) -> _Submitted:
         return self
+
+
+def _uses_current_cluster(item: GradedItem, cells: list[Cell]) -> bool:
+    """Check whether the cells go on to check an item with `c`, and do not replace it first."""
+    call = re.compile(rf"""\bcheck\(\s*["']{re.escape(item.id)}["'],\s*\(?c\b""")
+    for cell in cells:
+        if REPLACES_CLUSTER.search(cell.source):
+            return False
+        if call.search(cell.source):
+            return True
+    return False
+
+
+def _lacks_record(cell: Cell, item: GradedItem) -> bool:
+    """Recognize a task's widget from a release that did not record commands."""
+    if WIDGET_MIME_TYPE not in cell.output_types or attempts.MIME_TYPE in cell.output_types:
+        return False
+    opens_item = OPENS_TASK.search(cell.source) and is_mentioned(item, cell.source)
+    return bool(opens_item) or cell.source.strip().isidentifier()
 
 
 def _is_own(program: type) -> bool:

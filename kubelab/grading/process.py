@@ -14,6 +14,7 @@ from pathlib import Path
 
 from kubelab.grading import lessons
 from kubelab.grading.assignment import GradedItem
+from kubelab.grading.claims import flag_lower_marks
 from kubelab.grading.handins import COURSE, HandIn, is_as_shipped, plan_hand_ins
 from kubelab.grading.job import Job
 from kubelab.grading.lessons import copy_files
@@ -69,7 +70,7 @@ class Grader:
         marks += [flag_item(item, problem) for problem in problems[:1] for item in self.items]
         seed = student.seed
         for hand_in in hand_ins:
-            passed = [mark.item for mark in marks if mark.share == 1]
+            passed = [mark.item for mark in marks if mark.share >= hand_in.enough]
             if any(item.id not in passed for item in hand_in.items):
                 outcome = self._grade_hand_in(student, files, hand_in, passed)
                 marks += outcome.marks
@@ -81,7 +82,7 @@ class Grader:
         return StudentResult(
             student.name,
             seed or 0,
-            choose_best_marks(marks, self.items),
+            flag_lower_marks(choose_best_marks(marks, self.items), marks, self.items, files),
             tuple(notes),
             tuple(student.warnings),
         )
@@ -116,6 +117,7 @@ class Grader:
                 str(home / "results.jsonl"),
                 student.lacks_seed,
                 passed,
+                [attempt.to_json() for attempt in hand_in.attempts],
             )
             try:
                 if is_code:

@@ -11,7 +11,7 @@ from html import escape
 
 from kubelab.cluster.cluster import Cluster
 from kubelab.learn import page, practice_widget, student
-from kubelab.practice import attempts, packs
+from kubelab.practice import actions, attempts, packs
 from kubelab.practice.attempts import Attempt
 from kubelab.practice.checks import CheckResult
 from kubelab.practice.items import TASK
@@ -100,8 +100,8 @@ class Challenge(Renderable):
         results = self.sitting.run_checks()
         self._show_results(results)
         is_solved = all(result.holds for result in results)
-        self._record(is_solved)
-        return TextOutput(*self.results, good=is_solved)
+        self.record(is_solved)
+        return attempts.attach_record(TextOutput(*self.results, good=is_solved), self.id)
 
     def hint(self) -> Renderable:
         """Reveal the next hint, and return all that have been revealed."""
@@ -141,7 +141,7 @@ class Challenge(Renderable):
     def _resume(self) -> None:
         try:
             saved = attempts.load(self.id, self.sitting.seed, in_workbench=True)
-            self.journal.repeat(saved.commands)
+            actions.repeat_actions(self.journal, saved.commands)
         except ValueError as error:
             self.journal.start_over()
             self.alert = f"Your earlier work was not restored: {error}."
@@ -155,20 +155,17 @@ class Challenge(Renderable):
     def _on_action(self) -> None:
         # The last results describe a cluster that has now changed.
         self.results, self.alert = [], ""
-        self._record(False)
+        self.record(False)
 
-    def _record(self, is_solved: bool) -> None:
-        actions, previous = self.journal.list_actions(), self._attempt
-        is_too_long = len(actions) > attempts.MAX_COMMANDS
-        self._attempt = replace(
-            previous,
-            commands=actions[: attempts.MAX_COMMANDS],
-            claims_solved=is_solved,
-            is_partial=is_too_long or self.journal.has_outside_changes,
-        )
+    def record(self, is_solved: bool) -> None:
+        """Save the work so far, and whether it has passed a check."""
+        commands, previous = self.journal.list_actions(), self._attempt
+        is_partial = actions.has_cell_changes(self.journal, self.sitting.stage.since)
+        attempt = previous.with_commands(commands, is_partial=is_partial)
+        self._attempt = replace(attempt, claims_solved=is_solved)
         if self._attempt != previous:
             attempts.save(self._attempt, previous)
-        if is_too_long:
+        if len(commands) > attempts.MAX_COMMANDS:
             self.alert = self.labels["too_long"]
         if problem := get_progress_store().error:
             self.alert = f"Warning: {problem}."
@@ -234,11 +231,7 @@ class Challenge(Renderable):
         from IPython.display import display
 
         widget = widget_class()
-        # An empty record tells the grader that nothing was done, as opposed to lost.
-        empty = {attempts.MIME_TYPE: {"version": attempts.VERSION, "attempts": []}}
-        still = Still(
-            widget, lambda: {**render_text(), **empty, **attempts.build_output([self.id])}
-        )
+        still = Still(widget, lambda: {**render_text(), **attempts.build_output([self.id])})
 
         def redraw() -> None:
             widget.whole = self.get_state()

@@ -11,11 +11,18 @@ from typing import Any
 
 from kubelab.cluster.cluster import Cluster
 from kubelab.learn import practice_widget
-from kubelab.learn.checks import CannotGradeError, CheckFailedError, require_cluster, truncate_value
+from kubelab.learn.checks import (
+    CannotGradeError,
+    CheckFailedError,
+    report_error,
+    require_cluster,
+    truncate_value,
+)
 from kubelab.learn.incidents.incident import Incident
 from kubelab.learn.incidents.scenarios import SCENARIOS
 from kubelab.learn.progress import get_progress_store
 from kubelab.learn.rendering import Note, Renderable, Verdict
+from kubelab.learn.view_work import save_view_work
 
 INCIDENTS = {scenario.number: scenario for scenario in SCENARIOS}
 ID_PREFIX = "incident"
@@ -58,6 +65,11 @@ def _build_incident(number: int, seed: int) -> Incident:
     return Incident(INCIDENTS[number], seed)
 
 
+def find_incident(number: int) -> Incident | None:
+    """Return the incident with this number that was started last."""
+    return _STARTED.get(number)
+
+
 def parse_number(id: object) -> int | None:
     """Parse `incident 3`. Return 0 for an unknown incident, and None for any other kind of ID."""
     word, _, rest = str(id).strip().lower().partition(" ")
@@ -83,18 +95,14 @@ def check_incident(number: int, thing: Any) -> Renderable:
     try:
         if isinstance(event, int) and not isinstance(event, bool):
             return _check_cause(current, event)
-        return _check_repair(current, _require_incident_cluster(current, require_cluster(thing)))
+        verdict = _check_repair(current, _require_incident_cluster(current, require_cluster(thing)))
+        return save_view_work(verdict, current.id, thing, current.seed, current.since)
     except CheckFailedError as error:
         return _record_failure(current, error)
     except CannotGradeError as error:
         return Verdict(current.id, "refused", f"{error}.", todo=error.todo)
     except Exception as error:
-        message = (
-            "The repair could not be checked: "
-            f"{truncate_value(str(error) or type(error).__name__)}."
-        )
-        todo = f"make sure that the API server responds, or start over with incident({number})"
-        return Verdict(current.id, "refused", message, todo=todo, error=error)
+        return report_error(current.id, error)
 
 
 def _require_incident_cluster(current: Incident, c: Cluster) -> Cluster:

@@ -65,10 +65,12 @@ def build_widget_bundle(
     folded: bool = False,
     record: Callable[[], Mapping[str, object]] = dict,
     script: str = "page.js",
+    subscribe: Callable[[Callable[[], None]], object] = lambda _: None,
 ) -> dict[str, Any]:
     """Return a MIME bundle with a widget for the questions. It is empty without anywidget.
 
-    `record` returns more MIME types to save in the notebook.
+    `record` returns more MIME types to save in the notebook. `subscribe` receives a function that
+    redraws the widget and saves them again.
     """
     result = load_widget_class(script)
     if result is None:
@@ -78,6 +80,7 @@ def build_widget_bundle(
 
     def draw() -> None:
         widget.whole = {"folded": folded, "questions": [one.get_state() for one in questions]}
+        still.update()
 
     def on_message(_: Any, content: dict[str, Any], __: Any) -> None:
         chosen = next((one for one in questions if one.id == content.get("id")), None)
@@ -91,9 +94,9 @@ def build_widget_bundle(
         if problem := get_progress_store().error:
             chosen.alert = f"{chosen.alert} Warning: {problem}.".lstrip()
         draw()
-        still.update()
 
     draw()
+    subscribe(draw)
     widget.on_msg(on_message)
     register_widget(widget, "/".join(f"{type(one).__name__} {one.id}" for one in questions))
     return still.show()

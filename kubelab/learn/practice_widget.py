@@ -6,24 +6,25 @@
 
 The packs and checks are the same as for `kubelab practice` in a terminal, where you use the real
 kubectl instead of the simulated shell. Time advances only when the learner does something.
-Typed commands are saved, and they are replayed when the learner opens the task again.
+Typed commands and work in views are saved, and are replayed when the learner opens the task again.
 """
 
 from __future__ import annotations
 
 import os
+from collections.abc import Callable
 from dataclasses import dataclass, replace
 from typing import Any, Protocol
 
 from kubelab.learn import page
-from kubelab.practice import attempts, packs
+from kubelab.practice import actions, attempts, packs
 from kubelab.practice.attempts import Attempt
 from kubelab.practice.items import QUESTION
 from kubelab.practice.rendering import Note, Renderable, is_static, pluralize
 from kubelab.practice.selection import select_items
 from kubelab.practice.session import PracticeSession
 from kubelab.practice.source import PackError
-from kubelab.practice.stage import SetupError
+from kubelab.practice.stage import SetupError, Stage
 from kubelab.practice.task_terminal import DISCARD, PREVIEW, SAVE, SESSION_COMMANDS, TaskTerminal
 from kubelab.practice.task_terminal import TYPING_SECONDS as TYPING_SECONDS
 from kubelab.terminal.session import END_OF_INPUT, INTERRUPT
@@ -45,6 +46,9 @@ class OpenSession(Protocol):
     """A practice session or a challenge in a notebook."""
 
     sitting: PracticeSession
+
+    def record(self, is_solved: bool) -> None:
+        """Save the work on the current item, and whether it has passed a check."""
 
 
 def register_session(session: OpenSession) -> None:
@@ -104,8 +108,9 @@ class OpenTask:
 
     attempt: Attempt
     terminal: TaskTerminal
-    # The number of events and the answer after the last command, to detect changes from Python.
-    position: tuple[int, str] = (0, "")
+    stage: Stage
+    # The answer that was typed last, to detect one that was given from Python.
+    answer: str = ""
 
 
 class Practice(Renderable):
@@ -120,6 +125,7 @@ class Practice(Renderable):
         # The reply to the terminal's last message. The count makes equal replies reach the page.
         self._reply: dict[str, object] = {}
         self._message_count = 0
+        self._redraw: Callable[[], None] = lambda: None
         self._open_task()
 
     @property
@@ -141,9 +147,9 @@ class Practice(Renderable):
     def check(self) -> Renderable:
         """Run the current item's checks and return the results."""
         result = self.sitting.check()
-        if result and self._task.attempt.commands:
-            self._record(replace(self._get_attempt(), claims_solved=True))
-        return result
+        if result:
+            self.record(True)
+        return attempts.attach_record(result, self.sitting.item.id)
 
     def hint(self) -> Renderable:
         """Return the next hint."""
@@ -159,11 +165,9 @@ class Practice(Renderable):
     def again(self) -> Practice:
         """Restart the current item."""
         self.sitting.again()
-        self._task.terminal = TaskTerminal(self.sitting)
-        self.said, self._task.position = "", self._get_position()
-        self._record(
-            replace(self._task.attempt, commands=(), claims_solved=False, is_partial=False)
-        )
+        self._task.terminal.journal.on_change = lambda: None
+        self.said = ""
+        self._save_work(self._begin_task(self._task.attempt))
         return self
 
     def answer(self, word: str) -> Renderable:
@@ -174,7 +178,8 @@ class Practice(Renderable):
         """Return a sample solution."""
         solution = self.sitting.solution()
         if self.sitting.entry.shown:
-            self._record(replace(self._task.attempt, solution_shown=True))
+            _save(self._task, replace(self._task.attempt, solution_shown=True))
+            self._redraw()
         return solution
 
     def score(self) -> Renderable:
@@ -200,8 +205,14 @@ class Practice(Renderable):
             return data
         items = [entry.item.id for entry in self.sitting.entries]
         return data | page.build_widget_bundle(
-            self, record=lambda: attempts.build_output(items), script="task.js"
+            self,
+            record=lambda: attempts.build_output(items),
+            script="task.js",
+            subscribe=self._set_redraw,
         )
+
+    def _set_redraw(self, redraw: Callable[[], None]) -> None:
+        self._redraw = redraw
 
     def get_state(self) -> dict[str, Any]:
         """Return the state that the widget displays."""
@@ -273,23 +284,18 @@ class Practice(Renderable):
             terminal.screen += f"{terminal.update.prompt}{text.strip()}\n"
             self.on_command({"do": text.strip()})
             return
-        attempt = self._get_attempt()
         self._run(text)
-        if len(attempt.commands) < attempts.MAX_COMMANDS:
-            self._record(replace(attempt, commands=(*attempt.commands, text), claims_solved=False))
-        else:
-            self._record(replace(attempt, is_partial=True))
-            self.alert = (
-                f"Only the first {attempts.MAX_COMMANDS:,} commands of a task are saved. "
-                "Next: press Start over."
-            )
+        self._save_work(self._task)
         for word in terminal.requests:
             self.on_command({"do": word})
 
     def _run(self, text: str) -> None:
         task = self._task
+        answer = task.stage.runner.answer
         task.terminal.enter(text)
-        self.said, task.position = task.terminal.reply or self.said, self._get_position()
+        self.said = task.terminal.reply or self.said
+        if task.stage.runner.answer != answer:
+            task.answer = task.stage.runner.answer
 
     # Saving and resuming.
 
@@ -299,9 +305,7 @@ class Practice(Renderable):
         register_session(self)
         if item in self._tasks:
             return
-        task = self._tasks[item] = OpenTask(
-            Attempt(item, seed), TaskTerminal(self.sitting), self._get_position()
-        )
+        task = self._begin_task(Attempt(item, seed))
         try:
             saved = attempts.load(item, seed)
         except ValueError as error:
@@ -314,22 +318,47 @@ class Practice(Renderable):
         try:
             for command in saved.commands:
                 self._run(command)
+        except ValueError as error:
+            self.alert = f"Your earlier commands were only partly restored: {error}."
+            return
         finally:
             self.sitting.saves_progress = True
-        count = pluralize(len(saved.commands), "command")
+        count = pluralize(len(actions.list_entries(task.terminal.journal)), "command")
         missing = ", but not the changes that you made from Python" if saved.is_partial else ""
         self.alert = f"Restored {count} from last time{missing}. Start over resets the cluster."
 
-    def _get_position(self) -> tuple[int, str]:
-        return len(self.cluster.trace), self.sitting.stage.runner.answer
+    def _begin_task(self, attempt: Attempt) -> OpenTask:
+        task = OpenTask(attempt, TaskTerminal(self.sitting), self.sitting.stage)
+        self._tasks[attempt.item] = task
 
-    def _get_attempt(self) -> Attempt:
-        """Return the current attempt, marked as partial if anything else changed the cluster."""
-        task = self._task
-        is_unchanged = task.position == self._get_position()
-        return task.attempt if is_unchanged else replace(task.attempt, is_partial=True)
+        def on_view_action() -> None:
+            self._save_work(task)
+            self._redraw()
 
-    def _record(self, attempt: Attempt) -> None:
-        previous, self._task.attempt = self._task.attempt, attempt
-        if attempt != previous:
-            attempts.save(attempt, previous)
+        task.terminal.journal.on_change = on_view_action
+        return task
+
+    def record(self, is_solved: bool) -> None:
+        """Save the work on the current item, and whether it has passed a check."""
+        self._save_work(self._task, is_solved)
+        self._redraw()
+
+    def _save_work(self, task: OpenTask, is_solved: bool = False) -> None:
+        journal = task.terminal.journal
+        # If cells did all the work, opening the task again must not repeat their waits.
+        commands = task.terminal.list_inputs() if actions.list_entries(journal) else ()
+        is_partial = actions.has_cell_changes(journal, task.stage.since)
+        is_partial |= task.stage.runner.answer != task.answer
+        attempt = task.attempt.with_commands(commands, is_partial=is_partial)
+        _save(task, replace(attempt, claims_solved=is_solved))
+        if len(commands) > attempts.MAX_COMMANDS:
+            self.alert = (
+                f"Only the first {attempts.MAX_COMMANDS:,} commands of a task are saved. "
+                "Next: press Start over."
+            )
+
+
+def _save(task: OpenTask, attempt: Attempt) -> None:
+    previous, task.attempt = task.attempt, attempt
+    if attempt != previous:
+        attempts.save(attempt, previous)

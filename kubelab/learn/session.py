@@ -35,12 +35,15 @@ from kubelab.learn.checks import (
     CannotGradeError,
     CheckFailedError,
     NotStartedError,
+    explain_invalid_manifest,
+    report_error,
     require_cluster,
     truncate_value,
 )
 from kubelab.learn.misconceptions import get_correction
 from kubelab.learn.progress import get_progress_store
 from kubelab.learn.rendering import Note, Renderable, Verdict
+from kubelab.learn.view_work import save_view_work
 from kubelab.practice.hooks import grading_hook
 from kubelab.practice.labels import get_labels, load_labels
 from kubelab.practice.progress_entries import PREDICTION_FIELDS
@@ -222,7 +225,8 @@ def check(id: str, thing: Any = ..., *, seed: int | None = None) -> Renderable:
         return _report_unknown(error)
     if isinstance(item, PredictionQuestion):
         return check_cause(item, thing) if _is_event(thing) else _reveal_answer(item, thing)
-    return check_exercise(item, thing, student.get_seed() if seed is None else seed)
+    seed = student.get_seed() if seed is None else seed
+    return save_view_work(check_exercise(item, thing, seed), item.id, thing, seed)
 
 
 def _is_event(value: Any) -> bool:
@@ -272,7 +276,7 @@ def check_prediction(moment: PredictionQuestion, cluster: Any = ...) -> Verdict:
     except CannotGradeError as error:
         return Verdict(moment.id, "refused", f"{error}.", todo=f'check("{moment.id}", c)')
     except Exception as error:
-        return _report_error(moment.id, error)
+        return report_error(moment.id, error)
     if outcome is None:
         return Verdict(moment.id, "open", _explain_pending(moment, cluster), todo=moment.todo)
     entry = get_progress_store().get_entry(moment.id)
@@ -370,7 +374,8 @@ def check_exercise(exercise: Exercise, thing: Any, seed: int = 0) -> Verdict:
             thing = exercise.own()
         if thing is ... or thing is None:
             raise NotStartedError
-        message = exercise.judge(thing, seed)
+        with explain_invalid_manifest(exercise.takes, thing):
+            message = exercise.judge(thing, seed)
     except NotStartedError:
         wanted = exercise.asks.removeprefix("write ")
         todo = labels["write_answer"]
@@ -395,20 +400,11 @@ def check_exercise(exercise: Exercise, thing: Any, seed: int = 0) -> Verdict:
     except CannotGradeError as error:
         return Verdict(number, "refused", f"{error}.", todo=error.todo)
     except Exception as error:
-        return _report_error(number, error)
+        return report_error(number, error)
     entry["passed"] = True
     entry.setdefault("tries", 0)
     get_progress_store().save()
     return Verdict(number, "passed", message, points=exercise.points)
-
-
-def _report_error(number: str, error: Exception) -> Verdict:
-    message = f"This could not be checked: {truncate_value(str(error) or type(error).__name__)}."
-    todo = (
-        "make sure that all components are running and that the objects in the question "
-        "exist, or rerun the notebook from the top"
-    )
-    return Verdict(number, "refused", message, todo=todo, error=error)
 
 
 def hint(id: str) -> Renderable:

@@ -13,7 +13,7 @@ from typing import TYPE_CHECKING, Any
 from kubelab.api.errors import ApiError
 from kubelab.cluster import Cluster
 from kubelab.playground.old_links import MAX_SECONDS, LinkRefusedError
-from kubelab.practice.workbench import step_to
+from kubelab.practice.actions import step_to
 from kubelab.sim import time_skip
 from kubelab.sim.kernel import EPOCH_NS, SECOND
 from kubelab.terminal.computer import HOME

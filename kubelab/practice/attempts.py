@@ -1,4 +1,4 @@
-"""The commands that a learner typed in a task's widget, kept so that they can be replayed.
+"""The work that a learner did in widgets and views, kept so that it can be replayed.
 
 The same task, seed and commands always produce the same cluster. A returning learner therefore gets
 the cluster back from the commands alone, and a grader can judge them without trusting any result.
@@ -7,27 +7,31 @@ the cluster back from the commands alone, and a grader can judge them without tr
 from __future__ import annotations
 
 import json
-from collections.abc import Iterable, Mapping
-from dataclasses import asdict, dataclass
+from collections.abc import Iterable, Mapping, Sequence
+from dataclasses import asdict, dataclass, replace
 
 from kubelab import storage
+from kubelab.practice.actions import repeat_actions
 from kubelab.practice.items import Pack
-from kubelab.practice.progress import get_progress_store
+from kubelab.practice.progress import get_progress_store, parse_entries
 from kubelab.practice.progress_entries import set_aside
+from kubelab.practice.rendering import Renderable, is_static
 from kubelab.practice.session import PracticeSession
-from kubelab.practice.task_terminal import TaskTerminal
+from kubelab.practice.task_terminal import VIEW_ACTION, TaskTerminal
 from kubelab.practice.workbench import TaskJournal
 
 # The type of the notebook output that holds attempts, and the version of its format.
 MIME_TYPE = "application/vnd.kubelab.attempts+json"
-# Version 2 added attempts in the workbench. Other outputs are still written as version 1.
-VERSION = 2
+# Version 2 added challenges, and version 3 the work in any view. Outputs that only have commands
+# from a task's terminal are still written as version 1.
+VERSION = 3
 MAX_COMMANDS = 1_000
+WIDGET_STATE_MIME_TYPE = "application/vnd.jupyter.widget-state+json"
 
 
 @dataclass(frozen=True)
 class Attempt:
-    """What a learner typed since the start of a task."""
+    """What a learner did since the start of a task, an incident or an exercise."""
 
     item: str
     seed: int
@@ -35,10 +39,15 @@ class Attempt:
     solution_shown: bool = False
     # Whether the checks passed for the learner. Only a replay can confirm this.
     claims_solved: bool = False
-    # Whether Python code or a view also changed the cluster, which a replay does not repeat.
+    # Whether Python code also changed the cluster, so that the commands alone do not repeat it.
     is_partial: bool = False
-    # Whether the commands are the actions of a challenge, which `workbench.py` describes.
+    # Whether the commands are those of `actions.py`, rather than the inputs of a `TaskTerminal`.
     in_workbench: bool = False
+
+    def with_commands(self, commands: Sequence[str], *, is_partial: bool) -> Attempt:
+        """Return the attempt with other commands. It is also partial if they are too many."""
+        is_partial = is_partial or len(commands) > MAX_COMMANDS
+        return replace(self, commands=tuple(commands[:MAX_COMMANDS]), is_partial=is_partial)
 
     @property
     def key(self) -> str:
@@ -75,7 +84,7 @@ def replay(attempt: Attempt, pack: Pack, name: str) -> PracticeSession:
     session = PracticeSession([(pack, name)], attempt.seed)
     session.saves_progress = False
     if attempt.in_workbench:
-        TaskJournal(session.stage).repeat(attempt.commands)
+        repeat_actions(TaskJournal(session.stage), attempt.commands)
         return session
     terminal = TaskTerminal(session)
     for command in attempt.commands:
@@ -112,9 +121,28 @@ def build_output(items: Iterable[str]) -> dict[str, object]:
     """Return a MIME bundle that keeps the attempts at some tasks in a saved notebook."""
     entries = get_progress_store().entries
     saved = [one for item in items for one in entries.get(item, {}).get("attempts", {}).values()]
-    has_actions = any(isinstance(one, dict) and one.get("in_workbench") for one in saved)
-    version = VERSION if has_actions else 1
-    return {MIME_TYPE: {"version": version, "attempts": saved}} if saved else {}
+    has_actions = any(isinstance(one, dict) and _has_actions(one) for one in saved)
+    # An empty record tells the grader that nothing was done, as opposed to lost.
+    return {MIME_TYPE: {"version": VERSION if has_actions else 1, "attempts": saved}}
+
+
+def _has_actions(saved: Mapping[str, object]) -> bool:
+    return bool(saved.get("in_workbench")) or ascii(VIEW_ACTION)[1:-1] in ascii(saved)
+
+
+def attach_record(result: Renderable, item: str) -> Renderable:
+    """Make the result of a check carry an item's attempts into the notebook, and return it."""
+    if get_progress_store().entries.get(item, {}).get("attempts") and not is_static():
+        # A verdict is frozen.
+        vars(result)["saved_data"] = build_output([item])
+    return result
+
+
+def read_file(name: str, text: str) -> list[Attempt]:
+    """Return the attempts in a notebook or a progress file. Raises ValueError if it is damaged."""
+    if MIME_TYPE in text:
+        return read_notebook(text)
+    return read_progress(parse_entries(text.encode(), name))
 
 
 def read_progress(entries: Mapping[str, Mapping[str, object]]) -> list[Attempt]:
@@ -127,11 +155,16 @@ def read_notebook(text: str) -> list[Attempt]:
     """Return the attempts in the outputs of a saved notebook. Raises ValueError if damaged."""
     saved: list[object] = []
     try:
-        for cell in json.loads(text)["cells"]:
-            for output in cell.get("outputs", []):
-                if (record := output.get("data", {}).get(MIME_TYPE)) is not None:
-                    storage.check_version("the record of a task", record.get("version"), VERSION)
-                    saved += record["attempts"]
+        notebook = json.loads(text)
+        outputs = [one for cell in notebook["cells"] for one in cell.get("outputs", [])]
+        bundles = [output.get("data", {}) for output in outputs]
+        # Jupyter can also save the state of widgets, which has a copy of their outputs.
+        widgets = notebook.get("metadata", {}).get("widgets", {}).get(WIDGET_STATE_MIME_TYPE, {})
+        bundles += [one["state"].get("still", {}) for one in widgets.get("state", {}).values()]
+        for bundle in bundles:
+            if (record := bundle.get(MIME_TYPE)) is not None:
+                storage.check_version("the record of a task", record.get("version"), VERSION)
+                saved += record["attempts"]
     except (json.JSONDecodeError, LookupError, TypeError, AttributeError, RecursionError):
         raise ValueError("it is not a valid Jupyter notebook") from None
     return _parse(saved)

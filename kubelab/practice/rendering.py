@@ -7,8 +7,10 @@ from __future__ import annotations
 
 import os
 import re
+from collections.abc import Mapping
 from dataclasses import dataclass, field
 from html import escape
+from types import MappingProxyType
 from typing import Any
 
 from kubelab.practice.labels import get_labels
@@ -40,6 +42,9 @@ def is_static() -> bool:
 class Renderable:
     """A value that is displayed as HTML in a notebook and as text in a terminal."""
 
+    # More MIME types to save in the notebook.
+    saved_data: Mapping[str, object] = MappingProxyType({})
+
     def plain(self) -> str:
         """Render as plain text."""
         raise NotImplementedError
@@ -51,8 +56,9 @@ class Renderable:
     def __repr__(self) -> str:
         return escape_controls(self.plain())
 
-    def _repr_mimebundle_(self, **_: Any) -> dict[str, str]:
-        return {"text/plain": escape_controls(self.plain()), "text/html": self.html()}
+    def _repr_mimebundle_(self, **_: Any) -> dict[str, Any]:
+        text = escape_controls(self.plain())
+        return {"text/plain": text, "text/html": self.html(), **self.saved_data}
 
 
 class Note(Renderable):

@@ -6,12 +6,13 @@ therefore determine the cluster, which is what lets `attempts.py` record and rep
 
 from __future__ import annotations
 
+import json
 import re
 import shlex
 from dataclasses import replace
 from functools import partial
 
-from kubelab.practice import scripts
+from kubelab.practice import actions, scripts
 from kubelab.practice.items import QUESTION
 from kubelab.practice.runner import MAX_EVENTS
 from kubelab.practice.session import ACTS, PracticeSession
@@ -21,9 +22,14 @@ from kubelab.terminal.commands import STAND_INS
 from kubelab.terminal.computer import ExtraCommand
 from kubelab.terminal.preview import Page
 from kubelab.terminal.session import END_OF_INPUT, INTERRUPT, TerminalSession
+from kubelab.views.core.controls.journal import get_journal
 
 # These close the editor and load the preview. The text to save or the URL follows the character.
 SAVE, DISCARD, PREVIEW = "\x13", "\x1b", "\x10"
+# This is followed by something that was done in a view, in the form that `actions.py` describes.
+VIEW_ACTION = "\x1d"
+# The kind of this terminal's entries in the cluster's journal.
+TASK_INPUT = "task"
 # The simulated time that passes each time the learner enters a command.
 TYPING_SECONDS = 2
 MAX_SCREEN_LENGTH = 50_000
@@ -66,6 +72,15 @@ class TaskTerminal:
         self.page: Page | None = None
         self.requests: list[str] = []
         self.update = self.session.poll()
+        self.journal = get_journal(self.runner.cluster)
+        self._start = self.journal.mark()
+
+    def list_inputs(self) -> tuple[str, ...]:
+        """Return the inputs that repeat the work in this terminal and in the cluster's views."""
+        return tuple(
+            str(one[1]) if one[0] == TASK_INPUT else VIEW_ACTION + json.dumps(one)
+            for one in actions.list_actions(self.journal, self._start)
+        )
 
     def _build_commands(self) -> dict[str, ExtraCommand]:
         return {
@@ -95,8 +110,16 @@ class TaskTerminal:
         return "", 0
 
     def enter(self, text: str) -> None:
-        """Handle one input, and let time pass until the terminal needs the next."""
+        """Handle one input, and let time pass until the terminal needs the next.
+
+        Raises ValueError if it is a view's action that cannot be repeated.
+        """
         self.reply, self.requests, self.page, problem = "", [], None, ""
+        if text.startswith(VIEW_ACTION):
+            actions.repeat_actions(self.journal, [text[1:]])
+            return
+        self.journal.forget_rewound()
+        start = self.journal.mark()
         self.runner.limit_events()
         try:
             self._apply(text)
@@ -110,6 +133,7 @@ class TaskTerminal:
             self.runner.cluster.history.end = float("inf")
         if problem:
             self.session.interrupt()
+        self.journal.observe(TASK_INPUT, text, start)
         self.update = self.session.poll()
         self.page = self.page or self.update.page
         screen = ("" if self.update.clear else self.screen) + self.update.output + problem

@@ -42,7 +42,10 @@ def test_notebooks_links_work_files_and_progress_files_keep_their_marks(tmp_path
     assert (
         main(["grade", str(GRADING / "assignment.yaml"), str(HAND_INS), "-o", str(tmp_path)]) == 0
     )
-    assert read_marks(tmp_path) == read_marks(GRADING)
+    expected = read_marks(GRADING)
+    # This progress file shows a passed exercise whose code was not handed in.
+    expected["fay"] |= {"points": "", "quotas/count": "", "review": "quotas/count"}
+    assert read_marks(tmp_path) == expected
 
 
 @pytest.mark.parametrize("id", ["week3/outage", "quotas/three-pods", "02/symptom"])

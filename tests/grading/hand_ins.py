@@ -62,7 +62,11 @@ def make_link(item, *lines, **changes):
                 break
             state = playground.on_tick(2)
     playground.on_tick(2)
-    data = zlib.compress(json.dumps(playground.on_state() | changes).encode())[2:-4]
+    return encode_link(playground.on_state() | changes)
+
+
+def encode_link(state):
+    data = zlib.compress(json.dumps(state).encode())[2:-4]
     return f"https://example.org/play.html#{urlsafe_b64encode(data).decode().rstrip('=')}"
 
 

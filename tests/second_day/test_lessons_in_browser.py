@@ -1,9 +1,16 @@
-"""A student works through three lessons, quits, and finds the pictures and the progress again."""
+"""A student works through three lessons, quits, and finds the pictures and the progress again.
+
+They also solve an exercise by mouse, and get its mark.
+"""
+
+import shutil
 
 import pytest
 
 from kubelab import course_files
+from tests.browser.bench import Bench
 from tests.browser.lab import POLL_MS, READY, Lab
+from tests.grading.hand_ins import read_grades
 
 pytestmark = [pytest.mark.browser, pytest.mark.slow]
 
@@ -21,6 +28,16 @@ RUN_THROUGH = """text => {
   const index = notebook.widgets.findIndex(cell => cell.model.sharedModel.source.includes(text));
   notebook.activeCellIndex = index + 1;
   return jupyterapp.commands.execute('notebook:run-all-above');
+}"""
+RUN_CELL = """async ([text, added]) => {
+  const notebook = jupyterapp.shell.currentWidget.content;
+  const index = notebook.widgets.findIndex(cell => cell.model.sharedModel.source.includes(text));
+  notebook.activeCellIndex = index;
+  if (added) {
+    await jupyterapp.commands.execute('notebook:insert-cell-below');
+    notebook.activeCell.model.sharedModel.source = added;
+  }
+  await jupyterapp.commands.execute('notebook:run-cell');
 }"""
 RUN_CODE = """async code => {
   const {kernel} = jupyterapp.shell.currentWidget.sessionContext.session;
@@ -87,13 +104,32 @@ def work_through(lab, page, lesson):
     return description, view.get_attribute("data-event"), option.get_attribute("value")
 
 
-def test_the_pictures_and_the_progress_are_there_on_the_second_day(user, chromium):
+def solve_by_mouse(lab, page):
+    """Follow the hint of exercise 07.1, remove the taint in the view, check and save."""
+    switch_to(page, LESSONS[0])
+    page.evaluate(RUN_CELL, ['experiment("07.1"', ""])
+    page.evaluate(RUN_CELL, ['experiment("07.1"', "views.scheduler(c, pod)"])
+    bench = Bench(page.locator(".jp-Cell.jp-mod-active .kl[data-view]")).wait()
+    bench.use("edit-node-3").press("Remove maintenance=done:NoSchedule")
+    page.evaluate(RUN_CELL, ['check("07.1"', ""])
+    page.get_by_text("07.1 ✓").wait_for()
+    lab.save(page)
+    assert lab.failures(page) == []
+
+
+def test_the_mark_the_pictures_and_the_progress_are_there_on_the_second_day(user, chromium):
     folder = user.home / "kubelab-notebooks"
     with InstalledLab(user, chromium) as lab:
         page = open_tour(lab)
         assert "site-packages" in page.evaluate(RUN_CODE, "import kubelab; print(kubelab.__file__)")
         lab.save(page)
         pictures = {lesson: work_through(lab, page, lesson) for lesson in LESSONS}
+        solve_by_mouse(lab, page)
+    (user.home / "hand-ins").mkdir()
+    shutil.copy(folder / LESSONS[0], user.home / "hand-ins/ada.ipynb")
+    user.run("kubelab", "grade", "07.1,07.3,07/challenges", "hand-ins", "--time-limit", "300")
+    row = read_grades(user.home / "grades")["ada"]
+    assert [row[name] for name in ("07.1", "07.3", "07/pending", "review")] == ["1", "0", "0", ""]
     edited = set(course_files.read_record(folder)) - course_files.find_unedited(folder)
     assert edited == set(LESSONS)
 

@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import html
 import os
+from collections.abc import Mapping
 from functools import lru_cache
 from pathlib import Path
 from typing import Any
@@ -16,6 +17,7 @@ from kubelab.api.clusterlike import ClusterLike
 from kubelab.sim import arguments, reruns
 from kubelab.views.core import widget
 from kubelab.views.core.bundling import bundle_module
+from kubelab.views.core.controls.journal import CONTINUED, Journal, Mark, get_journal
 from kubelab.views.core.palette import build_theme_css
 from kubelab.views.core.saved_output import Still, define_widget
 
@@ -23,6 +25,14 @@ HERE = Path(__file__).parent
 # The number of characters that stay on the screen, and the most that one tick may advance.
 MAX_SCREEN_LENGTH = 200_000
 MAX_TICK_SECONDS = 30
+# The name in a journal of each message that carries typing.
+KEYBOARD_INPUTS = {
+    "line": "feed",
+    "save": "close_editor",
+    "quit": "close_editor",
+    "interrupt": "interrupt",
+    "end": "end_input",
+}
 GREETING = "A simulated bash. Type `help` for the commands.\n"
 
 
@@ -52,8 +62,12 @@ class TerminalView:
         """Apply a message from the page, and return the reply. Errors are shown in the terminal."""
         reply: dict[str, Any] = {"to": message.get("type")}
         problem, before = "", self.session.elapsed_ns
+        journal = get_journal(self.session.cluster)
+        journal.forget_rewound()
+        start = journal.mark()
         try:
             reply |= self._apply(message)
+            _record(journal, message, start)
         except (ValueError, TypeError, LookupError, OSError) as error:
             problem = f"kubelab: {error}\n"
         update = self.session.poll()
@@ -124,6 +138,20 @@ class TerminalView:
         if self._still is not None:
             self.widget.close()
             self._still = None
+
+
+def _record(journal: Journal, message: Mapping[str, object], start: Mark) -> None:
+    """Record what a message did, so that the work can be graded."""
+    kind = str(message.get("type"))
+    if kind in KEYBOARD_INPUTS:
+        text = str(message.get("text", "")) if kind in ("line", "save") else None
+        journal.observe(KEYBOARD_INPUTS[kind], text, start)
+    elif journal.has_changes(start.inputs):
+        # A command that was typed earlier has continued.
+        journal.observe(CONTINUED, None, start)
+    else:
+        return
+    journal.on_change()
 
 
 def terminal(cluster: ClusterLike, *, rows: int = 18) -> TerminalView:

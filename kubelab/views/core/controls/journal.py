@@ -32,6 +32,8 @@ MAX_UNDO_STEPS = 50
 MAX_SCREEN_LENGTH = 30_000
 # What a command line can send, named after the methods of the terminal session.
 KEYBOARD_INPUTS = ("feed", "interrupt", "end_input", "close_editor")
+# The kind of an entry that stands for the later effects of an earlier input.
+CONTINUED = "continued"
 SERVED = "Real clients may already have seen the result, so this cluster cannot go back."
 CHANGED = "A cell, a terminal or another view has changed the cluster or your files since {}."
 FORK_OFFERS = {"undo": ("Go back in a fork", "copy"), "redo": ("Redo in a fork", "copy")}
@@ -81,6 +83,7 @@ class Checkpoint(NamedTuple):
     prompt: str
     editor: tuple[str, str] | None
     restore_view: RestoreView
+    observed: tuple[Entry, ...] = ()
 
 
 class Action(NamedTuple):
@@ -98,6 +101,7 @@ class Journal:
 
     Attributes:
         session: The terminal session to use instead of the cluster's own, such as a task's.
+        observed: The inputs of terminal widgets, which are recorded but are not actions to undo.
         author: The view that the user has last acted in.
         undo_refusal: Why the cluster cannot go back, if it cannot.
         has_command_line: Whether the user can type commands into a view.
@@ -108,6 +112,7 @@ class Journal:
         self.cluster: Any = cluster
         self.session: TerminalLike | None = None
         self.entries: list[Entry] = []
+        self.observed: list[Entry] = []
         self.done: deque[Action] = deque(maxlen=MAX_UNDO_STEPS)
         self.undone: list[Action] = []
         self.author: ref[View] | None = None
@@ -216,6 +221,10 @@ class Journal:
         self.entries.append(Entry(kind, text, start, self.mark(), is_whole))
         return output, status
 
+    def observe(self, kind: str, text: str | None, start: Mark) -> None:
+        """Record an input that a terminal widget has applied since `start`."""
+        self.observed.append(Entry(kind, text, start, self.mark(), False))
+
     def _press(self, session: TerminalLike, kind: str, text: str | None) -> tuple[str, int]:
         if kind == "feed":
             session.type_and_wait(text or "")
@@ -274,7 +283,8 @@ class Journal:
         cluster, session = self.cluster, self.get_session()
         copies = cluster.fork(), session and session.copy_for(cluster, cluster)
         records = tuple(self.entries), tuple(get_desk(cluster).action_starts)
-        return Checkpoint(label, *copies, *records, self.prompt, self.editor, restore_view)
+        screen = self.prompt, self.editor, restore_view
+        return Checkpoint(label, *copies, *records, *screen, tuple(self.observed))
 
     def _forget_later_starts(self) -> None:
         starts = get_desk(self.cluster).action_starts
@@ -305,6 +315,8 @@ class Journal:
         while self.entries and self._is_rewound(self.entries[-1].end):
             self.entries.pop()
             self._forget_later_starts()
+        while self.observed and self._is_rewound(self.observed[-1].end):
+            self.observed.pop()
         while self.done and self.done[-1].first >= len(self.entries):
             self.done.pop()
         if self.undone and self._is_rewound(self.undone[-1].start):
@@ -366,7 +378,7 @@ class Journal:
         self.cluster.restore(checkpoint.cluster)
         if checkpoint.session and (session := self.get_session()):
             session.restore(checkpoint.session)
-        self.entries[:] = checkpoint.entries
+        self.entries[:], self.observed[:] = checkpoint.entries, checkpoint.observed
         self.prompt, self.editor = checkpoint.prompt, checkpoint.editor
         desk = get_desk(self.cluster)
         desk.action_starts[:] = checkpoint.action_starts

@@ -1,0 +1,39 @@
+"""Save the work in views that has led to a passed check, so that a grader can repeat it."""
+
+from __future__ import annotations
+
+import json
+from contextlib import suppress
+
+from kubelab.learn import practice_widget
+from kubelab.practice import actions, attempts
+from kubelab.practice.attempts import Attempt
+from kubelab.practice.rendering import Renderable
+from kubelab.views.core.controls.journal import Journal
+
+
+def find_journal(answer: object) -> Journal | None:
+    """Return the journal of the cluster that an answer is or contains, if a view has opened one."""
+    parts = answer if isinstance(answer, tuple | list) else [answer]
+    journals = (getattr(part, "journal", None) for part in parts)
+    return next((one for one in journals if isinstance(one, Journal)), None)
+
+
+def save_view_work(
+    result: Renderable, id: str, answer: object, seed: int, since: int = 0
+) -> Renderable:
+    """Save the work on an item if its check has passed, and return the result with the record.
+
+    `since` is the last event of the item's own setup, if it has one.
+    """
+    session, journal = practice_widget.find_session(id), find_journal(answer)
+    if result and session is not None:
+        session.record(True)
+    elif result and journal is not None and actions.list_entries(journal):
+        attempt = previous = Attempt(id, seed, claims_solved=True, in_workbench=True)
+        with suppress(ValueError):
+            previous = attempts.load(id, seed, in_workbench=True)
+        commands = [json.dumps(one) for one in actions.list_actions(journal)]
+        is_partial = actions.has_cell_changes(journal, since)
+        attempts.save(attempt.with_commands(commands, is_partial=is_partial), previous)
+    return attempts.attach_record(result, id)

@@ -89,7 +89,7 @@ def get_pod_info(pod: Obj) -> PodInfo:
 
 def parse_policy(policy: Obj) -> Policy:
     """Parse a NetworkPolicy object."""
-    spec = policy["spec"]
+    spec = policy.get("spec") or Obj()
     types = spec.get("policyTypes") or (["Ingress", "Egress"] if "egress" in spec else ["Ingress"])
     return Policy(
         key_of(policy),

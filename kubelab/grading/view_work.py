@@ -7,9 +7,9 @@ from collections import deque
 from collections.abc import Sequence
 from dataclasses import replace
 from itertools import zip_longest
+from typing import cast
 
-from kubelab.cluster.cluster import Cluster
-from kubelab.etcd.cluster import EtcdCluster
+from kubelab.api.clusterlike import ClusterLike
 from kubelab.grading.assignment import GradedItem
 from kubelab.grading.tasks import AssignedTasks
 from kubelab.learn import experiments, lab, practice_widget
@@ -54,16 +54,16 @@ class ViewWork:
 
     def __init__(self, item: GradedItem, attempt: Attempt) -> None:
         self.item, self.attempt = item, attempt
-        self.cluster: Cluster | EtcdCluster | None = None
+        self.cluster: ClusterLike | None = None
         self.pending: deque[str] = deque()
         self._terminal: TaskTerminal | None = None
 
     def follow(self, candidate: object = None) -> None:
         """Begin again if the item has a new cluster. An exercise may only have a `candidate`."""
         cluster = self._find_cluster(candidate)
-        if not isinstance(cluster, Cluster | EtcdCluster) or cluster is self.cluster:
+        if not hasattr(cluster, "journal") or cluster is self.cluster:
             return
-        self.cluster, self.pending = cluster, deque(self.attempt.commands)
+        self.cluster, self.pending = cast(ClusterLike, cluster), deque(self.attempt.commands)
         if not self.attempt.in_workbench and (task := practice_widget.find_session(self.item.id)):
             self._terminal = TaskTerminal(task.sitting)
 

@@ -140,10 +140,11 @@ def test_two_widgets_on_one_task_both_keep_their_commands():
     first.run_commands("kubectl get pods")
     second.cluster.kubectl("create namespace from-python")
     second.run_commands("kubectl get nodes")
-    assert {one.commands: one.is_partial for one in attempts.read_progress(read_entries())} == {
-        ("kubectl get pods",): False,
-        ("kubectl get nodes",): True,
-    }
+    saved = {one.is_partial: one.commands for one in attempts.read_progress(read_entries())}
+    assert saved[False] == ("kubectl get pods",)
+    *actions, typed = saved[True]
+    assert [json.loads(one[1:])[0] for one in actions] == ["cells", "step"]
+    assert typed == "kubectl get nodes"
 
 
 def test_restoring_replaces_only_unedited_files_and_can_be_repeated(start_kernel):

@@ -283,8 +283,8 @@ class Journal:
         cluster, session = self.cluster, self.get_session()
         copies = cluster.fork(), session and session.copy_for(cluster, cluster)
         records = tuple(self.entries), tuple(get_desk(cluster).action_starts)
-        screen = self.prompt, self.editor, restore_view
-        return Checkpoint(label, *copies, *records, *screen, tuple(self.observed))
+        checkpoint = Checkpoint(label, *copies, *records, self.prompt, self.editor, restore_view)
+        return checkpoint._replace(observed=tuple(self.observed))
 
     def _forget_later_starts(self) -> None:
         starts = get_desk(self.cluster).action_starts

@@ -4,7 +4,7 @@
     python -m generators.notebook_text /tmp/07.md notebooks/07-scheduler-filtering.ipynb
 
 Only the notebook is committed. It has no outputs after the conversion, so store them with
-`python -m tests.make_outputs 07`.
+`python -m tests.support.make_outputs 07`.
 """
 
 from __future__ import annotations

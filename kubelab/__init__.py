@@ -3,8 +3,8 @@
     from kubelab import Cluster
     c = Cluster(nodes=3)
 
-The subpackages follow the architecture of Kubernetes. To see how they are wired together, start
-with `kubelab.cluster`.
+The cluster is in `control_plane`, `node` and `network`, and the widgets are in `views`. To see how
+they are wired together, start with `cluster`.
 """
 
 from __future__ import annotations
@@ -20,36 +20,35 @@ _importer.install()
 
 from kubelab.api import etcdctl_lines as _etcdctl_lines  # noqa: E402
 from kubelab.api.errors import ApiError  # noqa: E402
-from kubelab.sim.gc_pause import import_without_gc as _import_without_gc  # noqa: E402
+from kubelab.sim.lazy import export_lazily as _export_lazily  # noqa: E402
 
 if TYPE_CHECKING:
     from IPython.core.interactiveshell import InteractiveShell
 
     from kubelab.api.objects import thaw as editable
     from kubelab.cluster import Cluster
-    from kubelab.kubectl.errors import KubectlError
-    from kubelab.runtime.custom_images.store import SHOP_MANIFEST as DEMO_SHOP
+    from kubelab.node.runtime.custom_images.store import SHOP_MANIFEST as DEMO_SHOP
     from kubelab.sim.history import History
+    from kubelab.tools.kubectl.errors import KubectlError
 
 # This is the only place that defines the version. A release is tagged `v` followed by it.
 __version__ = "0.2.0"
 __all__ = ["DEMO_SHOP", "ApiError", "Cluster", "KubectlError", "editable", "load_ipython_extension"]
 
-# These are imported on first use, so that `import kubelab` is fast.
-_LAZY_NAMES = {
-    "DEMO_SHOP": ("kubelab.runtime.custom_images.store", "SHOP_MANIFEST"),
-    "Cluster": ("kubelab.cluster", "Cluster"),
-    "KubectlError": ("kubelab.kubectl.errors", "KubectlError"),
-    "editable": ("kubelab.api.objects", "thaw"),
-}
-
+_export_lazily(
+    __name__,
+    {
+        "DEMO_SHOP": "node.runtime.custom_images.store:SHOP_MANIFEST",
+        "Cluster": "cluster",
+        "KubectlError": "tools.kubectl.errors",
+        "diy": "learn",
+        "editable": "api.objects:thaw",
+    },
+)
 
 if not TYPE_CHECKING:
 
     def __getattr__(name: str) -> object:
-        if name in _LAZY_NAMES:
-            module, attribute = _LAZY_NAMES[name]
-            return getattr(_import_without_gc(module), attribute)
         return _importer.resolve_old_name(__name__, name)
 
 
@@ -63,13 +62,13 @@ def load_ipython_extension(shell: InteractiveShell) -> None:
     Args:
         shell: The IPython shell that loads the extension.
     """
-    from kubelab import magics
+    from kubelab.cli import magics
 
     magics.register_magics(shell)
 
 
 def _run_etcdctl(history: History, line: str) -> tuple[str, int]:
-    from kubelab.etcdctl.standalone import run_line
+    from kubelab.tools.etcdctl.standalone import run_line
 
     return run_line(history, line)
 

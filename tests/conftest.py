@@ -17,7 +17,7 @@ from zlib import crc32
 import pytest
 from hypothesis import settings
 
-from tests import tiers
+from tests.support import tiers
 
 # Property tests use the same examples in every run, and have no deadline.
 settings.register_profile("kubelab", derandomize=True, deadline=None, database=None)
@@ -25,45 +25,38 @@ settings.load_profile("kubelab")
 
 # These tests need sockets, processes, threads or POSIX even to be imported.
 NATIVE_ONLY = [
-    "browser/*",
-    "etcdctl/test_against_real.py",
-    "grading/test_every_task.py",
-    "grading/test_exports.py",
-    "grading/test_right_files.py",
-    "grading/test_tasks.py",
-    "imported/test_following.py",
-    "imported/test_reading.py",
-    "imported/test_real.py",
-    "kubeconfig/*",
-    "pyodide/*",
-    "practice/test_terminal.py",
-    "realplane/*",
-    "second_day",
-    "second_day/*",
-    "serve/*",
-    "site/*",
-    "test_notebooks.py",
-    "test_packaging.py",
-    "test_trace_hash.py",
-    "test_manual.py",
+    "learn/grading/test_every_task.py",
+    "learn/grading/test_exports.py",
+    "learn/grading/test_right_files.py",
+    "learn/grading/test_tasks.py",
+    "learn/packs/test_terminal.py",
+    "project/pyodide/*",
+    "project/site/*",
+    "project/test_manual.py",
+    "project/test_notebooks.py",
+    "project/test_packaging.py",
+    "project/test_trace_hash.py",
+    "project/wheel",
+    "project/wheel/*",
+    "stories/realplane/*",
+    "tools/etcdctl/test_against_real.py",
+    "tools/imported/test_following.py",
+    "tools/imported/test_reading.py",
+    "tools/imported/test_real.py",
+    "tools/kubeconfig/*",
+    "tools/serve/*",
+    "views/browser/*",
 ]
 if sys.platform == "emscripten":
     collect_ignore_glob = NATIVE_ONLY
 
 # These folders run whole clusters for a long time, and take four fifths of the suite's time.
-LONG = (
-    "bench",
-    "diy",
-    "fuzz",
-    "kubeadm",
-    "learn",
-    "nodes",
-    "practice",
-    "stories",
-    "timelines",
-    "views",
-)
+LONG = ("learn", "node/kubeadm", "project/bench", "stories", "views")
 LONG_SHARE_FACTOR = 4
+
+
+def is_long(file: str) -> bool:
+    return file.startswith(tuple(f"tests/{folder}/" for folder in LONG))
 
 
 def pytest_addoption(parser: pytest.Parser) -> None:
@@ -72,7 +65,7 @@ def pytest_addoption(parser: pytest.Parser) -> None:
         "--tier",
         choices=("default", "rest", "all"),
         default="all",
-        help="run the default tier (see tests/tiers.py), the remaining tests, or both",
+        help="run the default tier (see tests/support/tiers.py), the remaining tests, or both",
     )
     parser.addoption(
         "--quick",
@@ -94,11 +87,10 @@ def pytest_ignore_collect(collection_path: Path, config: pytest.Config) -> bool 
     """Skip the test files that `--tier` or `--share` excludes."""
     index, shares = (int(part) for part in config.getoption("share").split("/"))
     file = collection_path.relative_to(config.rootpath).as_posix()
-    is_long = file.startswith(tuple(f"tests/{folder}/" for folder in LONG))
     if config.getoption("tier") == "default" and collection_path.match("test_*.py"):
         if not tiers.has_default_tests(file.removeprefix("tests/")):
             return True
-    if shares > 1 and is_long:
+    if shares > 1 and is_long(file):
         shares *= LONG_SHARE_FACTOR
     return (file.endswith(".py") and crc32(file.encode()) % shares != index % shares) or None
 
@@ -123,7 +115,7 @@ def group_for_xdist(items: list[pytest.Item]) -> None:
     front, so that the run does not end with every process waiting for one.
     """
     first = ("pyodide", "site", "browser")
-    together = (*first, "imported", "second_day")
+    together = (*first, "imported", "wheel")
     slow = {item.path for item in items if item.get_closest_marker("slow")}
 
     def position(item: pytest.Item) -> int:
@@ -132,7 +124,7 @@ def group_for_xdist(items: list[pytest.Item]) -> None:
             return len(first) + 2
         if folder in first:
             return first.index(folder)
-        return len(first) + (item.path not in slow and folder not in LONG)
+        return len(first) + (item.path not in slow and not is_long(item.nodeid))
 
     for item in items:
         if not item.get_closest_marker("xdist_group"):
@@ -183,7 +175,7 @@ def chromium() -> str:
 @pytest.fixture(scope="session")
 def fetched() -> Callable[..., Any]:
     """Call a function that downloads packages. If that fails, skip the test, except in CI."""
-    from tests.pyodide.prepare import Unavailable
+    from tests.project.pyodide.prepare import Unavailable
 
     def call(function: Callable[..., Any], *args: str) -> Any:
         try:
@@ -199,7 +191,7 @@ def fetched() -> Callable[..., Any]:
 @pytest.fixture(scope="session")
 def wheel(tmp_path_factory, pytestconfig, fetched):
     """A wheel built from this checkout."""
-    from tests.pyodide.prepare import fetch
+    from tests.project.pyodide.prepare import fetch
 
     folder = tmp_path_factory.mktemp("wheel")
     options = ["-q", "--no-deps", "-w", str(folder), str(pytestconfig.rootpath)]

@@ -24,7 +24,7 @@ from collections.abc import Callable
 from pathlib import Path
 
 from kubelab.learn import slides
-from kubelab.playground import practice
+from kubelab.learn.playground import practice
 from kubelab.views.core import export, page
 from kubelab.views.terminal_view import view as terminal_view
 from website import course, downloads, frame, later, manual, memory, stories
@@ -36,8 +36,9 @@ ROOT = HERE.parent
 WORKER_MODULES = ("__init__", "later", "shop")
 # Each page has its own snapshot, so that it loads only what it needs.
 SNAPSHOTS = {"begin_front.py": "cluster.zst", "begin_playground.py": "playground.zst"}
-# Only notebooks use the data files of these packages.
-COURSE_PACKAGES = {"learn", "diy", "grading", "_compat"}
+# Only notebooks use the data files of these packages, apart from those of the playground's folders.
+COURSE_PACKAGES = ("kubelab/learn/", "kubelab/_compat/")
+PLAYGROUND_PACKAGES = ("kubelab/learn/packs/", "kubelab/learn/playground/")
 FONT = "@fontsource/m-plus-1-code/files/m-plus-1-code-latin-400-normal.woff2"
 
 
@@ -87,15 +88,14 @@ def cluster(site: Path, work: Path) -> None:
     files = [path for path in sorted(libraries.rglob("*")) if path.is_file()]
     write_archive(site / "libraries.zip", libraries, files)
     # The playground reads data files, such as practice tasks, without importing anything new.
-    ours = [
-        path for path in files if path.relative_to(libraries).parts[0] in ("kubelab", "website")
-    ]
-    data = [
-        p
-        for p in ours
-        if p.suffix != ".pyc" and not COURSE_PACKAGES.intersection(p.relative_to(libraries).parts)
-    ]
+    data = [path for path in files if is_playground_data(path.relative_to(libraries).as_posix())]
     write_archive(site / "data.zip", libraries, data)
+
+
+def is_playground_data(name: str) -> bool:
+    if name.endswith(".pyc") or not name.startswith(("kubelab/", "website/")):
+        return False
+    return name.startswith(PLAYGROUND_PACKAGES) or not name.startswith(COURSE_PACKAGES)
 
 
 def write_archive(path: Path, folder: Path, files: list[Path]) -> None:

@@ -12,7 +12,7 @@ table = sys.modules["kubelab._compat.table"] = ModuleType("table")
 vars(table).update(MOVED={}, RENAMED={}, SPLIT={})
 
 from kubelab import views  # noqa: E402
-from kubelab.playground import worker  # noqa: E402
+from kubelab.learn.playground import worker  # noqa: E402
 from website import later, shop  # noqa: E402
 
 later.install()

@@ -6,13 +6,20 @@ import pkgutil
 from pathlib import Path
 from tempfile import TemporaryDirectory
 
-from kubelab.playground import session
+from kubelab.learn.playground import session
 from kubelab.views.dashboard_view.tabs import TABS
 from website import later
 
 later.install()
-PACKAGES = "kubectl etcdctl terminal standins runtime.shell runtime.programs scheduler.whatif"
-for name in PACKAGES.split():
+PACKAGES = (
+    "control_plane.scheduler.whatif",
+    "node.programs",
+    "tools.etcdctl",
+    "tools.kubectl",
+    "tools.standins",
+    "tools.terminal",
+)
+for name in PACKAGES:
     package = importlib.import_module(f"kubelab.{name}")
     for module in pkgutil.walk_packages(package.__path__, f"{package.__name__}."):
         importlib.import_module(module.name)

@@ -8,7 +8,7 @@ from pathlib import Path
 from typing import Any
 
 from kubelab import Cluster, views
-from kubelab.playground import practice, worker
+from kubelab.learn.playground import practice, worker
 from kubelab.views.core import export, images
 from kubelab.views.core.fonts import FAMILY
 from kubelab.views.core.palette import LIGHT

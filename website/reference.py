@@ -10,14 +10,14 @@ from contextlib import redirect_stdout, suppress
 from pathlib import Path
 
 import kubelab
-from kubelab import diy, learn, views
+from kubelab import learn, views
 from kubelab.addons.autoscaler import node_groups
 from kubelab.addons.metrics import series
 from kubelab.cli.main import main
-from kubelab.kubelet import usage
-from kubelab.learn import slides
+from kubelab.learn import diy, slides
 from kubelab.learn.decks import execution
-from kubelab.runtime.programs import catalog, generic, samples
+from kubelab.node.kubelet import usage
+from kubelab.node.programs import catalog, generic, samples
 
 ROOT = Path(__file__).resolve().parent.parent
 
@@ -160,20 +160,11 @@ def annotations_table() -> str:
     return _table(("Key", "Type", "Meaning"), rows)
 
 
-def layers() -> str:
-    """Draw the import layers that pyproject.toml defines."""
-    pyproject = (ROOT / "pyproject.toml").read_text("utf-8")
-    block = pyproject.partition("\nlayers = [")[2].partition("]")[0]
-    rows = [row.replace("|", "·").center(90).rstrip() for row in re.findall(r'"(.+)"', block)]
-    return "```text\n" + "\n".join(rows) + "\n```\n"
-
-
 SECTIONS: dict[str, Callable[[], str]] = {
     "annotations": annotations_table,
     "api": api,
     "cli": cli,
     "images": images,
-    "layers": layers,
     "magics": magics,
     "slides": slide_links,
 }

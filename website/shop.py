@@ -13,11 +13,11 @@ import kubelab
 from kubelab import Cluster, views
 from kubelab.api.objects import Obj, get, name_of
 from kubelab.api.status_conditions import get_condition
-from kubelab.controllers.nodelifecycle.node_lifecycle_controller import (
+from kubelab.control_plane.controllers.nodelifecycle.node_lifecycle_controller import (
     GRACE_SECONDS,
     MONITOR_PERIOD_SECONDS,
 )
-from kubelab.playground import worker
+from kubelab.learn.playground import worker
 from kubelab.sim.plurals import join_names
 from kubelab.views.core.controls.journal import get_journal
 from kubelab.views.outages import list_stopped_components

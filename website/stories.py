@@ -11,7 +11,7 @@ from pathlib import Path
 from typing import Any
 
 from kubelab import Cluster, views
-from kubelab.playground import worker
+from kubelab.learn.playground import worker
 from kubelab.views.core.view import View
 from website import frame
 

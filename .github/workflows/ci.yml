@@ -44,7 +44,7 @@ jobs:
         if: runner.os == 'Windows'
         run: >-
           python scripts/start.py test --tier=all
-          tests/test_windows.py tests/test_storage.py tests/second_day/test_lab_command.py
+          tests/project/test_windows.py tests/sim/test_storage.py tests/project/wheel/test_lab_command.py
 
   coverage:
     runs-on: ubuntu-latest

@@ -13,10 +13,10 @@ jobs:
       fail-fast: false
       matrix:
         tests:
-          - tests/diy
-          - tests/learn
-          - tests/pyodide
-          - --ignore=tests/diy --ignore=tests/learn --ignore=tests/pyodide
+          - tests/learn/diy
+          - tests/learn --ignore=tests/learn/diy
+          - tests/project/pyodide
+          - --ignore=tests/learn --ignore=tests/project/pyodide
     runs-on: ubuntu-latest
     container: debian:12
     timeout-minutes: 360

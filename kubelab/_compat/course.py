@@ -13,7 +13,7 @@ from contextlib import suppress
 from pathlib import Path
 from typing import Any
 
-from kubelab import storage
+from kubelab.sim import storage
 
 MANIFESTS = Path(__file__).with_name("course_manifests")
 QUOTED_FILE_NAME = re.compile(r"""["']([a-z]+\.yaml)["']""")

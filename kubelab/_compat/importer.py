@@ -33,6 +33,7 @@ LAZY_PACKAGES = (
     "kubelab.addons.devices",
     "kubelab.addons.ingress",
     "kubelab.addons.metrics",
+    "kubelab.learn",
     "kubelab.views",
 )
 # A lesson whose questions have moved to its `lesson.yaml` used to define these constants.

@@ -12,12 +12,12 @@ from __future__ import annotations
 from typing import Any
 
 from kubelab.api import kinds
+from kubelab.api.client.client import Client
 from kubelab.api.objects import Obj, freeze, namespace_of
 from kubelab.api.rest import Response, build_url
-from kubelab.client.client import Client
-from kubelab.dns.corefile import DEFAULT_COREFILE as COREFILE
+from kubelab.network.dns.corefile import DEFAULT_COREFILE as COREFILE
 from kubelab.network.resolvconf import DNS_IMAGE
-from kubelab.proxy.config import render as proxy_configuration
+from kubelab.node.proxy.config import render as proxy_configuration
 
 DNS_ADDRESS = "10.96.0.10"
 LABELS = {"k8s-app": "kube-dns"}

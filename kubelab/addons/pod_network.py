@@ -14,8 +14,8 @@ from ipaddress import IPv4Network
 
 from kubelab.network import cni
 from kubelab.network.payloads import Exchange
-from kubelab.runtime.hosted import StatefulHostedProgram
-from kubelab.runtime.process import TOKEN_PATH, Process
+from kubelab.node.runtime.hosted import StatefulHostedProgram
+from kubelab.node.runtime.process import TOKEN_PATH, Process
 
 RETRY_SECONDS = 5.0
 

@@ -1,6 +1,8 @@
-"""API objects, represented as JSON trees, and pure functions that operate on them.
+"""API objects, the rules that several components share, and the client library.
 
-This package contains the immutable tree (`objects.py`), the table of kinds, the OpenAPI schema,
-quantities, selectors, patches, manifests and API errors. Anything that involves time, components or
-requests belongs in `apiserver/` or `client/`. Start with `objects.py`.
+Objects are immutable JSON trees (`objects.py`, which is the place to start). Next to them are the
+table of kinds, the OpenAPI schema, quantities, selectors, patches, manifests and API errors.
+`client` has what client-go has: requests, informers, work queues and leader election.
+
+This package may import only `sim`.
 """

@@ -127,7 +127,7 @@ class Syntax:
 
     Spaces separate the options, and `|` separates the names of one option. The suffix `=` means
     that it takes a value, `==` that it takes two, and `=?` that a value may be attached.
-    kubectl adds the type of the value after that (see `kubectl/flags.py`).
+    kubectl adds the type of the value after that (see `tools/kubectl/flags.py`).
 
     Attributes:
         implemented: The options that the command acts on.

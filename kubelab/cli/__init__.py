@@ -1,1 +1,7 @@
-"""The `kubelab` command. `main.py` parses the arguments and dispatches to the other modules."""
+"""The `kubelab` command, and `%kubectl` with the other magics.
+
+`main.py` parses the arguments and dispatches to the other modules. `background` keeps clusters
+running between commands.
+
+This package may import any other.
+"""

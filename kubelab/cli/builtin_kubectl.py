@@ -12,11 +12,11 @@ from collections.abc import Sequence
 
 from kubelab.api.objects import Obj, name_of, namespace_of
 from kubelab.cli import output
-from kubelab.kubectl import remote, streaming
-from kubelab.kubectl.errors import make_command_error
-from kubelab.kubectl.remote_streams import RemoteStream
 from kubelab.network import httpwire
 from kubelab.network.payloads import Exchange, HttpRequest
+from kubelab.tools.kubectl import remote, streaming
+from kubelab.tools.kubectl.errors import make_command_error
+from kubelab.tools.kubectl.remote_streams import RemoteStream
 
 DATA_CHANNEL, ERROR_CHANNEL = 0, 1
 
@@ -27,7 +27,7 @@ def main() -> int:
 
 def forward_ports(client: remote.RemoteClient, pod: Obj, ports: Sequence[tuple[int, int]]) -> None:
     """Forward local ports to ports of a pod, until the user interrupts or a connection fails."""
-    from kubelab.serve.gateway import Gateway
+    from kubelab.tools.serve.gateway import Gateway
 
     targets: dict[int, int] = {}
     has_failed = threading.Event()

@@ -96,7 +96,7 @@ def _add_common_options(parser: Any, run: Callable[[argparse.Namespace], int]) -
 def _load_cluster(arguments: argparse.Namespace) -> tuple[Any, str]:
     """Return a copy of the cluster, exactly as it was read, and the namespace to use."""
     from kubelab.cluster.cluster import Cluster
-    from kubelab.imported import reader, server
+    from kubelab.tools.imported import reader, server
 
     if arguments.file:
         cluster, namespace = Cluster.from_dump(arguments.file), arguments.namespace
@@ -123,7 +123,7 @@ def _get_namespace_in(name: str) -> str:
 
 
 def _run_why(arguments: argparse.Namespace) -> int:
-    from kubelab.oncall import coverage, diagnosis, dry_run, recent_changes
+    from kubelab.tools.oncall import coverage, diagnosis, dry_run, recent_changes
 
     def answer_question(cluster: Cluster, namespace: str) -> Any:
         if not arguments.node and not arguments.changes:
@@ -147,8 +147,8 @@ def _run_why(arguments: argparse.Namespace) -> int:
 def _run_query(arguments: argparse.Namespace, ask: Callable[[Any, str], Any]) -> int:
     """Run a query and print its result or a one-line error. Return the exit status."""
     from kubelab.api.errors import ApiError
-    from kubelab.kubectl.errors import KubectlError, format_server_error
-    from kubelab.oncall.answer import NO_ANSWER
+    from kubelab.tools.kubectl.errors import KubectlError, format_server_error
+    from kubelab.tools.oncall.answer import NO_ANSWER
 
     try:
         answer = ask(*_load_cluster(arguments))
@@ -173,7 +173,7 @@ def _run_query(arguments: argparse.Namespace, ask: Callable[[Any, str], Any]) ->
 
 
 def _run_what_if(arguments: argparse.Namespace) -> int:
-    from kubelab.oncall import changes
+    from kubelab.tools.oncall import changes
 
     def answer_question(cluster: Cluster, namespace: str) -> Any:
         cluster.settle()

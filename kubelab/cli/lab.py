@@ -12,8 +12,9 @@ from importlib import metadata
 from importlib.util import find_spec
 from pathlib import Path
 
-from kubelab import course_files, storage
+from kubelab.learn import course_files
 from kubelab.learn.course_copy import update_copy
+from kubelab.sim import storage
 
 DEFAULT_FOLDER = Path("kubelab-notebooks")
 TOUR = "00-tour.ipynb"

@@ -9,7 +9,7 @@ from pathlib import Path
 from typing import TYPE_CHECKING
 
 if TYPE_CHECKING:
-    from kubelab.practice.lesson_file import LessonFile
+    from kubelab.learn.packs.lesson_file import LessonFile
 
 MAX_SEEDS = 100
 
@@ -37,7 +37,7 @@ def add_commands(commands: argparse._SubParsersAction[argparse.ArgumentParser]) 
 
 
 def _run(arguments: argparse.Namespace) -> int:
-    from kubelab.practice.rendering import escape_controls
+    from kubelab.learn.packs.rendering import escape_controls
 
     try:
         return {"new": _create, "test": _test, "slides": _write_slides}[arguments.action](arguments)
@@ -52,7 +52,7 @@ def _run(arguments: argparse.Namespace) -> int:
 
 
 def _read_lesson(folder: Path) -> LessonFile:
-    from kubelab.practice.lesson_file import NAME, read_lesson_file
+    from kubelab.learn.packs.lesson_file import NAME, read_lesson_file
 
     lesson = read_lesson_file(folder.parent if folder.is_file() else folder)
     if lesson is None:
@@ -74,7 +74,7 @@ def _create(arguments: argparse.Namespace) -> int:
 
 
 def _test(arguments: argparse.Namespace) -> int:
-    from kubelab.grading.rehearsal import Rehearsal
+    from kubelab.learn.grading.rehearsal import Rehearsal
     from kubelab.sim.plurals import format_count
 
     if not 1 <= arguments.seeds <= MAX_SEEDS:
@@ -89,10 +89,10 @@ def _test(arguments: argparse.Namespace) -> int:
 
 
 def _write_slides(arguments: argparse.Namespace) -> int:
-    from kubelab import storage
     from kubelab.learn import slides
     from kubelab.learn.lessons.loading import load_lesson
-    from kubelab.practice.packs import list_ids
+    from kubelab.learn.packs.packs import list_ids
+    from kubelab.sim import storage
 
     lesson = _read_lesson(arguments.folder)
     target = arguments.output or lesson.folder / "slides.html"

@@ -30,16 +30,16 @@ def main(argv: list[str] | None = None) -> int:
 def _run(argv: list[str]) -> int:
     parser = _build_parser()
     if argv[:1] == ["practice"]:
-        from kubelab.practice import command
+        from kubelab.learn.packs import command
 
         return command.main(argv[1:])
     if argv[:1] == ["grade"]:
-        from kubelab.grading import command as grading
+        from kubelab.learn.grading import command as grading
 
         return grading.main(argv[1:])
     if argv[:1] == ["kubectl"]:
         # The remaining arguments belong to kubectl.
-        from kubelab.kubectl import remote
+        from kubelab.tools.kubectl import remote
 
         return remote.main(argv[1:])
     if argv[:1] == ["lab"]:
@@ -179,7 +179,7 @@ def _parse_speed(text: str) -> float | None:
 
 def _run_operator(arguments: argparse.Namespace) -> int:
     from kubelab.cli import operator as abroad
-    from kubelab.kubectl import remote
+    from kubelab.tools.kubectl import remote
 
     try:
         server, namespace = remote.from_kubeconfig(arguments.kubeconfig or "", arguments.context)
@@ -222,7 +222,7 @@ def _run_operator(arguments: argparse.Namespace) -> int:
 
 def _catch_signals() -> list[int]:
     """Return a list that collects the SIGINT and SIGTERM signals that arrive."""
-    from kubelab.serve import signals
+    from kubelab.tools.serve import signals
 
     return signals.collect_signals(signal.SIGINT, signal.SIGTERM)
 
@@ -230,8 +230,8 @@ def _catch_signals() -> list[int]:
 def _serve(arguments: argparse.Namespace) -> int:
     from kubelab.api.errors import ApiError
     from kubelab.cluster.cluster import Cluster
-    from kubelab.serve import clock
-    from kubelab.serve.dns import serve_dns
+    from kubelab.tools.serve import clock
+    from kubelab.tools.serve.dns import serve_dns
 
     def create_cluster() -> Cluster:
         # Clients compute ages from their own clock, so start at the current time.

@@ -16,7 +16,7 @@ from collections.abc import Callable, Iterator, Mapping
 from kubelab.api import kinds
 from kubelab.api.objects import EMPTY, Obj, freeze, with_
 from kubelab.api.rest import Response
-from kubelab.kubectl.remote import RemoteClient
+from kubelab.tools.kubectl.remote import RemoteClient
 
 DEFINITIONS = "/apis/apiextensions.k8s.io/v1/customresourcedefinitions"
 LEASES = "/apis/coordination.k8s.io/v1/namespaces/{}/leases"

@@ -20,14 +20,14 @@ from collections.abc import Callable
 from typing import Any
 from urllib.parse import urlencode
 
+from kubelab.api.client.operator import Operator, validate_controller
 from kubelab.api.errors import ApiError
 from kubelab.api.objects import EMPTY, Obj
 from kubelab.api.rest import Request, Response
 from kubelab.cli.namespace_scope import NamespaceScope
-from kubelab.client.kubeconfig.loader import ConfigError
-from kubelab.client.operator import Operator, validate_controller
-from kubelab.kubectl.remote import RemoteClient
 from kubelab.sim.kernel import SECOND, Component, Event, World
+from kubelab.tools.kubeconfig.loader import ConfigError
+from kubelab.tools.kubectl.remote import RemoteClient
 
 NAME = "apiserver-1"
 # How often discovery is repeated when CustomResourceDefinitions cannot be watched.

@@ -17,9 +17,9 @@ import sys
 from pathlib import Path
 from typing import Any
 
-from kubelab import storage
 from kubelab.cli.background.home import Home, build_python_command
-from kubelab.client.kubeconfig.home_folder import HOME_VARIABLE
+from kubelab.sim import storage
+from kubelab.tools.kubeconfig.home_folder import HOME_VARIABLE
 
 STANDINS = ("minikube", "kind", "k3d", "docker")
 # These would point the stand-ins at what the real programs use.

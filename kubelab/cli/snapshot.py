@@ -90,8 +90,8 @@ def _raise_keyboard_interrupt(*_: object) -> None:
 
 
 def _save_snapshot(arguments: argparse.Namespace) -> int:
-    from kubelab.imported import reader as reading
-    from kubelab.imported import server, writer
+    from kubelab.tools.imported import reader as reading
+    from kubelab.tools.imported import server, writer
 
     writer.check_writable(arguments.file)
     source = server.create_client(arguments.context, arguments.kubeconfig)
@@ -109,10 +109,10 @@ def _save_snapshot(arguments: argparse.Namespace) -> int:
 
 
 def _watch_cluster(arguments: argparse.Namespace) -> int:
-    from kubelab.imported import reader as reading
-    from kubelab.imported import server
-    from kubelab.imported.changes import DumpObjects, convert_watch_event
-    from kubelab.imported.watcher import WatchRunner
+    from kubelab.tools.imported import reader as reading
+    from kubelab.tools.imported import server
+    from kubelab.tools.imported.changes import DumpObjects, convert_watch_event
+    from kubelab.tools.imported.watcher import WatchRunner
 
     source = server.create_client(arguments.context, arguments.kubeconfig)
     result = reading.read_cluster(
@@ -157,7 +157,7 @@ def _print_change(arguments: argparse.Namespace, now: datetime, change: Any) -> 
 
 def warn_about_refusals(refused: Iterable[Any], scoped: Iterable[Any] = ()) -> None:
     """Print a warning for each resource that could not be listed, with the consequence."""
-    from kubelab.imported import resource_list
+    from kubelab.tools.imported import resource_list
 
     namespaces = dict(scoped)
     for resource, code, _ in refused:
@@ -175,7 +175,7 @@ def escape_control_characters(text: str) -> str:
 
 
 def _print_role(arguments: argparse.Namespace) -> int:
-    from kubelab.imported import role
+    from kubelab.tools.imported import role
 
     subjects = {
         "User": arguments.user,

@@ -22,11 +22,11 @@ from pathlib import Path
 from typing import Any
 
 from kubelab.cli.snapshot import report_error
-from kubelab.client.kubeconfig.loader import ConfigError
-from kubelab.kubectl import remote
-from kubelab.runtime.shell.interactive_session import END_OF_INPUT, INTERRUPT
-from kubelab.serve import logins
-from kubelab.serve.server import SHELL
+from kubelab.node.programs.shell.interactive_session import END_OF_INPUT, INTERRUPT
+from kubelab.tools.kubeconfig.loader import ConfigError
+from kubelab.tools.kubectl import remote
+from kubelab.tools.serve import logins
+from kubelab.tools.serve.server import SHELL
 
 # How often to ask for the output of a command that is still running.
 POLL_SECONDS = 0.05

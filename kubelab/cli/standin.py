@@ -53,7 +53,7 @@ def _hand_off(home: Home, action: str, target: str, detail: Any = None) -> int:
         # kubectl handles Ctrl-C itself.
         signal.signal(signal.SIGINT, lambda *_: None)
         return subprocess.call([kubectl, *words])
-    from kubelab.kubectl import remote
+    from kubelab.tools.kubectl import remote
 
     return remote.main(words)
 

@@ -18,24 +18,24 @@ from kubelab.addons.defaults import (
     build_storage_objects,
 )
 from kubelab.addons.metrics.server import MetricsServer
+from kubelab.api.client.user import UserClient
 from kubelab.api.objects import Obj, name_of
-from kubelab.apiserver.server import APIServer
-from kubelab.client.user import UserClient
 from kubelab.cluster import nodes as machines
 from kubelab.cluster import preregistered
 from kubelab.cluster.faults import FaultInjector
 from kubelab.cluster.image_warnings import explain_image
 from kubelab.cluster.options import ClusterOptions
-from kubelab.controllers.manager import create_controller_manager
-from kubelab.etcd.member import Member
-from kubelab.etcd.mirror import MirrorMember
-from kubelab.scheduler.scheduler import Scheduler
-from kubelab.scheduler.whatif.observer import Observer
+from kubelab.control_plane.apiserver.server import APIServer
+from kubelab.control_plane.controllers.manager import create_controller_manager
+from kubelab.control_plane.etcd.member import Member
+from kubelab.control_plane.etcd.mirror import MirrorMember
+from kubelab.control_plane.scheduler.scheduler import Scheduler
+from kubelab.control_plane.scheduler.whatif.observer import Observer
 from kubelab.sim import time_skip
 from kubelab.sim.kernel import World
 
 if TYPE_CHECKING:
-    from kubelab.imported.state import InitialState
+    from kubelab.tools.imported.state import InitialState
 
 
 def build_cluster(world: World, nodes: list[Obj], options: ClusterOptions) -> None:
@@ -134,8 +134,8 @@ def build_imported_cluster(
 
     If `watched` is set, the real cluster does the work, so only an observing scheduler is added.
     """
-    from kubelab.imported import state as imports
-    from kubelab.imported.components import create_components
+    from kubelab.tools.imported import state as imports
+    from kubelab.tools.imported.components import create_components
 
     servers = ("apiserver-1",)
     etcd = MirrorMember("etcd-1") if watched else Member("etcd-1")
@@ -175,6 +175,6 @@ def get_replica_names(name: str, count: int) -> list[str]:
 
 def create_external_etcd(name: str, store: str) -> Member:
     """Create the proxy for a real etcd. It is imported lazily because it needs sockets."""
-    from kubelab.etcd.external import ExternalEtcdProxy
+    from kubelab.control_plane.etcd.external import ExternalEtcdProxy
 
     return ExternalEtcdProxy(name, store)

@@ -8,8 +8,8 @@ from typing import TYPE_CHECKING, NamedTuple
 
 from kubelab.api.objects import Obj, name_of, namespace_of
 from kubelab.api.origins import find_write_event
-from kubelab.apiserver.storage import etcd_keys
-from kubelab.etcd.records import KeyValue
+from kubelab.control_plane.apiserver.storage import etcd_keys
+from kubelab.control_plane.etcd.records import KeyValue
 from kubelab.explain.writers import find_writer
 from kubelab.sim.tables import Table, Tabular
 from kubelab.sim.trace import format_time_of_day

@@ -1,6 +1,6 @@
 """The `Cluster` class: the Python API of a simulated cluster.
 
-Each call enters the simulation as an event from the actor `you` (see `client/user.py`), and
+Each call enters the simulation as an event from the actor `you` (see `api/client/user.py`), and
 simulated time advances only during such calls. `builder.py` creates the components, and
 `inspection.py` contains the read-only methods.
 """
@@ -19,23 +19,18 @@ from typing import TYPE_CHECKING, Any
 
 from kubelab.api import condition as conditions
 from kubelab.api import references
-from kubelab.api.errors import ApiError
-from kubelab.api.objects import Obj, get, name_of, namespace_of
-from kubelab.api.rest import Request, Response, build_url, escape_path_segment
-from kubelab.apiserver import routes
-from kubelab.apiserver.handlers import decoding
-from kubelab.apiserver.schemas import strict
-from kubelab.apiserver.storage.snapshot import format_label_selector
-from kubelab.apiserver.tables.tables import convert_to_table
-from kubelab.client.events import BUFFER_COMPONENT as SHARED
-from kubelab.client.operator import validate_controller
-from kubelab.client.user import (
+from kubelab.api.client.events import BUFFER_COMPONENT as SHARED
+from kubelab.api.client.operator import validate_controller
+from kubelab.api.client.user import (
     Stream,
     UserClient,
     is_streaming_request,
     list_stream_events,
     make_request,
 )
+from kubelab.api.errors import ApiError
+from kubelab.api.objects import Obj, get, name_of, namespace_of
+from kubelab.api.rest import Request, Response, build_url, escape_path_segment
 from kubelab.cluster import nodes as machines
 from kubelab.cluster import provisioning
 from kubelab.cluster.builder import build_cluster, build_imported_cluster
@@ -43,35 +38,40 @@ from kubelab.cluster.faults import Faults
 from kubelab.cluster.inspection import InspectionMixin
 from kubelab.cluster.options import ClusterOptions
 from kubelab.cluster.scheduling import SchedulerClient
-from kubelab.etcd.cluster import Etcd
-from kubelab.kubectl import results
-from kubelab.kubectl.cmd.apply import patcher
-from kubelab.kubelet.hollow.hollow_nodes import HollowNodes
-from kubelab.kubelet.hollow.on_demand import OnDemandNodes
+from kubelab.control_plane.apiserver import routes
+from kubelab.control_plane.apiserver.handlers import decoding
+from kubelab.control_plane.apiserver.schemas import strict
+from kubelab.control_plane.apiserver.storage.snapshot import format_label_selector
+from kubelab.control_plane.apiserver.tables.tables import convert_to_table
+from kubelab.control_plane.etcd.cluster import Etcd
+from kubelab.control_plane.scheduler.config import configuration as config
 from kubelab.network import podclient
 from kubelab.network.payloads import Exchange
-from kubelab.runtime import images
-from kubelab.runtime.custom_images import store
-from kubelab.scheduler.config import configuration as config
+from kubelab.node.kubelet.hollow.hollow_nodes import HollowNodes
+from kubelab.node.kubelet.hollow.on_demand import OnDemandNodes
+from kubelab.node.runtime import images
+from kubelab.node.runtime.custom_images import store
 from kubelab.sim import arguments
 from kubelab.sim.gc_pause import pause_gc
 from kubelab.sim.history import History
 from kubelab.sim.kernel import EPOCH_NS, SECOND, Event, World, from_datetime
 from kubelab.sim.links import OUTSIDE
+from kubelab.tools.kubectl import results
+from kubelab.tools.kubectl.cmd.apply import patcher
 
 if TYPE_CHECKING:
     from matplotlib.figure import Figure
     from networkx import DiGraph
 
+    from kubelab.addons.load.client import LoadClient
     from kubelab.cluster.saving.clusters import SaveReport
-    from kubelab.imported.dump import Dump
-    from kubelab.imported.report import ImportReport
-    from kubelab.load.client import LoadClient
-    from kubelab.oncall.answer import Answer
-    from kubelab.oncall.outcome import Outcome
-    from kubelab.runtime.custom.builder import BuildReport
-    from kubelab.serve.server import Server
-    from kubelab.terminal.session import TerminalOutput, TerminalSession
+    from kubelab.node.programs.custom.builder import BuildReport
+    from kubelab.tools.imported.dump import Dump
+    from kubelab.tools.imported.report import ImportReport
+    from kubelab.tools.oncall.answer import Answer
+    from kubelab.tools.oncall.outcome import Outcome
+    from kubelab.tools.serve.server import Server
+    from kubelab.tools.terminal.session import TerminalOutput, TerminalSession
     from kubelab.views.core.view import View
     from kubelab.views.futures import Futures
 
@@ -214,9 +214,9 @@ class Cluster(InspectionMixin):
             >>> len(Cluster.from_dump(dump).list("Node"))
             3
         """
-        from kubelab.imported import files
-        from kubelab.imported import state as imports
-        from kubelab.imported.report import ImportReport
+        from kubelab.tools.imported import files
+        from kubelab.tools.imported import state as imports
+        from kubelab.tools.imported.report import ImportReport
 
         with pause_gc():
             state = imports.from_dump(
@@ -261,8 +261,8 @@ class Cluster(InspectionMixin):
         Example:
             >>> copy = Cluster.from_kubeconfig("staging")  # doctest: +SKIP
         """
-        from kubelab.imported import reader as reading
-        from kubelab.imported import server
+        from kubelab.tools.imported import reader as reading
+        from kubelab.tools.imported import server
 
         source = server.create_client(context, kubeconfig)
         return cls.from_dump(reading.read_cluster(source, configmaps=configmaps).dump, **options)
@@ -297,10 +297,10 @@ class Cluster(InspectionMixin):
         Example:
             >>> live = Cluster.follow("staging")  # doctest: +SKIP
         """
-        from kubelab.imported import follower, server, watcher
-        from kubelab.imported import reader as reading
-        from kubelab.imported import state as imports
-        from kubelab.imported.report import ImportReport
+        from kubelab.tools.imported import follower, server, watcher
+        from kubelab.tools.imported import reader as reading
+        from kubelab.tools.imported import state as imports
+        from kubelab.tools.imported.report import ImportReport
 
         source = server.create_client(context, kubeconfig)
         snapshot = reading.read_cluster(source, configmaps=configmaps)
@@ -447,7 +447,7 @@ class Cluster(InspectionMixin):
         with self.lock, self.history.batch_run():
             client = "you"
             if is_outside and not self.history.followed:
-                from kubelab.client import outside
+                from kubelab.api.client import outside
 
                 client = outside.identify_client(self.world, request)
                 if client not in self.world.components:
@@ -735,7 +735,7 @@ class Cluster(InspectionMixin):
         return namespace_of(pod_object), name_of(pod_object), node
 
     def make_whole(self, node: str) -> None:
-        """Give a hollow node its own kubelet and runtime (`kubelet/hollow/on_demand.py`)."""
+        """Give a hollow node its own kubelet and runtime (`node/kubelet/hollow/on_demand.py`)."""
         self.refuse_watched()
         fleet = self.world.components.get(SHARED)
         if isinstance(fleet, OnDemandNodes) and fleet.makes(f"kernel/{node}"):
@@ -762,7 +762,7 @@ class Cluster(InspectionMixin):
             >>> c.load.stats().errors
             0
         """
-        from kubelab.load.client import LoadClient
+        from kubelab.addons.load.client import LoadClient
 
         return LoadClient(self)
 
@@ -889,7 +889,7 @@ class Cluster(InspectionMixin):
             >>> c.kubectl("logs greeter").strip()
             'hello'
         """
-        from kubelab.runtime.custom_images import description
+        from kubelab.node.runtime.custom_images import description
 
         self.refuse_watched()
         if isinstance(program, (str, Path, Mapping)):
@@ -959,7 +959,7 @@ class Cluster(InspectionMixin):
             >>> c.curl("client", "http://site").body
             'My site'
         """
-        from kubelab.runtime.custom import builder
+        from kubelab.node.programs.custom import builder
 
         self.refuse_watched()
         reference = _parse_image_reference(tag, "tag")
@@ -1051,7 +1051,7 @@ class Cluster(InspectionMixin):
             'node-1'
         """
         # Imported lazily, so that other clusters do not load the labs.
-        from kubelab.diy.replacing import replace_component
+        from kubelab.learn.diy.replacing import replace_component
 
         replace_component(self, name, program)
 
@@ -1136,7 +1136,7 @@ class Cluster(InspectionMixin):
             >>> print(c.kubectl("get deployments -o name"), end="")
             deployment.apps/web
         """
-        from kubelab.kubectl import commands, results
+        from kubelab.tools.kubectl import commands, results
 
         if not isinstance(args, (str, list, tuple)):
             raise TypeError(f"args must be a string or a list of strings, got {args!r}")
@@ -1194,7 +1194,7 @@ class Cluster(InspectionMixin):
             >>> c.terminal_session.read_file("greeting.txt")
             'hello\\n'
         """
-        from kubelab.terminal.session import TerminalSession
+        from kubelab.tools.terminal.session import TerminalSession
 
         self.refuse_watched()
         if self._terminal is None:
@@ -1237,8 +1237,8 @@ class Cluster(InspectionMixin):
             >>> server.stop()
         """
         from kubelab.cluster.dashboard import create_dashboard
-        from kubelab.serve import serve
-        from kubelab.standins.sockets import ServedWorkstation
+        from kubelab.tools.serve import serve
+        from kubelab.tools.standins.sockets import ServedWorkstation
 
         arguments.check_integer(port, "port", 0, 65535)
 
@@ -1269,7 +1269,7 @@ class Cluster(InspectionMixin):
             >>> "cordon" in str(c.diagnose("pod/job"))
             True
         """
-        from kubelab.oncall.diagnosis import diagnose
+        from kubelab.tools.oncall.diagnosis import diagnose
 
         return diagnose(self, arguments.validate_text(what, "what", "shop/web"), namespace)
 
@@ -1289,7 +1289,7 @@ class Cluster(InspectionMixin):
         Example:
             >>> outcome = c.what_if(lambda c: c.kubectl("scale deployment web --replicas=3"), 30)
         """
-        from kubelab.oncall.outcome import what_if
+        from kubelab.tools.oncall.outcome import what_if
 
         if not callable(change):
             raise arguments.WrongType(

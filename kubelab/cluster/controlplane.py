@@ -17,13 +17,13 @@ from kubelab.api.manifests import load_configuration
 from kubelab.api.objects import Obj, freeze, labels_of, name_of, with_, without
 from kubelab.api.yamltext import to_yaml
 from kubelab.cluster import nodes
-from kubelab.kubeadm import certificates, manifests, objects
-from kubelab.kubeadm.packages import apply_file_mode
-from kubelab.kubeadm.processes import FIRST_NODE
-from kubelab.kubelet.static_pods import DIRECTORY
 from kubelab.network import load_balancer
 from kubelab.network.apiserver_endpoint import ApiServerEndpoint
-from kubelab.runtime.cri.runtime_service import Runtime
+from kubelab.node.kubeadm import certificates, manifests, objects
+from kubelab.node.kubeadm.packages import apply_file_mode
+from kubelab.node.kubeadm.processes import FIRST_NODE
+from kubelab.node.kubelet.static_pods import DIRECTORY
+from kubelab.node.runtime.cri.runtime_service import Runtime
 from kubelab.sim.kernel import World, to_datetime
 
 MINIKUBE_LABEL = "minikube.k8s.io/name"

@@ -3,8 +3,8 @@
 from __future__ import annotations
 
 from kubelab.api.clusterlike import ClusterLike, TerminalLike
-from kubelab.serve.dashboard import DashboardServer, Page
-from kubelab.serve.server import Server
+from kubelab.tools.serve.dashboard import DashboardServer, Page
+from kubelab.tools.serve.server import Server
 
 
 def create_dashboard(server: Server, name: str) -> DashboardServer:
@@ -21,8 +21,8 @@ def create_dashboard(server: Server, name: str) -> DashboardServer:
 
 
 def _open_terminal(cluster: ClusterLike) -> TerminalLike:
-    from kubelab.terminal.commands import STAND_INS
-    from kubelab.terminal.session import TerminalSession
+    from kubelab.tools.terminal.commands import STAND_INS
+    from kubelab.tools.terminal.session import TerminalSession
 
     session = TerminalSession(cluster)
     # The stand-ins build images, whose Python code would run on the host without a sandbox.

@@ -10,10 +10,10 @@ from collections.abc import Iterable
 from difflib import get_close_matches
 from typing import TYPE_CHECKING, Any, cast
 
-from kubelab.client.sharedinformers import OnDemand
-from kubelab.etcd.member import Member
-from kubelab.etcd.status import is_announced
-from kubelab.kubelet.hollow.imported_nodes import ImportedNodes
+from kubelab.api.client.sharedinformers import OnDemand
+from kubelab.control_plane.etcd.member import Member
+from kubelab.control_plane.etcd.status import is_announced
+from kubelab.node.kubelet.hollow.imported_nodes import ImportedNodes
 from kubelab.sim import arguments, faults
 from kubelab.sim.faults import LinkFaultInjector, LinkFaults
 from kubelab.sim.kernel import World, to_datetime
@@ -60,7 +60,7 @@ def get_static_pod_host(world: World, component: str) -> str:
     if not machines:
         return ""
     # Only a cluster that kubeadm set up needs this.
-    from kubelab.kubeadm.processes import locate_manifest
+    from kubelab.node.kubeadm.processes import locate_manifest
 
     slot, _ = locate_manifest(component)
     for node in machines if slot else ():
@@ -187,8 +187,8 @@ class FaultInjector(LinkFaultInjector):
         if not node:
             return
         # Only a cluster that kubeadm set up needs these.
-        from kubelab.kubeadm.manifests import KUBERNETES_DIR
-        from kubelab.kubeadm.processes import locate_manifest
+        from kubelab.node.kubeadm.manifests import KUBERNETES_DIR
+        from kubelab.node.kubeadm.processes import locate_manifest
 
         _, file = locate_manifest(name)
         disk = self.world.components[f"runtime/{node}"].disk
@@ -227,7 +227,7 @@ class FaultInjector(LinkFaultInjector):
     def expire(self, node: str, certificate: str) -> None:
         """Replace a certificate with an expired one."""
         # Imported lazily, because only kubeadm clusters need it.
-        from kubelab.kubeadm.expiry import create_expired
+        from kubelab.node.kubeadm.expiry import create_expired
 
         self.note(node=node, certificate=certificate)
         address = cast("Kernel", self.world.components[f"kernel/{node}"]).node_ip
@@ -495,7 +495,7 @@ class Faults(LinkFaults):
                 'only a Cluster(control_plane="kubeadm") has certificates that can expire'
             )
         # Imported lazily, because only kubeadm clusters need it.
-        from kubelab.kubeadm import expiry
+        from kubelab.node.kubeadm import expiry
 
         name = arguments.validate_text(certificate, "certificate", "apiserver").removesuffix(
             ".conf"

@@ -4,12 +4,12 @@ from __future__ import annotations
 
 from kubelab.api.objects import NOTHING, Obj
 from kubelab.cluster.pod_components import PROGRAM_FACTORIES
-from kubelab.runtime import images, registry
-from kubelab.runtime.cri.errors import CannotStart
-from kubelab.runtime.cri.runtime_service import Runtime
-from kubelab.runtime.custom_images import store
-from kubelab.runtime.programs import catalog
-from kubelab.runtime.programs.generic import GenericProgram
+from kubelab.node.programs import catalog
+from kubelab.node.programs.generic import GenericProgram
+from kubelab.node.runtime import images, registry
+from kubelab.node.runtime.cri.errors import CannotStart
+from kubelab.node.runtime.cri.runtime_service import Runtime
+from kubelab.node.runtime.custom_images import store
 from kubelab.sim.kernel import World
 
 # Their effect is simulated elsewhere: the metrics API, and the CPU and memory that stress uses.

@@ -8,16 +8,16 @@ from __future__ import annotations
 from typing import Any
 
 from kubelab.api import references
+from kubelab.api.client.events import BUFFER_COMPONENT as SHARED
 from kubelab.api.errors import not_found, read_only_cluster
 from kubelab.api.kinds import Kind
 from kubelab.api.origins import find_write_event
-from kubelab.apiserver.storage import etcd_keys
-from kubelab.apiserver.storage.snapshot import Moment
-from kubelab.client.events import BUFFER_COMPONENT as SHARED
 from kubelab.cluster.changes import NOISY_PREFIXES, Changes, is_noise, read_changes
-from kubelab.etcd.timeline import Timeline
-from kubelab.kubelet.hollow.on_demand import OnDemandNodes
-from kubelab.narration import describe_event
+from kubelab.control_plane.apiserver.storage import etcd_keys
+from kubelab.control_plane.apiserver.storage.snapshot import Moment
+from kubelab.control_plane.etcd.timeline import Timeline
+from kubelab.explain.narration import describe_event
+from kubelab.node.kubelet.hollow.on_demand import OnDemandNodes
 from kubelab.sim import arguments
 from kubelab.sim.kernel import Event
 from kubelab.sim.trace import Events

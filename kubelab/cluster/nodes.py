@@ -16,32 +16,32 @@ from itertools import count
 from typing import Any
 
 from kubelab.api import manifests
+from kubelab.api.client.events import BUFFER_COMPONENT as SHARED
+from kubelab.api.client.sharedinformers import SharedInformers, get_shared_informers
 from kubelab.api.objects import Obj, freeze, get, labels_of, name_of, without
-from kubelab.client.events import BUFFER_COMPONENT as SHARED
-from kubelab.client.sharedinformers import SharedInformers, get_shared_informers
 from kubelab.cluster.faults import NODE_ROLES
 from kubelab.cluster.pod_components import (
     INFRASTRUCTURE_IMAGES,
     PROGRAM_FACTORIES,
     get_root_commands,
 )
-from kubelab.dns import upstream
-from kubelab.dns.resolver import Resolver
-from kubelab.kubelet import config, static_pods
-from kubelab.kubelet.hollow.hollow_nodes import HollowNodes
-from kubelab.kubelet.hollow.on_demand import KubeletHandover
-from kubelab.kubelet.kubelet import Kubelet
-from kubelab.kubelet.node.node_status import get_internal_ips
 from kubelab.network import apiserver_endpoint, load_balancer
+from kubelab.network.dns import upstream
+from kubelab.network.dns.resolver import Resolver
 from kubelab.network.fabric import FABRIC, Fabric
 from kubelab.network.kernel import Kernel
 from kubelab.network.resolvconf import CLUSTER_DNS
-from kubelab.proxy.policies import PolicyAgent
-from kubelab.proxy.proxy import KubeProxy
-from kubelab.runtime.cri.runtime_service import Runtime
-from kubelab.runtime.cri.runtimes import RUNTIME_CLASSES
-from kubelab.runtime.pod_clients import PodClients
-from kubelab.runtime.programs.launcher import ProgramLauncher
+from kubelab.node.kubelet import config, static_pods
+from kubelab.node.kubelet.hollow.hollow_nodes import HollowNodes
+from kubelab.node.kubelet.hollow.on_demand import KubeletHandover
+from kubelab.node.kubelet.kubelet import Kubelet
+from kubelab.node.kubelet.node.node_status import get_internal_ips
+from kubelab.node.programs.launcher import ProgramLauncher
+from kubelab.node.proxy.policies import PolicyAgent
+from kubelab.node.proxy.proxy import KubeProxy
+from kubelab.node.runtime.cri.runtime_service import Runtime
+from kubelab.node.runtime.cri.runtimes import RUNTIME_CLASSES
+from kubelab.node.runtime.pod_clients import PodClients
 from kubelab.sim import time_skip
 from kubelab.sim.kernel import SECOND, World, to_datetime
 
@@ -240,7 +240,7 @@ def add_node(
 
 def install_load_generator(world: World) -> str:
     """Add the load generator, which is imported on first use, and return its name."""
-    from kubelab.load.generator import install_generator
+    from kubelab.addons.load.generator import install_generator
 
     return install_generator(world)
 
@@ -248,8 +248,8 @@ def install_load_generator(world: World) -> str:
 def _install_kubeadm(world: World, machine: Runtime, joined: bool) -> None:
     """Install the files of kubeadm and its packages, and the systemd that starts the kubelet."""
     # Imported lazily, because most clusters do not use kubeadm.
-    from kubelab.kubeadm import packages
-    from kubelab.nodetools.units import Systemd
+    from kubelab.node.kubeadm import packages
+    from kubelab.tools.nodetools.units import Systemd
 
     machine.disk.ensure_volume(static_pods.DIRECTORY)
     machine.disk.ensure_volume(config.DIRECTORY)
@@ -341,7 +341,7 @@ def remove_machine(world: World, name: str) -> None:
 
 
 def materialize_imported_node(world: World, node: Obj, number: int) -> None:
-    """Give an imported hollow node its own components (see `kubelet/hollow/imported_nodes.py`)."""
+    """Give an imported hollow node its own components (see `imported_nodes.py`)."""
     address = next(iter(get_internal_ips(node)), str(FIRST_ADDRESS + number))
     fleet = world.components[SHARED]
     dns = find_cluster_dns(fleet.informers["services"])
@@ -350,7 +350,7 @@ def materialize_imported_node(world: World, node: Obj, number: int) -> None:
 
 
 def materialize_hollow_node(world: World, node: Obj, number: int) -> None:
-    """Give a simulated hollow node its own components (see `kubelet/hollow/hollow_nodes.py`)."""
+    """Give a simulated hollow node its own components (see `hollow_nodes.py`)."""
     fleet, name = world.components[SHARED], name_of(node)
     host, since = fleet.hand_over_node(name)
     kernel = Kernel(f"kernel/{name}")

@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from typing import Any
 
-from kubelab.runtime.cri.runtimes import RUNTIME_CLASSES
-from kubelab.scheduler.config import configuration
+from kubelab.control_plane.scheduler.config import configuration
+from kubelab.node.runtime.cri.runtimes import RUNTIME_CLASSES
 from kubelab.sim import arguments
 
 STORE = "etcd://127.0.0.1:2379"

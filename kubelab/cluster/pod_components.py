@@ -8,20 +8,20 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 
+from kubelab.api.client.client import Client
 from kubelab.api.ignored_settings import describe_ignored_setting
-from kubelab.client.client import Client
-from kubelab.dns.corefile import DEFAULT_COREFILE, CorefileError, parse
-from kubelab.dns.corefile import PATH as COREFILE
-from kubelab.dns.server import CoreDNS
-from kubelab.kubelet.kubelet import Kubelet
+from kubelab.network.dns.corefile import DEFAULT_COREFILE, CorefileError, parse
+from kubelab.network.dns.corefile import PATH as COREFILE
+from kubelab.network.dns.server import CoreDNS
 from kubelab.network.load_balancer import is_manual
-from kubelab.proxy import config as proxy_config
-from kubelab.proxy.proxy import KubeProxy
-from kubelab.runtime.arguments import PORT
-from kubelab.runtime.host_shell import Command
-from kubelab.runtime.hosted import HostedProgram, Maker, StatefulHostedProgram
-from kubelab.runtime.process import ANONYMOUS, TOKEN_PATH, Process
-from kubelab.runtime.programs.coredns import CoreDns
+from kubelab.node.kubelet.kubelet import Kubelet
+from kubelab.node.programs.coredns import CoreDns
+from kubelab.node.proxy import config as proxy_config
+from kubelab.node.proxy.proxy import KubeProxy
+from kubelab.node.runtime.arguments import PORT
+from kubelab.node.runtime.host_shell import Command
+from kubelab.node.runtime.hosted import HostedProgram, Maker, StatefulHostedProgram
+from kubelab.node.runtime.process import ANONYMOUS, TOKEN_PATH, Process
 
 
 def start_coredns(process: Process) -> str:
@@ -185,11 +185,11 @@ def make_kube_proxy(process: Process) -> HostedProgram | None:
 
 
 def make_control_plane_program(process: Process) -> HostedProgram | None:
-    """Return the control plane program of a static pod. See `kubeadm/processes.py`."""
+    """Return the control plane program of a static pod. See `node/kubeadm/processes.py`."""
     if not process.runtime.control_plane_slot:
         return None
     from kubelab.cluster.replicas import add_replicas
-    from kubelab.kubeadm.processes import get_control_plane_program
+    from kubelab.node.kubeadm.processes import get_control_plane_program
 
     add_replicas(process.runtime.world, process.runtime.node)
     return get_control_plane_program(process)
@@ -226,7 +226,7 @@ def make_network_agent(process: Process) -> HostedProgram | None:
 
 def get_root_commands() -> Mapping[str, Command]:
     """Return the additional commands that are available to root on a node."""
-    from kubelab.nodetools.commands import COMMANDS
+    from kubelab.tools.nodetools.commands import COMMANDS
 
     return COMMANDS
 

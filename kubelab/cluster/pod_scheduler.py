@@ -16,13 +16,13 @@ from kubelab.api.ignored_settings import describe_ignored_setting, find_ignored_
 from kubelab.api.objects import EMPTY, Obj, freeze
 from kubelab.api.rest import Response
 from kubelab.api.users import get_effective_groups
-from kubelab.kubeadm import certificates, flags
-from kubelab.kubeadm.flag_effects import SCHEDULER_DEFAULTS, SCHEDULER_FIELDS, TRUE_VALUES
-from kubelab.kubeadm.processes import NO_CONFIGURATION, NO_SUCH_FILE, format_klog_line
+from kubelab.control_plane.scheduler.scheduler import Scheduler
 from kubelab.network.payloads import HttpRequest, HttpResponse
-from kubelab.runtime.hosted import HostedProgram
-from kubelab.runtime.process import ANONYMOUS, Process, Refuse
-from kubelab.scheduler.scheduler import Scheduler
+from kubelab.node.kubeadm import certificates, flags
+from kubelab.node.kubeadm.flag_effects import SCHEDULER_DEFAULTS, SCHEDULER_FIELDS, TRUE_VALUES
+from kubelab.node.kubeadm.processes import NO_CONFIGURATION, NO_SUCH_FILE, format_klog_line
+from kubelab.node.runtime.hosted import HostedProgram
+from kubelab.node.runtime.process import ANONYMOUS, Process, Refuse
 from kubelab.sim.kernel import to_datetime
 from kubelab.sim.logbook import format_klog
 

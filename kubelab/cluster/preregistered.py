@@ -26,10 +26,10 @@ from kubelab.api.objects import (
 )
 from kubelab.cluster import nodes as machines
 from kubelab.cluster.options import ClusterOptions
-from kubelab.controllers import nodeipam, nodettl
-from kubelab.kubelet.hollow import hollow_nodes
-from kubelab.kubelet.node import node_status
-from kubelab.runtime.cri.runtimes import RUNTIME_CLASSES
+from kubelab.control_plane.controllers import nodeipam, nodettl
+from kubelab.node.kubelet.hollow import hollow_nodes
+from kubelab.node.kubelet.node import node_status
+from kubelab.node.runtime.cri.runtimes import RUNTIME_CLASSES
 from kubelab.sim.kernel import World, format_micro_timestamp, format_timestamp
 
 NODE, LEASE = (

@@ -14,8 +14,8 @@ from kubelab.api.objects import Obj, labels_of, name_of, with_
 from kubelab.api.rest import MERGE_PATCH
 from kubelab.cluster import nodes
 from kubelab.cluster.nodes import CONTROL_PLANE_ROLE
-from kubelab.runtime import images
-from kubelab.runtime.custom_images import store
+from kubelab.node.runtime import images
+from kubelab.node.runtime.custom_images import store
 from kubelab.sim import arguments
 
 if TYPE_CHECKING:
@@ -152,7 +152,7 @@ def set_metric(
 
 def load_image(cluster: Cluster, name: str) -> int:
     """Copy a built image onto each node with a running runtime, and return how many have none."""
-    from kubelab.standins import images as local_images
+    from kubelab.tools.standins import images as local_images
 
     names = [node["metadata"]["name"] for node in cluster.moment().list("Node")]
     runtimes = {node: cluster.world.components.get(f"runtime/{node}") for node in names}

@@ -2,15 +2,15 @@
 
 from __future__ import annotations
 
-from kubelab.apiserver.server import APIServer
-from kubelab.client.client import Client
-from kubelab.controllers.manager import create_controller_manager
-from kubelab.etcd.member import Member
-from kubelab.kubeadm.processes import COMPONENTS, get_component_name
-from kubelab.kubelet.kubelet import Kubelet
+from kubelab.api.client.client import Client
+from kubelab.control_plane.apiserver.server import APIServer
+from kubelab.control_plane.controllers.manager import create_controller_manager
+from kubelab.control_plane.etcd.member import Member
+from kubelab.control_plane.scheduler.scheduler import Scheduler
 from kubelab.network.apiserver_endpoint import ApiServerEndpoint
 from kubelab.network.load_balancer import is_manual
-from kubelab.scheduler.scheduler import Scheduler
+from kubelab.node.kubeadm.processes import COMPONENTS, get_component_name
+from kubelab.node.kubelet.kubelet import Kubelet
 from kubelab.sim.kernel import World
 
 

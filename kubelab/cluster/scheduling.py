@@ -9,11 +9,16 @@ from typing import TYPE_CHECKING
 from kubelab.api import references
 from kubelab.api.objects import Obj, freeze, get, name_of, namespace_of
 from kubelab.api.origins import was_bound_before_history
-from kubelab.apiserver.storage.snapshot import Moment
-from kubelab.scheduler.config.configuration import load_settings, read_configuration
-from kubelab.scheduler.scheduler import Scheduler
-from kubelab.scheduler.whatif.decide import WhatIf, is_running, preview_decision, reconfigure
-from kubelab.scheduler.whatif.rejections import find_all_rejections
+from kubelab.control_plane.apiserver.storage.snapshot import Moment
+from kubelab.control_plane.scheduler.config.configuration import load_settings, read_configuration
+from kubelab.control_plane.scheduler.scheduler import Scheduler
+from kubelab.control_plane.scheduler.whatif.decide import (
+    WhatIf,
+    is_running,
+    preview_decision,
+    reconfigure,
+)
+from kubelab.control_plane.scheduler.whatif.rejections import find_all_rejections
 from kubelab.sim import arguments
 from kubelab.sim.kernel import SECOND
 from kubelab.sim.links import get_role
@@ -21,9 +26,9 @@ from kubelab.sim.public import PublicApi
 
 if TYPE_CHECKING:
     from kubelab.cluster.cluster import Cluster
-    from kubelab.oncall.remedies import Remedy
-    from kubelab.scheduler.decision import Decision
-    from kubelab.scheduler.framework.interface import Status
+    from kubelab.control_plane.scheduler.decision import Decision
+    from kubelab.control_plane.scheduler.framework.interface import Status
+    from kubelab.tools.oncall.remedies import Remedy
 
 
 # How long a change takes to reach the scheduler.
@@ -291,7 +296,7 @@ class SchedulerClient(PublicApi):
             >>> c.scheduler.remedies("pod/client")
             []
         """
-        from kubelab.oncall.remedies import find_remedies
+        from kubelab.tools.oncall.remedies import find_remedies
 
         namespace, _, name = self._get_pod_key(pod, namespace).partition("/")
         twin = self._cluster.fork()
@@ -312,7 +317,7 @@ class SchedulerClient(PublicApi):
             For each pod, the plugins that have not allowed it yet.
 
         Example:
-            >>> from kubelab.scheduler.framework.interface import wait
+            >>> from kubelab.control_plane.scheduler.framework.interface import wait
             >>> class Approval:
             ...     def permit(self, cycle, node):
             ...         return wait(600)
@@ -337,7 +342,7 @@ class SchedulerClient(PublicApi):
             LookupError: The pod is not waiting for that plugin.
 
         Example:
-            >>> from kubelab.scheduler.framework.interface import wait
+            >>> from kubelab.control_plane.scheduler.framework.interface import wait
             >>> class Approval:
             ...     def permit(self, cycle, node):
             ...         return wait(600)
@@ -363,7 +368,7 @@ class SchedulerClient(PublicApi):
             LookupError: The pod is not waiting for that plugin.
 
         Example:
-            >>> from kubelab.scheduler.framework.interface import wait
+            >>> from kubelab.control_plane.scheduler.framework.interface import wait
             >>> class Approval:
             ...     def permit(self, cycle, node):
             ...         return wait(600)

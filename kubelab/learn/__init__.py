@@ -17,20 +17,28 @@ Nothing in this package is part of a cluster. Correct answers are not stored. Ea
 function that derives the answer from the trace, so the answer stays correct whatever the learner
 has changed. Start with `catalog.py` (how questions are defined), then read `checks.py` (how
 solutions are checked) and one of the units.
+
+The other teaching material is here too: practice packs (`packs`), the build labs (`diy`),
+`kubelab grade` (`grading`) and the site's playground. This package may import anything but `cli`.
 """
 
-from kubelab.learn.challenge_widget import challenge
-from kubelab.learn.concepts import inventory
-from kubelab.learn.course_copy import copy_course
-from kubelab.learn.experiments import experiment
-from kubelab.learn.lab import incident
-from kubelab.learn.manifest_display import show_manifest
-from kubelab.learn.practice_widget import practice
-from kubelab.learn.progress import report
-from kubelab.learn.session import check, hint, predict, recall
-from kubelab.learn.statements import card
-from kubelab.learn.student import set_seed
-from kubelab.learn.work import restore_work, save_work
+from typing import TYPE_CHECKING
+
+from kubelab.sim.lazy import export_lazily
+
+if TYPE_CHECKING:
+    from kubelab.learn.challenge_widget import challenge
+    from kubelab.learn.concepts import inventory
+    from kubelab.learn.course_copy import copy_course
+    from kubelab.learn.experiments import experiment
+    from kubelab.learn.lab import incident
+    from kubelab.learn.manifest_display import show_manifest
+    from kubelab.learn.practice_widget import practice
+    from kubelab.learn.progress import report
+    from kubelab.learn.session import check, hint, predict, recall
+    from kubelab.learn.statements import card
+    from kubelab.learn.student import set_seed
+    from kubelab.learn.work import restore_work, save_work
 
 __all__ = [
     "card",
@@ -50,6 +58,28 @@ __all__ = [
     "set_seed",
     "show_manifest",
 ]
+
+export_lazily(
+    __name__,
+    {
+        "card": "statements",
+        "challenge": "challenge_widget",
+        "check": "session",
+        "copy_course": "course_copy",
+        "experiment": "experiments",
+        "hint": "session",
+        "incident": "lab",
+        "inventory": "concepts",
+        "practice": "practice_widget",
+        "predict": "session",
+        "recall": "session",
+        "report": "progress",
+        "restore_work": "work",
+        "save_work": "work",
+        "set_seed": "student",
+        "show_manifest": "manifest_display",
+    },
+)
 
 
 def __dir__() -> list[str]:

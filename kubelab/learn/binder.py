@@ -5,8 +5,8 @@ from __future__ import annotations
 from typing import TYPE_CHECKING
 
 from kubelab.learn import page
+from kubelab.learn.packs.rendering import is_static
 from kubelab.learn.work import WorkConnection, WorkReport
-from kubelab.practice.rendering import is_static
 
 if TYPE_CHECKING:
     from IPython.core.interactiveshell import ExecutionInfo, ExecutionResult

@@ -20,8 +20,8 @@ from importlib import import_module
 from typing import Any
 
 from kubelab.learn import units
-from kubelab.practice import course, lesson_file
-from kubelab.practice.items import LETTERS as LETTERS
+from kubelab.learn.packs import course, lesson_file
+from kubelab.learn.packs.items import LETTERS as LETTERS
 from kubelab.sim.rng import Rng
 
 # The lessons that make up the shortest complete path through the course. The rest are optional.

@@ -15,10 +15,10 @@ from typing import Any, NamedTuple
 from kubelab.cluster.cluster import Cluster
 from kubelab.learn import catalog, page, traces
 from kubelab.learn.catalog import PredictionQuestion
+from kubelab.learn.packs.labels import get_labels
+from kubelab.learn.packs.rendering import escape_controls
 from kubelab.learn.progress import get_progress_store
 from kubelab.learn.rendering import BOX, MARKS, Verdict, enlarge, is_static
-from kubelab.practice.labels import get_labels
-from kubelab.practice.rendering import escape_controls
 
 
 class Outcome(NamedTuple):

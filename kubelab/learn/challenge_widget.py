@@ -11,18 +11,18 @@ from html import escape
 
 from kubelab.cluster.cluster import Cluster
 from kubelab.learn import page, practice_widget, student
-from kubelab.practice import actions, attempts, packs
-from kubelab.practice.attempts import Attempt
-from kubelab.practice.checks import CheckResult
-from kubelab.practice.items import TASK
-from kubelab.practice.labels import load_labels
-from kubelab.practice.progress import get_progress_store
-from kubelab.practice.rendering import BOX, Note, Renderable, is_static
-from kubelab.practice.session import PracticeSession, TextOutput
-from kubelab.practice.source import PackError
-from kubelab.practice.stage import SetupError
-from kubelab.practice.verdicts import truncate_value
-from kubelab.practice.workbench import TaskJournal
+from kubelab.learn.packs import actions, attempts, packs
+from kubelab.learn.packs.attempts import Attempt
+from kubelab.learn.packs.checks import CheckResult
+from kubelab.learn.packs.items import TASK
+from kubelab.learn.packs.labels import load_labels
+from kubelab.learn.packs.progress import get_progress_store
+from kubelab.learn.packs.rendering import BOX, Note, Renderable, is_static
+from kubelab.learn.packs.session import PracticeSession, TextOutput
+from kubelab.learn.packs.source import PackError
+from kubelab.learn.packs.stage import SetupError
+from kubelab.learn.packs.verdicts import truncate_value
+from kubelab.learn.packs.workbench import TaskJournal
 from kubelab.views.core.saved_output import Still
 from kubelab.views.core.view import View
 

@@ -19,23 +19,23 @@ from contextlib import contextmanager
 from types import FunctionType
 from typing import Any
 
+from kubelab.api.client.user import Stream
 from kubelab.api.errors import ApiError
 from kubelab.api.objects import get, name_of
 from kubelab.api.rest import Response
 from kubelab.api.status_conditions import is_ready
-from kubelab.client.user import Stream
 from kubelab.cluster.cluster import Cluster, Watch
-from kubelab.etcd.cluster import EtcdCluster
-from kubelab.etcd.records import EtcdError
-from kubelab.kubectl.errors import KubectlError
+from kubelab.control_plane.etcd.cluster import EtcdCluster
+from kubelab.control_plane.etcd.records import EtcdError
 from kubelab.learn import traces
-from kubelab.practice.rendering import Verdict
-from kubelab.practice.verdicts import CannotGradeError as CannotGradeError
-from kubelab.practice.verdicts import CheckFailedError as CheckFailedError
-from kubelab.practice.verdicts import NotStartedError as NotStartedError
-from kubelab.practice.verdicts import require as require
-from kubelab.practice.verdicts import truncate_value as truncate_value
+from kubelab.learn.packs.rendering import Verdict
+from kubelab.learn.packs.verdicts import CannotGradeError as CannotGradeError
+from kubelab.learn.packs.verdicts import CheckFailedError as CheckFailedError
+from kubelab.learn.packs.verdicts import NotStartedError as NotStartedError
+from kubelab.learn.packs.verdicts import require as require
+from kubelab.learn.packs.verdicts import truncate_value as truncate_value
 from kubelab.sim.links import is_user_client
+from kubelab.tools.kubectl.errors import KubectlError
 
 # Re-exported for the judges.
 __all__ = ["CheckFailedError", "NotStartedError", "CannotGradeError", "require", "truncate_value"]
@@ -92,7 +92,7 @@ def _is_placeholder(function: Callable[..., Any]) -> bool:
 
 def require_manifest(thing: Any) -> list[dict[str, Any]]:
     """Return the objects in YAML text, a dict or a list of dicts, or raise `CannotGradeError`."""
-    from kubelab.kubectl.cmd.apply import patcher
+    from kubelab.tools.kubectl.cmd.apply import patcher
 
     if not isinstance(thing, (str, dict, list)):
         raise CannotGradeError(

@@ -13,8 +13,9 @@ from collections.abc import Mapping
 from dataclasses import dataclass, field
 from pathlib import Path
 
-from kubelab import course_files, storage
 from kubelab._compat.course import RENAMED_NOTEBOOKS
+from kubelab.learn import course_files
+from kubelab.sim import storage
 
 # Replaced files are kept here, because the originals in a clone may have held a learner's work.
 BACKUP_FOLDER = ".kubelab-replaced"

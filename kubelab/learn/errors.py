@@ -13,7 +13,7 @@ from pathlib import Path
 from types import TracebackType
 from typing import Any
 
-from kubelab.etcd.records import EtcdError
+from kubelab.control_plane.etcd.records import EtcdError
 from kubelab.learn.experiments import find_needed_cell
 from kubelab.learn.notebook_cells import find_definition
 

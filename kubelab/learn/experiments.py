@@ -16,10 +16,10 @@ from typing import TYPE_CHECKING
 from weakref import WeakSet
 
 from kubelab.cluster.cluster import Cluster
-from kubelab.etcd.cluster import EtcdCluster
+from kubelab.control_plane.etcd.cluster import EtcdCluster
 from kubelab.learn import notebook_cells
-from kubelab.practice.labels import load_labels
-from kubelab.practice.rendering import Renderable
+from kubelab.learn.packs.labels import load_labels
+from kubelab.learn.packs.rendering import Renderable
 
 if TYPE_CHECKING:
     from IPython.core.interactiveshell import ExecutionInfo, ExecutionResult, InteractiveShell

@@ -21,13 +21,13 @@ from kubelab.learn.catalog import (
 from kubelab.learn.checks import require_cluster
 from kubelab.learn.lessons.loading import load_lesson
 from kubelab.learn.pack_questions import build_question
-from kubelab.practice import checks, packs
-from kubelab.practice.items import QUESTION, Item
-from kubelab.practice.lesson_file import OPENED
-from kubelab.practice.runner import CommandFailedError, Runner
-from kubelab.practice.source import PackError
-from kubelab.practice.stage import SetupError
-from kubelab.practice.verdicts import CannotGradeError
+from kubelab.learn.packs import checks, packs
+from kubelab.learn.packs.items import QUESTION, Item
+from kubelab.learn.packs.lesson_file import OPENED
+from kubelab.learn.packs.runner import CommandFailedError, Runner
+from kubelab.learn.packs.source import PackError
+from kubelab.learn.packs.stage import SetupError
+from kubelab.learn.packs.verdicts import CannotGradeError
 
 
 def find_item(id: str) -> PredictionQuestion | Exercise:

@@ -13,13 +13,13 @@ from collections.abc import Iterator
 
 from kubelab.cluster.cluster import Cluster
 from kubelab.learn.catalog import ELSE, Option, PredictionQuestion
-from kubelab.practice import checks
-from kubelab.practice.checks import InitialState
-from kubelab.practice.items import Item, ScriptCommand
-from kubelab.practice.labels import load_labels
-from kubelab.practice.runner import Runner
-from kubelab.practice.stage import Stage
-from kubelab.practice.verdicts import CheckFailedError, fork_cluster, truncate_value
+from kubelab.learn.packs import checks
+from kubelab.learn.packs.checks import InitialState
+from kubelab.learn.packs.items import Item, ScriptCommand
+from kubelab.learn.packs.labels import load_labels
+from kubelab.learn.packs.runner import Runner
+from kubelab.learn.packs.stage import Stage
+from kubelab.learn.packs.verdicts import CheckFailedError, fork_cluster, truncate_value
 from kubelab.sim.kernel import SECOND, Event
 from kubelab.sim.links import is_user_client
 

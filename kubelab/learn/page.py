@@ -11,8 +11,8 @@ from functools import cache
 from pathlib import Path
 from typing import Any
 
+from kubelab.learn.packs.progress import get_progress_store
 from kubelab.learn.rendering import format_widget_states
-from kubelab.practice.progress import get_progress_store
 from kubelab.sim import optional
 from kubelab.views.core.bundling import bundle_module
 from kubelab.views.core.palette import build_theme_css

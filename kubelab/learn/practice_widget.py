@@ -17,17 +17,17 @@ from dataclasses import dataclass, replace
 from typing import Any, Protocol
 
 from kubelab.learn import page
-from kubelab.practice import actions, attempts, packs
-from kubelab.practice.attempts import Attempt
-from kubelab.practice.items import QUESTION
-from kubelab.practice.rendering import Note, Renderable, is_static, pluralize
-from kubelab.practice.selection import select_items
-from kubelab.practice.session import PracticeSession
-from kubelab.practice.source import PackError
-from kubelab.practice.stage import SetupError, Stage
-from kubelab.practice.task_terminal import DISCARD, PREVIEW, SAVE, SESSION_COMMANDS, TaskTerminal
-from kubelab.practice.task_terminal import TYPING_SECONDS as TYPING_SECONDS
-from kubelab.terminal.session import END_OF_INPUT, INTERRUPT
+from kubelab.learn.packs import actions, attempts, packs
+from kubelab.learn.packs.attempts import Attempt
+from kubelab.learn.packs.items import QUESTION
+from kubelab.learn.packs.rendering import Note, Renderable, is_static, pluralize
+from kubelab.learn.packs.selection import select_items
+from kubelab.learn.packs.session import PracticeSession
+from kubelab.learn.packs.source import PackError
+from kubelab.learn.packs.stage import SetupError, Stage
+from kubelab.learn.packs.task_terminal import DISCARD, PREVIEW, SAVE, SESSION_COMMANDS, TaskTerminal
+from kubelab.learn.packs.task_terminal import TYPING_SECONDS as TYPING_SECONDS
+from kubelab.tools.terminal.session import END_OF_INPUT, INTERRUPT
 
 # The character that starts the recorded input for each kind of message from the terminal.
 INPUT_PREFIXES = {

@@ -1,4 +1,4 @@
-"""The progress report that `report()` shows. The data is stored by `practice/progress.py`."""
+"""The progress report that `report()` shows. The data is stored by `learn/packs/progress.py`."""
 
 from __future__ import annotations
 
@@ -10,13 +10,13 @@ from typing import Any
 
 from kubelab.learn import catalog, student
 from kubelab.learn.misconceptions import claim_of, get_correction, is_misconception
+from kubelab.learn.packs import course
+from kubelab.learn.packs.packs import PackError, find_lesson, list_ids, load_pack
+from kubelab.learn.packs.progress import FILE as FILE
+from kubelab.learn.packs.progress import ProgressStore as ProgressStore
+from kubelab.learn.packs.progress import get_progress_store as get_progress_store
+from kubelab.learn.packs.rendering import escape_csv_cell
 from kubelab.learn.rendering import Renderable, format_html_table, format_table
-from kubelab.practice import course
-from kubelab.practice.packs import PackError, find_lesson, list_ids, load_pack
-from kubelab.practice.progress import FILE as FILE
-from kubelab.practice.progress import ProgressStore as ProgressStore
-from kubelab.practice.progress import get_progress_store as get_progress_store
-from kubelab.practice.rendering import escape_csv_cell
 
 EMPTY_MESSAGE = "No progress yet. predict(…) records your predictions, and check(…) your results."
 

@@ -41,12 +41,12 @@ from kubelab.learn.checks import (
     truncate_value,
 )
 from kubelab.learn.misconceptions import get_correction
+from kubelab.learn.packs.hooks import grading_hook
+from kubelab.learn.packs.labels import get_labels, load_labels
+from kubelab.learn.packs.progress_entries import PREDICTION_FIELDS
 from kubelab.learn.progress import get_progress_store
 from kubelab.learn.rendering import Note, Renderable, Verdict
 from kubelab.learn.view_work import save_view_work
-from kubelab.practice.hooks import grading_hook
-from kubelab.practice.labels import get_labels, load_labels
-from kubelab.practice.progress_entries import PREDICTION_FIELDS
 
 # The next hint appears automatically after this many failures. The first hint appears after the
 # first failure, or in later notebooks after the second or third.

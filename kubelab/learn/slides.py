@@ -12,10 +12,9 @@ from collections.abc import Mapping
 from html import escape
 from pathlib import Path
 
-from kubelab import storage
 from kubelab.learn.decks import execution, markup
 from kubelab.learn.decks.outline import Outline, Slide
-from kubelab.sim import optional
+from kubelab.sim import optional, storage
 
 DEFAULT_LABELS = {
     "predict": "Predict",

@@ -14,12 +14,12 @@ import re
 from pathlib import Path
 from typing import Any
 
-from kubelab import storage
 from kubelab.learn import catalog, lab
 from kubelab.learn.catalog import Exercise
 from kubelab.learn.lessons.solutions import CHECK_CALL, Solution
+from kubelab.learn.packs import packs
 from kubelab.learn.rendering import format_table
-from kubelab.practice import packs
+from kubelab.sim import storage
 
 SCHEMA = 3
 

@@ -6,9 +6,9 @@ import json
 from contextlib import suppress
 
 from kubelab.learn import practice_widget
-from kubelab.practice import actions, attempts
-from kubelab.practice.attempts import Attempt
-from kubelab.practice.rendering import Renderable
+from kubelab.learn.packs import actions, attempts
+from kubelab.learn.packs.attempts import Attempt
+from kubelab.learn.packs.rendering import Renderable
 from kubelab.views.core.controls.journal import Journal
 
 

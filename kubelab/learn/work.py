@@ -9,12 +9,12 @@ import sys
 from collections.abc import Mapping, Sequence
 from pathlib import Path
 
-from kubelab import storage
 from kubelab.learn import page, student, work_file
+from kubelab.learn.packs import course
+from kubelab.learn.packs.progress import get_progress_store
+from kubelab.learn.packs.rendering import Renderable, escape_controls, is_static, pluralize
 from kubelab.learn.work_file import Work
-from kubelab.practice import course
-from kubelab.practice.progress import get_progress_store
-from kubelab.practice.rendering import Renderable, escape_controls, is_static, pluralize
+from kubelab.sim import storage
 from kubelab.views.core.saved_output import Still
 
 DEFAULT_NAME = "my-work.zip"

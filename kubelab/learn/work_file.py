@@ -17,11 +17,11 @@ from contextlib import suppress
 from dataclasses import dataclass, field
 from pathlib import Path
 
-from kubelab import course_files, storage
 from kubelab.api.links import DownloadError
-from kubelab.learn import student
-from kubelab.practice import archives, course, paths, progress
-from kubelab.practice.progress_entries import Entries, combine
+from kubelab.learn import course_files, student
+from kubelab.learn.packs import archives, course, paths, progress
+from kubelab.learn.packs.progress_entries import Entries, combine
+from kubelab.sim import storage
 
 MANIFEST = "kubelab-work.json"
 VERSION = 1

@@ -10,20 +10,20 @@ from collections.abc import Callable
 from functools import lru_cache, wraps
 from typing import Any, TypeVar, cast
 
+from kubelab.api.client.operator import validate_controller as validate_controller
 from kubelab.api.objects import Obj, name_of
 from kubelab.api.podstatus import PodSummary
 from kubelab.api.rest import resolve_kind as resolve_kind
 from kubelab.api.status_conditions import is_ready as is_ready
-from kubelab.client.operator import validate_controller as validate_controller
 from kubelab.cluster.cluster import Cluster
-from kubelab.etcd.member import Member as Member
-from kubelab.kubectl.errors import KubectlError as KubectlError
+from kubelab.control_plane.etcd.member import Member as Member
 from kubelab.learn.checks import is_ready_and_active
+from kubelab.learn.packs.verdicts import fork_cluster as fork_cluster
 from kubelab.network.load_balancer import is_manual as is_manual
-from kubelab.practice.verdicts import fork_cluster as fork_cluster
 from kubelab.sim import time_skip
 from kubelab.sim.mistakes import hide_mistakes as hide_mistakes
 from kubelab.sim.rng import Rng
+from kubelab.tools.kubectl.errors import KubectlError as KubectlError
 
 Make = TypeVar("Make", bound=Callable[..., Any])
 NAMES = ("cart", "shop", "mail", "quote", "search", "ads", "rates", "stock", "bill", "maps")

@@ -1,6 +1,8 @@
-"""The nodes' Linux kernels and the network between them: addresses, rules and packets.
+"""The nodes' Linux kernels, the network between them, and cluster DNS.
 
 This package holds everything that a packet passes through: sockets, rule tables, connection
-tracking and routes, along with the payload types. The rules are written by `proxy`, names are
-resolved by `dns`, and requests are handled by the programs in `runtime`. Start with `packet.py`.
+tracking and routes. Start with `packet.py`. `dns` has CoreDNS and the resolver inside pods. The
+rules are written by `node/proxy`, and requests are handled by `node/programs`.
+
+This package may import `api` and `sim`.
 """

@@ -1,8 +1,8 @@
 """The network endpoint on which pods reach the API servers.
 
 The Service default/kubernetes points here, and requests that an API server proxies to pods
-originate here. Cluster components reach an API server by message (see `client/`). A program in a
-pod comes this way instead: through its node's rules, over TLS, with its service account token.
+originate here. Cluster components reach an API server by message (see `api/client/`). A program in
+a pod comes this way instead: through its node's rules, over TLS, with its service account token.
 
 When such a program runs a command in a pod, the input is sent all at once and the output is
 returned when the command exits. Watches and followed logs are not simulated for programs in pods.

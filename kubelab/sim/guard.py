@@ -313,7 +313,7 @@ def _is_simulation_state(value: object) -> bool:
     if isinstance(value, BaseException) or callable(value):
         return False
     module = type(value).__module__
-    return module.startswith("kubelab.") and not module.startswith("kubelab.diy.")
+    return module.startswith("kubelab.") and not module.startswith("kubelab.learn.diy.")
 
 
 def _is_plain_object(value: object) -> bool:

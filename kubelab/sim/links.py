@@ -13,7 +13,7 @@ from typing import Any
 
 MS = 1_000_000
 
-# The prefix of the components that stand for real programs (see `client/outside.py`).
+# The prefix of the components that stand for real programs (see `api/client/outside.py`).
 OUTSIDE = "outside/"
 
 # One-way latency by the roles of both ends, in alphabetical order. Other pairs use `DEFAULT_NS`.

@@ -14,9 +14,10 @@ from contextvars import ContextVar
 from functools import lru_cache
 from types import CodeType, FunctionType
 
-_DIY = os.path.join(os.path.dirname(os.path.dirname(__file__)), "diy")
+_PACKAGE = os.path.dirname(os.path.dirname(__file__))
+_DIY = os.path.join(_PACKAGE, "learn", "diy")
 # Code in these folders is not the student's, except for the starters and reference solutions.
-_LIBRARY_FOLDERS = (os.path.dirname(_DIY) + os.sep, os.path.dirname(os.__file__), "<frozen")
+_LIBRARY_FOLDERS = (_PACKAGE + os.sep, os.path.dirname(os.__file__), "<frozen")
 _STUDENT_FOLDERS = (os.path.join(_DIY, "solutions"), os.path.join(_DIY, "starters"))
 
 # A position in the student's code: a function and a line number in its file or cell.

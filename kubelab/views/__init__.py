@@ -3,12 +3,14 @@
 A view lets you step forward and backward through the simulation, and explains each step. It
 advances the cluster only when you ask it to. To write a new view, read `core/kind.py` for the
 interface and `core/view.py` for stepping.
+
+This package may import `explain`, the components, `network`, `api` and `sim`. It reaches a
+cluster and its terminal through protocols, because `cluster` and `tools` are above it.
 """
 
-import sys
 from typing import TYPE_CHECKING
 
-from kubelab.views.lazy import LazyViews
+from kubelab.sim.lazy import export_lazily
 
 if TYPE_CHECKING:
     from kubelab.views.architecture_view.view import architecture
@@ -60,7 +62,35 @@ __all__ = [
     "traffic",
 ]
 
-sys.modules[__name__].__class__ = LazyViews
+export_lazily(
+    __name__,
+    {
+        "architecture": "architecture_view.view",
+        "chart": "charts",
+        "cluster": "cluster_view.view",
+        "controllers": "controllers_view.view",
+        "dashboard": "dashboard_view.view",
+        "dns": "request_view.dns",
+        "draw_graph": "plots",
+        "etcd": "etcd_view.view",
+        "export": "core.export:export_page",
+        "kubelet": "kubelet_view.view",
+        "load": "load_view.view",
+        "owners": "owners_view.view",
+        "plot": "plots",
+        "raft": "raft_view.view",
+        "save_animation": "core.images",
+        "save_frame": "core.images",
+        "scheduler": "scheduler_view.view",
+        "series": "charts",
+        "sheet": "core.export",
+        "side_by_side": "futures_view",
+        "story": "chronicle",
+        "terminal": "terminal_view.view",
+        "timeline": "timeline_view.view",
+        "traffic": "request_view.traffic",
+    },
+)
 
 
 def __dir__() -> list[str]:

@@ -16,8 +16,8 @@ from typing import Any, NamedTuple
 from kubelab.api import quantity
 from kubelab.api.objects import get
 from kubelab.api.podresources import get_pod_requests, parse_amounts, to_node_units
-from kubelab.kubelet import usage
-from kubelab.kubelet.kubelet import Kubelet
+from kubelab.node.kubelet import usage
+from kubelab.node.kubelet.kubelet import Kubelet
 from kubelab.sim.kernel import World
 from kubelab.sim.tree import VIEW_CACHE_LIMIT, memoize_by_identity
 

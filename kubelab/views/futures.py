@@ -14,10 +14,10 @@ from numbers import Integral, Real
 from statistics import fmean, stdev
 from typing import TYPE_CHECKING, Any, NamedTuple, TypeVar
 
+from kubelab.addons.load.client import get_loads
+from kubelab.addons.load.statistics import LoadStats
 from kubelab.api.clusterlike import ClusterLike
-from kubelab.load.client import get_loads
-from kubelab.load.statistics import LoadStats
-from kubelab.runtime.work import STAND_IN_NOTE, describe_sampling
+from kubelab.node.runtime.work import STAND_IN_NOTE, describe_sampling
 from kubelab.sim import arguments
 from kubelab.sim.kernel import SECOND
 from kubelab.sim.tables import Table, Tabular, format_printable

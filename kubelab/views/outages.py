@@ -7,7 +7,7 @@ from collections.abc import Iterable
 
 from kubelab.api.clusterlike import ClusterLike
 from kubelab.api.objects import Obj, get, key_of
-from kubelab.runtime.cri.api import RUNNING
+from kubelab.node.runtime.cri.api import RUNNING
 from kubelab.sim.kernel import Event, World
 from kubelab.sim.links import Links
 from kubelab.views.core.desk import index_of

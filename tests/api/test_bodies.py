@@ -10,7 +10,7 @@ from hypothesis import strategies as st
 
 from kubelab.api import bodies, errors
 from kubelab.api.rest import JSON_PATCH, MERGE_PATCH, Request
-from kubelab.apiserver.handlers.patch import parse_patch
+from kubelab.control_plane.apiserver.handlers.patch import parse_patch
 
 
 @pytest.mark.parametrize(

@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 
 from kubelab.api import kinds
-from tests.golden_data import cases
+from tests.support.golden_data import cases
 
 
 @pytest.mark.parametrize(

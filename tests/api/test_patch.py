@@ -11,10 +11,10 @@ from hypothesis import strategies as st
 
 from kubelab.api import errors, kinds, patch
 from kubelab.api.kinds import Kind
-from kubelab.apiserver.defaults import defaults
-from kubelab.apiserver.schemas import strict
+from kubelab.control_plane.apiserver.defaults import defaults
+from kubelab.control_plane.apiserver.schemas import strict
 from kubelab.sim.tree import Obj, freeze, thaw
-from tests.golden_data import cases
+from tests.support.golden_data import cases
 
 DEPLOYMENT = kinds.get_by_qualified_name("apps/v1/Deployment")
 SERVICE = kinds.get_by_qualified_name("v1/Service")

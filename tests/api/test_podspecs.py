@@ -10,9 +10,9 @@ import pytest
 from kubelab import Cluster
 from kubelab.api import objects, podspecs
 from kubelab.api.podspecs import get_representative_spec
-from kubelab.apiserver.admission.admission import TOKEN_FILES
-from kubelab.apiserver.schemas import strict
-from kubelab.apiserver.validation import pods
+from kubelab.control_plane.apiserver.admission.admission import TOKEN_FILES
+from kubelab.control_plane.apiserver.schemas import strict
+from kubelab.control_plane.apiserver.validation import pods
 from kubelab.sim.tree import DEFAULT_CACHE_LIMIT, Obj, freeze, merge_fields
 
 CONTAINER = freeze(

@@ -12,7 +12,7 @@ from hypothesis import strategies as st
 
 from kubelab.api import kinds
 from kubelab.api.protobuf import wire, writing
-from tests.apiserver.replay import load
+from tests.control_plane.apiserver.replay import load
 
 
 def varint(value: int) -> bytes:

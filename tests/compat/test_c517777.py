@@ -1,7 +1,7 @@
 """Files that release c517777 wrote open whole, and its hand-ins keep their marks.
 
-`c517777/record.py` recorded them. The background clusters are tested in `tests/second_day`, and the
-registry in `tests/kubeconfig`.
+`c517777/record.py` recorded them. The background clusters are tested in `tests/project/wheel`, and
+the registry in `tests/tools/kubeconfig`.
 """
 
 import json
@@ -11,10 +11,10 @@ from pathlib import Path
 
 import pytest
 
-from kubelab import Cluster, course_files, learn
+from kubelab import Cluster, learn
 from kubelab.cli.main import main
-from kubelab.learn import student
-from tests.grading.hand_ins import read_grades
+from kubelab.learn import course_files, student
+from tests.learn.grading.hand_ins import read_grades
 
 RECORDED = Path(__file__).parent / "c517777"
 GRADING = RECORDED / "grading"

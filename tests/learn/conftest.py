@@ -27,8 +27,10 @@ def fork_booted(build, nodes=3, seed=0, **options):
 
 
 @pytest.fixture(autouse=True)
-def shared_boots(monkeypatch):
+def shared_boots(request, monkeypatch):
     """Boot each kind of cluster once, and give every question, solution and check a fork of it."""
+    if request.path.parent != HERE:
+        return
     for name in ("build_cluster", "build_hidden_cluster"):
         monkeypatch.setattr(worlds, name, partial(fork_booted, getattr(worlds, name)))
 

@@ -6,8 +6,8 @@ from dataclasses import replace
 import pytest
 
 from kubelab import learn, views
-from kubelab.practice import attempts, course, packs, selftest
-from kubelab.practice.progress import get_progress_store
+from kubelab.learn.packs import attempts, course, packs, selftest
+from kubelab.learn.packs.progress import get_progress_store
 from kubelab.views.core.controls.control import Refused
 
 TASK = """\

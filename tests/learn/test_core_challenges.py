@@ -9,7 +9,7 @@ import pytest
 
 from kubelab.learn import catalog, challenge
 from kubelab.views.core.controls import dispatch
-from tests.make_outputs import find_notebook
+from tests.support.make_outputs import find_notebook
 
 WEB = ("Deployment", "default/web")
 # A tuple clicks a tab or the first item whose name starts like this. A list uses a control.

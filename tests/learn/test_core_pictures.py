@@ -12,7 +12,7 @@ import re
 import pytest
 
 from tests.learn.student_shell import open_shell
-from tests.make_outputs import FOLDER, find_notebook
+from tests.support.make_outputs import FOLDER, find_notebook
 
 pytestmark = [pytest.mark.slow, pytest.mark.native]
 

@@ -10,7 +10,7 @@ import pytest
 
 from kubelab.learn import catalog, guide
 from kubelab.learn.tables.loading import load_table
-from tests.tidy import ROOT
+from tests.support.tidy import ROOT
 
 UNITS = catalog.load_units()
 NOTEBOOKS = {p.name.partition("-")[0]: p for p in sorted((ROOT / "notebooks").glob("[0-9]*.ipynb"))}

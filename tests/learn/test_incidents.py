@@ -6,7 +6,7 @@ import pytest
 
 from kubelab.learn import check, hint, incident, report
 from kubelab.learn.lab import INCIDENTS
-from kubelab.practice.runner import Runner
+from kubelab.learn.packs.runner import Runner
 from tests.learn.case import SEEDS
 from tests.learn.cases.incidents import ERRORS, TRIED
 

@@ -11,14 +11,14 @@ from pathlib import Path
 import pytest
 
 from kubelab import Cluster, learn
-from kubelab.grading.assignment import GradingError, load_assignment
 from kubelab.learn import catalog, teaching
+from kubelab.learn.grading.assignment import GradingError, load_assignment
 from kubelab.learn.lessons import scaffold
 from kubelab.learn.lessons.loading import load_lesson
+from kubelab.learn.packs import attempts, course, lesson_file, packs
 from kubelab.learn.session import QuestionModel
-from kubelab.practice import attempts, course, lesson_file, packs
-from tests.public_api.declared import find_names_in_code, join_cells, read_declared_names
-from tests.tidy import ROOT
+from tests.project.public_api.declared import find_names_in_code, join_cells, read_declared_names
+from tests.support.tidy import ROOT
 
 SOLUTION = "max(0, min(replicas, limit - used))"
 
@@ -137,7 +137,7 @@ def test_items_and_manifests_are_told_apart_after_a_byte_order_mark(lesson, enco
 
 @pytest.mark.native
 def test_a_legacy_encoding_is_reported(lesson):
-    from kubelab.grading.rehearsal import Rehearsal
+    from kubelab.learn.grading.rehearsal import Rehearsal
 
     edit("quota.yaml", "A quota of", "Limité à")
     Path("quota.yaml").write_text(Path("quota.yaml").read_text("utf-8"), "cp1252")
@@ -300,7 +300,7 @@ def test_lesson_test_passes_a_new_lesson_and_finds_mistakes(lesson):
 @pytest.mark.native
 @pytest.mark.skipif(sys.platform == "win32", reason="grading needs Unix")
 def test_hand_ins_are_graded_with_the_copy_of_the_teacher(lesson, tmp_path):
-    from tests.grading.hand_ins import grade, make_notebook
+    from tests.learn.grading.hand_ins import grade, make_notebook
 
     Path("numbers.json").write_text("[0]")
     task = learn.challenge("Été/three-pods")

@@ -8,8 +8,8 @@ from kubelab.cluster import Cluster
 from kubelab.learn import catalog, causes, guide, session
 from kubelab.learn.tables.loading import load_table
 from tests.learn.case import SEEDS
-from tests.test_docs import ASKED, VOTE, sheets
-from tests.tidy import ROOT
+from tests.project.test_docs import ASKED, VOTE, sheets
+from tests.support.tidy import ROOT
 
 MOMENTS = [one for unit in catalog.load_units() for one in (*unit.moments, *unit.former)]
 

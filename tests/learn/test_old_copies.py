@@ -5,9 +5,9 @@ from __future__ import annotations
 import pytest
 
 from kubelab._compat.course import MANIFESTS, RENAMED_NOTEBOOKS, restore_manifests
-from kubelab.course_files import read_course
 from kubelab.learn.course_copy import update_copy
-from tests.tidy import ROOT
+from kubelab.learn.course_files import read_course
+from tests.support.tidy import ROOT
 
 
 @pytest.fixture

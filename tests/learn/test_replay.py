@@ -18,7 +18,7 @@ from kubelab.learn.lessons.solutions import CHECK_CALL, Solution
 from kubelab.views.core.view import View
 from tests.learn.hint_commands import run_hints
 from tests.learn.student_shell import open_shell
-from tests.make_outputs import FOLDER, PREDICT
+from tests.support.make_outputs import FOLDER, PREDICT
 
 pytestmark = [pytest.mark.slow, pytest.mark.native]
 

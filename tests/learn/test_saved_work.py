@@ -9,10 +9,10 @@ from pathlib import Path
 
 import pytest
 
-from kubelab import course_files, learn
-from kubelab.learn import page, student, work_file
-from kubelab.practice import attempts, course, packs, progress
-from kubelab.practice.progress import ProgressStore
+from kubelab import learn
+from kubelab.learn import course_files, page, student, work_file
+from kubelab.learn.packs import attempts, course, packs, progress
+from kubelab.learn.packs.progress import ProgressStore
 
 FILE = Path(progress.FILE)
 TASK = "cka/refused"

@@ -8,7 +8,7 @@ from unittest.mock import ANY
 
 import pytest
 
-from kubelab.etcd import EtcdCluster
+from kubelab.control_plane.etcd import EtcdCluster
 from kubelab.learn import (
     card,
     catalog,

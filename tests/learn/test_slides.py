@@ -8,13 +8,13 @@ import re
 import pytest
 
 from kubelab import views
-from kubelab.etcd import EtcdCluster
+from kubelab.control_plane.etcd import EtcdCluster
 from kubelab.learn import guide, predict, slides
 from kubelab.learn.__main__ import main
 from kubelab.learn.decks import execution, frames, markup
 from kubelab.learn.decks.outline import Outline
 from kubelab.learn.decks.records import Cell
-from tests.tidy import ROOT
+from tests.support.tidy import ROOT
 
 NOTEBOOKS = ROOT / "notebooks"
 

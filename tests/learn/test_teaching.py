@@ -10,7 +10,7 @@ import pytest
 
 from kubelab.learn import guide
 from kubelab.learn.__main__ import main
-from tests.tidy import ROOT
+from tests.support.tidy import ROOT
 
 GUIDE = ROOT / "docs/teaching"
 NOTEBOOK = str(next((ROOT / "notebooks").glob("17-*.ipynb")))

@@ -13,15 +13,15 @@ import yaml
 from kubelab.api import kinds
 from kubelab.api.objects import EMPTY, Obj, freeze, key_of, name_of, namespace_of
 from kubelab.api.rest import Request, Response, build_url
-from kubelab.dns import upstream
-from kubelab.dns.resolver import Resolver
-from kubelab.dns.server import CoreDNS
+from kubelab.network.dns import upstream
+from kubelab.network.dns.resolver import Resolver
+from kubelab.network.dns.server import CoreDNS
 from kubelab.network.fabric import Fabric
 from kubelab.network.kernel import Kernel
 from kubelab.network.payloads import Exchange, HttpResponse, RequestOutcome, Resolution
-from kubelab.proxy.config import KIND
-from kubelab.proxy.proxy import KubeProxy
-from kubelab.runtime.pod_clients import PodClients
+from kubelab.node.proxy.config import KIND
+from kubelab.node.proxy.proxy import KubeProxy
+from kubelab.node.runtime.pod_clients import PodClients
 from kubelab.sim.kernel import SECOND, Component, Event, World
 
 

@@ -9,7 +9,7 @@ import pytest
 
 from kubelab.cluster import Cluster
 
-MANIFESTS = Path(__file__).parents[1] / "manifests"
+MANIFESTS = Path(__file__).parents[1] / "support" / "manifests"
 CLIENT = {
     "apiVersion": "v1",
     "kind": "Pod",

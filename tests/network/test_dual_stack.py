@@ -8,7 +8,7 @@ import pytest
 
 from kubelab import Cluster
 from kubelab.api.errors import ApiError
-from tests.dns.zoo import CLIENT, ask, data, deployment, pod, service
+from tests.network.dns.zoo import CLIENT, ask, data, deployment, pod, service
 
 BOTH = ["IPv4", "IPv6"]
 MERGE = {"Content-Type": "application/merge-patch+json"}

@@ -5,7 +5,7 @@ import re
 import pytest
 
 from tests.network.test_node_commands import deployment, made, service
-from tests.proxy.test_rules import needs_iptables, real
+from tests.node.proxy.test_rules import needs_iptables, real
 
 
 @pytest.fixture(scope="module")

@@ -7,7 +7,7 @@ from typing import Any
 import pytest
 
 from kubelab.cluster import Cluster
-from tests.dns.zoo import deployment, ips, pod, service
+from tests.network.dns.zoo import deployment, ips, pod, service
 from tests.network.test_traffic import MERGE, shell
 
 NODE = "default/on-node"

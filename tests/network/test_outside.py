@@ -8,7 +8,7 @@ import pytest
 
 from kubelab import Cluster
 from kubelab.api.objects import get
-from tests.dns.zoo import deployment, pod, service
+from tests.network.dns.zoo import deployment, pod, service
 
 OUTSIDE = "internet"
 

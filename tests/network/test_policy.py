@@ -7,7 +7,7 @@ from typing import Any
 import pytest
 
 from kubelab.cluster import Cluster
-from tests.dns.zoo import CLIENT, pod, zoo
+from tests.network.dns.zoo import CLIENT, pod, zoo
 
 DROPPED = "timed out"
 DNS_RULE = {

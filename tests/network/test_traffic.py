@@ -10,8 +10,8 @@ from hypothesis import given, settings
 from hypothesis import strategies as st
 
 from kubelab.cluster import Cluster
-from kubelab.dns import wire
-from tests.dns.zoo import CLIENT, ask, deployment, ips, pod, service, zoo
+from kubelab.network.dns import wire
+from tests.network.dns.zoo import CLIENT, ask, deployment, ips, pod, service, zoo
 from tests.network.lab import Lab, endpoint, slices
 from tests.network.lab import service as bare_service
 

@@ -9,9 +9,9 @@ from datetime import timedelta
 import pytest
 
 from kubelab import Cluster, views
+from kubelab.addons.load import statistics
 from kubelab.api import cron
-from kubelab.load import statistics
-from kubelab.runtime import process
+from kubelab.node.runtime import process
 from kubelab.sim import memory
 from kubelab.sim.cache import clear_memos
 from kubelab.sim.history import History

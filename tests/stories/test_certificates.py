@@ -9,7 +9,7 @@ import pytest
 from kubelab import Cluster
 from kubelab.api import signing
 from kubelab.api import x509 as own_x509
-from kubelab.controllers.certificates import signer
+from kubelab.control_plane.controllers.certificates import signer
 
 x509 = pytest.importorskip("cryptography.x509")
 

@@ -8,7 +8,7 @@ import pytest
 
 from kubelab import Cluster
 from kubelab.addons.devices.driver import MANIFEST
-from kubelab.oncall.diagnosis import diagnose
+from kubelab.tools.oncall.diagnosis import diagnose
 
 SHELL = "export; trap 'exit 0' TERM; sleep 9999 & wait"
 TEMPLATE = """

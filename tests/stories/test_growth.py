@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from kubelab import Cluster
-from tests.fuzz.world import deployment
+from tests.stories.fuzz.world import deployment
 
 
 def events_per_pod(pods: int) -> float:

@@ -12,7 +12,7 @@ from kubelab import Cluster
 from kubelab.api.objects import name_of
 from tests.sim.test_history import changeable
 
-MANIFEST = Path(__file__).parent.parent / "manifests" / "noticeboard.yaml"
+MANIFEST = Path(__file__).parents[1] / "support" / "manifests" / "noticeboard.yaml"
 
 
 @pytest.fixture(scope="module")

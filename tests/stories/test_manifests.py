@@ -9,7 +9,7 @@ import pytest
 from kubelab import Cluster
 from kubelab.api.objects import get, name_of
 
-MANIFESTS = Path(__file__).parent.parent / "manifests"
+MANIFESTS = Path(__file__).parents[1] / "support" / "manifests"
 CLIENT = """
 apiVersion: v1
 kind: Pod

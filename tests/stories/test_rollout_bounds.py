@@ -9,9 +9,9 @@ import pytest
 from kubelab import Cluster
 from kubelab.api.objects import get
 from kubelab.api.status_conditions import is_ready
-from kubelab.apiserver.storage import etcd_keys
-from kubelab.controllers.deployment.rolling import resolve_fenceposts
-from kubelab.controllers.util.pods import is_active
+from kubelab.control_plane.apiserver.storage import etcd_keys
+from kubelab.control_plane.controllers.deployment.rolling import resolve_fenceposts
+from kubelab.control_plane.controllers.util.pods import is_active
 from kubelab.sim.rng import Rng
 
 

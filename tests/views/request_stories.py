@@ -7,7 +7,7 @@ from functools import cache
 
 from kubelab import Cluster, views
 from kubelab.addons.ingress import nginx
-from tests.browser.cast import client, deployment, pod, service
+from tests.views.browser.cast import client, deployment, pod, service
 from tests.views.worlds import manifest
 
 EGRESS = {"podSelector": {}, "policyTypes": ["Egress"], "egress": [{"ports": [{"port": 80}]}]}

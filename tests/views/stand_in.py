@@ -11,9 +11,9 @@ from typing import Any, NamedTuple
 
 from kubelab.api.objects import freeze, get
 from kubelab.api.podresources import get_pod_requests
-from kubelab.scheduler.decision import Decision, PluginScores
-from kubelab.scheduler.framework.interface import Status
-from kubelab.scheduler.narration import build_event_detail
+from kubelab.control_plane.scheduler.decision import Decision, PluginScores
+from kubelab.control_plane.scheduler.framework.interface import Status
+from kubelab.control_plane.scheduler.narration import build_event_detail
 from kubelab.sim.kernel import EPOCH_NS, SECOND, Event
 from kubelab.sim.trace import Trace
 

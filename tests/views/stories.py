@@ -5,7 +5,7 @@ from __future__ import annotations
 from functools import cache
 
 from kubelab import Cluster
-from tests.browser.cast import deployment
+from tests.views.browser.cast import deployment
 
 
 @cache

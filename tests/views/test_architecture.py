@@ -5,8 +5,8 @@ from __future__ import annotations
 import pytest
 
 from kubelab import Cluster, views
-from kubelab.kubectl.errors import KubectlError
 from kubelab.sim.links import get_role
+from kubelab.tools.kubectl.errors import KubectlError
 from kubelab.views.architecture_view.layout import MAP_HEIGHT
 from kubelab.views.architecture_view.steps import is_write
 from tests.views import worlds

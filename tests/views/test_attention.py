@@ -8,7 +8,7 @@ from typing import Any
 import pytest
 
 from kubelab import Cluster, KubectlError, views
-from tests.browser.cast import deployment, pod
+from tests.views.browser.cast import deployment, pod
 
 QUOTA = {
     "apiVersion": "v1",

@@ -6,7 +6,7 @@ from kubelab import Cluster, views
 from kubelab.api.podstatus import PodSummary
 from kubelab.views.core.chapters.titles import join_clauses
 from kubelab.views.core.headline import MEANWHILE
-from tests.browser.cast import deployment
+from tests.views.browser.cast import deployment
 from tests.views.test_chapters import assert_tells
 from tests.views.test_fault_claims import list_titles
 from tests.views.test_frame_claims import build_node, fill_disk_under_daemon_set

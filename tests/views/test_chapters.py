@@ -10,11 +10,11 @@ import re
 import pytest
 
 from kubelab import Cluster, views
-from kubelab.etcd import EtcdCluster
-from kubelab.playground import worker
-from kubelab.playground.session import Playground
+from kubelab.control_plane.etcd import EtcdCluster
+from kubelab.learn.playground import worker
+from kubelab.learn.playground.session import Playground
 from kubelab.sim.kernel import SECOND
-from kubelab.terminal.session import TerminalSession
+from kubelab.tools.terminal.session import TerminalSession
 from kubelab.views.core.export import record_view
 from kubelab.views.core.picture import Picture, draw_text
 from kubelab.views.core.scrolling import add_scrolling_list

@@ -6,9 +6,9 @@ import pytest
 
 from kubelab import Cluster, views
 from kubelab.api import quantity
-from kubelab.etcd import EtcdCluster
-from kubelab.kubectl.errors import KubectlError
-from tests.browser.cast import deployment, pod, service
+from kubelab.control_plane.etcd import EtcdCluster
+from kubelab.tools.kubectl.errors import KubectlError
+from tests.views.browser.cast import deployment, pod, service
 from tests.views.truth import Audit, frames
 from tests.views.worlds import ZONE, random_world, seeds
 

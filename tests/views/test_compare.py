@@ -10,7 +10,7 @@ from kubelab import Cluster, views
 from kubelab.views.core.controls.control import iter_controls
 from kubelab.views.core.widget import LiveView
 from kubelab.views.core.words import Table, mark_changed_cells
-from tests.browser.cast import deployment, service
+from tests.views.browser.cast import deployment, service
 from tests.views.stand_in import story
 from tests.views.test_stage import Page
 

@@ -2,7 +2,7 @@
 
 from kubelab import Cluster, views
 from kubelab.views.core.chapters.summary import summarize
-from tests.browser.cast import deployment
+from tests.views.browser.cast import deployment
 
 
 def build_cluster(*commands, **options):

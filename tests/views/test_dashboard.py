@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from kubelab import Cluster, views
-from tests.browser.cast import client, deployment, service
+from tests.views.browser.cast import client, deployment, service
 from tests.views.test_owners import web
 
 

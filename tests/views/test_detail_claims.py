@@ -5,7 +5,7 @@ import pytest
 from kubelab import Cluster, views
 from kubelab.explain.writers import find_writer
 from kubelab.views.core.causes import split_sentence
-from tests.load.apps import URL, web
+from tests.addons.load.apps import URL, web
 from tests.views.truth import frames
 
 

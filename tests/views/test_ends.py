@@ -13,7 +13,7 @@ import pytest
 
 from kubelab import Cluster, views
 from kubelab.sim.kernel import Event
-from tests.browser.cast import client, deployment, service
+from tests.views.browser.cast import client, deployment, service
 
 STOPS = 30
 

@@ -7,9 +7,9 @@ from functools import lru_cache
 import pytest
 
 from kubelab import Cluster, views
-from kubelab.etcd import EtcdCluster
+from kubelab.control_plane.etcd import EtcdCluster
 from kubelab.explain.writers import find_writer
-from tests.browser import cast
+from tests.views.browser import cast
 from tests.views.stand_in import node, story
 from tests.views.test_scheduler import drawn_text, settled
 from tests.views.truth import Audit

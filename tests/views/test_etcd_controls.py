@@ -3,7 +3,7 @@
 import pytest
 
 from kubelab import Cluster, views
-from kubelab.etcd import EtcdCluster
+from kubelab.control_plane.etcd import EtcdCluster
 from kubelab.views.etcd_members import Members
 
 

@@ -9,7 +9,7 @@ import pytest
 from kubelab import views
 from kubelab.views.core.evidence import cite
 from kubelab.views.core.picture import draw_text
-from tests.browser.cast import deployment
+from tests.views.browser.cast import deployment
 from tests.views.truth import Audit, find_problems
 
 MANIFEST = [deployment("web", 1)]

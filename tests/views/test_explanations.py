@@ -1,9 +1,9 @@
 """The views show everything that decided an outcome, and count what they leave out."""
 
 from kubelab import Cluster, views
-from kubelab.etcd import EtcdCluster
+from kubelab.control_plane.etcd import EtcdCluster
 from kubelab.views.core.fonts import shorten_names
-from tests.browser import cast
+from tests.views.browser import cast
 from tests.views.test_scheduler import audit_of, drawn_text, settled
 from tests.views.truth import find_problems
 

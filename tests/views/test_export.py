@@ -10,7 +10,7 @@ import pytest
 
 from kubelab import Cluster, views
 from kubelab.views.core.export import record_view
-from tests.browser.cast import client
+from tests.views.browser.cast import client
 from tests.views.stand_in import story
 from tests.views.test_measures import looking
 from tests.views.test_owners import made, web

@@ -3,7 +3,7 @@
 import pytest
 
 from kubelab import Cluster, views
-from tests.browser.cast import pod
+from tests.views.browser.cast import pod
 from tests.views.test_scheduler import drawn_text
 from tests.views.truth import find_problems, frames
 

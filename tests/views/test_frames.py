@@ -10,7 +10,7 @@ from typing import Any
 import pytest
 
 from kubelab import views
-from kubelab.etcd import EtcdCluster
+from kubelab.control_plane.etcd import EtcdCluster
 from tests.views.stand_in import StandIn, node, pod
 
 GOLDEN = Path(__file__).parent / "golden"

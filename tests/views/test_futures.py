@@ -8,8 +8,8 @@ from typing import Any
 import pytest
 
 from kubelab import Cluster
-from tests.browser.cast import pod
-from tests.load import apps
+from tests.addons.load import apps
+from tests.views.browser.cast import pod
 from tests.views.test_owners import web
 
 

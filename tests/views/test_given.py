@@ -9,9 +9,9 @@ from typing import Any
 import pytest
 
 from kubelab import Cluster, views
-from kubelab.etcd import EtcdCluster
+from kubelab.control_plane.etcd import EtcdCluster
 from kubelab.views.core.arguments import Misuse
-from tests.browser.cast import client, deployment
+from tests.views.browser.cast import client, deployment
 
 
 @pytest.fixture(scope="module")

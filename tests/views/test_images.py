@@ -9,7 +9,7 @@ import pytest
 from generators import readme_animation
 from kubelab import views
 from kubelab.views.core.palette import DARK
-from tests.browser.cast import deployment
+from tests.views.browser.cast import deployment
 
 MANIFEST = [deployment("web", 1)]
 SVG = "{http://www.w3.org/2000/svg}"

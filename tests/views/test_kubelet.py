@@ -7,7 +7,7 @@ from typing import Any
 import pytest
 
 from kubelab import Cluster, views
-from tests.browser.cast import pod
+from tests.views.browser.cast import pod
 
 SECRET = """
 apiVersion: v1

@@ -6,7 +6,7 @@ import pytest
 
 from kubelab import Cluster, views
 from kubelab.views.core.arguments import Misuse
-from tests.load.apps import URL, pods, web
+from tests.addons.load.apps import URL, pods, web
 from tests.views.truth import Audit
 
 

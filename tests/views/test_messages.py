@@ -11,7 +11,7 @@ import pytest
 
 from kubelab import Cluster, views
 from kubelab.views.core.picture import LABELS
-from tests.browser.cast import client, deployment, pod, service
+from tests.views.browser.cast import client, deployment, pod, service
 
 STEPS = 24
 

@@ -16,7 +16,7 @@ import pytest
 
 from kubelab import Cluster, views
 from kubelab.api import quantity
-from tests.browser.cast import pod
+from tests.views.browser.cast import pod
 
 HOST = "kubernetes.io/hostname"
 ZONE = "topology.kubernetes.io/zone"

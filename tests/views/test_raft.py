@@ -7,7 +7,7 @@ from typing import Any
 import pytest
 
 from kubelab import Cluster, views
-from kubelab.etcd import EtcdCluster
+from kubelab.control_plane.etcd import EtcdCluster
 
 
 def led(members: int = 3) -> EtcdCluster:

@@ -6,8 +6,8 @@ from functools import cache
 import pytest
 
 from kubelab import views
-from tests.browser.cast import service
 from tests.views import request_stories as stories
+from tests.views.browser.cast import service
 from tests.views.truth import Audit, frames
 from tests.views.worlds import random_world, seeds
 

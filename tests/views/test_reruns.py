@@ -6,7 +6,7 @@ import pytest
 
 from kubelab.sim import reruns
 from kubelab.views.core.saved_output import WIDGET_MIME_TYPE
-from tests.bench.rerun_memory import CELLS, SETUP, open_notebook
+from tests.project.bench.rerun_memory import CELLS, SETUP, open_notebook
 
 pytest.importorskip("anywidget")
 pytest.importorskip("ipykernel")

@@ -12,7 +12,7 @@ import pytest
 
 from kubelab import Cluster, views
 from kubelab.views.core.view import View
-from tests.browser import cast
+from tests.views.browser import cast
 from tests.views.stand_in import decide, pod, refused, story
 from tests.views.truth import Audit
 from tests.views.worlds import ZONE, manifest, random_world, seeds, volume

@@ -5,7 +5,7 @@ from functools import cache
 import pytest
 
 from kubelab import Cluster, views
-from tests.browser import cast
+from tests.views.browser import cast
 from tests.views.test_scheduler import drawn_text
 
 NODE_3 = "kubernetes.io/hostname=node-3"

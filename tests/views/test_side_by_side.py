@@ -6,7 +6,7 @@ import pytest
 
 from kubelab import views
 from kubelab.views.core.picture import HEIGHT
-from tests.browser.cast import deployment, pod
+from tests.views.browser.cast import deployment, pod
 from tests.views.truth import frames
 
 MANIFEST = [deployment("web", 2)]

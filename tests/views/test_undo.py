@@ -7,8 +7,8 @@ from itertools import count
 import pytest
 
 from kubelab import Cluster, views
-from kubelab.etcd import EtcdCluster
-from kubelab.terminal.notebook import NotebookShell
+from kubelab.control_plane.etcd import EtcdCluster
+from kubelab.tools.terminal.notebook import NotebookShell
 from kubelab.views.core.controls.journal import MAX_UNDO_STEPS, get_journal
 from tests.views.test_controls import Page, read_state
 from tests.views.worlds import seeds

@@ -14,8 +14,8 @@ from functools import cache
 from random import Random
 
 from kubelab import Cluster
-from kubelab.kubectl.errors import KubectlError
-from tests.browser.cast import client, deployment, pod, service
+from kubelab.tools.kubectl.errors import KubectlError
+from tests.views.browser.cast import client, deployment, pod, service
 
 ZONE = "topology.kubernetes.io/zone"
 # The number of nodes, etcd members and API servers.

@@ -1,5 +1,5 @@
 // A shared link stores compressed JSON in the URL's fragment, which is not sent to the server.
-// kubelab/playground/session.py describes the JSON.
+// kubelab/learn/playground/session.py describes the JSON.
 const MAX_BYTES = 20e6;
 
 export async function encodeLink(state) {

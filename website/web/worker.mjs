@@ -35,7 +35,7 @@ async function slow() {
   const env = { PYTHONOPTIMIZE: "2", KUBELAB_STILL: "1" };
   const [python, libraries] = await Promise.all([plain({ env }), bytes("libraries.zip")]);
   python.unpackArchive(libraries, "zip", PACKAGES);
-  python.pyimport(isPlayground ? "kubelab.playground.session" : "website.shop").start();
+  python.pyimport(isPlayground ? "kubelab.learn.playground.session" : "website.shop").start();
   return python;
 }
 
@@ -64,7 +64,7 @@ const answer = (message) => {
 };
 try {
   const python = await loading;
-  take = python.pyimport("kubelab.playground.worker").take;
+  take = python.pyimport("kubelab.learn.playground.worker").take;
   postMessage({ ready: [SNAPSHOT, ...(isPlayground ? ["data.zip"] : [])] });
   waiting.splice(0).forEach(answer);
 } catch (error) {

@@ -20,6 +20,7 @@ from kubelab.addons.autoscaler.cluster_snapshot import ClusterSnapshot
 from kubelab.addons.autoscaler.node_groups import NodeGroup
 from kubelab.addons.autoscaler.scale_down import RemovalVerdict
 from kubelab.addons.autoscaler.status import NodeCounts
+from kubelab.api.client.events import EventRecorder
 from kubelab.api.objects import (
     NOTHING,
     Obj,
@@ -30,17 +31,19 @@ from kubelab.api.objects import (
 )
 from kubelab.api.rest import MERGE_PATCH, Response
 from kubelab.api.status_conditions import is_ready
-from kubelab.client.events import EventRecorder
-from kubelab.controllers.daemon.node_predicates import node_should_run_daemon_pod, pin_to_node
-from kubelab.controllers.util.pods import pod_from_template
-from kubelab.scheduler.backend.cluster_events import ClusterEvent
-from kubelab.scheduler.eventhandlers import EventHandlers
-from kubelab.scheduler.framework.pod_info import PodInfo, parse_pod
-from kubelab.scheduler.preemption.select_victims import DisruptionBudget
-from kubelab.scheduler.scheduler import Scheduler
-from kubelab.scheduler.whatif.changes import clone_node, is_daemon
-from kubelab.scheduler.whatif.observer import is_marked_unschedulable
-from kubelab.scheduler.whatif.trial import NewNode
+from kubelab.control_plane.controllers.daemon.node_predicates import (
+    node_should_run_daemon_pod,
+    pin_to_node,
+)
+from kubelab.control_plane.controllers.util.pods import pod_from_template
+from kubelab.control_plane.scheduler.backend.cluster_events import ClusterEvent
+from kubelab.control_plane.scheduler.eventhandlers import EventHandlers
+from kubelab.control_plane.scheduler.framework.pod_info import PodInfo, parse_pod
+from kubelab.control_plane.scheduler.preemption.select_victims import DisruptionBudget
+from kubelab.control_plane.scheduler.scheduler import Scheduler
+from kubelab.control_plane.scheduler.whatif.changes import clone_node, is_daemon
+from kubelab.control_plane.scheduler.whatif.observer import is_marked_unschedulable
+from kubelab.control_plane.scheduler.whatif.trial import NewNode
 from kubelab.sim.kernel import SECOND, Event, RoutineTimer, parse_timestamp
 
 NAME = "cluster-autoscaler"

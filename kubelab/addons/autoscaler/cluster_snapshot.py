@@ -10,11 +10,11 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterable
 
-from kubelab.scheduler.backend.cache import NodeInfo
-from kubelab.scheduler.framework.interface import Status
-from kubelab.scheduler.framework.pod_info import PodInfo
-from kubelab.scheduler.scheduler import Scheduler
-from kubelab.scheduler.whatif.trial import NewNode, find_rejection, has_room
+from kubelab.control_plane.scheduler.backend.cache import NodeInfo
+from kubelab.control_plane.scheduler.framework.interface import Status
+from kubelab.control_plane.scheduler.framework.pod_info import PodInfo
+from kubelab.control_plane.scheduler.scheduler import Scheduler
+from kubelab.control_plane.scheduler.whatif.trial import NewNode, find_rejection, has_room
 
 
 class ClusterSnapshot:

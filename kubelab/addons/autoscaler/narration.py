@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from kubelab.client.narration import describe_client_event
+from kubelab.api.client.narration import describe_client_event
 from kubelab.sim.kernel import Event
 from kubelab.sim.templates import Table
 from kubelab.sim.templates import tell as from_table

@@ -11,8 +11,8 @@ from typing import Any, NamedTuple
 from kubelab.api import names, quantity
 from kubelab.api.objects import Obj, freeze, with_
 from kubelab.api.podresources import parse_amounts
-from kubelab.kubelet.node.node_status import get_platform_labels
-from kubelab.scheduler.framework.resources import Resources, resources_from_milli
+from kubelab.control_plane.scheduler.framework.resources import Resources, resources_from_milli
+from kubelab.node.kubelet.node.node_status import get_platform_labels
 
 # The label that identifies the group of a node.
 LABEL = "kubelab.io/node-group"

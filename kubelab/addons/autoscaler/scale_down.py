@@ -15,10 +15,10 @@ from typing import NamedTuple
 
 from kubelab.addons.autoscaler.cluster_snapshot import ClusterSnapshot
 from kubelab.api.objects import NOTHING, annotations_of, controller_of, get
-from kubelab.kubelet.static_pods import is_mirror
-from kubelab.scheduler.backend.cache import NodeInfo
-from kubelab.scheduler.framework.pod_info import PodInfo
-from kubelab.scheduler.preemption.select_victims import DisruptionBudget
+from kubelab.control_plane.scheduler.backend.cache import NodeInfo
+from kubelab.control_plane.scheduler.framework.pod_info import PodInfo
+from kubelab.control_plane.scheduler.preemption.select_victims import DisruptionBudget
+from kubelab.node.kubelet.static_pods import is_mirror
 from kubelab.sim.kernel import SECOND, parse_timestamp
 
 PREFIX = "cluster-autoscaler.kubernetes.io/"

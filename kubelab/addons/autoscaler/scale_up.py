@@ -17,9 +17,9 @@ from typing import NamedTuple
 from kubelab.addons.autoscaler.cluster_snapshot import ClusterSnapshot
 from kubelab.addons.autoscaler.node_groups import NodeGroup
 from kubelab.api.objects import controller_of
-from kubelab.scheduler.framework.pod_info import PodInfo
-from kubelab.scheduler.framework.resources import Resources
-from kubelab.scheduler.whatif.trial import NewNode
+from kubelab.control_plane.scheduler.framework.pod_info import PodInfo
+from kubelab.control_plane.scheduler.framework.resources import Resources
+from kubelab.control_plane.scheduler.whatif.trial import NewNode
 
 FULL = "max node group size reached"
 # A function that creates a template node with a given name for a group.

@@ -19,15 +19,15 @@ from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
 from kubelab.addons.devices import narration, sharing
+from kubelab.api.client.client import Client
 from kubelab.api.devices import SLICE
 from kubelab.api.objects import EMPTY, Obj, freeze, get, uid_of
 from kubelab.api.rest import Response
-from kubelab.client.client import Client
-from kubelab.runtime.hosted import HostedProgram
+from kubelab.node.runtime.hosted import HostedProgram
 from kubelab.sim.kernel import Event
 
 if TYPE_CHECKING:
-    from kubelab.runtime.process import Process
+    from kubelab.node.runtime.process import Process
 
 # Install the driver with `c.apply(str(MANIFEST))`.
 MANIFEST = Path(__file__).with_name("driver.yaml")

@@ -20,7 +20,7 @@ from kubelab.sim.kernel import SECOND, RoutineTimer
 from kubelab.sim.links import get_role
 
 if TYPE_CHECKING:
-    from kubelab.runtime.process import Process
+    from kubelab.node.runtime.process import Process
 
 CONNECT_SECONDS = 10
 

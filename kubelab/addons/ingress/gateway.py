@@ -21,15 +21,15 @@ from kubelab.addons.ingress.statuses import (
     build_listener_conditions,
     make_condition,
 )
+from kubelab.api.client.operator import Operator, OperatorController
+from kubelab.api.client.reconcile import Api
 from kubelab.api.objects import EMPTY, NOTHING, Obj, get, key_of, name_of, namespace_of, with_
-from kubelab.client.operator import Operator, OperatorController
-from kubelab.client.reconcile import Api
 from kubelab.network.payloads import HttpRequest, HttpResponse
-from kubelab.runtime.arguments import get_option
+from kubelab.node.runtime.arguments import get_option
 from kubelab.sim.kernel import Event
 
 if TYPE_CHECKING:
-    from kubelab.runtime.process import Process
+    from kubelab.node.runtime.process import Process
 
 # Install the controller and the Gateway API CRDs with `c.apply(str(MANIFEST))`.
 MANIFEST = Path(__file__).with_name("gateway.yaml")

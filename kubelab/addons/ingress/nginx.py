@@ -22,6 +22,8 @@ from kubelab.addons.ingress import backends, rules
 from kubelab.addons.ingress.backends import Endpoint
 from kubelab.addons.ingress.proxy import ProxiedRequest, Proxy
 from kubelab.addons.ingress.routes import BackendRef, Redirect, Route
+from kubelab.api.client.events import EventRecorder
+from kubelab.api.client.leaderelection import Candidate
 from kubelab.api.objects import (
     NOTHING,
     Obj,
@@ -33,14 +35,12 @@ from kubelab.api.objects import (
     namespace_of,
     with_,
 )
-from kubelab.client.events import EventRecorder
-from kubelab.client.leaderelection import Candidate
 from kubelab.network.payloads import HttpRequest, HttpResponse
-from kubelab.runtime.arguments import get_option
+from kubelab.node.runtime.arguments import get_option
 from kubelab.sim.kernel import SECOND, RoutineTimer
 
 if TYPE_CHECKING:
-    from kubelab.runtime.process import Process
+    from kubelab.node.runtime.process import Process
 
 # Install the controller with `c.apply(str(MANIFEST))`.
 MANIFEST = Path(__file__).with_name("nginx.yaml")

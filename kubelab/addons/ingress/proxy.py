@@ -14,15 +14,15 @@ from typing import TYPE_CHECKING, NamedTuple
 from kubelab.addons.ingress import narration, routes
 from kubelab.addons.ingress.backends import Endpoint
 from kubelab.addons.ingress.routes import BackendRef, HeaderModifier, Route
-from kubelab.client.client import Client
+from kubelab.api.client.client import Client
 from kubelab.network import resolvconf
 from kubelab.network.kernel import Kernel
 from kubelab.network.payloads import Hop, HttpRequest, HttpResponse, RequestOutcome, Resolution
-from kubelab.runtime.programs.webserver import REASON_PHRASES
+from kubelab.node.programs.webserver import REASON_PHRASES
 from kubelab.sim.kernel import Event, to_datetime
 
 if TYPE_CHECKING:
-    from kubelab.runtime.process import Process
+    from kubelab.node.runtime.process import Process
 
 # Shorter than nginx's 5 seconds, because simulated clients wait only 5 seconds for the entire
 # response.

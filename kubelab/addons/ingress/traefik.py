@@ -23,7 +23,7 @@ from kubelab.network.payloads import HttpRequest, HttpResponse
 
 if TYPE_CHECKING:
     from kubelab.addons.ingress.proxy import ProxiedRequest
-    from kubelab.runtime.process import Process
+    from kubelab.node.runtime.process import Process
 
 CONTROLLER = "traefik.io/ingress-controller"
 ANNOTATION_PREFIX = "traefik.ingress.kubernetes.io/"

@@ -2,6 +2,7 @@
 
 Start with `server.py`: metrics-server scrapes the kubelets and serves metrics.k8s.io. `adapter.py`
 is prometheus-adapter, which serves custom and external metrics. Container usage is computed in
-`kubelet/usage.py`, the autoscaler that consumes it is in `controllers/podautoscaler/horizontal.py`,
-and requests are routed here by `apiserver/aggregation.py`.
+`node/kubelet/usage.py`, the autoscaler that consumes it is in
+`control_plane/controllers/podautoscaler/horizontal.py`, and requests are routed here by
+`control_plane/apiserver/aggregation.py`.
 """

@@ -24,11 +24,11 @@ from kubelab.api.rest import Request, Response, build_url
 from kubelab.api.selectors import SelectorError, parse_labels
 from kubelab.network.kernel import Kernel
 from kubelab.network.payloads import HttpRequest, HttpResponse
-from kubelab.runtime.arguments import PORT, get_option
+from kubelab.node.runtime.arguments import PORT, get_option
 from kubelab.sim.kernel import format_timestamp
 
 if TYPE_CHECKING:
-    from kubelab.runtime.process import Process
+    from kubelab.node.runtime.process import Process
 
 NAME = "prometheus-adapter"
 # Install the adapter with `c.apply(str(MANIFEST))`.

@@ -16,11 +16,11 @@ from __future__ import annotations
 from typing import Any, NamedTuple
 
 from kubelab.api import errors, kinds, quantity
+from kubelab.api.client.client import Client
 from kubelab.api.objects import EMPTY, NOTHING, Obj, freeze, labels_of, name_of, namespace_of
 from kubelab.api.rest import Request, Response, build_url
 from kubelab.api.selectors import parse_fields, parse_labels
-from kubelab.client.client import Client
-from kubelab.runtime.resource_usage import SYSTEM_BYTES, SYSTEM_CPU
+from kubelab.node.runtime.resource_usage import SYSTEM_BYTES, SYSTEM_CPU
 from kubelab.sim.kernel import SECOND, format_timestamp
 
 NAME = "metrics-server"

@@ -17,7 +17,7 @@ from collections.abc import Mapping, Sequence
 from typing import Any
 
 from kubelab.cli.background.home import Home, build_python_command
-from kubelab.client.kubeconfig.home_folder import HOME_VARIABLE
+from kubelab.tools.kubeconfig.home_folder import HOME_VARIABLE
 
 VERSION = sys.modules["kubelab"].__version__
 CONNECT_SECONDS = 15

@@ -7,16 +7,16 @@ from __future__ import annotations
 
 from kubelab.cli.background import client, served
 from kubelab.cli.background.workstation import HostWorkstation
-from kubelab.client.kubeconfig import loader
-from kubelab.client.kubeconfig.registry import read_current_context
-from kubelab.standins import OpenUrl, dashboard, provisioning, services
-from kubelab.standins.images import Docker
-from kubelab.standins.invocation import CommandError
-from kubelab.standins.jupyter_urls import note_browser_urls
-from kubelab.standins.local_cluster import LocalCluster
-from kubelab.standins.minikube_addons import enable_addon
-from kubelab.standins.tool import Session, Tool
-from kubelab.standins.workstation import KUBELAB
+from kubelab.tools.kubeconfig import loader
+from kubelab.tools.kubeconfig.registry import read_current_context
+from kubelab.tools.standins import OpenUrl, dashboard, provisioning, services
+from kubelab.tools.standins.images import Docker
+from kubelab.tools.standins.invocation import CommandError
+from kubelab.tools.standins.jupyter_urls import note_browser_urls
+from kubelab.tools.standins.local_cluster import LocalCluster
+from kubelab.tools.standins.minikube_addons import enable_addon
+from kubelab.tools.standins.tool import Session, Tool
+from kubelab.tools.standins.workstation import KUBELAB
 
 TOOL = Tool("kubelab")
 DEFAULT_NODES = 3

@@ -6,8 +6,8 @@ import sys
 from pathlib import Path
 from typing import BinaryIO
 
-from kubelab import storage
-from kubelab.client.kubeconfig import home_folder
+from kubelab.sim import storage
+from kubelab.tools.kubeconfig import home_folder
 
 
 class Home:

@@ -21,11 +21,11 @@ from kubelab.cli.background.old_pickles import Record
 from kubelab.cluster.cluster import Cluster
 from kubelab.cluster.saving import schema
 from kubelab.cluster.saving.capture import WorldReader
-from kubelab.runtime.cri.checkpoint import SavedContainer, SavedDisk, SavedRuntime
-from kubelab.serve.clock import wall_clock
-from kubelab.serve.credentials import ServerSecrets
-from kubelab.standins.local_cluster import PortMapping
-from kubelab.standins.workstation import boot_cluster
+from kubelab.node.runtime.cri.checkpoint import SavedContainer, SavedDisk, SavedRuntime
+from kubelab.tools.serve.clock import wall_clock
+from kubelab.tools.serve.credentials import ServerSecrets
+from kubelab.tools.standins.local_cluster import PortMapping
+from kubelab.tools.standins.workstation import boot_cluster
 
 # A cluster that has to be created again starts this far in the past, so that it is ready by now.
 HEAD_START = timedelta(minutes=2)

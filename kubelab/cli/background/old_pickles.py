@@ -15,11 +15,11 @@ from kubelab.api.objects import Arr, Obj
 from kubelab.cluster.saving.schema import SavedKey
 from kubelab.network.fabric import LoadBalancer
 from kubelab.network.interfaces import HostPort
-from kubelab.runtime.cri import api
-from kubelab.runtime.custom_images import description
-from kubelab.runtime.custom_images.image import CustomImage
-from kubelab.runtime.filesystem.modes import FileContents
-from kubelab.standins.local_cluster import PortMapping
+from kubelab.node.runtime.cri import api
+from kubelab.node.runtime.custom_images import description
+from kubelab.node.runtime.custom_images.image import CustomImage
+from kubelab.node.runtime.filesystem.modes import FileContents
+from kubelab.tools.standins.local_cluster import PortMapping
 
 # By their names in format 1. A pickle gives fields by position, so new fields must come last.
 VALUE_CLASSES: dict[str, type] = {

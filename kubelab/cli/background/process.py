@@ -20,16 +20,17 @@ from collections.abc import Callable, Iterator
 from pathlib import Path
 from typing import Any
 
-from kubelab import standins, storage
 from kubelab.api import manifests
 from kubelab.cli.background import commands, served
 from kubelab.cli.background.client import VERSION
 from kubelab.cli.background.home import Home
 from kubelab.cli.background.workstation import HostWorkstation
-from kubelab.serve import clock, signals
-from kubelab.serve.control import ControlServer
-from kubelab.serve.server import STOPPING
+from kubelab.sim import storage
 from kubelab.sim.interrupts import Canceled, cancel_when
+from kubelab.tools import standins
+from kubelab.tools.serve import clock, signals
+from kubelab.tools.serve.control import ControlServer
+from kubelab.tools.serve.server import STOPPING
 
 TICK_SECONDS = 0.1
 LOCK_SECONDS = 2

@@ -8,11 +8,11 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 
 from kubelab.cli.background.workstation import HostWorkstation
-from kubelab.client.kubeconfig.registry import Record
-from kubelab.kubectl.remote import RemoteClient
-from kubelab.standins import Invocation, OpenUrl, Result
-from kubelab.standins.jupyter_urls import HUB_VARIABLES
-from kubelab.standins.sockets import COMMAND_PATHS
+from kubelab.tools.kubeconfig.registry import Record
+from kubelab.tools.kubectl.remote import RemoteClient
+from kubelab.tools.standins import Invocation, OpenUrl, Result
+from kubelab.tools.standins.jupyter_urls import HUB_VARIABLES
+from kubelab.tools.standins.sockets import COMMAND_PATHS
 
 
 def describe(name: str, record: Record) -> str:

@@ -13,7 +13,6 @@ from contextlib import contextmanager
 from pathlib import Path
 from typing import NamedTuple
 
-from kubelab import storage
 from kubelab.api import token_stamps
 from kubelab.api.objects import name_of
 from kubelab.cli.background.home import Home
@@ -21,15 +20,16 @@ from kubelab.cluster.saving import file, workstation
 from kubelab.cluster.saving.capture import WorldReader
 from kubelab.cluster.saving.clusters import restore_cluster
 from kubelab.cluster.saving.schema import SavedCluster, SavedDocker, SavedProfile, SavedWorld
-from kubelab.serve.credentials import ServerSecrets
-from kubelab.standins.invocation import CommandError
-from kubelab.standins.local_cluster import (
+from kubelab.sim import storage
+from kubelab.tools.serve.credentials import ServerSecrets
+from kubelab.tools.standins.invocation import CommandError
+from kubelab.tools.standins.local_cluster import (
     CONTROL_PLANE_COMPONENTS,
     METRICS_SERVER,
     LocalCluster,
     get_context_name,
 )
-from kubelab.standins.workstation import KUBELAB, Workstation
+from kubelab.tools.standins.workstation import KUBELAB, Workstation
 
 SUFFIX, PRIVATE_SUFFIX, PRIVATE_FORMAT = ".kubelab", ".private.json", 1
 # The suffixes of format 1, and of the backup that its migration leaves.

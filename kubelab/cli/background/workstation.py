@@ -11,27 +11,27 @@ import time
 from collections.abc import Callable
 from datetime import timedelta
 
-from kubelab import storage
 from kubelab.api import yamltext
+from kubelab.api.client.user import UserClient
 from kubelab.cli.background.home import Home
 from kubelab.cli.background.state import PrivateState, StateFolder
-from kubelab.client.kubeconfig import contexts, loader
-from kubelab.client.kubeconfig.registry import SERVED_NAME, Registry
-from kubelab.client.user import UserClient
 from kubelab.cluster.cluster import Cluster
 from kubelab.cluster.dashboard import create_dashboard
 from kubelab.network.payloads import Exchange, HttpRequest
-from kubelab.serve import clock
-from kubelab.serve.dashboard import DashboardServer
-from kubelab.serve.gateway import Gateway
-from kubelab.serve.server import LOOPBACK, Server
+from kubelab.sim import storage
 from kubelab.sim.interrupts import raise_if_canceled
-from kubelab.standins import Workstation
-from kubelab.standins.invocation import CommandError
-from kubelab.standins.local_cluster import LocalCluster, ManagedCluster
-from kubelab.standins.ports import OpenRoute
-from kubelab.standins.routes import TIMEOUT_SECONDS
-from kubelab.standins.sockets import SocketPortTable
+from kubelab.tools.kubeconfig import contexts, loader
+from kubelab.tools.kubeconfig.registry import SERVED_NAME, Registry
+from kubelab.tools.serve import clock
+from kubelab.tools.serve.dashboard import DashboardServer
+from kubelab.tools.serve.gateway import Gateway
+from kubelab.tools.serve.server import LOOPBACK, Server
+from kubelab.tools.standins import Workstation
+from kubelab.tools.standins.invocation import CommandError
+from kubelab.tools.standins.local_cluster import LocalCluster, ManagedCluster
+from kubelab.tools.standins.ports import OpenRoute
+from kubelab.tools.standins.routes import TIMEOUT_SECONDS
+from kubelab.tools.standins.sockets import SocketPortTable
 
 # A cluster boots in simulated time. It starts this far in the past, so that it is ready by now.
 BOOT_TIME = timedelta(seconds=35)

@@ -19,21 +19,21 @@ from kubelab.cluster.saving.schema import (
     SavedMember,
     SavedWorld,
 )
-from kubelab.etcd.client import EtcdClient
-from kubelab.etcd.maintenance import Attributes
-from kubelab.etcd.member import Member
-from kubelab.etcd.raftlog import ConfChange
-from kubelab.etcd.snapshot import build_compacted_store
-from kubelab.imported.state import InitialState
-from kubelab.kubelet.hollow.hollow_nodes import HollowNodes
+from kubelab.control_plane.etcd.client import EtcdClient
+from kubelab.control_plane.etcd.maintenance import Attributes
+from kubelab.control_plane.etcd.member import Member
+from kubelab.control_plane.etcd.raftlog import ConfChange
+from kubelab.control_plane.etcd.snapshot import build_compacted_store
+from kubelab.control_plane.scheduler.scheduler import Scheduler
 from kubelab.network.fabric import FABRIC
-from kubelab.runtime.programs.launcher import ProgramLauncher
-from kubelab.scheduler.scheduler import Scheduler
+from kubelab.node.kubelet.hollow.hollow_nodes import HollowNodes
+from kubelab.node.programs.launcher import ProgramLauncher
 from kubelab.sim import time_skip
 from kubelab.sim.kernel import World
 from kubelab.sim.links import get_role
 from kubelab.sim.log import AppendOnlyLog
 from kubelab.sim.times import to_datetime
+from kubelab.tools.imported.state import InitialState
 
 
 def list_own_machines(saved: SavedWorld) -> list[SavedMachine]:

@@ -9,11 +9,11 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Mapping
 
+from kubelab.api.client.client import Client
+from kubelab.api.client.informer import Informer
 from kubelab.api.objects import Obj, key_of
 from kubelab.api.selectors import parse_fields
-from kubelab.apiserver.storage.snapshot import Moment
-from kubelab.client.client import Client
-from kubelab.client.informer import Informer
+from kubelab.control_plane.apiserver.storage.snapshot import Moment
 
 # The components that write a node's packet rules, which stay in the kernel when they stop.
 RULE_WRITERS = ("kube-proxy", "kube-network-policies")

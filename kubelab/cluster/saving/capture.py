@@ -7,47 +7,47 @@ from typing import TypeVar
 
 from kubelab.addons.autoscaler.autoscaler import ClusterAutoscaler
 from kubelab.addons.defaults import AddonInstaller
+from kubelab.addons.load.generator import LoadGenerator
 from kubelab.addons.metrics import adapter
 from kubelab.api import kinds
+from kubelab.api.client.client import Client
+from kubelab.api.client.deferredevents import EVENT_TTL_NS
+from kubelab.api.client.leaderelection import Candidate
+from kubelab.api.client.operator import Operator
+from kubelab.api.client.sharedinformers import SharedInformers
+from kubelab.api.client.user import UserClient
 from kubelab.api.objects import Obj, merge_fields, name_of, namespace_of
 from kubelab.api.signing import LegacySeed
-from kubelab.apiserver.server import APIServer
-from kubelab.apiserver.storage import etcd_keys
-from kubelab.apiserver.storage.snapshot import Moment
-from kubelab.client.client import Client
-from kubelab.client.deferredevents import EVENT_TTL_NS
-from kubelab.client.leaderelection import Candidate
-from kubelab.client.operator import Operator
-from kubelab.client.sharedinformers import SharedInformers
-from kubelab.client.user import UserClient
 from kubelab.cluster.faults import SHARED, FaultInjector
 from kubelab.cluster.nodes import SERVICE_CIDRS
 from kubelab.cluster.saving import schema
 from kubelab.cluster.saving.caches import RULE_WRITERS, StoredObjects
-from kubelab.controllers.manager import ControllerManager
-from kubelab.etcd.identity import compute_member_id
-from kubelab.etcd.member import Member
-from kubelab.etcd.records import KeyValue
-from kubelab.imported.state import ImportSummary
-from kubelab.kubelet.checkpoint import capture_checkpoint
-from kubelab.kubelet.hollow.hollow_nodes import HollowNodes
-from kubelab.kubelet.hollow.imported_nodes import ImportedNodes
-from kubelab.kubelet.kubelet import Kubelet
-from kubelab.load.generator import LoadGenerator
+from kubelab.control_plane.apiserver.server import APIServer
+from kubelab.control_plane.apiserver.storage import etcd_keys
+from kubelab.control_plane.apiserver.storage.snapshot import Moment
+from kubelab.control_plane.controllers.manager import ControllerManager
+from kubelab.control_plane.etcd.identity import compute_member_id
+from kubelab.control_plane.etcd.member import Member
+from kubelab.control_plane.etcd.records import KeyValue
+from kubelab.control_plane.scheduler.framework.profile import REGISTRY
+from kubelab.control_plane.scheduler.scheduler import Scheduler
 from kubelab.network.fabric import FABRIC, Fabric
 from kubelab.network.kernel import Kernel
 from kubelab.network.load_balancer import is_manual
-from kubelab.nodetools.units import Systemd
-from kubelab.runtime.cri import checkpoint
-from kubelab.runtime.cri.runtime_service import Runtime
-from kubelab.runtime.cri.runtimes import RUNTIME_CLASSES
-from kubelab.runtime.custom_images.store import added_images
-from kubelab.runtime.shell.program import ShellProgram
-from kubelab.scheduler.framework.profile import REGISTRY
-from kubelab.scheduler.scheduler import Scheduler
+from kubelab.node.kubelet.checkpoint import capture_checkpoint
+from kubelab.node.kubelet.hollow.hollow_nodes import HollowNodes
+from kubelab.node.kubelet.hollow.imported_nodes import ImportedNodes
+from kubelab.node.kubelet.kubelet import Kubelet
+from kubelab.node.programs.shell.program import ShellProgram
+from kubelab.node.runtime.cri import checkpoint
+from kubelab.node.runtime.cri.runtime_service import Runtime
+from kubelab.node.runtime.cri.runtimes import RUNTIME_CLASSES
+from kubelab.node.runtime.custom_images.store import added_images
 from kubelab.sim.kernel import SEQ, TIME, Component, World
 from kubelab.sim.rng import Rng
 from kubelab.sim.times import SECOND, format_timestamp
+from kubelab.tools.imported.state import ImportSummary
+from kubelab.tools.nodetools.units import Systemd
 
 MAX_LISTED_PODS = 5
 

@@ -10,26 +10,25 @@ from difflib import get_close_matches
 from pathlib import Path
 from typing import TYPE_CHECKING
 
-from kubelab import storage
 from kubelab.api import token_stamps
 from kubelab.api.errors import ApiError
 from kubelab.api.objects import EMPTY, freeze, thaw
-from kubelab.apiserver.schemas import strict
 from kubelab.cluster.cluster import Cluster
 from kubelab.cluster.saving import file, workstation
 from kubelab.cluster.saving.capture import WorldReader
 from kubelab.cluster.saving.restore import WorldRestorer
 from kubelab.cluster.saving.schema import SavedCluster, SavedFaults, SavedTerminal, SavedWorld
-from kubelab.imported.report import ImportReport
-from kubelab.runtime.cri import checkpoint
-from kubelab.sim import arguments
+from kubelab.control_plane.apiserver.schemas import strict
+from kubelab.node.runtime.cri import checkpoint
+from kubelab.sim import arguments, storage
 from kubelab.sim.gc_pause import pause_gc
 from kubelab.sim.history import History
 from kubelab.sim.times import SECOND
-from kubelab.standins.workstation import MAX_CLUSTERS
+from kubelab.tools.imported.report import ImportReport
+from kubelab.tools.standins.workstation import MAX_CLUSTERS
 
 if TYPE_CHECKING:
-    from kubelab.terminal.computer import Computer
+    from kubelab.tools.terminal.computer import Computer
 
 # How long the components of an opened cluster get to connect to each other.
 STARTUP_SECONDS = 0.25

@@ -13,9 +13,9 @@ from types import NoneType, UnionType
 from typing import TypeVar, Union, cast, get_args, get_origin, get_type_hints
 
 from kubelab.api.objects import Obj, freeze
-from kubelab.runtime.custom_images.description import ImageDescription
-from kubelab.runtime.custom_images.image import CustomImage
-from kubelab.runtime.filesystem.modes import FileContents, with_permissions
+from kubelab.node.runtime.custom_images.description import ImageDescription
+from kubelab.node.runtime.custom_images.image import CustomImage
+from kubelab.node.runtime.filesystem.modes import FileContents, with_permissions
 
 T = TypeVar("T")
 # The fields whose name in a file differs from their name in the code.

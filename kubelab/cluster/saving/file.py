@@ -14,9 +14,9 @@ from collections.abc import Iterator
 from contextlib import contextmanager
 from typing import TypeVar
 
-from kubelab import storage
 from kubelab.cluster.saving.codec import Decoder, Encoder
 from kubelab.cluster.saving.schema import SavedCluster, SavedDocker
+from kubelab.sim import storage
 
 FORMAT = 2
 KINDS = {SavedCluster: "kubelab cluster", SavedDocker: "kubelab images"}

@@ -14,19 +14,19 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator
 from typing import NamedTuple
 
+from kubelab.api.client.client import Client
+from kubelab.api.client.leaderelection import Candidate
 from kubelab.api.objects import name_of
-from kubelab.apiserver.storage.snapshot import Moment
-from kubelab.client.client import Client
-from kubelab.client.leaderelection import Candidate
 from kubelab.cluster.faults import NODE_ROLES, SHARED, get_static_pod_host
 from kubelab.cluster.saving.assembly import assemble_world, list_own_machines
 from kubelab.cluster.saving.caches import RULE_WRITERS, StoredObjects
 from kubelab.cluster.saving.schema import SavedMachine, SavedWorld
-from kubelab.kubeadm.processes import COMPONENTS as CONTROL_PLANE_PROGRAMS
+from kubelab.control_plane.apiserver.storage.snapshot import Moment
 from kubelab.network.fabric import FABRIC
-from kubelab.runtime.cri import checkpoint
-from kubelab.runtime.cri.api import RUNNING
-from kubelab.runtime.cri.runtime_service import Runtime
+from kubelab.node.kubeadm.processes import COMPONENTS as CONTROL_PLANE_PROGRAMS
+from kubelab.node.runtime.cri import checkpoint
+from kubelab.node.runtime.cri.api import RUNNING
+from kubelab.node.runtime.cri.runtime_service import Runtime
 from kubelab.sim.kernel import World
 from kubelab.sim.links import get_role
 from kubelab.sim.times import SECOND

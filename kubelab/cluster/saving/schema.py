@@ -11,16 +11,16 @@ from typing import NamedTuple
 
 from kubelab.addons.autoscaler.node_groups import NodeGroup
 from kubelab.api.objects import EMPTY, Obj
-from kubelab.etcd.peer import LinkFaults
-from kubelab.etcd.records import KeyValue
-from kubelab.imported.state import ImportSummary
-from kubelab.kubelet.checkpoint import KubeletCheckpoint
-from kubelab.kubelet.hollow.simple_pods import HostState
+from kubelab.control_plane.etcd.peer import LinkFaults
+from kubelab.control_plane.etcd.records import KeyValue
 from kubelab.network.fabric import LoadBalancer
-from kubelab.runtime.cri.api import ImageStatus
-from kubelab.runtime.cri.checkpoint import SavedFiles, SavedRuntime
-from kubelab.runtime.custom_images.image import CustomImage
-from kubelab.standins.local_cluster import PortMapping
+from kubelab.node.kubelet.checkpoint import KubeletCheckpoint
+from kubelab.node.kubelet.hollow.simple_pods import HostState
+from kubelab.node.runtime.cri.api import ImageStatus
+from kubelab.node.runtime.cri.checkpoint import SavedFiles, SavedRuntime
+from kubelab.node.runtime.custom_images.image import CustomImage
+from kubelab.tools.imported.state import ImportSummary
+from kubelab.tools.standins.local_cluster import PortMapping
 
 SavedKey = KeyValue
 

@@ -4,9 +4,9 @@ from __future__ import annotations
 
 from kubelab.api.objects import freeze, thaw
 from kubelab.cluster.saving.schema import SavedDocker, SavedDockerContainer, SavedProfile
-from kubelab.standins.containers import Container
-from kubelab.standins.local_cluster import LocalCluster, ManagedCluster
-from kubelab.standins.workstation import Workstation
+from kubelab.tools.standins.containers import Container
+from kubelab.tools.standins.local_cluster import LocalCluster, ManagedCluster
+from kubelab.tools.standins.workstation import Workstation
 
 
 def capture_profile(local: LocalCluster) -> SavedProfile:

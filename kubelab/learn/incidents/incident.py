@@ -8,12 +8,12 @@ from kubelab.api.objects import get, name_of
 from kubelab.cluster.cluster import Cluster
 from kubelab.learn import traces
 from kubelab.learn.incidents.scenarios import Scenario
+from kubelab.learn.packs import changes, checks, verdicts
+from kubelab.learn.packs.parser import substitute_variables
+from kubelab.learn.packs.runner import Runner
+from kubelab.learn.packs.stage import Stage
+from kubelab.learn.packs.verdicts import CheckFailedError
 from kubelab.learn.rendering import Renderable
-from kubelab.practice import changes, checks, verdicts
-from kubelab.practice.parser import substitute_variables
-from kubelab.practice.runner import Runner
-from kubelab.practice.stage import Stage
-from kubelab.practice.verdicts import CheckFailedError
 from kubelab.sim.links import is_user_client
 
 STARS = "★★★"

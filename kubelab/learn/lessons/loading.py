@@ -13,11 +13,11 @@ from kubelab.learn import checks
 from kubelab.learn.catalog import ELSE, LETTERS, Exercise, Option, PredictionQuestion, Unit
 from kubelab.learn.lessons import modules
 from kubelab.learn.misconceptions import is_misconception
-from kubelab.practice import source
-from kubelab.practice.fields import Fields
-from kubelab.practice.labels import load_labels
-from kubelab.practice.lesson_file import NAME, LessonFile, get_table, read_lesson_file
-from kubelab.practice.source import PackError, Scalar
+from kubelab.learn.packs import source
+from kubelab.learn.packs.fields import Fields
+from kubelab.learn.packs.labels import load_labels
+from kubelab.learn.packs.lesson_file import NAME, LessonFile, get_table, read_lesson_file
+from kubelab.learn.packs.source import PackError, Scalar
 
 QUESTION_FIELDS = (
     *("ask", "options", "reason", "todo", "namespace", "retired"),

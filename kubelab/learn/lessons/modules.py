@@ -13,9 +13,9 @@ from types import ModuleType
 from typing import Any
 
 from kubelab.learn import units
-from kubelab.practice import course, scripts
-from kubelab.practice.fields import Fields
-from kubelab.practice.source import PackError
+from kubelab.learn.packs import course, scripts
+from kubelab.learn.packs.fields import Fields
+from kubelab.learn.packs.source import PackError
 
 NOT_UTF8 = "this line has characters that cannot be read; save the file as UTF-8"
 

@@ -8,10 +8,10 @@ import unicodedata
 from functools import partial
 from pathlib import Path
 
-from kubelab import course_files, storage
-from kubelab.learn import slides, units
-from kubelab.practice import course, lesson_file
-from kubelab.practice.labels import DEFAULT_LABELS
+from kubelab.learn import course_files, slides, units
+from kubelab.learn.packs import course, lesson_file
+from kubelab.learn.packs.labels import DEFAULT_LABELS
+from kubelab.sim import storage
 
 TEMPLATE = Path(__file__).with_name("template")
 TEMPLATE_ID = "my-lesson"

@@ -8,7 +8,7 @@ from kubelab.api.clusterlike import ClusterLike
 from kubelab.api.objects import Obj, get
 from kubelab.api.podresources import parse_amounts, to_node_units
 from kubelab.api.status_conditions import get_condition
-from kubelab.controllers.narration import ACTORS
+from kubelab.control_plane.controllers.narration import ACTORS
 from kubelab.network.load_balancer import is_manual
 from kubelab.sim.kernel import Event, World
 from kubelab.sim.links import get_role
@@ -320,7 +320,7 @@ def _find_hosted_component(pod: Obj, world: World) -> str:
     if labels.get("tier") != "control-plane":
         return ""
     # Only a cluster that kubeadm set up needs this.
-    from kubelab.kubeadm.processes import locate_manifest
+    from kubelab.node.kubeadm.processes import locate_manifest
 
     slot = getattr(world.components.get(f"runtime/{node}"), "control_plane_slot", "") or node
     manifest = slot, f"{labels.get('component')}.yaml"

@@ -17,7 +17,7 @@ from kubelab.api.clusterlike import ClusterLike
 from kubelab.api.objects import Obj, get
 from kubelab.api.podstatus import PodSummary, is_true
 from kubelab.api.status_conditions import get_condition
-from kubelab.controllers.narration import ACTORS
+from kubelab.control_plane.controllers.narration import ACTORS
 from kubelab.sim.kernel import Event
 from kubelab.sim.trace import Trace
 from kubelab.sim.tree import VIEW_CACHE_LIMIT, memoize_by_identity

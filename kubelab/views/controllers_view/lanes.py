@@ -10,8 +10,8 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import Any
 
-from kubelab.controllers.narration import ACTORS
-from kubelab.controllers.narrator import format_controller_subject
+from kubelab.control_plane.controllers.narration import ACTORS
+from kubelab.control_plane.controllers.narrator import format_controller_subject
 from kubelab.views.core import diagram
 from kubelab.views.core.evidence import cite_name, compute, constant, count_rest
 from kubelab.views.core.fonts import clip_text, measure_text, wrap_text

@@ -15,7 +15,7 @@ from typing import Any
 
 from kubelab.api.clusterlike import ClusterLike
 from kubelab.api.objects import get
-from kubelab.controllers.narration import IDLE
+from kubelab.control_plane.controllers.narration import IDLE
 from kubelab.sim.kernel import Event
 from kubelab.views.core.causes import format_elapsed
 from kubelab.views.core.desk import index_of

@@ -12,7 +12,7 @@ from typing import Any
 
 from kubelab.api.clusterlike import ClusterLike
 from kubelab.api.objects import get
-from kubelab.controllers.narration import ACTORS, IDLE
+from kubelab.control_plane.controllers.narration import ACTORS, IDLE
 from kubelab.sim.kernel import SECOND, Event
 from kubelab.views.controllers_view import lanes, loops
 from kubelab.views.controllers_view.loops import (

@@ -10,8 +10,8 @@ import re
 from typing import Any
 
 from kubelab.api.clusterlike import ClusterLike
-from kubelab.controllers.narration import ACTORS
-from kubelab.controllers.narrator import format_controller_subject
+from kubelab.control_plane.controllers.narration import ACTORS
+from kubelab.control_plane.controllers.narrator import format_controller_subject
 from kubelab.sim import templates
 from kubelab.sim.kernel import Event
 from kubelab.views.core.cursor import Cursor, get_time_ns

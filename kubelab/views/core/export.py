@@ -14,7 +14,7 @@ from html import escape
 from pathlib import Path
 from typing import Any
 
-from kubelab import storage
+from kubelab.sim import storage
 from kubelab.views.core import by_chapter
 from kubelab.views.core import page as files
 from kubelab.views.core.arguments import Misuse

@@ -13,8 +13,7 @@ from itertools import groupby
 from pathlib import Path
 from typing import Any
 
-from kubelab import storage
-from kubelab.sim import optional
+from kubelab.sim import optional, storage
 from kubelab.views.core import diagram
 from kubelab.views.core.arguments import Misuse, require_one_of
 from kubelab.views.core.chapters.story import SAME_STORY_NS

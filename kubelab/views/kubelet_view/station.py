@@ -11,7 +11,7 @@ from __future__ import annotations
 from typing import TYPE_CHECKING, Any
 
 from kubelab.api.clusterlike import ClusterLike
-from kubelab.runtime.cri.runtimes import RUNTIME_CLASSES
+from kubelab.node.runtime.cri.runtimes import RUNTIME_CLASSES
 from kubelab.views.core.arguments import Misuse
 from kubelab.views.core.causes import format_elapsed
 from kubelab.views.core.controls.control import Control, make_choice

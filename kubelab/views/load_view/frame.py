@@ -9,10 +9,10 @@ from collections.abc import Sequence
 from itertools import takewhile
 from typing import Any
 
+from kubelab.addons.load.client import DEFAULT, get_loads
+from kubelab.addons.load.state import Load
+from kubelab.addons.load.statistics import SecondStats, compute_percentiles, get_merged_histogram
 from kubelab.api.clusterlike import ClusterLike
-from kubelab.load.client import DEFAULT, get_loads
-from kubelab.load.state import Load
-from kubelab.load.statistics import SecondStats, compute_percentiles, get_merged_histogram
 from kubelab.sim.kernel import SECOND, Event
 from kubelab.views.core.cursor import Cursor, Index
 from kubelab.views.core.desk import get_desk, index_of

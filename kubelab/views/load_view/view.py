@@ -5,9 +5,9 @@ from __future__ import annotations
 from collections.abc import Callable
 from typing import Any
 
+from kubelab.addons.load.client import get_loads
 from kubelab.api.clusterlike import ClusterLike
-from kubelab.load.client import get_loads
-from kubelab.runtime.work import MAX_RPS
+from kubelab.node.runtime.work import MAX_RPS
 from kubelab.sim import arguments
 from kubelab.sim.kernel import Event
 from kubelab.views.core.arguments import Misuse, require_cluster, require_one_of

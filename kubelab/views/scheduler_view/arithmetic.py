@@ -10,13 +10,16 @@ from collections import Counter
 from math import exp
 
 from kubelab.api.nodeaffinity import term_matches
-from kubelab.scheduler.backend.cache import NodeInfo
-from kubelab.scheduler.framework.interface import CycleState
-from kubelab.scheduler.framework.pod_info import parse_pod
-from kubelab.scheduler.framework.resources import DEFAULT_CPU_MILLI, DEFAULT_MEMORY_BYTES
-from kubelab.scheduler.plugins import imagelocality, interpodaffinity
-from kubelab.scheduler.plugins.balancedallocation import compute_balance_score
-from kubelab.scheduler.plugins.podtopologyspread import PodTopologySpread
+from kubelab.control_plane.scheduler.backend.cache import NodeInfo
+from kubelab.control_plane.scheduler.framework.interface import CycleState
+from kubelab.control_plane.scheduler.framework.pod_info import parse_pod
+from kubelab.control_plane.scheduler.framework.resources import (
+    DEFAULT_CPU_MILLI,
+    DEFAULT_MEMORY_BYTES,
+)
+from kubelab.control_plane.scheduler.plugins import imagelocality, interpodaffinity
+from kubelab.control_plane.scheduler.plugins.balancedallocation import compute_balance_score
+from kubelab.control_plane.scheduler.plugins.podtopologyspread import PodTopologySpread
 from kubelab.views.core.words import plural
 from kubelab.views.scheduler_view.record import DecisionRecord
 from kubelab.views.scheduler_view.requirements import format_amount, format_selector, name_domain

@@ -8,8 +8,8 @@ from functools import partial
 from typing import Any
 
 from kubelab.api.objects import Obj, get, key_of, labels_of, name_of, namespace_of
-from kubelab.scheduler.config.configuration import SCORING_STRATEGIES
-from kubelab.scheduler.scheduler import Scheduler
+from kubelab.control_plane.scheduler.config.configuration import SCORING_STRATEGIES
+from kubelab.control_plane.scheduler.scheduler import Scheduler
 from kubelab.views import pod_edits, sweeps
 from kubelab.views.core.arguments import Misuse, parse_pod_name, require_one_of
 from kubelab.views.core.controls.control import Control, apply_manifest, make_choice

@@ -14,7 +14,7 @@ from typing import Any
 from kubelab.api.clusterlike import ClusterLike
 from kubelab.api.objects import EMPTY, Obj, get, key_of
 from kubelab.api.origins import was_bound_before_history
-from kubelab.scheduler.framework.pod_info import PodInfo, parse_pod
+from kubelab.control_plane.scheduler.framework.pod_info import PodInfo, parse_pod
 from kubelab.sim.kernel import Event
 from kubelab.sim.templates import format_subject
 from kubelab.views.core.arguments import find_similar_pods

@@ -8,9 +8,9 @@ from __future__ import annotations
 
 from kubelab.api.clusterlike import ClusterLike
 from kubelab.api.errors import ApiError
-from kubelab.scheduler.framework.interface import Status
-from kubelab.scheduler.framework.profile import REGISTRY
-from kubelab.scheduler.whatif.closest_miss import describe_closest_miss
+from kubelab.control_plane.scheduler.framework.interface import Status
+from kubelab.control_plane.scheduler.framework.profile import REGISTRY
+from kubelab.control_plane.scheduler.whatif.closest_miss import describe_closest_miss
 from kubelab.sim.kernel import Event
 from kubelab.sim.plurals import join_names
 from kubelab.views.core.facts import find_object

@@ -10,10 +10,10 @@ from typing import Any
 from kubelab.api.clusterlike import ClusterLike, SnapshotLike
 from kubelab.api.objects import Obj, get, key_of, name_of
 from kubelab.api.podresources import get_pod_requests, parse_amounts, to_node_units
-from kubelab.scheduler.backend.cache import ZONE_LABELS
-from kubelab.scheduler.config.configuration import load_settings
-from kubelab.scheduler.framework.interface import CycleState
-from kubelab.scheduler.whatif.rejections import build_snapshot_cycle
+from kubelab.control_plane.scheduler.backend.cache import ZONE_LABELS
+from kubelab.control_plane.scheduler.config.configuration import load_settings
+from kubelab.control_plane.scheduler.framework.interface import CycleState
+from kubelab.control_plane.scheduler.whatif.rejections import build_snapshot_cycle
 from kubelab.views.core.evidence import Fact, cite_object, compute, constant
 from kubelab.views.core.facts import find_object
 from kubelab.views.core.words import get_natural_sort_key, plural

@@ -4,9 +4,13 @@ from __future__ import annotations
 
 from typing import Any
 
-from kubelab.scheduler.decision import MAX_TRIMMED_NODES
-from kubelab.scheduler.framework.pod_info import parse_pod
-from kubelab.scheduler.preemption.select_victims import CRITERIA, NO_VICTIMS, DisruptionBudget
+from kubelab.control_plane.scheduler.decision import MAX_TRIMMED_NODES
+from kubelab.control_plane.scheduler.framework.pod_info import parse_pod
+from kubelab.control_plane.scheduler.preemption.select_victims import (
+    CRITERIA,
+    NO_VICTIMS,
+    DisruptionBudget,
+)
 from kubelab.sim.kernel import Event
 from kubelab.sim.plurals import join_names
 from kubelab.views.core.evidence import cite, compute, constant

@@ -14,7 +14,7 @@ from typing import Any
 from kubelab.api import devices
 from kubelab.api.clusterlike import ClusterLike, SnapshotLike
 from kubelab.api.objects import Obj, get, key_of, name_of, namespace_of
-from kubelab.scheduler.scheduler import Scheduler
+from kubelab.control_plane.scheduler.scheduler import Scheduler
 from kubelab.sim.kernel import Event
 from kubelab.views.core.arguments import format_missing_pod
 from kubelab.views.core.desk import index_of

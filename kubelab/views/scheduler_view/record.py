@@ -15,11 +15,11 @@ from typing import TYPE_CHECKING, Any
 
 from kubelab.api.clusterlike import ClusterLike
 from kubelab.api.objects import Obj
-from kubelab.scheduler.decision import MAX_TRIMMED_NODES, Decision
-from kubelab.scheduler.framework.pod_info import parse_pod
-from kubelab.scheduler.narration import build_event_detail, describe_requests
-from kubelab.scheduler.scheduler import Scheduler
-from kubelab.scheduler.whatif.decide import is_running, preview_pod
+from kubelab.control_plane.scheduler.decision import MAX_TRIMMED_NODES, Decision
+from kubelab.control_plane.scheduler.framework.pod_info import parse_pod
+from kubelab.control_plane.scheduler.narration import build_event_detail, describe_requests
+from kubelab.control_plane.scheduler.scheduler import Scheduler
+from kubelab.control_plane.scheduler.whatif.decide import is_running, preview_pod
 from kubelab.sim.kernel import SECOND, Event
 from kubelab.views.core.desk import index_of
 from kubelab.views.core.evidence import Fact, read_field

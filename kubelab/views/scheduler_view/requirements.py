@@ -8,9 +8,9 @@ from typing import Any
 
 from kubelab.api.objects import Obj, controller_of, get, namespace_of
 from kubelab.api.selectors import Requirement, parse_requirements
-from kubelab.scheduler.backend.cache import ZONE_LABELS
-from kubelab.scheduler.framework.pod_info import PodInfo, parse_pod
-from kubelab.scheduler.framework.selectors import Selector, selector_matches
+from kubelab.control_plane.scheduler.backend.cache import ZONE_LABELS
+from kubelab.control_plane.scheduler.framework.pod_info import PodInfo, parse_pod
+from kubelab.control_plane.scheduler.framework.selectors import Selector, selector_matches
 from kubelab.views.core.evidence import Fact, cite_object
 from kubelab.views.core.facts import find_object
 

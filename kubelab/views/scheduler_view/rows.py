@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from dataclasses import dataclass, field
 
-from kubelab.scheduler.decision import NOMINATED
+from kubelab.control_plane.scheduler.decision import NOMINATED
 from kubelab.views.core.evidence import Fact, cite_object, compute
 from kubelab.views.core.words import get_natural_sort_key
 from kubelab.views.scheduler_view.nodes import Scene, format_reasons

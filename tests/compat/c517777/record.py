@@ -16,9 +16,9 @@ from pathlib import Path
 
 import nbformat
 from nbclient import NotebookClient
+from tests.site.test_lab import Browser
 
 from kubelab import course_files
-from tests.site.test_lab import Browser
 
 HERE = Path.cwd()
 HAND_INS = HERE / "grading/hand-ins"

@@ -7,8 +7,8 @@ from collections.abc import Callable
 from typing import Any, NamedTuple
 
 from kubelab.api.errors import ApiError
-from kubelab.kubectl.errors import KubectlError
 from kubelab.learn import worlds
+from kubelab.tools.kubectl.errors import KubectlError
 
 Act = Callable[[Any, Any], None]
 

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import Any
 
-from kubelab.etcd.records import EtcdError
+from kubelab.control_plane.etcd.records import EtcdError
 from kubelab.learn.units.nb04_etcd.exercises import LOCK, take_lock
 from tests.learn.case import Case, always
 

@@ -5,7 +5,7 @@ from __future__ import annotations
 from itertools import product
 from typing import Any
 
-from kubelab.etcd.records import EtcdError
+from kubelab.control_plane.etcd.records import EtcdError
 from tests.learn.case import Case, always
 
 

@@ -7,7 +7,7 @@ from typing import Any
 
 from kubelab.learn import worlds
 from tests.learn.case import Case, Maker, always
-from tests.tidy import ROOT
+from tests.support.tidy import ROOT
 
 PROBE = {"httpGet": {"path": "/ready", "port": 8080}, "periodSeconds": 2}
 HOOK = {"preStop": {"exec": {"command": ["sleep", "5"]}}}

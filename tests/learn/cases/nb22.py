@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from kubelab.learn import worlds
 from tests.learn.case import Case
-from tests.tidy import ROOT
+from tests.support.tidy import ROOT
 
 
 @worlds.cache_clusters

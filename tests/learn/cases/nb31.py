@@ -1,8 +1,8 @@
 """Solutions and wrong answers for the exercise of notebook 31."""
 
 from kubelab import Cluster
-from tests.kubeadm.clusters import create_cluster
 from tests.learn.case import Case
+from tests.node.kubeadm.clusters import create_cluster
 
 CIDR = "--pod-network-cidr=10.32.0.0/16"
 

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from kubelab.client.user import HELM
+from kubelab.api.client.user import HELM
 from kubelab.sim.kernel import SECOND, Event
 
 RELEASE_RECORD = "/sh.helm.release.v1."

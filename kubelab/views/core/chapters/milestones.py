@@ -9,8 +9,8 @@ from typing import NamedTuple
 
 from kubelab.api.clusterlike import ClusterLike
 from kubelab.api.objects import Obj, freeze, get, namespace_of
-from kubelab.controllers.deployment.rolling import REVISION
-from kubelab.controllers.podautoscaler.horizontal import HorizontalController
+from kubelab.control_plane.controllers.deployment.rolling import REVISION
+from kubelab.control_plane.controllers.podautoscaler.horizontal import HorizontalController
 from kubelab.explain.writers import iter_causes
 from kubelab.sim.kernel import SECOND, Event
 from kubelab.sim.templates import format_subject

@@ -241,7 +241,7 @@ def _has_running_pod(snapshot: SnapshotLike, component: str) -> bool:
 def _list_expired_certificates(world: World) -> list[tuple[str, str]]:
     """Return the node and the name of each expired certificate."""
     # Imported lazily, because only kubeadm clusters need it.
-    from kubelab.kubeadm import expiry
+    from kubelab.node.kubeadm import expiry
 
     return [
         (component.partition("/")[2], name)
@@ -305,7 +305,7 @@ def _iter_failing_loads(cluster: ClusterLike, event: int) -> Iterator[str]:
     if "load" not in cluster.world.components:
         return
     # Imported lazily, because most clusters have no load.
-    from kubelab.load.client import get_loads
+    from kubelab.addons.load.client import get_loads
 
     trace = cluster.trace
     for load in get_loads(cluster.world).values():

@@ -11,22 +11,22 @@ from itertools import takewhile
 from math import ceil
 from typing import Any, NamedTuple
 
+from kubelab.api.client import leaderelection
 from kubelab.api.clusterlike import ClusterLike
 from kubelab.api.objects import Obj, get
 from kubelab.api.podstatus import is_true
 from kubelab.api.status_conditions import get_condition
-from kubelab.client import leaderelection
-from kubelab.controllers import podgc
-from kubelab.controllers.deployment import progress
-from kubelab.controllers.narration import ACTORS
-from kubelab.controllers.narrator import format_controller_subject
-from kubelab.controllers.nodelifecycle.node_lifecycle_controller import (
+from kubelab.control_plane.controllers import podgc
+from kubelab.control_plane.controllers.deployment import progress
+from kubelab.control_plane.controllers.narration import ACTORS
+from kubelab.control_plane.controllers.narrator import format_controller_subject
+from kubelab.control_plane.controllers.nodelifecycle.node_lifecycle_controller import (
     MONITOR_KEY,
     MONITOR_PERIOD_SECONDS,
 )
-from kubelab.controllers.podautoscaler import horizontal
+from kubelab.control_plane.controllers.podautoscaler import horizontal
 from kubelab.explain.writers import iter_causes
-from kubelab.kubelet.node import runtime_state
+from kubelab.node.kubelet.node import runtime_state
 from kubelab.sim.kernel import SECOND, Event, World
 from kubelab.sim.templates import format_subject
 from kubelab.sim.trace import Trace
@@ -352,7 +352,7 @@ def _iter_controller_timers(
     if key in controller.queue.failures:
         yield RETRY, due
     elif manager.name.startswith("operator/") or not type(controller).__module__.startswith(
-        "kubelab.controllers"
+        "kubelab.control_plane.controllers"
     ):
         yield REQUEUE, due
     elif name == "node-lifecycle":

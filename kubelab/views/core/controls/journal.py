@@ -17,8 +17,8 @@ from typing import TYPE_CHECKING, Any, NamedTuple
 from weakref import ref
 
 from kubelab.api import etcdctl_lines
+from kubelab.api.client import verbs
 from kubelab.api.clusterlike import ClusterLike, TerminalLike
-from kubelab.client import verbs
 from kubelab.sim import time_skip
 from kubelab.sim.history import ExternalInput
 from kubelab.sim.kernel import Event

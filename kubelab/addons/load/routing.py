@@ -1,0 +1,631 @@
+"""Where the requests of a load can end up, and what happens to them there.
+
+The `Router` turns a destination into a `Route`: a list of targets with their probabilities. It
+looks up the name in the cluster's DNS, follows the nodes' rules (`paths.py`), and asks the process
+that listens at the end of each path what a request costs and which other servers it calls. An
+ingress controller is a target like any other, whose one call goes to the pods behind it.
+
+The results are cached. The generator clears a cache before any event that could outdate it.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from itertools import accumulate
+from typing import TYPE_CHECKING, NamedTuple
+from urllib.parse import urlsplit
+
+from kubelab.addons.ingress import proxy as ingress
+from kubelab.addons.ingress import routes as ingress_routes
+from kubelab.addons.load.paths import (
+    NetworkPath,
+    PathFinder,
+    find_obstacle,
+    is_running,
+    round_trip_seconds,
+)
+from kubelab.network.addresses import is_address, join_host_port
+from kubelab.network.kernel import Kernel
+from kubelab.network.payloads import Hop, HttpRequest, HttpResponse, Resolution
+from kubelab.node.programs.generic import GenericProgram
+from kubelab.node.runtime import resource_usage
+from kubelab.node.runtime.cri.container import Container
+from kubelab.node.runtime.cri.runtime_service import Runtime
+from kubelab.node.runtime.pod_clients import A_AND_AAAA
+from kubelab.node.runtime.process import Forward, NoAnswer, Process, Refuse
+from kubelab.node.runtime.work import SAMPLE_AGENT, Behavior, LiveProgram, OutboundCall, RequestWork
+from kubelab.sim.kernel import SECOND
+from kubelab.sim.tree import EMPTY, Obj
+
+if TYPE_CHECKING:
+    from kubelab.addons.load.generator import LoadGenerator
+
+# How long the result of a DNS lookup is reused. A failed lookup is repeated sooner.
+DNS_SECONDS, FAILED_DNS_SECONDS = 10, 2
+# Requests wait this long for the first lookup of a name, and then fail until it has a result.
+DNS_WAIT_SECONDS = 1
+# A lookup whose client has disappeared is given up after this long.
+LOST_DNS_SECONDS = 120
+# The CPU time that CoreDNS needs for a query, and the time that a query spends on the network.
+DNS_QUERY_COST, DNS_ROUND_TRIP_SECONDS = 0.0001, 0.0005
+# How long the paths through the rules are reused if no event changes them.
+PATH_SECONDS = 30
+# How long the response of a program is reused, by whether the program is steady.
+RESPONSE_SECONDS = {True: 10, False: 1}
+# The error of a target that kubelab cannot put under load, such as the API server.
+UNSUPPORTED = "not simulated"
+
+
+class NotReady(Exception):
+    """A route depends on something that is under way, such as the first lookup of a name."""
+
+
+class Client(NamedTuple):
+    """The sender of a request. `name` is a pod as `namespace/name`, or describes the machine."""
+
+    name: str
+    node: str
+    address: str
+    resolv_conf: Obj = EMPTY
+
+    @property
+    def identity(self) -> tuple[str, str, Obj]:
+        """The pod, if there is one, and the address and resolv.conf for a node's client tools."""
+        return self.name if "/" in self.name else "", self.address, self.resolv_conf
+
+
+class Destination(NamedTuple):
+    """What a client asks for. `key` identifies it, and `request` is None for plain TCP.
+
+    If `proxy` is set, it names the ingress controller that has received the request on `port`.
+    `is_from_app` marks the call of a Python app, which a server never drops when it is abandoned.
+    """
+
+    key: str
+    client: Client
+    host: str
+    port: int
+    request: HttpRequest | None
+    proxy: str = ""
+    is_from_app: bool = False
+
+
+class RouteTarget(NamedTuple):
+    """What happens to the requests that take one path.
+
+    Attributes:
+        path: The path of the connection.
+        edge: The client's name and the pod that receives the request.
+        error: Why there is no response, such as `refused`, `timeout` or `dns`.
+        reason: An explanation of the error, or of a status that the target itself produces.
+        container: The ID of the container whose CPU serves the request.
+        cost: The CPU seconds per request.
+        delay: The seconds that a request waits without using the CPU.
+        status: The HTTP status if all calls succeed.
+        calls: The calls to other servers, each with its destination.
+        is_proxy: Whether the target is an ingress controller.
+        behavior: How its requests vary. It is None if the target needs nothing from `workers.py`.
+        workers: How many requests it handles at a time, or 0 for any number.
+        app: What the client asks for, if the target is a Python app.
+        is_stand_in: Whether it answers in place of an app that the user has built.
+        is_lookup_unanswered: Whether the `dns` error is a lack of replies, for which clients wait.
+    """
+
+    path: NetworkPath
+    edge: tuple[str, str]
+    error: str = ""
+    reason: str = ""
+    container: str = ""
+    cost: float = 0.0
+    delay: float = 0.0
+    status: int = 200
+    calls: tuple[tuple[OutboundCall, Destination], ...] = ()
+    is_proxy: bool = False
+    behavior: Behavior | None = None
+    workers: int = 0
+    app: Destination | None = None
+    is_stand_in: bool = False
+    is_lookup_unanswered: bool = False
+
+    @property
+    def pod(self) -> str:
+        """The pod that receives the request, as `namespace/name`."""
+        return self.edge[1]
+
+    @property
+    def node(self) -> str:
+        """The machine at the end of the path."""
+        return self.path.nodes[-1]
+
+
+class Route(NamedTuple):
+    """The targets of a destination.
+
+    Attributes:
+        key: The key of the destination.
+        targets: The possible targets.
+        thresholds: The cumulative probabilities of all targets but the last.
+        in_turn: Whether the targets take turns instead of being chosen at random.
+        fallbacks: For each target, the ones that a proxy tries next if it does not respond.
+        lookup: The client and its DNS lookup, if the destination is a name.
+    """
+
+    key: str
+    targets: tuple[RouteTarget, ...]
+    thresholds: tuple[float, ...]
+    in_turn: bool = False
+    fallbacks: tuple[tuple[RouteTarget, ...], ...] = ()
+    lookup: tuple[Client, Resolution] | None = None
+
+
+class CachedLookup(NamedTuple):
+    """The latest result for a name, and when to look it up again."""
+
+    resolution: Resolution | None
+    asked_ns: int
+    expires_ns: int
+    # Whether only some of the DNS servers could be reached when the latest lookup began.
+    is_unreliable: bool = False
+
+
+def parse_destination(
+    client: Client,
+    url: str,
+    method: str = "GET",
+    headers: tuple[tuple[str, str], ...] = (),
+    body: str = "",
+) -> Destination:
+    """Return the destination of an `http`, `https` or `tcp` URL. Raises ValueError."""
+    parts = urlsplit(url if "://" in url else f"http://{url}")
+    host, tls = parts.hostname or "", parts.scheme == "https"
+    request = None
+    if parts.scheme != "tcp":
+        path = (parts.path or "/") + (f"?{parts.query}" if parts.query else "")
+        usual = {"Host": parts.netloc.rpartition("@")[2], "User-Agent": SAMPLE_AGENT}
+        usual.update((name.title(), value) for name, value in headers)
+        request = HttpRequest(method, host, path, tuple(usual.items()), body, tls)
+    key = f"{client.node} {client.address} {method} {url} {headers or ''}{body}"
+    return Destination(key, client, host, parts.port or (443 if tls else 80), request)
+
+
+def resolve_call(
+    target: RouteTarget, process: Process, call: OutboundCall
+) -> tuple[OutboundCall, Destination]:
+    """Pair a call that a target makes with its destination. Raises ValueError."""
+    client = Client(target.pod, target.node, process.ip, process.lookup())
+    destination = parse_destination(client, call.url, call.method, call.headers, call.body)
+    return call, destination._replace(is_from_app=True) if target.app else destination
+
+
+class Router:
+    """Computes and caches the routes of a generator's loads."""
+
+    def __init__(self, generator: LoadGenerator) -> None:
+        self.generator = generator
+        self.routes: dict[str, Route] = {}
+        # Whether any route has led to a Python app, or to a stand-in for a built app.
+        self.has_apps = False
+        # By node, source address, destination address, port and protocol.
+        self.paths: dict[tuple[str, str, str, int, str], tuple[NetworkPath, ...]] = {}
+        self.paths_expire_ns = 0
+        # By the client's address and the name.
+        self.lookups: dict[tuple[str, str], CachedLookup] = {}
+        # The latest successful lookup of each name by any client, by first search domain and name.
+        self.known_names: dict[tuple[str, str], Resolution] = {}
+        # What programs have responded, and until when that holds, by container, port and request.
+        self.responses: dict[
+            tuple[str, int, HttpRequest | None], tuple[RequestWork | str, int]
+        ] = {}
+
+    def forget_routes(self) -> None:
+        """Discard the targets, because a program or its settings may be about to change."""
+        self.routes = {}
+
+    def forget_paths(self) -> None:
+        """Discard the paths too, because rules, addresses or links may be about to change."""
+        self.routes, self.paths = {}, {}
+
+    def expire(self) -> None:
+        """Discard everything that has been cached for too long."""
+        now = self.generator.now
+        self.forget_routes()
+        if now >= self.paths_expire_ns:
+            self.paths, self.paths_expire_ns = {}, now + PATH_SECONDS * SECOND
+            self.responses = {key: row for key, row in self.responses.items() if row[1] > now}
+            oldest = now - LOST_DNS_SECONDS * SECOND
+            self.lookups = {key: row for key, row in self.lookups.items() if row[2] > oldest}
+
+    def route(self, destination: Destination) -> Route:
+        """Return the route to a destination. Raises NotReady."""
+        route = self.routes.get(destination.key)
+        if route is None:
+            build = self._build_backend_route if destination.proxy else self._build_service_route
+            route = self.routes[destination.key] = build(destination)
+        return route
+
+    def prepare_route(self, destination: Destination) -> Route:
+        """Return a route, and build the routes of all calls behind it. Raises NotReady."""
+        is_new = destination.key not in self.routes
+        route = self.route(destination)
+        try:
+            for target in route.targets if is_new else ():
+                for _, callee in target.calls:
+                    self.prepare_route(callee)
+        except NotReady:
+            del self.routes[destination.key]
+            raise
+        return route
+
+    def reconnect(self, target: RouteTarget, destination: Destination) -> RouteTarget | None:
+        """Return the current target of an open connection, or None if its server has closed it."""
+        current = self._build_target(target.path, destination)
+        return (
+            current if current.container == target.container or current.error == "timeout" else None
+        )
+
+    def iter_apps(self, route: Route) -> Iterator[RouteTarget]:
+        """Yield the Python apps and stand-ins behind a prepared route and its calls."""
+        pending, seen = [route] if self.has_apps else [], {route.key: None}
+        while pending:
+            for target in pending.pop().targets:
+                if target.app or target.is_stand_in:
+                    yield target
+                for _, callee in target.calls:
+                    if callee.key not in seen and callee.key in self.routes:
+                        seen[callee.key] = None
+                        pending.append(self.routes[callee.key])
+
+    # DNS.
+
+    def iter_dns_servers(self, route: Route) -> Iterator[RouteTarget]:
+        """Yield the DNS pods that a route's client reaches, with the cost of a whole lookup."""
+        if route.lookup is None:
+            return
+        client, resolution = route.lookup
+        world, queries = self.generator.world, [step for step in resolution.steps if step.origin]
+        try:
+            paths = self._find_paths(client, queries[0].server, 53, "UDP") if queries else ()
+        except NotReady:
+            return
+        # The queries for the A and AAAA records of a name travel together.
+        rounds = len({query.name: None for query in queries})
+        for path in [path for path in paths if not path.error]:
+            listener = self._get_kernel(path.nodes[-1]).find_listener(
+                path.address, "UDP", path.port
+            )
+            server = world.components.get(listener.owner) if listener else None
+            runtime_name, key = getattr(server, "container", ("", ""))
+            runtime = world.components.get(runtime_name)
+            if runtime is not None and (container := runtime.containers.get(key)):
+                cost = resource_usage.request_cost(container, RequestWork(DNS_QUERY_COST))
+                delay = DNS_ROUND_TRIP_SECONDS + round_trip_seconds(world, path.nodes)
+                edge = (client.name, container.pod)
+                yield RouteTarget(path, edge, "", "", key, cost * len(queries), delay * rounds)
+
+    def _resolve_host(self, client: Client, host: str) -> Resolution:
+        """Return what a name resolves to for a client, and refresh it if necessary."""
+        now, key = self.generator.now, (client.address, host)
+        lookup = self.lookups.get(key, CachedLookup(None, now, now))
+        domain = "".join(client.resolv_conf.get("searches", ())[:1])
+        if now >= lookup.expires_ns:
+            lookup = self.lookups[key] = lookup._replace(
+                expires_ns=now + LOST_DNS_SECONDS * SECOND,
+                is_unreliable=self._is_dns_unreliable(client),
+            )
+            token = ("lookup", client.address, host, domain)
+            self.generator.ask_tools(
+                client.node, "resolve", token, *client.identity, host, A_AND_AAAA
+            )
+        if lookup.resolution is not None:
+            return lookup.resolution
+        known = self.known_names.get((domain, host))
+        if now >= lookup.asked_ns + DNS_WAIT_SECONDS * SECOND and not (
+            known and lookup.is_unreliable
+        ):
+            return Resolution(host, A_AND_AAAA, "TIMEOUT")
+        # A new pod borrows the result of another one for the moment that its own lookup takes.
+        if known is None:
+            raise NotReady
+        return known
+
+    def _is_dns_unreliable(self, client: Client) -> bool:
+        """Return whether some, but not all, of the paths to a client's DNS server are broken."""
+        try:
+            servers = client.resolv_conf.get("nameservers", ())
+            paths = [
+                path for server in servers for path in self._find_paths(client, server, 53, "UDP")
+            ]
+        except NotReady:
+            return False
+        return len({bool(path.error) for path in paths}) > 1
+
+    def on_resolved(self, address: str, host: str, domain: str, resolution: Resolution) -> None:
+        """Store the result of a lookup.
+
+        One lookup stands for thousands of requests. If it failed only because it happened to go to
+        a DNS pod that is down, the previous result stays in use, as in a client that caches it.
+        """
+        now, lookup = self.generator.now, self.lookups.get((address, host))
+        if lookup and lookup.is_unreliable and resolution.rcode not in ("NOERROR", "NXDOMAIN"):
+            resolution = self.known_names.get((domain, host), resolution)
+        seconds = DNS_SECONDS if resolution.addresses else FAILED_DNS_SECONDS
+        self.lookups[address, host] = CachedLookup(resolution, now, now + seconds * SECOND)
+        if resolution.addresses:
+            self.known_names[domain, host] = resolution
+        self.forget_routes()
+
+    # Routes.
+
+    def _build_service_route(self, destination: Destination) -> Route:
+        """Build the route of a client that connects to a name or an IP address."""
+        client, host = destination.client, destination.host
+        nowhere = NetworkPath(1.0, (client.node,), "", destination.port)
+        if reason := find_obstacle(self.generator.world, nowhere.nodes):
+            return _build_failing_route(destination, nowhere, "timeout", reason)
+        addresses: tuple[str, ...] = (host,)
+        lookup = None
+        if not is_address(host):
+            resolution = self._resolve_host(client, host)
+            kernel, lookup = self._get_kernel(client.node), (client, resolution)
+            addresses = tuple(
+                a for a in resolution.addresses if kernel.select_source(client.address, a)
+            )
+            if not addresses:
+                reason = f"{client.name} could not resolve {host} ({resolution.reply})"
+                target = RouteTarget(nowhere, (client.name, ""), "dns", reason)
+                target = target._replace(is_lookup_unanswered=resolution.rcode == "TIMEOUT")
+                return _build_route(destination, [target], [1])._replace(lookup=lookup)
+            # Clients use the first address, and CoreDNS shuffles those of a headless Service.
+            addresses = tuple(sorted(a for a in addresses if (":" in a) == (":" in addresses[0])))
+        paths = [path for a in addresses for path in self._find_paths(client, a, destination.port)]
+        targets = [self._build_target(path, destination) for path in paths]
+        weights = [path.probability for path in paths]
+        route = _build_route(destination, targets, weights, all(path.in_turn for path in paths))
+        return route._replace(lookup=lookup)
+
+    def _build_backend_route(self, destination: Destination) -> Route:
+        """Build the route from an ingress controller to the pods behind it."""
+        client, request = destination.client, destination.request
+        nowhere = NetworkPath(1.0, (client.node,), client.address, destination.port)
+        proxy = self.generator.world.components.get(destination.proxy)
+        if proxy is None or not is_running(self.generator.world, client.node):
+            return _build_failing_route(
+                destination, nowhere, "refused", f"{client.name} has stopped"
+            )
+        assert isinstance(proxy, ingress.Proxy) and request is not None
+
+        def build_error_target(status: int, why: str) -> RouteTarget:
+            reason = f"{client.name} returned {status} because {why}"
+            return RouteTarget(nowhere, (client.name, client.name), reason=reason, status=status)
+
+        tls, known = proxy.get_routes_on(destination.port) or (False, ())
+        rule = ingress_routes.match_route(known, request)
+        if tls != request.tls:
+            return _build_route(
+                destination, [build_error_target(400, "the port expects another protocol")], [1]
+            )
+        if rule is None:
+            why = f"no rule matches {ingress_routes.get_host(request)}{request.path}"
+            return _build_route(destination, [build_error_target(404, why)], [1])
+        if (response := proxy.respond_locally(rule, request, destination.port)) is not None:
+            return _build_route(
+                destination, [build_error_target(response.status, f"of {rule.origin}")], [1]
+            )
+        sent = destination._replace(request=proxy.build_upstream_request(rule, request, ""))
+        targets: list[RouteTarget] = []
+        weights: list[float] = []
+        fallbacks: list[tuple[RouteTarget, ...]] = []
+        for backend in [backend for backend in rule.targets if backend.weight]:
+            if not backend.service:
+                group = [build_error_target(500, f"{rule.origin} has an invalid backend")]
+            elif name := proxy.get_external_name(backend):
+                port = backend.port if isinstance(backend.port, int) else 80
+                group = list(self._build_service_route(sent._replace(host=name, port=port)).targets)
+            else:
+                paths = [
+                    p
+                    for place in proxy.get_endpoints(backend)
+                    for p in self._find_paths(client, *place)
+                ]
+                why = f"Service {backend.namespace}/{backend.service} has no ready endpoints"
+                group = [self._build_target(path, sent) for path in paths] or [
+                    build_error_target(503, why)
+                ]
+            targets += group
+            weights += [backend.weight / len(group)] * len(group)
+            retries = min(ingress.MAX_TRIES, len(group)) - 1
+            fallbacks += [tuple((group * 2)[n + 1 : n + 1 + retries]) for n in range(len(group))]
+        if not targets:
+            status = 500 if rule.targets else 404
+            return _build_route(
+                destination, [build_error_target(status, f"{rule.origin} has no backend")], [1]
+            )
+        route = _build_route(destination, targets, weights, in_turn=len(rule.targets) == 1)
+        return route._replace(fallbacks=tuple(fallbacks))
+
+    def _find_paths(
+        self, client: Client, address: str, port: int, protocol: str = "TCP"
+    ) -> tuple[NetworkPath, ...]:
+        """Return the paths from a client to an address. Raises NotReady."""
+        key = (client.node, client.address, address, port, protocol)
+        if key in self.paths:
+            return self.paths[key]
+        generator = self.generator
+        finder = PathFinder(generator.world, generator.chance)
+        paths = tuple(finder.find(*key))
+        for node in finder.hollow:
+            generator.make_node(node)
+        if not paths:
+            raise NotReady
+        if not finder.hollow:
+            self.paths[key] = paths
+        return paths
+
+    # Targets.
+
+    def _get_kernel(self, node: str) -> Kernel:
+        kernel: Kernel = self.generator.world.components[f"kernel/{node}"]
+        return kernel
+
+    def _build_target(self, path: NetworkPath, destination: Destination) -> RouteTarget:
+        """Find out what happens to a request at the end of a path."""
+        world, client, node = self.generator.world, destination.client.name, path.nodes[-1]
+        kernel = world.components.get(f"kernel/{node}")
+        pod = kernel.pods.get(path.address, "") if kernel is not None else ""
+        target = RouteTarget(path, (client, pod), path.error, path.reason)
+        if path.error:
+            return target
+        if reason := find_obstacle(world, path.nodes):
+            reason = f"the request was sent to {path.address}, but {reason}"
+            return target._replace(error="timeout", reason=reason)
+        listener = kernel.find_listener(path.address, "TCP", path.port)
+        if listener is None:
+            return target._replace(error="refused", reason=self._explain_why_closed(path, pod))
+        owner = world.components[listener.owner]
+        delay = round_trip_seconds(world, path.nodes)
+        target = RouteTarget(path, (client, listener.pod or node), delay=delay)
+        if isinstance(owner, Runtime):
+            return self._build_program_target(
+                target, owner, owner.containers[listener.token[0]], destination
+            )
+        if (
+            isinstance(owner, ingress.Proxy)
+            and destination.request
+            and owner.get_routes_on(path.port)
+        ):
+            return self._build_proxy_target(target, owner, destination.request)
+        reason = f"kubelab does not simulate load on {listener.pod or listener.owner}"
+        return target._replace(error=UNSUPPORTED, reason=reason)
+
+    def _explain_why_closed(self, path: NetworkPath, pod: str) -> str:
+        """Explain why nothing listens at the end of a path."""
+        runtime = self.generator.world.components.get(f"runtime/{path.nodes[-1]}")
+        if "/" not in pod or runtime is None:
+            return f"nothing listens on {join_host_port(path.address, path.port)}"
+        if any(c.running and c.pod == pod for c in runtime.containers.values()):
+            return f"the request was routed to {pod}, which is not listening on port {path.port}"
+        return f"the request was routed to {pod}, whose container is not running"
+
+    def _build_proxy_target(
+        self, target: RouteTarget, proxy: ingress.Proxy, request: HttpRequest
+    ) -> RouteTarget:
+        client = Client(proxy.pod, proxy.node, proxy.address)
+        key = f"{proxy.name} {target.path.port} {request}"
+        behind = Destination(key, client, request.host, target.path.port, request, proxy.name)
+        call = OutboundCall("its backend", ingress.CONNECT_SECONDS, True, 502, 504, relay=True)
+        runtime, container_id = proxy.container
+        container = self.generator.world.components[runtime].containers[container_id]
+        return target._replace(
+            container=container_id,
+            cost=resource_usage.request_cost(
+                container, RequestWork(resource_usage.PROXY_REQUEST_COST)
+            ),
+            calls=((call, behind),),
+            is_proxy=True,
+        )
+
+    def _build_program_target(
+        self, target: RouteTarget, runtime: Runtime, container: Container, destination: Destination
+    ) -> RouteTarget:
+        process, port, request = container.process, target.path.port, destination.request
+        assert process is not None
+        program = resource_usage.own_program(container.program)
+        workers = process.pools[port].size if port in process.pools and request else 0
+        if request is not None and isinstance(program, LiveProgram):
+            if not program.accepts(process, port, destination.client.address):
+                reason = f"{target.pod} listens only on its loopback address"
+                return target._replace(error="refused", reason=reason)
+            if request.tls:
+                return target._replace(error="tls", reason=f"{target.pod} does not speak TLS")
+            self.has_apps, patient = True, Behavior(finishes_abandoned=True)
+            return target._replace(
+                container=container.id, behavior=patient, workers=workers, app=destination
+            )
+        if process.custom is not None and isinstance(program, GenericProgram):
+            self.has_apps, target = True, target._replace(is_stand_in=True)
+        work = runtime.declared_work(container, port, request)
+        if work is None:
+            observed = self._profile_program(runtime, container, port, destination)
+            if isinstance(observed, str):
+                what = {
+                    "timeout": "does not respond",
+                    "reset": "closed the connection without an HTTP response",
+                    "tls": "does not speak TLS",
+                }
+                return target._replace(error=observed, reason=f"{target.pod} {what[observed]}")
+            work = observed
+        calls = []
+        behavior = work.behavior or (Behavior() if workers else None)
+        if destination.is_from_app:
+            behavior = (behavior or Behavior())._replace(finishes_abandoned=True)
+        for call in work.calls:
+            try:
+                calls.append(resolve_call(target, process, call))
+            except ValueError:
+                if call.required:
+                    reason = f"{target.pod} calls the invalid URL {call.url}"
+                    return target._replace(status=call.error_status, reason=reason)
+        return target._replace(
+            container=container.id,
+            cost=resource_usage.request_cost(container, work),
+            delay=target.delay + work.delay,
+            status=work.status,
+            calls=tuple(calls),
+            behavior=behavior,
+            workers=workers,
+        )
+
+    def _profile_program(
+        self, runtime: Runtime, container: Container, port: int, destination: Destination
+    ) -> RequestWork | str:
+        """Learn what a program does by giving it one request. Return its work or an error."""
+        request, now = destination.request, self.generator.now
+        if request is None:
+            return RequestWork()
+        cached = self.responses.get((container.id, port, request))
+        if cached is not None and cached[1] > now:
+            return cached[0]
+        token = (container.id, port, "TCP")
+        reply = runtime.serve(token, request, (destination.client.address, 0))
+        result: RequestWork | str
+        if reply is NoAnswer:
+            result = "timeout"
+        elif isinstance(reply, Forward):
+            call = OutboundCall(reply.url, error_status=502, timeout_status=504, relay=True)
+            call = call._replace(method=reply.method, headers=reply.headers, body=reply.body)
+            result = RequestWork(calls=(call,))
+        elif reply is Refuse or not isinstance(reply, HttpResponse):
+            result = "reset"
+        else:
+            result = "tls" if request.tls and not reply.tls else RequestWork(status=reply.status)
+        expires_ns = now + RESPONSE_SECONDS[runtime.is_steady(token)] * SECOND
+        self.responses[container.id, port, request] = (result, expires_ns)
+        return result
+
+
+def get_hops_to(target: RouteTarget) -> tuple[Hop, ...]:
+    """Return the hops of a request up to and including its target."""
+    path = target.path
+    if not path.address or path.error:
+        return path.hops
+    ends = join_host_port(path.address, path.port)
+    return (*path.hops, Hop(target.node, "endpoint", target.pod or ends, "", ends, ends))
+
+
+def _build_route(
+    destination: Destination,
+    targets: list[RouteTarget],
+    weights: list[float],
+    in_turn: bool = False,
+) -> Route:
+    total = sum(weights)
+    thresholds = tuple(accumulate(weight / total for weight in weights[:-1]))
+    return Route(destination.key, tuple(targets), thresholds, in_turn)
+
+
+def _build_failing_route(
+    destination: Destination, path: NetworkPath, error: str, reason: str
+) -> Route:
+    return _build_route(
+        destination, [RouteTarget(path, (destination.client.name, ""), error, reason)], [1]
+    )

@@ -1,0 +1,363 @@
+"""The control loop that all controllers share: observe, queue, compare and act.
+
+A controller subscribes to informers. When an object changes, a handler adds the affected key to the
+controller's work queue. `sync(key)` then compares the desired state with the cached state and sends
+requests to close the gap. The loop is level-triggered: a key identifies what to reconcile, not what
+happened, so missed or duplicate events are harmless.
+
+A key remains in progress until all of its requests have completed and the caches reflect their
+writes (`pending_writes.py` explains why). If the object changes in the meantime, the key is synced
+again afterward. If a request fails, the key is retried with backoff.
+
+Upstream: the controllers in k8s.io/kubernetes/pkg/controller and k8s.io/sample-controller.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from typing import Any
+
+from kubelab.api import kinds
+from kubelab.api.client.client import Client, get_service_account_username
+from kubelab.api.client.events import EventRecorder
+from kubelab.api.client.informer import HandlerFilter, Informer
+from kubelab.api.client.pending_writes import PendingWrites, Waiter
+from kubelab.api.client.workqueue import RetryPolicy, WorkQueue
+from kubelab.api.kinds import Kind
+from kubelab.api.objects import Obj, get, key_of
+from kubelab.api.rest import Response
+from kubelab.sim.kernel import RoutineTimer
+from kubelab.sim.metrics import Family, counter, gauge
+
+
+def adds_only_zero_values(new: Any, old: Any) -> bool:
+    """Check whether `new` differs from `old` only by added fields that have zero values."""
+    if isinstance(new, dict) and isinstance(old, dict):
+        added = (item for name, item in new.items() if name not in old)
+        same = all(
+            name in new and adds_only_zero_values(new[name], item) for name, item in old.items()
+        )
+        return same and not any(added)
+    return bool(new == old)
+
+
+def get_custom_informer_key(row: Kind) -> str:
+    """Return the informer key of a custom resource. It has no dots, which delimit reply paths."""
+    return f"{row.plural}_{row.group.replace('.', '_')}"
+
+
+class ControllerManager(Client):
+    """A process that runs several controllers with shared informers."""
+
+    # The names of controllers that are turned off, as with `--controllers=-name`.
+    disabled: tuple[str, ...] = ()
+
+    def __init__(
+        self,
+        name: str,
+        controllers: Sequence[type[Controller]],
+        *,
+        servers: Sequence[str] = ("apiserver-1",),
+        agent: str = "",
+    ) -> None:
+        super().__init__(name, servers=servers, agent=agent)
+        self.kinds = tuple(controllers)
+
+    def start(self) -> None:
+        super().start()
+        self.echoes = PendingWrites()
+        self.controllers: dict[str, Controller] = {}
+        self.run_controllers()
+
+    def run_controllers(self) -> None:
+        """Create and start the controllers."""
+        for kind in self.kinds:
+            if kind.name in self.disabled:
+                continue
+            controller = kind(self)
+            self.controllers[controller.name] = controller
+            controller.begin()
+
+    def informer(self, kind: str) -> Informer:
+        """Return the shared informer for a kind such as `v1/Pod`, starting it on first use."""
+        existing = self.informers.get(kinds.get_by_qualified_name(kind).plural)
+        return existing if existing is not None else self.inform(kind)
+
+    def custom_informer(self, row: Kind) -> Informer:
+        """Return the shared informer for a custom resource, starting it on first use."""
+        key = get_custom_informer_key(row)
+        existing = self.informers.get(key)
+        if existing is None:
+            existing = self.informers[key] = Informer(self, key, row)
+            existing.begin()
+        return existing
+
+    def drop_informer(self, key: str) -> None:
+        """Stop the informer for a kind that is no longer served."""
+        if self.informers.pop(key, None) is None:
+            return
+        for call_id, call in list(self.calls.items()):
+            if call.reply.startswith(f"informers.{key}."):
+                del self.calls[call_id]
+                self.send(self.servers[self.server], "cancel_request", self.name, call_id)
+
+    def informed(self, informer: str) -> None:
+        """Start the work queue of each controller whose caches have all synced."""
+        for controller in self.controllers.values():
+            controller.queue.start_if_synced()
+
+    def heard(self, informer: Informer, key: str) -> None:
+        """Release the keys that were waiting for this change to reach the cache."""
+        waiters = self.echoes.pop_satisfied_waiters(informer, (key,))
+        if waiters:
+            self._release_waiters(waiters)
+
+    def relisted(self, informer: str) -> None:
+        """Release the keys whose writes are included in a new list."""
+        self._release_waiters(self.echoes.pop_relisted_waiters(self.informers[informer]))
+
+    def _release_waiters(self, waiters: list[Waiter]) -> None:
+        for controller, key in waiters:
+            self.controllers[controller].queue.release(key)
+
+    def collect_metrics(self) -> list[Family]:
+        queues = [({"name": name}, one.queue) for name, one in self.controllers.items()]
+        depths = ((name, len(queue) + len(queue.dirty)) for name, queue in queues)
+        adds = ((name, queue.add_count) for name, queue in queues)
+        retries = ((name, queue.retry_count) for name, queue in queues)
+        return [
+            *super().collect_metrics(),
+            gauge("workqueue_depth", "Keys that are waiting to be synced.", depths),
+            counter("workqueue_adds_total", "Keys that were queued.", adds),
+            counter("workqueue_retries_total", "Failed syncs that were retried.", retries),
+        ]
+
+    def sync(self, controller: str, key: str) -> None:
+        """Sync one key of one controller."""
+        self.controllers[controller].work(key)
+
+    def requeue(self, controller: str, key: str) -> None:
+        """Add a delayed key to its queue when its timer fires."""
+        self.note(controller=controller, key=key)
+        self.controllers[controller].queue.on_delay_expired(key)
+
+    def routine(self, verb: str, args: tuple[Any, ...]) -> RoutineTimer | None:
+        return self.controllers[args[0]].routine(args[1]) if verb == "requeue" else None
+
+    def awaits(self, verb: str, args: tuple[Any, ...]) -> bool:
+        """Check whether settling must wait for a timer, however far in the future it is."""
+        return verb == "requeue" and self.controllers[args[0]].awaits(args[1])
+
+    def passed(self, verb: str, args: tuple[Any, ...], turns: int, due: int) -> None:
+        self.controllers[args[0]].passed(args[1], due)
+
+    def on_wake(self, gap_ns: int) -> None:
+        for controller in self.controllers.values():
+            controller.on_wake(gap_ns)
+
+
+class Controller:
+    """The base class for control loops.
+
+    Subclasses set `name`, subscribe to informers in `begin` and implement `sync`. `account` is the
+    kube-system service account that the controller writes as. If it is empty, the controller uses
+    the identity of the process. The process lists and watches on behalf of all its controllers.
+    """
+
+    name = ""
+    account = ""
+    retries = RetryPolicy()
+
+    def __init__(self, process: ControllerManager) -> None:
+        self.process = process
+        self.queue = WorkQueue(process, self.name, self.retries)
+        self.user = get_service_account_username(self.account)
+        self.recorder = EventRecorder(process, self.event_source(), user=self.user)
+        self.needs: list[Informer] = []
+        # The current key, while `sync` or one of its reply callbacks is running.
+        self.key = ""
+
+    def event_source(self) -> str:
+        """Return the component name that this controller's Events report as their source."""
+        return f"{self.name}-controller"
+
+    # Methods for subclasses to override or call.
+
+    def begin(self) -> None:
+        """Subscribe to informers, as in `self.pods = self.watch("v1/Pod", "on_pod")`."""
+
+    def sync(self, key: str) -> None:
+        """Reconcile the current state of one key with its desired state."""
+        raise NotImplementedError
+
+    def routine(self, key: str) -> RoutineTimer | None:
+        """Return the schedule of a periodic key, or None (see `kubelab/sim/time_skip.py`)."""
+        return None
+
+    def awaits(self, key: str) -> bool:
+        """Check whether a delayed key is one-time work to wait for (see `sim/settling.py`)."""
+        return False
+
+    def passed(self, key: str, due: int) -> None:
+        """Account for skipped syncs of a periodic key. The next sync is at `due`."""
+
+    def on_wake(self, gap_ns: int) -> None:
+        """Account for a suspend, during which no component ran."""
+
+    def watch(self, kind: str, handler: str = "", only: HandlerFilter | None = None) -> Informer:
+        """Return the shared informer for a kind, and call `handler(old, new)` on each change.
+
+        No key is synced until all the informers requested here have completed their initial list.
+        """
+        informer = self.process.informer(kind)
+        self.needs.append(informer)
+        if handler:
+            informer.add_event_handler(f"controllers.{self.name}.{handler}", only)
+        return informer
+
+    def enqueue(self, key: str) -> None:
+        """Add a key to the work queue."""
+        self.queue.add(key)
+
+    def enqueue_after(self, key: str, seconds: float, *, background: bool | None = None) -> None:
+        """Add a key to the work queue after a delay."""
+        self.queue.add_after(key, seconds, background=background)
+
+    def retry(self) -> None:
+        """Mark the current sync as failed, so that its key is retried with backoff."""
+        self.queue.failed[self.key] = None
+
+    def note(self, **detail: Any) -> None:
+        """Add fields to the detail of the event being handled."""
+        if "controller" not in self.process.world.detail:
+            self.process.note(controller=self.name, key=self.key)
+        self.process.note(**detail)
+
+    # Requests that keep the current key in progress until they complete.
+
+    def create(self, obj: Obj, reply: str = "", *context: Any, **options: Any) -> None:
+        """Create an object, and pass the response to the method `reply(response, *context)`."""
+        plural = kinds.get_by_kind(obj["apiVersion"], obj["kind"]).plural
+        self.process.create(obj, **self._track_request(reply, context, plural), **options)
+
+    def update(
+        self, obj: Obj, reply: str = "", *context: Any, subresource: str = "", **options: Any
+    ) -> None:
+        """Replace an object with a PUT request."""
+        plural = kinds.get_by_kind(obj["apiVersion"], obj["kind"]).plural
+        self.process.update(
+            obj, subresource, **{**self._track_request(reply, context, plural), **options}
+        )
+
+    def update_status(self, obj: Obj, reply: str = "", *context: Any, **options: Any) -> None:
+        """Replace the status subresource of an object.
+
+        A status restored from an older version may lack fields. The write is skipped if it would
+        only add them with zero values.
+        """
+        if getattr(self.process, "restored", False):
+            kind_info = kinds.get_by_kind(obj["apiVersion"], obj["kind"])
+            cached = self.process.informers[kind_info.plural].get(key_of(obj))
+            if adds_only_zero_values(obj.get("status"), get(cached, "status")):
+                self.note(act="—")
+                return
+        self.update(obj, reply, *context, subresource="status", **options)
+
+    def patch(
+        self,
+        kind: str,
+        namespace: str,
+        name: str,
+        patch: Any,
+        reply: str = "",
+        *context: Any,
+        subresource: str = "",
+        **options: Any,
+    ) -> None:
+        """Patch an object, using a strategic merge patch unless `style` selects another type."""
+        request_options = self._track_request(
+            reply, context, kinds.get_by_qualified_name(kind).plural
+        )
+        self.process.patch(kind, namespace, name, patch, subresource, **request_options, **options)
+
+    def delete(
+        self, kind: str, namespace: str, name: str, reply: str = "", *context: Any, **options: Any
+    ) -> None:
+        """Delete an object. It is not an error if the object no longer exists."""
+        key = f"{namespace}/{name}" if namespace else name
+        request_options = self._track_request(
+            reply, context, kinds.get_by_qualified_name(kind).plural, key
+        )
+        self.process.delete(kind, namespace, name, **request_options, **options)
+
+    def request(
+        self, method: str, path: str, reply: str = "", *context: Any, **options: Any
+    ) -> None:
+        """Send an arbitrary request on behalf of the current key."""
+        self.process.request(method, path, **self._track_request(reply, context), **options)
+
+    def _track_request(
+        self, reply: str, context: tuple[Any, ...], informer: str = "", doomed: str = ""
+    ) -> dict[str, Any]:
+        """Hold the current key, and return the user and callback options for a request.
+
+        `informer` names the cache that must observe the write. For a deletion, `doomed` is the key
+        of the deleted object.
+        """
+        if self.key:
+            self.queue.hold(self.key)
+        return {
+            "reply": f"controllers.{self.name}.answered",
+            "context": (self.key, reply, context, informer, doomed),
+            "user": self.user,
+        }
+
+    def answered(
+        self,
+        response: Response,
+        key: str,
+        reply: str,
+        context: tuple[Any, ...],
+        informer: str = "",
+        doomed: str = "",
+    ) -> None:
+        """Pass a response to its callback, then release the key.
+
+        A failed request causes a retry, unless the callback returns True to indicate that it
+        handled the failure.
+        """
+        self.key = key
+        handled = getattr(self, reply)(response, *context) if reply else None
+        gone = response.status == 404
+        if key:
+            if informer and (response.ok or (gone and doomed)):
+                self._wait_for_cache(response, key, informer, doomed)
+            self.queue.release(key, failed=not (response.ok or handled or gone))
+        self.key = ""
+
+    def _wait_for_cache(self, response: Response, key: str, informer: str, doomed: str) -> None:
+        """Hold the key until the cache reflects a completed write."""
+        cache, echoes = self.process.informers.get(informer), self.process.echoes
+        if cache is None or not cache.synced:
+            return
+        waiter = (self.name, key)
+        if doomed:
+            waits = echoes.await_deletion(cache, doomed, waiter)
+        else:
+            waits = echoes.await_write(cache, response.body, waiter)
+        if waits:
+            self.queue.hold(key)
+
+    def work(self, key: str) -> None:
+        """Process one key from the work queue."""
+        self.key = key
+        self.process.follows(self.queue.waiting.get(key))
+        self.queue.hold(key)
+        self.note(controller=self.name, key=key)
+        self.sync(key)
+        self.queue.release(key)
+        self.key = ""
+
+    def ready(self) -> bool:
+        """Check whether all the caches that this controller reads have synced."""
+        return all(informer.synced for informer in self.needs)

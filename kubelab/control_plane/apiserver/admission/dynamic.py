@@ -1,0 +1,60 @@
+"""The second part of the admission chain: kind-specific plugins, CEL policies and webhooks.
+
+Mutation runs before object validation, and validating admission runs after it. Matching is skipped
+if the cluster has no policies or webhooks.
+
+Upstream: the plugin order in pkg/kubeapiserver/options/plugins.go. Mutation of the `scale`
+subresource is not simulated.
+"""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING
+
+from kubelab.api.kinds import Kind
+from kubelab.api.objects import Obj
+from kubelab.control_plane.apiserver.admission import matching, plugins, policies, webhooks
+from kubelab.control_plane.apiserver.defaults import defaults
+from kubelab.control_plane.apiserver.handlers.pending import PendingRequest
+
+if TYPE_CHECKING:
+    from kubelab.control_plane.apiserver.server import APIServer
+
+
+def run_mutating_admission(
+    server: APIServer,
+    pending: PendingRequest,
+    kind: Kind,
+    operation: str,
+    obj: Obj,
+    old: Obj | None,
+) -> Obj:
+    """Apply the mutating plugins, policies and webhooks. May raise ApiError or `Call`."""
+    obj = plugins.run_mutating_plugins(server, pending, kind, operation, obj, old)
+    if not matching.has_dynamic_admission(server) or pending.door == "scale":
+        return obj
+    attrs = matching.build_attributes(pending, kind, operation, obj, old)
+    disabled, mutated = server.left_out, obj
+    if "MutatingAdmissionPolicy" not in disabled:
+        mutated = policies.mutate(server, pending, attrs)
+    if "MutatingAdmissionWebhook" not in disabled:
+        mutated = webhooks.mutate(server, pending, attrs._replace(obj=mutated))
+    return obj if mutated is obj else defaults.apply_defaults(kind, mutated)
+
+
+def run_validating_admission(
+    server: APIServer,
+    pending: PendingRequest,
+    kind: Kind,
+    operation: str,
+    obj: Obj | None,
+    old: Obj | None,
+) -> None:
+    """Raise ApiError if admission denies a request, or `Call` if a webhook must be called."""
+    plugins.run_validating_plugins(server, pending, kind, operation, obj, old)
+    if matching.has_dynamic_admission(server):
+        attrs = matching.build_attributes(pending, kind, operation, obj, old)
+        if "ValidatingAdmissionPolicy" not in server.left_out:
+            policies.validate(server, pending, attrs)
+        if "ValidatingAdmissionWebhook" not in server.left_out:
+            webhooks.validate(server, pending, attrs)

@@ -1,0 +1,144 @@
+"""The ResourceQuota admission plugin.
+
+A controller records usage in each quota's status. To keep a burst of requests from exceeding a
+quota before the controller counts them, the server also reserves what it has admitted. Reservations
+expire after two seconds.
+
+Upstream: k8s.io/apiserver/pkg/admission/plugin/resourcequota, which updates the status itself.
+Reservations are not shared between API servers.
+"""
+
+from __future__ import annotations
+
+from fractions import Fraction
+from typing import TYPE_CHECKING
+
+from kubelab.api import quantity, quotas
+from kubelab.api.objects import EMPTY, NOTHING, Obj, get, key_of, name_of
+from kubelab.sim.kernel import SECOND
+
+if TYPE_CHECKING:
+    from kubelab.control_plane.apiserver.server import APIServer
+
+# If a quota limits one of these resources, every container must specify it.
+COMPUTE = ("cpu", "memory", "requests.cpu", "requests.memory", "limits.cpu", "limits.memory")
+RESERVATION_TTL_NS = 2 * SECOND
+NANO = 10**9
+
+
+def check_quotas(
+    server: APIServer, kind: str, obj: Obj, namespace: str, *, dry: bool, old: Obj | None = None
+) -> str:
+    """Return why a create or update violates a quota, or an empty string.
+
+    `kind` has the form `v1/Pod`. For an update from `old`, only increases in usage count.
+    """
+    namespace_quotas = server.caches["/registry/resourcequotas/"].list_objects(namespace)
+    reservations: list[tuple[str, dict[str, Fraction]]] = []
+    for quota in namespace_quotas:
+        use = _compute_usage(kind, obj, quota)
+        if old is not None:
+            before = _compute_usage(kind, old, quota)
+            more = {key: amount - before.get(key, Fraction(0)) for key, amount in use.items()}
+            use = {key: amount for key, amount in more.items() if amount > 0}
+        if not use:
+            continue
+        missing = _describe_missing_resources(obj, quota) if kind == "v1/Pod" else ""
+        if missing:
+            return f"failed quota: {name_of(quota)}: must specify {missing}"
+        problem = _describe_excess(server, quota, obj, use)
+        if problem:
+            return problem
+        reservations.append((key_of(quota), use))
+    if not dry:
+        for key, use in reservations:
+            _reserve_usage(server, key, use)
+    return ""
+
+
+def _compute_usage(kind: str, obj: Obj, quota: Obj) -> dict[str, Fraction]:
+    """Return the object's usage of each resource that a quota limits."""
+    use: dict[str, Fraction] = {}
+    for resource in get(quota, "spec", "hard", default=EMPTY):
+        if quotas.get_kind_for_resource(resource) != kind:
+            continue
+        if kind != "v1/Pod":
+            use[resource] = quotas.get_object_usage(obj, resource)
+        elif resource.startswith("count/"):
+            use[resource] = Fraction(1)
+        elif quotas.matches_scopes(obj, quota):
+            use[resource] = quotas.get_pod_usage(obj, resource)
+    return use
+
+
+def _describe_missing_resources(pod: Obj, quota: Obj) -> str:
+    """List the required resources that containers omit, formatted for the error message."""
+    missing = []
+    for resource in sorted(get(quota, "spec", "hard", default=EMPTY)):
+        if resource not in COMPUTE:
+            continue
+        part, _, name = resource.rpartition(".")
+        if get(pod, "spec", "resources", part or "requests", name) is not None:
+            continue
+        names = [
+            container["name"]
+            for field in ("containers", "initContainers")
+            for container in get(pod, "spec", field, default=NOTHING)
+            if get(container, "resources", part or "requests", name) is None
+        ]
+        if names:
+            missing.append(f"{resource} for: {','.join(sorted(names))}")
+    return "; ".join(missing)
+
+
+def _get_current_usage(server: APIServer, quota: Obj) -> dict[str, Fraction]:
+    used = {
+        resource: quantity.parse(text)
+        for resource, text in get(quota, "status", "used", default=EMPTY).items()
+    }
+    until, reserved = server.reserved.get(key_of(quota), (0, EMPTY))
+    if server.now < until:
+        for resource, amount in reserved.items():
+            used[resource] = max(used.get(resource, Fraction(0)), Fraction(amount, NANO))
+    return used
+
+
+def _describe_excess(server: APIServer, quota: Obj, obj: Obj, use: dict[str, Fraction]) -> str:
+    used = _get_current_usage(server, quota)
+    hard = quota["spec"]["hard"]
+    over = [
+        resource
+        for resource in sorted(use)
+        if use[resource]
+        and used.get(resource, Fraction(0)) + use[resource] > quantity.parse(hard[resource])
+    ]
+    if not over:
+        return ""
+
+    requested_parts, used_parts = [], []
+    for resource in over:
+        family = quotas.get_usage_suffix_family(obj, resource)
+        requested_parts.append(f"{resource}={quantity.format_quantity(use[resource], family)}")
+        counted = get(quota, "status", "used", resource, default="0")
+        family = quantity.get_suffix_family(counted) if quantity.parse(counted) else family
+        used_parts.append(f"{resource}={quantity.format_quantity(used.get(resource, 0), family)}")
+
+    limited = ",".join(f"{r}={hard[r]}" for r in over)
+    server.note(quota=name_of(quota), over=over)
+    return (
+        f"exceeded quota: {name_of(quota)}, requested: {','.join(requested_parts)}, "
+        f"used: {','.join(used_parts)}, "
+        f"limited: {limited}"
+    )
+
+
+def _reserve_usage(server: APIServer, key: str, use: dict[str, Fraction]) -> None:
+    quota = server.get_cached_object("/registry/resourcequotas/", key)
+    assert quota is not None
+    used = _get_current_usage(server, quota)
+    total = {
+        resource: int((used.get(resource, Fraction(0)) + amount) * NANO)
+        for resource, amount in use.items()
+    }
+    _, reserved = server.reserved.get(key, (0, EMPTY))
+    server.reserved[key] = (server.now + RESERVATION_TTL_NS, Obj({**reserved, **total}))

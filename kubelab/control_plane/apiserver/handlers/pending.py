@@ -1,0 +1,122 @@
+"""The state of an in-flight request, and the write that it produces.
+
+`PendingRequest` holds a request's state while the server waits for etcd. `ConditionalWrite`
+describes what the registry has decided to write, including its preconditions.
+
+Upstream: this state lives on the stack of the goroutine that serves the request.
+"""
+
+from __future__ import annotations
+
+from typing import Any, NamedTuple
+
+from kubelab.api.objects import Obj
+from kubelab.api.rest import SHARED, Request
+from kubelab.control_plane.apiserver.routes import Route
+
+
+class ConditionalWrite(NamedTuple):
+    """A conditional put or delete of one object.
+
+    Attributes:
+        obj: The object to store, or None to delete the key.
+        expected: The mod_revision that the key must have, or 0 if it must not exist.
+        answer: The response body.
+        extra: Other keys to write in the same transaction.
+        stamp: Whether to set the new resourceVersion in the response.
+        beside: Other objects to update, each conditional on its own revision.
+        removes: Whether to delete the object immediately after writing it.
+    """
+
+    name: str
+    key: str
+    obj: Obj | None
+    expected: int
+    answer: Obj
+    status: int = 200
+    extra: tuple[tuple[str, Obj | None], ...] = ()
+    stamp: bool = True
+    beside: tuple[tuple[str, Obj, int], ...] = ()
+    removes: bool = False
+
+
+class PendingRequest:
+    """A request that has not been answered yet."""
+
+    __slots__ = (
+        "answers",
+        "asked",
+        "call_id",
+        "calling",
+        "client",
+        "compared",
+        "container",
+        "current",
+        "door",
+        "dry",
+        "fresh",
+        "gates",
+        "node",
+        "node_object",
+        "peers",
+        "received_ns",
+        "request",
+        "route",
+        "shared",
+        "token",
+        "tries",
+        "warnings",
+        "write",
+    )
+
+    def __init__(
+        self, token: int, client: str, call_id: int, request: Request, route: Route
+    ) -> None:
+        self.token = token
+        self.client = client
+        self.call_id = call_id
+        self.request = request
+        self.route = route
+        # The event that delivered the request, recorded as the cause of later work.
+        self.asked: int | None = None
+        self.received_ns = 0
+        # The current object and revision, from the cache or (if `fresh`) from etcd.
+        self.current: tuple[Obj, int] | None = None
+        self.fresh = False
+        # In-process clients receive objects directly, without conversion.
+        self.shared = request.headers.get("Accept") == SHARED
+        # A dry run does everything except the write.
+        self.dry = bool(request.query.get("dryRun"))
+        self.tries = 0
+        self.gates: list[str] = []
+        self.compared: dict[str, str] = {}
+        self.warnings: list[str] = []
+        self.write: ConditionalWrite | None = None
+        # The subresource used for the change, which is kept even if the route is rewritten.
+        self.door = route.subresource
+        # Webhook responses by call key, and the key of the call in progress.
+        self.answers: dict[str, Any] = {}
+        self.calling = ""
+        # For streaming requests, the target container and its node.
+        self.container = ""
+        self.node = ""
+        self.node_object: Obj | None = None
+        # The messages sent to other components on behalf of this request.
+        self.peers: dict[str, tuple[str, tuple[Any, ...]]] = {}
+
+    def record_stage(self, gate: str, compared: str = "") -> None:
+        """Record that the request passed a stage, and what that stage checked."""
+        if gate not in self.gates:
+            self.gates.append(gate)
+        if compared:
+            self.compared[gate] = compared
+
+    def record_passed_stages(self, gates: dict[str, str]) -> None:
+        """Record several passed stages in order."""
+        self.gates += [gate for gate in gates if gate not in self.gates]
+        self.compared |= gates
+
+    def warn(self, *texts: str) -> None:
+        """Add `Warning` headers for the client, skipping duplicates."""
+        if texts:
+            self.warnings += [text for text in dict.fromkeys(texts) if text not in self.warnings]

@@ -1,0 +1,168 @@
+"""How objects are stored in etcd: keys, values and transactions.
+
+A key such as `/registry/pods/shop/web` holds the pod without its resourceVersion, which is filled
+in from the key's mod_revision on every read. The embedded store holds the Python object itself.
+Values that other clients wrote as bytes are parsed as JSON.
+
+Upstream: k8s.io/apiserver/pkg/storage/etcd3, which stores built-in kinds as protobuf.
+"""
+
+from __future__ import annotations
+
+import json
+from functools import lru_cache
+from typing import Any
+
+from kubelab.api.kinds import Kind
+from kubelab.api.objects import Obj, freeze, get, merge_fields, name_of, namespace_of
+from kubelab.control_plane.apiserver.handlers.pending import ConditionalWrite
+from kubelab.control_plane.etcd import records
+from kubelab.sim.kernel import new_tuple
+from kubelab.sim.tree import memoize_by_identity
+
+COMPACT_KEY = b"compact_rev_key"
+
+
+def build_key_path(kind: Kind, namespace: str, name: str) -> str:
+    """Return an object's etcd key as a string."""
+    return f"{kind.prefix}{namespace}/{name}" if namespace else f"{kind.prefix}{name}"
+
+
+def build_key(kind: Kind, namespace: str, name: str) -> bytes:
+    """Return an object's etcd key as bytes."""
+    return build_key_path(kind, namespace, name).encode()
+
+
+def get_prefix_range(prefix: str, namespace: str = "") -> tuple[bytes, bytes]:
+    """Return the key range of a prefix, or of one namespace under it."""
+    start = f"{prefix}{namespace}/" if namespace else prefix
+    return start.encode(), f"{start[:-1]}0".encode()
+
+
+def decode_key(raw: bytes) -> str:
+    """Decode a key to a string."""
+    return raw.decode("utf-8", "replace")
+
+
+def get_namespace_and_name(obj: Obj) -> tuple[str, str]:
+    """Return an object's namespace and name."""
+    return namespace_of(obj), name_of(obj)
+
+
+def cache_key(prefix: str, raw: bytes) -> str:
+    """Strip the prefix from a key, leaving `namespace/name` or `name`."""
+    return raw[len(prefix) :].decode("utf-8", "replace")
+
+
+def without_revision(obj: Obj) -> Obj:
+    """Return an object without its resourceVersion, as it is stored in etcd."""
+    if "resourceVersion" not in obj["metadata"]:
+        return obj
+    return Obj(obj, metadata=merge_fields(obj["metadata"], resourceVersion=None))
+
+
+def with_revision(obj: Obj, revision: int) -> Obj:
+    """Return an object with its resourceVersion set. The writer and watchers share the result."""
+    copies = _get_revision_cache(obj)
+    versioned = copies.get(revision)
+    if versioned is None:
+        metadata = Obj(obj["metadata"], resourceVersion=str(revision))
+        versioned = copies[revision] = Obj(obj, metadata=metadata)
+    return versioned
+
+
+@memoize_by_identity
+def _get_revision_cache(obj: Obj) -> dict[int, Obj]:
+    """Return the cache of an object's copies, keyed by revision."""
+    return {}
+
+
+def decode(kv: Any) -> Obj | None:
+    """Decode a stored object and set its resourceVersion. Return None if it is not an object."""
+    value = kv.value
+    if isinstance(value, bytes):
+        try:
+            value = freeze(json.loads(value))
+        except (ValueError, RecursionError):
+            return None
+    if not isinstance(value, Obj) or not isinstance(value.get("metadata"), dict):
+        return None
+    return with_revision(value, kv.mod_revision)
+
+
+def decode_single(result: Any) -> tuple[Obj, int] | None:
+    """Return the object and revision from a single-key read. The revision is 0 if it is absent."""
+    if not result.kvs:
+        return Obj(), 0
+    obj = decode(result.kvs[0])
+    return (obj or Obj(), result.kvs[0].mod_revision)
+
+
+def is_heartbeat(kind: str, current: tuple[Obj, int] | None, write: ConditionalWrite) -> bool:
+    """Check whether a write is only a heartbeat: a Lease, or new heartbeat times on a Node."""
+    if kind == "Lease":
+        return True
+    if kind != "Node" or current is None or write.obj is None:
+        return False
+    return _strip_heartbeats(current[0]) == _strip_heartbeats(write.obj)
+
+
+def _strip_heartbeats(node: Obj) -> tuple[Any, ...]:
+    status = {
+        name: item for name, item in (node.get("status") or Obj()).items() if name != "conditions"
+    }
+    conditions = [
+        {name: item for name, item in condition.items() if name != "lastHeartbeatTime"}
+        for condition in get(node, "status", "conditions", default=())
+    ]
+    written = {"managedFields", "resourceVersion"}
+    metadata = {name: item for name, item in node["metadata"].items() if name not in written}
+    return metadata, node.get("spec"), status, conditions
+
+
+def build_transaction(write: ConditionalWrite, lease: int) -> Any:
+    """Build the transaction for a write. If a comparison fails, it returns the current value."""
+    raw = write.key.encode()
+    compares = [_compare_mod_revision(raw, write.expected)]
+    operations = [_build_write_op(raw, write.obj, lease)]
+    for extra, obj in write.extra:
+        if obj is not None:
+            compares.append(_compare_mod_revision(extra.encode(), 0))
+        operations.append(_build_write_op(extra.encode(), obj, 0))
+    for other, obj, revision in write.beside:
+        compares.append(_compare_mod_revision(other.encode(), revision))
+        operations.append(_build_write_op(other.encode(), obj, 0))
+    failure = _build_read_ops(raw) if write.expected else ()
+    return new_tuple(records.TxnRequest, (tuple(compares), tuple(operations), failure))
+
+
+@lru_cache(maxsize=4096)
+def _build_read_ops(raw: bytes) -> tuple[Any, ...]:
+    return (records.RequestOp(records.RangeRequest(raw)),)
+
+
+def _compare_mod_revision(raw: bytes, revision: int) -> Any:
+    return records.Compare(raw, "MOD", "EQUAL", mod_revision=revision)
+
+
+def _build_write_op(raw: bytes, obj: Obj | None, lease: int) -> Any:
+    if obj is None:
+        return records.RequestOp(request_delete_range=records.DeleteRangeRequest(key=raw))
+    put = records.PutRequest(raw, without_revision(obj), lease)
+    return new_tuple(records.RequestOp, (None, put, None, None))
+
+
+def build_compaction_txn(version: int, revision: int) -> Any:
+    """Build the transaction in which API servers compete for the next compaction."""
+    compare = records.Compare(key=COMPACT_KEY, target="VERSION", result="EQUAL", version=version)
+    put = records.PutRequest(key=COMPACT_KEY, value=str(revision).encode())
+    now = records.RangeRequest(key=COMPACT_KEY)
+    return records.TxnRequest(
+        (compare,), (records.RequestOp(request_put=put),), (records.RequestOp(request_range=now),)
+    )
+
+
+def parse_lost_compaction(result: Any) -> tuple[int, int]:
+    """Return the next expected version and compaction revision after another server has won."""
+    kvs = get(result.responses, 0).response_range.kvs
+    return (kvs[0].version, result.header.revision) if kvs else (0, 0)

@@ -1,0 +1,119 @@
+"""Read-only snapshots of a cluster's objects.
+
+A `Moment` reads the store directly at one revision, without sending a request or advancing time.
+Views, `c.at` and wait conditions use it. The closest real equivalent is `etcdctl get --rev`.
+"""
+
+from __future__ import annotations
+
+from typing import Any
+
+from kubelab.api import errors, references, selectors
+from kubelab.api.kinds import Kind
+from kubelab.api.objects import Obj, labels_of
+from kubelab.api.rest import resolve_kind
+from kubelab.control_plane.apiserver.crd import discovery
+from kubelab.control_plane.apiserver.handlers import versioning
+from kubelab.control_plane.apiserver.storage import etcd_keys
+from kubelab.control_plane.etcd.mvcc import Store
+from kubelab.sim.tree import VIEW_CACHE_LIMIT, memoize_by_identity
+
+
+class Moment:
+    """The cluster's objects at one revision of the store."""
+
+    def __init__(self, store: Store, revision: int = 0) -> None:
+        self._store = store
+        self.revision = revision or store.revision
+
+    def __repr__(self) -> str:
+        return f"<the cluster at revision {self.revision}>"
+
+    def _read_range(self, start: bytes, end: bytes = b"") -> Any:
+        return tuple(self._store.read_window(start, end, self.revision)[0])
+
+    def row_of(self, word: str) -> Kind:
+        """Look up a built-in or custom kind by any of its names, or raise ApiError."""
+        try:
+            return resolve_kind(word)
+        except errors.ApiError:
+            wanted = word.lower()
+            for definition in self.list("CustomResourceDefinition"):
+                for resolved_kind in discovery.build_custom_kinds(definition):
+                    if wanted in get_names(resolved_kind):
+                        return resolved_kind
+            raise
+
+    def resolve_reference(
+        self, kind: str, name: str | None, namespace: str
+    ) -> tuple[str, str, str]:
+        """Return the kind, name and namespace, expanding a reference such as `pod/web`."""
+        if name is not None:
+            return kind, name, namespace
+        if "/" not in str(kind):
+            raise ValueError(f"expected a kind and a name, as in 'pod/web', got only {kind!r}")
+        resolved_kind, namespace, name = references.parse(
+            self, kind, None if namespace == "default" else namespace
+        )
+        return f"{resolved_kind.api_version}/{resolved_kind.kind}", name, namespace
+
+    def get(self, kind: str, name: str | None = None, namespace: str = "default") -> Obj:
+        """Return an object, or raise ApiError 404 if it did not exist at this revision."""
+        kind, name, namespace = self.resolve_reference(kind, name, namespace)
+        resolved_kind = self.row_of(kind)
+        obj = self.find(resolved_kind, name, namespace)
+        if obj is None:
+            raise errors.not_found(resolved_kind, name)
+        return obj
+
+    def find(self, kind: Kind, name: str, namespace: str = "default") -> Obj | None:
+        """Return an object, or None if it did not exist at this revision."""
+        space = namespace if kind.namespaced else ""
+        kvs = self._read_range(etcd_keys.build_key(kind, space, name))
+        return versioning.from_stored(kind, etcd_keys.decode(kvs[0]) or Obj()) if kvs else None
+
+    def list(
+        self, kind: str | Kind, namespace: str | None = None, selector: Any = None
+    ) -> list[Obj]:
+        """Return the objects of a kind in key order, optionally filtered by namespace and
+        labels.
+        """
+        resolved_kind = kind if isinstance(kind, Kind) else self.row_of(kind)
+        start, end = etcd_keys.get_prefix_range(resolved_kind.prefix, namespace or "")
+        kvs = self._read_range(start, end)
+        VIEW_CACHE_LIMIT.grow_to_fit(len(kvs))
+        objects = [obj for obj in map(_read, kvs) if obj is not None]
+        if text := format_label_selector(selector):
+            parsed = selectors.parse_labels(text)
+            objects = [obj for obj in objects if parsed.matches(labels_of(obj))]
+        return [versioning.from_stored(resolved_kind, obj) for obj in objects]
+
+    def keys(self, prefix: str = "/registry/") -> Any:
+        """Return the raw etcd key-value records under a prefix, in key order."""
+        start = prefix.encode()
+        end = start[:-1] + bytes([start[-1] + 1]) if start else b"\0"
+        return self._read_range(start or b"\0", end)
+
+
+# Cache the decoding, because successive snapshots contain mostly the same objects.
+_read = memoize_by_identity(etcd_keys.decode, VIEW_CACHE_LIMIT)
+
+
+def get_names(row: Kind) -> tuple[str, ...]:
+    """Return all names of a kind, in lowercase."""
+    names = (row.kind, row.plural, row.singular, row.resource, f"{row.api_version}/{row.kind}")
+    return tuple(name.lower() for name in (*names, *row.short_names))
+
+
+def format_label_selector(selector: Any) -> str:
+    """Convert a label selector, given as a string or a dict, to a string."""
+    if isinstance(selector, dict):
+        for key, value in selector.items():
+            if not isinstance(key, str) or not isinstance(value, str):
+                raise TypeError(f"selector keys and values must be strings, got {selector!r}")
+        return ",".join(f"{key}={value}" for key, value in selector.items())
+    if selector is None or isinstance(selector, str):
+        return selector or ""
+    raise TypeError(
+        f"selector must be a string such as 'app=web' or a dict of labels, got {selector!r}"
+    )

@@ -1,0 +1,412 @@
+"""The HorizontalPodAutoscaler controller: scale workloads according to their metrics.
+
+Every 15 seconds, for each autoscaler, it reads the target's scale subresource, the pods' resource
+usage from the metrics API, and any other metrics from an adapter. It then updates the scale if a
+different replica count is needed. Scaling up is immediate. Scaling down uses the highest
+recommendation of the last five minutes, so that a brief lull does not remove pods. With several
+metrics, the highest proposal wins, and a metric that cannot be read prevents scaling down.
+
+Upstream: pkg/controller/podautoscaler/horizontal.go.
+"""
+
+from __future__ import annotations
+
+from typing import Any
+
+from kubelab.api import kinds, quantity
+from kubelab.api.client.controller import Controller
+from kubelab.api.objects import NOTHING, Obj, freeze, get, key_of, namespace_of, with_
+from kubelab.api.rest import Response, build_url
+from kubelab.api.selectors import parse_labels
+from kubelab.control_plane.controllers.podautoscaler import metrics as hpametrics
+from kubelab.control_plane.controllers.podautoscaler import stabilization
+from kubelab.control_plane.controllers.podautoscaler.metrics import (
+    MetricContext,
+    MetricError,
+    ReplicaProposal,
+)
+from kubelab.control_plane.controllers.podautoscaler.replica_calculator import Tolerance
+from kubelab.control_plane.controllers.podautoscaler.stabilization import (
+    ReplicaLimits,
+    ScalingHistory,
+    build_condition,
+)
+from kubelab.control_plane.controllers.util import conditions
+
+KIND = "autoscaling/v2/HorizontalPodAutoscaler"
+PERIOD_SECONDS = 15.0
+POD_METRICS_PATH = "/apis/metrics.k8s.io/v1beta1/namespaces/{}/pods"
+RESOURCE_METRIC_TYPES = ("Resource", "ContainerResource")
+EMPTY_METRICS_RESPONSE = Response(200, Obj(), Obj(items=NOTHING))
+
+Condition = tuple[Any, ...]
+
+
+class HorizontalController(Controller):
+    """Scales the targets of HorizontalPodAutoscalers."""
+
+    name = "horizontalpodautoscaler"
+    account = "horizontal-pod-autoscaler"
+
+    def event_source(self) -> str:
+        return "horizontal-pod-autoscaler"
+
+    def begin(self) -> None:
+        # Each autoscaler's recent recommendations and scale events, and its pod selector.
+        self.steps: dict[str, ScalingHistory] = {}
+        self.selectors: dict[str, str] = {}
+        self.scalers = self.watch(KIND, "on_scaler")
+        self.pods = self.watch("v1/Pod")
+        self.services = self.watch("apiregistration.k8s.io/v1/APIService")
+
+    def on_scaler(self, old: Obj | None, new: Obj | None) -> None:
+        """Queue a new or changed autoscaler for the end of its sync period."""
+        if new is None:
+            self.steps.pop(key_of(old), None)
+            self.selectors.pop(key_of(old), None)
+        elif old is None or old.get("spec") != new.get("spec"):
+            self.enqueue_after(key_of(new), PERIOD_SECONDS, background=True)
+
+    def sync(self, key: str) -> None:
+        """Start a reconciliation by fetching the target's scale."""
+        scaler = self.scalers.get(key)
+        if scaler is None:
+            return
+        self.enqueue_after(key, PERIOD_SECONDS, background=True)
+        ref = scaler["spec"]["scaleTargetRef"]
+        kind = kinds.find(ref.get("apiVersion", "v1"), ref["kind"])
+        if kind is None:
+            text = f'no matches for kind "{ref["kind"]}" in group "{ref.get("apiVersion", "")}"'
+            self._report_failed_get_scale(scaler, text)
+            return
+        path = build_url(kind, namespace_of(scaler), ref["name"], "scale")
+        self.request("GET", path, "scale_read", key, path)
+
+    def _report_failed_get_scale(self, scaler: Obj, text: str) -> None:
+        self.note(act="no scale")
+        self.recorder.event(scaler, "Warning", "FailedGetScale", text)
+        message = f"the HPA controller was unable to get the target's current scale: {text}"
+        self._update_status_if_needed(
+            scaler, {}, ("AbleToScale", "False", "FailedGetScale", message)
+        )
+
+    def scale_read(self, response: Response, key: str, path: str) -> bool:
+        """Rescale a target that is outside its bounds, or else fetch its metrics."""
+        scaler = self.scalers.get(key)
+        if scaler is None:
+            return True
+        if not response.ok:
+            self._report_failed_get_scale(scaler, response.message)
+            return True
+        scale, spec = response.body, scaler["spec"]
+        current = get(scale, "spec", "replicas", default=0)
+        min_replicas, max_replicas = spec.get("minReplicas", 1), spec["maxReplicas"]
+        if key not in self.steps:
+            self.steps[key] = ScalingHistory(((self.process.now, current),))
+        if current == 0 and min_replicas:
+            text = "scaling is disabled since the replica count of the target is zero"
+            status = {"currentReplicas": 0, "desiredReplicas": 0, "currentMetrics": None}
+            self._update_status_if_needed(
+                scaler,
+                status,
+                SUCCEEDED_GET_SCALE,
+                ("ScalingActive", "False", "ScalingDisabled", text),
+            )
+        elif current > max_replicas:
+            reason = "Current number of replicas above Spec.MaxReplicas"
+            self._rescale(scaler, scale, path, max_replicas, reason)
+        elif current < min_replicas:
+            reason = "Current number of replicas below Spec.MinReplicas"
+            self._rescale(scaler, scale, path, min_replicas, reason)
+        elif not self._validate_selector(scaler, scale):
+            pass
+        elif any(
+            metric.get("type") in RESOURCE_METRIC_TYPES for metric in spec.get("metrics") or NOTHING
+        ):
+            query = Obj(labelSelector=get(scale, "status", "selector", default=""))
+            metrics = POD_METRICS_PATH.format(namespace_of(scaler))
+            self.request("GET", metrics, "on_resource_metrics", key, path, scale, query=query)
+        else:
+            self.on_resource_metrics(EMPTY_METRICS_RESPONSE, key, path, scale)
+        return True
+
+    def _validate_selector(self, scaler: Obj, scale: Obj) -> bool:
+        """Check that the target has a selector and that no other autoscaler selects its pods."""
+        selector, key = get(scale, "status", "selector", default=""), key_of(scaler)
+        if not selector:
+            text = "the HPA target's scale is missing a selector"
+            self._report_invalid_selector(
+                scaler, scale, "SelectorRequired", "InvalidSelector", "selector is required", text
+            )
+            return False
+        self.selectors[key] = selector
+        selected = hpametrics.select_pods(
+            self.pods.list(namespace_of(scaler)), parse_labels(selector)
+        )
+        overlapping = [
+            other
+            for other, text in sorted(self.selectors.items())
+            if other.partition("/")[0] == namespace_of(scaler)
+            and (other == key or hpametrics.select_pods(selected, parse_labels(text)))
+        ]
+        if len(overlapping) > 1 and selected:
+            text = (
+                f"pods by selector {selector} are controlled by multiple HPAs: "
+                f"[{' '.join(overlapping)}]"
+            )
+            self._report_invalid_selector(
+                scaler, scale, "AmbiguousSelector", "AmbiguousSelector", text, text
+            )
+            return False
+        return True
+
+    def _report_invalid_selector(
+        self, scaler: Obj, scale: Obj, reason: str, why: str, condition_message: str, text: str
+    ) -> None:
+        self.note(act="nothing", why=text)
+        self.recorder.event(scaler, "Warning", reason, condition_message)
+        self.recorder.event(scaler, "Warning", "FailedComputeMetricsReplicas", condition_message)
+        status = {"currentReplicas": get(scale, "spec", "replicas", default=0)}
+        self._update_status_if_needed(
+            scaler, status, SUCCEEDED_GET_SCALE, ("ScalingActive", "False", why, text)
+        )
+
+    def on_resource_metrics(self, response: Response, key: str, path: str, scale: Obj) -> bool:
+        """Fetch the custom and external metrics now that the resource metrics have arrived."""
+        return self._fetch_next_metric(key, path, scale, response, ())
+
+    def _fetch_next_metric(
+        self,
+        key: str,
+        path: str,
+        scale: Obj,
+        used: Response,
+        responses: tuple[Response | None, ...],
+    ) -> bool:
+        """Request the next metric from an adapter.
+
+        `told` has one response for each earlier metric.
+        """
+        scaler = self.scalers.get(key)
+        if scaler is None:
+            return True
+        selector = get(scale, "status", "selector", default="")
+        for metric in (scaler["spec"].get("metrics") or NOTHING)[len(responses) :]:
+            query_parts = hpametrics.build_metric_request(metric, namespace_of(scaler), selector)
+            version = self._get_preferred_version(query_parts[0]) if query_parts is not None else ""
+            if query_parts is not None and version:
+                metric_path = f"/apis/{query_parts[0]}/{version}/{query_parts[1]}"
+                context = (key, path, scale, used, responses)
+                self.request(
+                    "GET", metric_path, "on_metric_response", *context, query=query_parts[2]
+                )
+                return True
+            responses = (*responses, None)
+        return self._compute_replicas_for_metrics(scaler, path, scale, used, responses)
+
+    def _get_preferred_version(self, group: str) -> str:
+        """Return the preferred version of a metrics API group, or "" if it is not served."""
+        for version in ("v1beta2", "v1beta1"):
+            if self.services.get(f"{version}.{group}") is not None:
+                return version
+        return ""
+
+    def on_metric_response(
+        self,
+        response: Response,
+        key: str,
+        path: str,
+        scale: Obj,
+        used: Response,
+        told: tuple[Response | None, ...],
+    ) -> bool:
+        """Collect the response for one metric and request the next."""
+        return self._fetch_next_metric(key, path, scale, used, (*told, response))
+
+    def _compute_replicas_for_metrics(
+        self,
+        scaler: Obj,
+        path: str,
+        scale: Obj,
+        used: Response,
+        responses: tuple[Response | None, ...],
+    ) -> bool:
+        """Compute the desired replica count from all the metrics."""
+        current = get(scale, "spec", "replicas", default=0)
+        selector = parse_labels(get(scale, "status", "selector", default=""))
+        pods = hpametrics.select_pods(self.pods.list(namespace_of(scaler)), selector)
+        observed = get(scale, "status", "replicas", default=0)
+        scene = MetricContext(
+            scaler, current, pods, used, _get_tolerance(scaler), self.process.now, observed
+        )
+        best: ReplicaProposal | None = None
+        first: MetricError | None = None
+        statuses: list[Obj] = []
+        failed = 0
+        for metric, response in zip(
+            scaler["spec"].get("metrics") or NOTHING, responses, strict=False
+        ):
+            try:
+                proposal = hpametrics.compute_replicas_for_metric(metric, scene, response)
+                statuses.append(proposal.status)
+                best = proposal if best is None or proposal.size > best.size else best
+            except MetricError as error:
+                self.recorder.event(scaler, "Warning", error.reason, error.text)
+                failed += 1
+                first = first or error
+                statuses.append(Obj(type=""))
+        status = {"currentReplicas": current, "currentMetrics": statuses}
+        if first is not None and (best is None or best.size < current):
+            self._report_failed_metrics(scaler, status, first, failed)
+            return True
+        assert best is not None
+        text = f"the HPA was able to successfully calculate a replica count from {best.name}"
+        self._normalize_and_rescale(
+            scaler, scale, path, best, status, ("ScalingActive", "True", "ValidMetricFound", text)
+        )
+        return True
+
+    def _report_failed_metrics(
+        self, scaler: Obj, status: dict[str, Any], error: MetricError, failed: int
+    ) -> None:
+        self.note(act="no metrics")
+        message = (
+            f"invalid metrics ({failed} invalid out of {len(status['currentMetrics'])}), first "
+            f"error is: {error.around}{error.text}"
+        )
+        self.recorder.event(scaler, "Warning", "FailedComputeMetricsReplicas", message)
+        reason = f"the HPA was unable to compute the replica count: {error.text}"
+        self._update_status_if_needed(
+            scaler, status, SUCCEEDED_GET_SCALE, ("ScalingActive", "False", error.reason, reason)
+        )
+
+    def _normalize_and_rescale(
+        self,
+        scaler: Obj,
+        scale: Obj,
+        path: str,
+        best: ReplicaProposal,
+        status: dict[str, Any],
+        active: Condition,
+    ) -> None:
+        """Stabilize and limit the proposed replica count, and rescale if it has changed."""
+        key, now, spec = key_of(scaler), self.process.now, scaler["spec"]
+        current, behavior, steps = status["currentReplicas"], spec.get("behavior"), self.steps[key]
+        steady, why = stabilization.stabilize_recommendation(
+            steps, now, current, best.size, behavior
+        )
+        self.steps[key] = stabilization.record_recommendation(steps, now, best.size, behavior)
+        limits = ReplicaLimits(spec.get("minReplicas", 1), spec["maxReplicas"])
+        desired, bound = stabilization.apply_scaling_limits(
+            current, steady, limits, behavior, steps, now
+        )
+        able = build_condition("AbleToScale", why)
+        bounded = build_condition("ScalingLimited", bound, str(desired != steady))
+        self.note(desired=desired, current=current, act="—", proposed=best.size, steadied=steady)
+        if desired == current:
+            self._update_status_if_needed(
+                scaler, {**status, "desiredReplicas": desired}, able, active, bounded
+            )
+            return
+        reason = "All metrics below target" if best.size < current else ""
+        if best.size > current:
+            reason = f"{best.name} above target"
+        self._rescale(scaler, scale, path, desired, reason, status, active, bounded)
+
+    def _rescale(
+        self,
+        scaler: Obj,
+        scale: Obj,
+        path: str,
+        size: int,
+        reason: str,
+        status: dict[str, Any] | None = None,
+        *new_conditions: Condition,
+    ) -> None:
+        before = get(scale, "spec", "replicas", default=0)
+        self.note(desired=size, current=before, act=f"resize to {size}", why=reason)
+        body = with_(scale, ("spec", "replicas"), size)
+        # No metrics were read if the replica count was out of bounds.
+        read = status or {"currentMetrics": None}
+        facts = freeze({**read, "currentReplicas": before, "desiredReplicas": size})
+        self.request(
+            "PUT", path, "on_rescaled", key_of(scaler), reason, facts, new_conditions, body=body
+        )
+
+    def on_rescaled(
+        self,
+        response: Response,
+        key: str,
+        reason: str,
+        facts: Obj,
+        told: tuple[Condition, ...],
+    ) -> bool:
+        """Record the result of a scale update in the status and in an Event."""
+        scaler, before, size = (
+            self.scalers.get(key),
+            facts["currentReplicas"],
+            facts["desiredReplicas"],
+        )
+        if scaler is None:
+            return True
+        if response.status == 409:
+            return False
+        if not response.ok:
+            text = f"New size: {size}; reason: {reason}; error: {response.message}"
+            self.recorder.event(scaler, "Warning", "FailedRescale", text)
+            message = (
+                "the HPA controller was unable to update the target scale: " + response.message
+            )
+            status = {"currentReplicas": before}
+            self._update_status_if_needed(
+                scaler, status, ("AbleToScale", "False", "FailedUpdateScale", message)
+            )
+            return True
+        steps = self.steps.get(key, ScalingHistory())
+        behavior = scaler["spec"].get("behavior")
+        self.steps[key] = stabilization.record_scale_event(
+            steps, self.process.now, before, size, behavior
+        )
+        self.recorder.event(
+            scaler, "Normal", "SuccessfulRescale", f"New size: {size}; reason: {reason}"
+        )
+        text = f"the HPA controller was able to update the target scale to {size}"
+        done = ("AbleToScale", "True", "SucceededRescale", text)
+        status = {**facts, "lastScaleTime": self.process.timestamp}
+        self._update_status_if_needed(scaler, status, done, *told)
+        return True
+
+    def _update_status_if_needed(
+        self, scaler: Obj, facts: dict[str, Any], *new_conditions: Condition
+    ) -> None:
+        hpa_conditions = list(conditions.get_conditions(scaler))
+        for new in new_conditions:
+            hpa_conditions = _set_condition(hpa_conditions, new, self.process.timestamp)
+        before = scaler.get("status") or Obj()
+        after = freeze({**before, **facts, "conditions": hpa_conditions})
+        if after != before:
+            self.update_status(with_(scaler, ("status",), after))
+
+
+def _get_tolerance(scaler: Obj) -> Tolerance:
+    """Return the autoscaler's tolerance in each direction, which defaults to 10%."""
+    default = Tolerance()
+    rules = scaler["spec"].get("behavior") or Obj()
+    down, up = (get(rules, name, "tolerance") for name in ("scaleDown", "scaleUp"))
+    return Tolerance(
+        default.down if down is None else float(quantity.parse(down)),
+        default.up if up is None else float(quantity.parse(up)),
+    )
+
+
+def _set_condition(hpa_conditions: list[Obj], new: Condition, now: str) -> list[Obj]:
+    fields = dict(zip(("type", "status", "reason", "message"), new, strict=True))
+    return conditions.update_condition(hpa_conditions, {**fields, "lastTransitionTime": now})
+
+
+SUCCEEDED_GET_SCALE = (
+    "AbleToScale",
+    "True",
+    "SucceededGetScale",
+    "the HPA controller was able to get the target's current scale",
+)

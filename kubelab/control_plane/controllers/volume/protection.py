@@ -1,0 +1,96 @@
+"""Protect claims and volumes from being deleted while they are in use.
+
+Every claim and volume is created with a finalizer. A terminating claim keeps it while a scheduled
+pod uses the claim, and a volume keeps it while it is bound. These controllers only remove the
+finalizer, or add it to objects that were created without one.
+
+Upstream: pkg/controller/volume/pvcprotection and pvprotection.
+"""
+
+from __future__ import annotations
+
+from kubelab.api.client.controller import Controller
+from kubelab.api.objects import EMPTY, NOTHING, Obj, get, key_of, with_
+from kubelab.control_plane.controllers.util.pods import is_terminating
+from kubelab.control_plane.controllers.volume import util as rules
+from kubelab.control_plane.controllers.volume.pod_claims import PODS_WITH_CLAIMS, PodClaims
+
+CLAIM_FINALIZER = "kubernetes.io/pvc-protection"
+VOLUME_FINALIZER = "kubernetes.io/pv-protection"
+
+
+def _sync_finalizer(controller: Controller, obj: Obj, finalizer: str, users: list[str]) -> None:
+    """Add the finalizer, or remove it from a terminating object that is no longer in use."""
+    finalizers = get(obj, "metadata", "finalizers", default=NOTHING)
+    controller.note(desired=0, current=len(users), act="—")
+    if not is_terminating(obj):
+        if finalizer not in finalizers:
+            controller.note(act="protect")
+            controller.update(with_(obj, ("metadata", "finalizers"), [*finalizers, finalizer]))
+    elif finalizer in finalizers and not users:
+        controller.note(act="remove the finalizer")
+        rest = [item for item in finalizers if item != finalizer]
+        controller.update(with_(obj, ("metadata", "finalizers"), rest))
+
+
+class ClaimProtectionController(Controller):
+    """Manages the kubernetes.io/pvc-protection finalizer."""
+
+    name = "persistentvolumeclaim-protection"
+    account = "pvc-protection-controller"
+
+    def begin(self) -> None:
+        self.users = PodClaims()
+        self.claims = self.watch(rules.CLAIM, "on_claim")
+        self.pods = self.watch("v1/Pod", "on_pod", PODS_WITH_CLAIMS)
+
+    def on_claim(self, old: Obj | None, new: Obj | None) -> None:
+        """Queue a claim that is terminating or lacks the finalizer."""
+        if new is not None and (
+            is_terminating(new)
+            or CLAIM_FINALIZER not in (get(new, "metadata", "finalizers", default=NOTHING))
+        ):
+            self.enqueue(key_of(new))
+
+    def on_pod(self, old: Obj | None, new: Obj | None) -> None:
+        """Queue the terminating claims of a deleted pod, which may have been their last user."""
+        for key in self.users.apply_change(old, new):
+            claim = self.claims.get(key)
+            if new is None and claim is not None and is_terminating(claim):
+                self.enqueue(key)
+
+    def sync(self, key: str) -> None:
+        """Add or remove the finalizer of one claim."""
+        claim = self.claims.get(key)
+        if claim is not None:
+            users = [
+                pod
+                for pod in self.users.get_pods_using_claim(key)
+                if get(self.pods.get(pod) or EMPTY, "spec", "nodeName")
+            ]
+            _sync_finalizer(self, claim, CLAIM_FINALIZER, users)
+
+
+class VolumeProtectionController(Controller):
+    """Manages the kubernetes.io/pv-protection finalizer."""
+
+    name = "persistentvolume-protection"
+    account = "pv-protection-controller"
+
+    def begin(self) -> None:
+        self.volumes = self.watch(rules.VOLUME, "on_volume")
+
+    def on_volume(self, old: Obj | None, new: Obj | None) -> None:
+        """Queue a volume that is terminating or lacks the finalizer."""
+        if new is not None and (
+            is_terminating(new)
+            or VOLUME_FINALIZER not in (get(new, "metadata", "finalizers", default=NOTHING))
+        ):
+            self.enqueue(key_of(new))
+
+    def sync(self, key: str) -> None:
+        """Add or remove the finalizer of one volume."""
+        volume = self.volumes.get(key)
+        if volume is not None:
+            bound = rules.get_storage_phase(volume) == "Bound"
+            _sync_finalizer(self, volume, VOLUME_FINALIZER, ["its claim"] if bound else [])

@@ -1,0 +1,12 @@
+"""etcd, the cluster's store: the v3 API on top of a multi-version map, replicated with Raft.
+
+This package implements keys, revisions, transactions, watches, leases and consensus. It knows
+nothing about API objects or how their keys are formed. That is the job of the API server, which is
+the only component that talks to etcd. Read `mvcc.py` first, then `txn.py`, `watch.py` and
+`member.py`.
+"""
+
+from kubelab.control_plane.etcd.cluster import Etcd, EtcdCluster
+from kubelab.control_plane.etcd.records import EtcdError
+
+__all__ = ["Etcd", "EtcdCluster", "EtcdError"]

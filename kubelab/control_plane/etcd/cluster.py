@@ -1,0 +1,944 @@
+"""A client for etcd's v3 API, and a standalone etcd cluster.
+
+`Etcd` works the same way in a full cluster (`c.etcd`) and on its own. Each call enters the
+simulation as an event from the user, and the simulation advances until the response arrives.
+`EtcdCluster` simulates etcd without Kubernetes.
+
+Upstream: go.etcd.io/etcd/client/v3, and etcdctl as it is run in kubeadm's etcd pod.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterable
+from typing import Any
+
+from kubelab.control_plane.etcd import admin, records
+from kubelab.control_plane.etcd.arguments import (
+    build_method_request,
+    build_request,
+    build_transaction,
+    encode_values,
+)
+from kubelab.control_plane.etcd.client import NAME, EtcdClient
+from kubelab.control_plane.etcd.errors import TIMED_OUT, raise_etcd_error
+from kubelab.control_plane.etcd.faults import EtcdFaultInjector, EtcdFaults
+from kubelab.control_plane.etcd.history import EtcdInspection
+from kubelab.control_plane.etcd.maintenance import QUOTA_BYTES
+from kubelab.control_plane.etcd.member import Member
+from kubelab.control_plane.etcd.records import EtcdError, Failure, WatchResponse
+from kubelab.control_plane.etcd.status import (
+    MemberStatus,
+    choose_member,
+    find_leader,
+    list_statuses,
+)
+from kubelab.sim import arguments
+from kubelab.sim.history import History
+from kubelab.sim.kernel import SECOND, Component, Event, World
+from kubelab.sim.public import PublicApi
+
+# How long a call waits for its response.
+CALL_TIMEOUT_NS = 15 * SECOND
+
+
+class Etcd(PublicApi):
+    """A client for etcd's v3 API, available as `c.etcd`. Fields have etcd's own names.
+
+    Each call advances the simulation until the response arrives.
+
+    Example:
+        >>> _ = c.etcd.put(b"color", b"blue")
+        >>> c.etcd.range(b"color").kvs[0].value
+        b'blue'
+    """
+
+    _internal: tuple[str, ...] = ("history",)
+
+    def __init__(self, history: History, member: str = "") -> None:
+        self.history = history
+        self._member = member
+        if NAME not in history.world.components:
+            history.world.add(EtcdClient())
+
+    @property
+    def name(self) -> str:
+        """The member that receives requests: a chosen one, the leader, or any running member.
+
+        Example:
+            >>> c.etcd.name
+            'etcd-1'
+        """
+        return self._member or choose_member(self.history.world)
+
+    @property
+    def _client(self) -> EtcdClient:
+        client = self.history.world.components[NAME]
+        assert isinstance(client, EtcdClient)
+        return client
+
+    def _send_request(self, method: str, request: Any, *extra: Any, member: str = "") -> int:
+        """Inject a request into the simulation and return its call ID."""
+        call_id = self._client.last_call + 1
+        member = member or self.name
+        seq = self.history.inject(NAME, "call", call_id, member, method, request, *extra)
+        while self.history.world.handled != seq:
+            self.history.step()
+        return call_id
+
+    def _call(self, method: str, request: Any) -> Any:
+        """Send a request and return the response, or raise EtcdError."""
+        with self.history.batch_run():
+            call_id = self._send_request(method, request)
+            self._wait_until(lambda: call_id in self._client.answers)
+            result = self._client.answers.pop(call_id)
+        if isinstance(result, Failure):
+            raise EtcdError(result.code, result.message)
+        return encode_values(result)
+
+    def _wait_until(self, done: Callable[[], bool]) -> None:
+        """Advance the simulation until `done` returns True, or raise EtcdError on timeout."""
+        deadline = self.history.world.now + CALL_TIMEOUT_NS
+        while not done():
+            due = self.history.world.next_time()
+            if due is None or due > deadline:
+                raise_etcd_error(TIMED_OUT)
+            self.history.step()
+
+    # Keys.
+
+    def range(self, key: bytes, range_end: bytes | None = None, **fields: Any) -> Any:
+        """Read a key or a range of keys.
+
+        Args:
+            key: The key, or the start of a range.
+            range_end: The exclusive end of the range.
+            **fields: Other RangeRequest fields, such as `revision`, `limit` or `keys_only`.
+
+        Returns:
+            The response, with `kvs`, `count`, `more` and `header`.
+
+        Raises:
+            EtcdError: etcd rejected the request or did not respond.
+
+        Example:
+            >>> c.etcd.range(b"/registry/pods/default/", b"/registry/pods/default0").count
+            3
+        """
+        request = build_request(
+            records.RangeRequest, {"key": key, "range_end": range_end, **fields}
+        )
+        return self._call("range", request)
+
+    def put(self, key: bytes, value: bytes = b"", lease: int = 0, **fields: Any) -> Any:
+        """Write a key.
+
+        Args:
+            key: The key.
+            value: The value.
+            lease: The ID of a lease to attach the key to.
+            **fields: Other PutRequest fields, such as `prev_kv`.
+
+        Returns:
+            The response, with `header` and `prev_kv`.
+
+        Raises:
+            EtcdError: etcd rejected the request or did not respond.
+
+        Example:
+            >>> revision = c.etcd.put(b"color", b"blue").header.revision
+        """
+        request = build_request(
+            records.PutRequest, {"key": key, "value": value, "lease": lease, **fields}
+        )
+        return self._call("put", request)
+
+    def delete_range(self, key: bytes, range_end: bytes | None = None, **fields: Any) -> Any:
+        """Delete a key or a range of keys.
+
+        Args:
+            key: The key, or the start of a range.
+            range_end: The exclusive end of the range.
+            **fields: Other DeleteRangeRequest fields, such as `prev_kv`.
+
+        Returns:
+            The response. `deleted` is the number of keys.
+
+        Raises:
+            EtcdError: etcd rejected the request or did not respond.
+
+        Example:
+            >>> c.etcd.delete_range(b"missing").deleted
+            0
+        """
+        fields = {"key": key, "range_end": range_end, **fields}
+        return self._call("delete_range", build_request(records.DeleteRangeRequest, fields))
+
+    def txn(
+        self, compare: Iterable[Any] = (), success: Iterable[Any] = (), failure: Iterable[Any] = ()
+    ) -> Any:
+        """Run a transaction.
+
+        Args:
+            compare: The conditions, as dictionaries of Compare fields.
+            success: The operations to run if all conditions are true.
+            failure: The operations to run otherwise.
+
+        Returns:
+            The response, with `succeeded` and `responses`.
+
+        Raises:
+            EtcdError: etcd rejected the request or did not respond.
+
+        Example:
+            >>> absent = {"key": b"lock", "target": "VERSION", "result": "EQUAL", "version": 0}
+            >>> c.etcd.txn([absent], [{"request_put": {"key": b"lock"}}]).succeeded
+            True
+        """
+        return self._call("txn", build_transaction(compare, success, failure))
+
+    def compact(self, revision: int, physical: bool = False) -> Any:
+        """Discard the history before a revision.
+
+        Args:
+            revision: The oldest revision to keep.
+            physical: Whether to wait until the data has been removed.
+
+        Returns:
+            The response.
+
+        Raises:
+            EtcdError: etcd rejected the request or did not respond.
+
+        Example:
+            >>> _ = c.etcd.compact(c.revision)
+        """
+        return self._call(
+            "compact",
+            build_request(records.CompactionRequest, {"revision": revision, "physical": physical}),
+        )
+
+    # Watches.
+
+    def watch(self, key: bytes, range_end: bytes | None = None, **fields: Any) -> Watch:
+        """Watch a key or a range of keys.
+
+        Args:
+            key: The key, or the start of a range.
+            range_end: The exclusive end of the range.
+            **fields: Other WatchRequest fields, such as `start_revision`. With
+                `require_leader=True`, the watch ends if its member loses the leader.
+
+        Returns:
+            The watch, which collects `events` and `responses` as the simulation advances.
+
+        Raises:
+            EtcdError: etcd rejected the request or did not respond.
+
+        Example:
+            >>> watch = c.etcd.watch(b"color")
+            >>> _ = c.etcd.put(b"color", b"blue")
+            >>> c.run(1)
+            >>> watch.events[0].kv.value
+            b'blue'
+        """
+        return self._open_watch({"key": key, "range_end": range_end, **fields}, None)
+
+    def _open_watch(self, fields: dict[str, Any], stream: int | None) -> Watch:
+        required = bool(fields.pop("require_leader", False))
+        request = build_request(records.WatchRequest, fields)
+        number = self._client.last_call + 1 if stream is None else stream
+        member = self.name
+        call_id = self._send_request("watch", request, number, required, member=member)
+        client = self._client
+        self._wait_until(lambda: bool(client.streams[call_id]) or call_id in client.answers)
+        failure = client.answers.pop(call_id, None)
+        if failure is not None:
+            raise EtcdError(*failure)
+        return Watch(self, call_id, number, member)
+
+    # Leases.
+
+    def lease_grant(self, ttl: int, ID: int = 0) -> Any:
+        """Create a lease.
+
+        Args:
+            ttl: The time to live, in seconds.
+            ID: The ID to use. By default, etcd chooses one.
+
+        Returns:
+            The response, with `ID` and `TTL`.
+
+        Raises:
+            EtcdError: etcd rejected the request or did not respond.
+
+        Example:
+            >>> c.etcd.lease_grant(60).TTL
+            60
+        """
+        return self._call(
+            "lease_grant", build_request(records.LeaseGrantRequest, {"TTL": ttl, "ID": ID})
+        )
+
+    def lease_revoke(self, id: int) -> Any:
+        """Revoke a lease and delete its keys.
+
+        Args:
+            id: The ID of the lease.
+
+        Returns:
+            The response.
+
+        Raises:
+            EtcdError: etcd rejected the request or did not respond.
+
+        Example:
+            >>> lease = c.etcd.lease_grant(60).ID
+            >>> _ = c.etcd.lease_revoke(lease)
+        """
+        return self._call("lease_revoke", build_request(records.LeaseRevokeRequest, {"ID": id}))
+
+    def lease_keep_alive(self, id: int) -> Any:
+        """Renew a lease.
+
+        Args:
+            id: The ID of the lease.
+
+        Returns:
+            The response. `TTL` is 0 if the lease has expired.
+
+        Raises:
+            EtcdError: etcd rejected the request or did not respond.
+
+        Example:
+            >>> lease = c.etcd.lease_grant(60).ID
+            >>> c.etcd.lease_keep_alive(lease).TTL
+            60
+        """
+        return self._call(
+            "lease_keep_alive", build_request(records.LeaseKeepAliveRequest, {"ID": id})
+        )
+
+    def lease_time_to_live(self, id: int, keys: bool = False) -> Any:
+        """Get the remaining time of a lease.
+
+        Args:
+            id: The ID of the lease.
+            keys: Whether to list the attached keys.
+
+        Returns:
+            The response, with `TTL`, `grantedTTL` and `keys`.
+
+        Raises:
+            EtcdError: etcd rejected the request or did not respond.
+
+        Example:
+            >>> lease = c.etcd.lease_grant(60).ID
+            >>> c.etcd.lease_time_to_live(lease).grantedTTL
+            60
+        """
+        return self._call(
+            "lease_time_to_live",
+            build_request(records.LeaseTimeToLiveRequest, {"ID": id, "keys": keys}),
+        )
+
+    def lease_leases(self) -> Any:
+        """List all leases.
+
+        Returns:
+            The response, with `leases`.
+
+        Raises:
+            EtcdError: etcd rejected the request or did not respond.
+
+        Example:
+            >>> lease = c.etcd.lease_grant(60).ID
+            >>> lease in [one.ID for one in c.etcd.lease_leases().leases]
+            True
+        """
+        return self._call("lease_leases", records.LeaseLeasesRequest())
+
+    # Membership and maintenance.
+
+    def status(self) -> Any:
+        """Get the member's status.
+
+        Returns:
+            The response, with `leader`, `raftTerm`, `dbSize` and more.
+
+        Raises:
+            EtcdError: etcd rejected the request or did not respond.
+
+        Example:
+            >>> c.etcd.status().isLearner
+            False
+        """
+        return self._call("status", records.StatusRequest())
+
+    def member_list(self, linearizable: bool = True) -> Any:
+        """List the members.
+
+        Args:
+            linearizable: Whether to confirm the list with a quorum.
+
+        Returns:
+            The response, with `members`.
+
+        Raises:
+            EtcdError: etcd rejected the request or did not respond.
+
+        Example:
+            >>> [member.name for member in c.etcd.member_list().members]
+            ['etcd-1']
+        """
+        return self._call("member_list", records.MemberListRequest(linearizable))
+
+    def member_add(self, peerURLs: Iterable[str], isLearner: bool = False) -> Any:
+        """Add a member.
+
+        Args:
+            peerURLs: The member's peer URLs. The host name becomes its name.
+            isLearner: Whether the member starts without a vote.
+
+        Returns:
+            The response, with `member` and `members`.
+
+        Raises:
+            EtcdError: etcd rejected the request or did not respond.
+
+        Example:
+            >>> from kubelab.etcd import EtcdCluster
+            >>> etcd = EtcdCluster(3)
+            >>> etcd.run(10)
+            >>> learner = etcd.member_add(["https://etcd-4:2380"], isLearner=True).member.ID
+        """
+        urls = (peerURLs,) if isinstance(peerURLs, str) else tuple(peerURLs)
+        return self._call("member_add", admin.MemberAddRequest(urls, isLearner))
+
+    def member_remove(self, ID: int) -> Any:
+        """Remove a member.
+
+        Args:
+            ID: The ID of the member.
+
+        Returns:
+            The response, with the remaining `members`.
+
+        Raises:
+            EtcdError: etcd rejected the request or did not respond.
+
+        Example:
+            >>> from kubelab.etcd import EtcdCluster
+            >>> etcd = EtcdCluster(3)
+            >>> etcd.run(10)
+            >>> learner = etcd.member_add(["https://etcd-4:2380"], isLearner=True).member.ID
+            >>> len(etcd.member_remove(learner).members)
+            3
+        """
+        return self._call("member_remove", build_request(admin.MemberRemoveRequest, {"ID": ID}))
+
+    def member_promote(self, ID: int) -> Any:
+        """Promote a learner that has caught up to a voting member.
+
+        Args:
+            ID: The ID of the learner.
+
+        Returns:
+            The response, with `members`.
+
+        Raises:
+            EtcdError: etcd rejected the request or did not respond.
+
+        Example:
+            >>> from kubelab.etcd import EtcdCluster
+            >>> etcd = EtcdCluster(3)
+            >>> etcd.run(10)
+            >>> learner = etcd.member_add(["https://etcd-4:2380"], isLearner=True).member.ID
+            >>> etcd.member_promote(learner)  # The learner has not been started.
+            Traceback (most recent call last):
+            kubelab.control_plane.etcd.records.EtcdError: ...which is in sync with leader
+        """
+        return self._call("member_promote", build_request(admin.MemberPromoteRequest, {"ID": ID}))
+
+    def move_leader(self, targetID: int) -> Any:
+        """Transfer the leadership. Only the leader accepts this request.
+
+        Args:
+            targetID: The ID of the new leader.
+
+        Returns:
+            The response.
+
+        Raises:
+            EtcdError: etcd rejected the request or did not respond.
+
+        Example:
+            >>> _ = c.etcd.move_leader(c.etcd.status().leader)
+        """
+        return self._call(
+            "move_leader", build_request(admin.MoveLeaderRequest, {"targetID": targetID})
+        )
+
+    def alarm(self, action: str = "GET", memberID: int = 0, alarm: str = "NONE") -> Any:
+        """List, raise or clear alarms.
+
+        Args:
+            action: `GET`, `ACTIVATE` or `DEACTIVATE`.
+            memberID: The member that the alarm belongs to.
+            alarm: `NONE`, `NOSPACE` or `CORRUPT`.
+
+        Returns:
+            The response, with `alarms`.
+
+        Raises:
+            EtcdError: etcd rejected the request or did not respond.
+
+        Example:
+            >>> len(c.etcd.alarm().alarms)
+            0
+        """
+        fields = {"action": action, "memberID": memberID, "alarm": alarm}
+        return self._call("alarm", build_request(admin.AlarmRequest, fields))
+
+    def hash_kv(self, revision: int = 0) -> Any:
+        """Compute a checksum of the store, which is the same on all healthy members.
+
+        Args:
+            revision: The revision to hash. The default is the latest.
+
+        Returns:
+            The response, with `hash`.
+
+        Raises:
+            EtcdError: etcd rejected the request or did not respond.
+
+        Example:
+            >>> checksum = c.etcd.hash_kv().hash
+        """
+        return self._call("hash_kv", build_request(admin.HashKVRequest, {"revision": revision}))
+
+    def defragment(self) -> Any:
+        """Release the space that compaction has freed.
+
+        Returns:
+            The response.
+
+        Raises:
+            EtcdError: etcd rejected the request or did not respond.
+
+        Example:
+            >>> _ = c.etcd.defragment()
+        """
+        return self._call("defragment", admin.DefragmentRequest())
+
+    def snapshot(self) -> Any:
+        """Take a snapshot of the store.
+
+        Returns:
+            The response. `blob` contains the snapshot as bytes.
+
+        Raises:
+            EtcdError: etcd rejected the request or did not respond.
+
+        Example:
+            >>> backup = c.etcd.snapshot().blob
+        """
+        return self._call("snapshot", records.SnapshotRequest())
+
+    def call(self, method: str, member: str = "", **fields: Any) -> Call:
+        """Send a request without waiting for the response.
+
+        Args:
+            method: The name of the method, such as `put`.
+            member: The member to send it to. The default is `name`.
+            **fields: The fields of the request.
+
+        Returns:
+            The pending call. Once `done` is true, it has a `response` or an `error`.
+
+        Raises:
+            ValueError: The member does not exist.
+
+        Example:
+            >>> call = c.etcd.call("put", key=b"color", value=b"blue")
+            >>> c.run(1)
+            >>> call.done
+            True
+        """
+        if member and not isinstance(self.history.world.components.get(member), Member):
+            raise ValueError(f"there is no member {member!r}")
+        return Call(
+            self,
+            method,
+            self._send_request(method, build_method_request(method, fields), member=member),
+        )
+
+
+class Call:
+    """A request that was sent with `Etcd.call` and may still be in flight.
+
+    Example:
+        >>> call = etcd.call("put", key=b"color", value=b"blue")
+        >>> call.done
+        False
+    """
+
+    def __init__(self, etcd: Etcd, method: str, call_id: int) -> None:
+        self._etcd = etcd
+        self.method = method
+        self.call_id = call_id
+
+    @property
+    def _result(self) -> Any:
+        return self._etcd._client.answers.get(self.call_id)
+
+    @property
+    def done(self) -> bool:
+        """Whether the call has completed, successfully or not.
+
+        Example:
+            >>> call = etcd.call("put", key=b"color", value=b"blue")
+            >>> etcd.run(1)
+            >>> call.done
+            True
+        """
+        return self.call_id in self._etcd._client.answers
+
+    @property
+    def response(self) -> Any:
+        """The response, or None if the call is pending or has failed.
+
+        Example:
+            >>> call = etcd.call("put", key=b"color", value=b"blue")
+            >>> etcd.run(1)
+            >>> call.response.header.revision
+            2
+        """
+        result = self._result
+        return None if isinstance(result, Failure) else encode_values(result)
+
+    @property
+    def error(self) -> EtcdError | None:
+        """The error, or None if the call is pending or has succeeded.
+
+        Example:
+            >>> call = etcd.call("range", key=b"color", revision=100)
+            >>> etcd.run(1)
+            >>> "future revision" in str(call.error)
+            True
+        """
+        result = self._result
+        return EtcdError(*result) if isinstance(result, Failure) else None
+
+    def __repr__(self) -> str:
+        state = "pending" if not self.done else str(self.error or "done")
+        return f"<{self.method}: {state}>"
+
+
+class Watch:
+    """An open watch, returned by `Etcd.watch`. It collects responses as the simulation advances.
+
+    Example:
+        >>> watch = etcd.watch(b"color")
+        >>> _ = etcd.put(b"color", b"blue")
+        >>> etcd.run(1)
+        >>> len(watch.events)
+        1
+    """
+
+    def __init__(self, etcd: Etcd, call_id: int, stream: int, member: str) -> None:
+        self._etcd = etcd
+        self._member = member
+        self._call_id = call_id
+        self._stream = stream
+
+    @property
+    def responses(self) -> list[WatchResponse]:
+        """All WatchResponses so far. The first one confirms that the watch was created.
+
+        Example:
+            >>> etcd.watch(b"color").responses[0].created
+            True
+        """
+        return [encode_values(response) for response in self._get_raw_responses()]
+
+    def _get_raw_responses(self) -> list[WatchResponse]:
+        return self._etcd._client.streams.get(self._call_id, [])
+
+    @property
+    def events(self) -> list[records.Event]:
+        """The events of all responses so far, oldest first.
+
+        Example:
+            >>> watch = etcd.watch(b"color")
+            >>> _ = etcd.put(b"color", b"blue")
+            >>> etcd.run(1)
+            >>> watch.events[0].kv.value
+            b'blue'
+        """
+        return [event for response in self.responses for event in response.events]
+
+    @property
+    def watch_id(self) -> int:
+        """The ID of the watch within its stream, or -1 if etcd rejected it.
+
+        Example:
+            >>> etcd.watch(b"color").watch_id
+            0
+        """
+        responses = self._get_raw_responses()
+        return responses[0].watch_id if responses else -1
+
+    def watch(self, key: bytes, range_end: bytes | None = None, **fields: Any) -> Watch:
+        """Open another watch on the same stream.
+
+        Args:
+            key: The key, or the start of a range.
+            range_end: The exclusive end of the range.
+            **fields: Other WatchRequest fields, such as `start_revision`.
+
+        Returns:
+            The new watch.
+
+        Raises:
+            EtcdError: etcd rejected the request or did not respond.
+
+        Example:
+            >>> etcd.watch(b"color").watch(b"size").watch_id
+            1
+        """
+        fields = {"key": key, "range_end": range_end, **fields}
+        return self._etcd._open_watch(fields, self._stream)
+
+    def progress(self) -> None:
+        """Request a progress notification, which arrives as a response with `watch_id` -1.
+
+        Example:
+            >>> watch = etcd.watch(b"color")
+            >>> watch.progress()
+            >>> etcd.run(1)
+            >>> watch.responses[-1].watch_id
+            -1
+        """
+        request = records.WatchProgressRequest()
+        self._send_on_stream("watch_progress", request)
+
+    def cancel(self) -> None:
+        """Cancel the watch, and advance the simulation until etcd confirms it.
+
+        Raises:
+            EtcdError: etcd did not respond.
+
+        Example:
+            >>> watch = etcd.watch(b"color")
+            >>> watch.cancel()
+            >>> watch.responses[-1].canceled
+            True
+        """
+        responses = self._get_raw_responses()
+        if not responses or responses[-1].canceled:
+            return
+        self._send_on_stream("watch_cancel", records.WatchCancelRequest(responses[0].watch_id))
+        self._etcd._wait_until(lambda: self._get_raw_responses()[-1].canceled)
+
+    def _send_on_stream(self, method: str, request: Any) -> None:
+        """Send a request on the watch stream. Its response arrives among this watch's responses."""
+        etcd = self._etcd
+        extra = (method, request, self._stream)
+        seq = etcd.history.inject(NAME, "call", self._call_id, self._member, *extra)
+        while etcd.history.world.handled != seq:
+            etcd.history.step()
+
+    def __repr__(self) -> str:
+        return f"<watch {self.watch_id}: {len(self.events)} events>"
+
+
+class EtcdCluster(EtcdInspection, Etcd):
+    """A standalone etcd cluster, simulated in memory.
+
+    It has all the methods of `Etcd`. Simulated time advances only when you send a request or call a
+    method such as `run`. The other examples assume the cluster `etcd` that is created below.
+
+    Args:
+        members: The number of members, from 1 to 7.
+        seed: The seed for random choices, such as election timeouts.
+        snapshot: The `blob` of another cluster's snapshot, to restore as the initial state.
+        quota_bytes: The maximum size of the database.
+
+    Attributes:
+        faults: Methods that stop members, partition the network and cause other failures.
+
+    Raises:
+        ValueError: An argument is invalid.
+
+    Example:
+        >>> from kubelab.etcd import EtcdCluster
+        >>> etcd = EtcdCluster(3)
+        >>> etcd.run_until(lambda etcd: etcd.leader)
+        True
+        >>> etcd.run(1)
+    """
+
+    def __init__(
+        self,
+        members: int = 1,
+        seed: int | str = 0,
+        *,
+        snapshot: bytes | None = None,
+        quota_bytes: int = QUOTA_BYTES,
+    ) -> None:
+        if isinstance(members, bool) or not isinstance(members, int) or not 1 <= members <= 7:
+            raise ValueError(f"members must be an integer from 1 to 7, got {members!r}")
+        if not isinstance(snapshot, (bytes, type(None))):
+            raise arguments.WrongType(
+                "snapshot must be bytes, such as the blob of another etcd's snapshot()"
+            )
+        arguments.check_integer(quota_bytes, "quota_bytes", 1)
+        world = self._create_world(seed)
+        names = tuple(f"etcd-{number}" for number in range(1, members + 1))
+        for name in names:
+            member = Member(name, members=names, quota_bytes=quota_bytes)
+            if snapshot is not None:
+                member.restore(snapshot)
+            world.add(member)
+        world.add(EtcdFaultInjector())
+        super().__init__(History(world))
+        for _ in (*names, "faults", NAME):
+            self.history.step()
+        self.faults = EtcdFaults(self)
+
+    def _create_world(self, seed: int | str) -> World:
+        """Create the empty world that the members are added to."""
+        return World(seed)
+
+    @property
+    def leader(self) -> str | None:
+        """The name of the leader with the highest term, or None if there is no leader.
+
+        Example:
+            >>> etcd.leader
+            'etcd-...'
+        """
+        return find_leader(self.history.world)
+
+    @property
+    def members(self) -> list[MemberStatus]:
+        """The state of each member, including its name, role, term, commit index and log.
+
+        Example:
+            >>> sorted(member.role for member in etcd.members)
+            ['follower', 'follower', 'leader']
+        """
+        return list_statuses(self.history.world)
+
+    def member(self, name: str) -> Etcd:
+        """Get a client that sends all requests to one member.
+
+        Args:
+            name: The name of the member.
+
+        Returns:
+            The client.
+
+        Raises:
+            ValueError: The member does not exist.
+
+        Example:
+            >>> _ = etcd.put(b"color", b"blue")
+            >>> etcd.member("etcd-2").range(b"color").kvs[0].value
+            b'blue'
+        """
+        if not isinstance(self.history.world.components.get(name), Member):
+            known = ", ".join(member.name for member in self.members)
+            raise ValueError(f"there is no member {name!r}; the members are {known}")
+        return Etcd(self.history, name)
+
+    def tell(self, event: int | Event) -> str:
+        """Describe an event in one sentence.
+
+        Args:
+            event: An event or its ID.
+
+        Returns:
+            The sentence.
+
+        Raises:
+            ValueError: There is no such event.
+
+        Example:
+            >>> etcd.tell(1)
+            'etcd...'
+        """
+        event = self.event(event)
+        if event.detail.get("refused"):
+            return f"{event.target} misses a message from {event.actor} because it is stopped."
+        component: Component = self.history.world.components[event.target]
+        return component.tell(event)
+
+    def run_until(self, condition: Callable[[Any], Any], timeout: float = 300) -> bool:
+        """Advance the simulation until a condition is true.
+
+        Args:
+            condition: A function that takes the cluster. It must not modify the cluster.
+            timeout: How long to wait, in simulated seconds.
+
+        Returns:
+            True if the condition became true, or False if the timeout expired first.
+
+        Example:
+            >>> old = etcd.leader
+            >>> etcd.faults.stop(old)
+            >>> etcd.run_until(lambda etcd: etcd.leader not in (None, old))
+            True
+        """
+        if not callable(condition):
+            raise arguments.WrongType(
+                f"condition must be a function that takes the cluster, got {condition!r}"
+            )
+        return self.history.run_until(lambda: bool(condition(self)), timeout)
+
+    def rewind(self, event: int | Event) -> None:
+        """Return to the state just after an event, and discard everything that happened later.
+
+        Args:
+            event: An event or its ID.
+
+        Raises:
+            ValueError: There is no such event.
+
+        Example:
+            >>> mark = etcd.trace[-1]
+            >>> _ = etcd.put(b"color", b"blue")
+            >>> etcd.rewind(mark)
+            >>> etcd.range(b"color").count
+            0
+        """
+        self.history.rewind(event)
+
+    def restore(self, twin: EtcdCluster) -> None:
+        """Take over the state of an earlier fork, which must not be used afterward."""
+        self.history.restore(twin.history)
+
+    def fork(self, event: int | Event | None = None) -> EtcdCluster:
+        """Create an independent copy of the cluster.
+
+        Args:
+            event: The event, or event ID, just after which the copy starts. The default is the
+                present.
+
+        Returns:
+            The copy.
+
+        Raises:
+            ValueError: There is no such event.
+
+        Example:
+            >>> _ = etcd.fork().put(b"color", b"blue")
+            >>> etcd.range(b"color").count
+            0
+        """
+        twin = type(self).__new__(type(self))
+        Etcd.__init__(twin, self.history.fork())
+        twin.faults = EtcdFaults(twin)
+        if event is not None:
+            twin.rewind(event)
+        return twin

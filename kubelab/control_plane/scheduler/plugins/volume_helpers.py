@@ -1,0 +1,162 @@
+"""Helpers for the volume plugins to inspect claims, volumes and storage classes.
+
+Upstream: k8s.io/component-helpers/storage/volume and
+pkg/scheduler/framework/plugins/volumebinding/binder.go.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterable
+from typing import NamedTuple
+
+from kubelab.api import quantity
+from kubelab.api.nodeaffinity import any_term_matches, parse_node_terms
+from kubelab.api.objects import EMPTY, Obj, get
+from kubelab.control_plane.scheduler.backend.cache import NodeInfo
+from kubelab.control_plane.scheduler.framework.interface import Lister
+from kubelab.control_plane.scheduler.framework.pod_info import PodInfo
+from kubelab.control_plane.scheduler.framework.selectors import (
+    parse_label_selector,
+    selector_matches,
+)
+
+PVC = "v1/PersistentVolumeClaim"
+PV = "v1/PersistentVolume"
+CLASS = "storage.k8s.io/v1/StorageClass"
+BIND_COMPLETED = "pv.kubernetes.io/bind-completed"
+SELECTED_NODE = "volume.kubernetes.io/selected-node"
+BETA_CLASS = "volume.beta.kubernetes.io/storage-class"
+NO_PROVISIONER = "kubernetes.io/no-provisioner"
+READ_WRITE_ONCE_POD = "ReadWriteOncePod"
+
+
+class ClaimRef(NamedTuple):
+    """A pod's reference to a claim. An ephemeral volume's claim is named `<pod>-<volume>`."""
+
+    key: str
+    name: str
+    ephemeral: bool
+
+
+def get_pod_claim_refs(pod: PodInfo) -> list[ClaimRef]:
+    """Return the claims that a pod's volumes use."""
+    refs = []
+    for volume in pod.volumes:
+        claim = volume.get("persistentVolumeClaim")
+        if claim:
+            name = claim["claimName"]
+            refs.append(ClaimRef(f"{pod.namespace}/{name}", name, False))
+        elif volume.get("ephemeral"):
+            name = f"{pod.name}-{volume['name']}"
+            refs.append(ClaimRef(f"{pod.namespace}/{name}", name, True))
+    return refs
+
+
+def get_class_name(obj: Obj) -> str:
+    """Return the storage class name of a claim or volume."""
+    old = get(obj, "metadata", "annotations", BETA_CLASS)
+    return str(old if old is not None else get(obj, "spec", "storageClassName", default=""))
+
+
+def is_bound(claim: Obj) -> bool:
+    """Check whether a claim's binding has completed."""
+    annotations = get(claim, "metadata", "annotations", default=EMPTY)
+    return bool(get(claim, "spec", "volumeName")) and BIND_COMPLETED in annotations
+
+
+def is_delay_binding_mode(lister: Lister, claim: Obj) -> bool:
+    """Check whether a claim's binding is delayed until a pod that uses it is scheduled."""
+    storage_class = lister.get(CLASS, get_class_name(claim))
+    mode = (storage_class or EMPTY).get("volumeBindingMode")
+    return mode == "WaitForFirstConsumer"
+
+
+def get_requested_bytes(claim: Obj) -> int:
+    """Return the storage that a claim requests, in bytes."""
+    return quantity.to_whole_units(
+        get(claim, "spec", "resources", "requests", "storage", default=0)
+    )
+
+
+def get_capacity_bytes(volume: Obj) -> int:
+    """Return the capacity of a volume, in bytes."""
+    return quantity.to_whole_units(get(volume, "spec", "capacity", "storage", default=0))
+
+
+def fits_node(volume: Obj, node: NodeInfo) -> bool:
+    """Check whether a node satisfies a volume's node affinity."""
+    terms = parse_node_terms(get(volume, "spec", "nodeAffinity", "required"))
+    return terms is None or any_term_matches(terms, node.labels, node.name)
+
+
+def is_topology_allowed(storage_class: Obj, node: NodeInfo) -> bool:
+    """Check whether a class's allowedTopologies include a node."""
+    terms = storage_class.get("allowedTopologies")
+    if not terms:
+        return True
+    wanted = [term.get("matchLabelExpressions") for term in terms]
+    return any(
+        all(node.labels.get(item["key"]) in item["values"] for item in expressions)
+        for expressions in wanted
+        if expressions
+    )
+
+
+def find_matching_volume(
+    claim: Obj, volumes: Iterable[Obj], node: NodeInfo, taken: dict[str, str]
+) -> Obj | None:
+    """Return the smallest volume that a delayed claim can bind to on a node, or None.
+
+    If a volume is pre-bound to the claim, no other is considered, even if it does not fit the node.
+    """
+    size, claim_spec = get_requested_bytes(claim), get(claim, "spec", default=EMPTY)
+    selector = parse_label_selector(claim_spec.get("selector"))
+    best: Obj | None = None
+    for volume in volumes:
+        spec, meta = volume["spec"], volume["metadata"]
+        claim_ref = spec.get("claimRef")
+        if (
+            meta["name"] in taken
+            or meta.get("deletionTimestamp")
+            or get_capacity_bytes(volume) < size
+        ):
+            continue
+        if (
+            claim_ref and not refers_to_claim(claim_ref, claim)
+        ) or not _has_same_mode_and_attributes(spec, claim_spec):
+            continue
+        if get_class_name(volume) != get_class_name(claim):
+            continue
+        if claim_ref:
+            return volume if fits_node(volume, node) else None
+        if get(volume, "status", "phase") != "Available" or not fits_node(volume, node):
+            continue
+        if selector is not None and not selector_matches(selector, meta.get("labels") or EMPTY):
+            continue
+        if not all(
+            mode in spec.get("accessModes", ()) for mode in claim_spec.get("accessModes") or ()
+        ):
+            continue
+        if best is None or get_capacity_bytes(volume) < get_capacity_bytes(best):
+            best = volume
+    return best
+
+
+def refers_to_claim(reserved: Obj, claim: Obj) -> bool:
+    """Check whether a claimRef refers to a claim, including its UID if one is set."""
+    metadata = claim["metadata"]
+    same = all(reserved.get(field) == metadata[field] for field in ("name", "namespace"))
+    return same and reserved.get("uid") in (None, "", metadata.get("uid"))
+
+
+def _has_same_mode_and_attributes(spec: Obj, wanted: Obj) -> bool:
+    """Check whether a volume has the requested volume mode and attributes class."""
+    modes = [one.get("volumeMode") or "Filesystem" for one in (spec, wanted)]
+    attributes = [one.get("volumeAttributesClassName") or "" for one in (spec, wanted)]
+    return modes[0] == modes[1] and attributes[0] == attributes[1]
+
+
+def is_owned_by_pod(claim: Obj, pod: PodInfo) -> bool:
+    """Check whether an ephemeral volume's claim is controlled by this pod."""
+    owners = get(claim, "metadata", "ownerReferences", default=())
+    return any(owner.get("controller") and owner.get("uid") == pod.uid for owner in owners)

@@ -1,0 +1,227 @@
+"""Assignments: the list of exercises, incidents, practice tasks and labs to grade."""
+
+from __future__ import annotations
+
+import math
+import os
+import re
+from pathlib import Path
+from typing import Literal, NamedTuple
+
+from kubelab.api import manifests
+from kubelab.learn import catalog, diy, lab
+from kubelab.learn.grading.lessons import import_lesson
+from kubelab.learn.packs import course, packs, source
+from kubelab.learn.packs.items import QUESTION
+from kubelab.learn.packs.lesson_file import read_lesson_file
+from kubelab.learn.packs.source import PackError
+
+LAB_PREFIX = "build"
+TROUBLESHOOTING_LESSON = "21"
+EXAMPLES = "such as 07, 07.2, 'incident 3', cka/refused or build/scheduler"
+
+
+class GradingError(Exception):
+    """Raised when the assignment, the roster or the folder of hand-ins cannot be used."""
+
+
+class GradedItem(NamedTuple):
+    """One thing to grade. `location` identifies it within its kind, such as a task's file."""
+
+    id: str
+    kind: Literal["exercise", "incident", "task", "lab"]
+    location: str
+    points: float = 1
+    takes_manifest: bool = False
+
+
+class Assignment(NamedTuple):
+    """A title and the items to grade."""
+
+    title: str
+    items: tuple[GradedItem, ...]
+
+
+def is_mentioned(item: GradedItem, code: str) -> bool:
+    """Check whether some code names an item, its pack or the base class of its lab."""
+    words = [diy.get_lab(item.location).base.__name__] if item.kind == "lab" else item.id.split("/")
+    return any(re.search(rf"(?<!\w){re.escape(word)}(?!\w)", code) for word in words)
+
+
+def load_assignment(argument: str) -> Assignment:
+    """Load an assignment from a YAML file, or from IDs separated by commas.
+
+    Raises:
+        GradingError: The file is invalid, or an ID is unknown.
+    """
+    path = Path(argument)
+    document = _read_yaml(path) if path.suffix.lower() in (".yaml", ".yml") else None
+    if isinstance(document, dict) and "kind" not in document:
+        title, entries = document.get("title", ""), document.get("items")
+        has_valid_types = isinstance(title, str) and isinstance(entries, list)
+        if not has_valid_types or not document.keys() <= {"title", "items"}:
+            raise GradingError(f"{path}: expected a `title` and a list of `items`, {EXAMPLES}")
+        title, items = title.strip() or path.stem, _parse_entries(document["items"], path)
+    elif lesson_title := _read_lesson_title(argument):
+        title, items = lesson_title, _resolve(argument, Path())
+    else:
+        title = argument
+        items = [item for name in argument.split(",") for item in _resolve(name.strip(), Path())]
+    if not items:
+        raise GradingError(f"{title} has nothing to grade; name some exercises, {EXAMPLES}")
+    unique: dict[str, GradedItem] = {}
+    for item in items:
+        if (first := unique.setdefault(item.id, item)).location != item.location:
+            raise GradingError(
+                f"{first.location} and {item.location} have the same ID, {item.id}; rename one"
+            )
+    return Assignment(title, tuple(unique.values()))
+
+
+def _read_lesson_title(argument: str) -> str:
+    """Return the title of the lesson whose folder or notebook is named, or an empty string."""
+    path = Path(argument)
+    is_notebook = path.suffix == ".ipynb" and os.path.isfile(path)
+    try:
+        lesson = read_lesson_file(path.parent if is_notebook else path) if argument else None
+    except PackError as error:
+        raise GradingError(f"{argument}: {error}") from None
+    return lesson.title if lesson else ""
+
+
+def _read_yaml(path: Path) -> object:
+    """Read a file whose scalars all stay text, because an ID such as 07 or 01.10 is no number."""
+    try:
+        text = re.sub(r"\r\n?", "\n", manifests.read_file(path))
+        document = source.parse_source(text, str(path))
+        if isinstance(document, dict) and "kind" not in document:
+            if len(list(filter(None, manifests.iter_documents(text)))) > 1:
+                raise GradingError(f"{path} has several documents; join them, and remove `---`")
+        return document
+    except OSError as error:
+        raise GradingError(f"cannot read {path}: {error.strerror}") from None
+    except PackError as error:
+        raise GradingError(str(error)) from None
+    except manifests.ManifestError as error:
+        raise GradingError(f"{path}: {error}") from None
+
+
+def _parse_entries(entries: list[object], file: Path) -> list[GradedItem]:
+    """Return the items of a file. The points of one item override those of its lesson or pack."""
+    items: list[GradedItem] = []
+    for_item: dict[str, set[float]] = {}
+    for_group: dict[str, set[float]] = {}
+    for entry in entries:
+        name, points = _parse_entry(entry, file)
+        resolved = _resolve(name, file.parent)
+        items += resolved
+        if points is not None:
+            stated = for_item if len(resolved) == 1 else for_group
+            for item in resolved:
+                stated.setdefault(item.id, set()).add(points)
+    stated = for_group | for_item
+    for name, values in stated.items():
+        if len(values) > 1:
+            conflict = f"{min(values)} and {max(values)} points"
+            raise GradingError(f"{file}: {name} is worth both {conflict}; remove one entry")
+    return [item._replace(points=min(stated.get(item.id, [item.points]))) for item in items]
+
+
+def _parse_entry(entry: object, file: Path) -> tuple[str, float | None]:
+    """Return the ID and the points of an entry, which is an ID or a mapping with these fields."""
+    fields = dict(entry) if isinstance(entry, dict) else {"id": entry}
+    merged = fields.pop("<<", None)
+    if isinstance(merged, dict):
+        fields = merged | fields
+    name, points = fields.get("id"), source.to_python(fields.get("points"))
+    if not (name and isinstance(name, str) and fields.keys() <= {"id", "points"}):
+        raise GradingError(f"{file}: an item has the fields `id` and `points`, got {entry!r}")
+    if "points" in fields and (type(points) not in (int, float) or not 0 < points < math.inf):
+        raise GradingError(f"{file}: points must be a positive number, got {points!r}")
+    return name.strip(), points
+
+
+def _resolve(name: str, folder: Path) -> list[GradedItem]:
+    """Return the items that an ID stands for. Paths to packs are relative to `folder`."""
+    try:
+        if (items := _resolve_lesson(folder / name) if name else None) is not None:
+            return items
+    except PackError as error:
+        raise GradingError(f"{name}: {error}") from None
+    if lesson := re.fullmatch(r"(?:.*/)?(\d+)-[^/]*\.ipynb", name):
+        if Path(name).parent.name == LAB_PREFIX:
+            return _resolve_labs("")[int(lesson[1]) - 1 : int(lesson[1])] or _resolve_labs("")
+        name = lesson[1]
+    if name == TROUBLESHOOTING_LESSON:
+        return [_make_incident_item(number) for number in lab.INCIDENTS]
+    if (number := lab.parse_number(name)) is not None:
+        if not number:
+            raise GradingError(f"there is no {name}; choose from 1 to {max(lab.INCIDENTS)}")
+        return [_make_incident_item(number)]
+    prefix, _, lab_name = name.partition("/")
+    if prefix == LAB_PREFIX or name in [one.name for one in diy.LABS]:
+        return _resolve_labs(lab_name if prefix == LAB_PREFIX else name)
+    try:
+        if re.fullmatch(r"\d+(\.\w+)?", name):
+            return _resolve_exercises(name)
+        if prefix in course.list_lesson_folders() and lab_name == "challenges":
+            return _resolve_tasks(prefix)
+        is_local = bool(prefix) and os.path.exists(folder / prefix)
+        return _resolve_tasks(str(folder / name) if is_local else name)
+    except (catalog.UnknownIdError, packs.NotFoundError, PackError) as error:
+        raise GradingError(f"{error} (an assignment lists IDs {EXAMPLES})") from None
+
+
+def _resolve_lesson(path: Path) -> list[GradedItem] | None:
+    """Return the items of a lesson folder, or the one that a path ends with, or else None."""
+    whole = read_lesson_file(path)
+    lesson = whole or read_lesson_file(path.parent)
+    if lesson is None:
+        return None
+    # The manifests in a student's folder are not answers to a challenge.
+    items = [one._replace(takes_manifest=False) for one in _resolve_tasks(str(lesson.folder))]
+    for one in import_lesson(lesson.folder).exercises:
+        location = f"{lesson.folder}/{one.id.rpartition('/')[2]}"
+        items.append(GradedItem(one.id, "exercise", location, one.points, one.takes == "manifest"))
+    if whole or (not path.is_dir() and path.name in (lesson.id, "lesson.yaml")):
+        return items
+    if path.suffix == ".ipynb" and path.is_file():
+        return items
+    return [one for one in items if one.id == f"{lesson.id}/{path.name}"] or None
+
+
+def _make_incident_item(number: int) -> GradedItem:
+    return GradedItem(f"incident {number}", "incident", str(number))
+
+
+def _resolve_labs(name: str) -> list[GradedItem]:
+    try:
+        labs = [diy.get_lab(name)] if name else diy.LABS
+    except ValueError as error:
+        raise GradingError(f"there is no such lab: {error}") from None
+    return [GradedItem(f"{LAB_PREFIX}/{one.name}", "lab", one.name) for one in labs]
+
+
+def _resolve_exercises(name: str) -> list[GradedItem]:
+    if "." in name:
+        exercise = catalog.find_by_id(name)
+        if not isinstance(exercise, catalog.Exercise):
+            raise GradingError(f"{name} is a prediction, and predictions are not graded")
+        exercises: tuple[catalog.Exercise, ...] = (exercise,)
+    else:
+        exercises = catalog.load_unit(name if name == "0" else name.zfill(2)).exercises
+    return [
+        GradedItem(one.id, "exercise", one.id, one.points, one.takes == "manifest")
+        for one in exercises
+    ]
+
+
+def _resolve_tasks(location: str) -> list[GradedItem]:
+    pack, name = packs.resolve_location(location)
+    items = []
+    for one in [name] if name else pack.files:
+        task = packs.load_item(pack, one)
+        if task.kind != QUESTION:
+            file = str(Path(pack.files[one]).resolve())
+            items.append(GradedItem(task.id, "task", file, takes_manifest=True))
+    return items

@@ -1,0 +1,302 @@
+"""The command line of `kubelab grade`."""
+
+from __future__ import annotations
+
+import argparse
+import os
+import sys
+import tempfile
+import unicodedata
+from collections.abc import Callable, Sequence
+from concurrent.futures import ThreadPoolExecutor
+from pathlib import Path
+
+from kubelab.learn.grading import feedback, handins, lms, reports, submissions
+from kubelab.learn.grading.assignment import EXAMPLES, Assignment, GradingError, load_assignment
+from kubelab.learn.grading.gradebook import Gradebook
+from kubelab.learn.grading.results import StudentResult
+from kubelab.learn.grading.roster import ROSTER_NAME, Roster, strip_copy_marks
+from kubelab.learn.grading.students import Student, match_students
+from kubelab.learn.packs.rendering import escape_controls
+from kubelab.sim import storage
+from kubelab.sim.plurals import format_count
+
+WARNING = (
+    "Notebooks, Python files and links contain code, which grading runs with your permissions. "
+    "Grade them in a container."
+)
+GRADEBOOK = "gradebook.csv"
+REPORTS = {
+    "grades.csv": reports.format_csv,
+    "junit.xml": reports.format_junit,
+    "overview.html": reports.format_overview,
+}
+# The outputs that a teacher may edit or upload, which a later run neither replaces nor leaves.
+KEPT = ("grades.csv", GRADEBOOK, feedback.FOLDER, feedback.ARCHIVE)
+TABLE_SUFFIXES = (".csv", ".csv.txt", ".tsv", ".xlsx", ".xls", ".ods", ".numbers")
+
+
+def build_parser() -> argparse.ArgumentParser:
+    """Build the argument parser for `kubelab grade`."""
+    parser = argparse.ArgumentParser(
+        prog="kubelab grade",
+        description=f"Grade a class's hand-ins by running the checks again. {WARNING}",
+    )
+    parser.add_argument(
+        "assignment",
+        metavar="ASSIGNMENT",
+        help=f"an assignment file in YAML, or IDs separated by commas, {EXAMPLES}",
+    )
+    parser.add_argument(
+        "folder",
+        metavar="FOLDER",
+        type=Path,
+        help="a zip file from Canvas or Moodle, or a folder with an entry for each student",
+    )
+    parser.add_argument(
+        "-o",
+        "--output",
+        type=Path,
+        default=Path("grades"),
+        help="the folder for the reports, the gradebook and the feedback (default: grades)",
+    )
+    parser.add_argument(
+        "--roster",
+        type=Path,
+        help=f"a CSV file with the columns student and seed (default: FOLDER/{ROSTER_NAME})",
+    )
+    parser.add_argument(
+        "--gradebook",
+        type=Path,
+        help="a Canvas gradebook or Moodle grading worksheet in CSV, to copy with the marks added",
+    )
+    parser.add_argument(
+        "--column", help="the gradebook's column for the marks, if it has several assignments"
+    )
+    parser.add_argument(
+        "--dry-run",
+        action="store_true",
+        help="only show how the files match the students and their seeds",
+    )
+    parser.add_argument(
+        "--time-limit",
+        metavar="SECONDS",
+        type=_make_integer_parser(1, 3600),
+        default=60,
+        help="the limit for one cell or check; a hand-in gets five times as long (default: 60)",
+    )
+    parser.add_argument(
+        "--memory-limit",
+        metavar="MB",
+        type=_make_integer_parser(512, 1_000_000),
+        default=2048,
+        help="the memory limit for one hand-in (default: 2048)",
+    )
+    parser.add_argument(
+        "--jobs",
+        type=_make_integer_parser(1, 64),
+        default=2,
+        help="the number of students to grade in parallel (default: 2)",
+    )
+    return parser
+
+
+def _make_integer_parser(minimum: int, maximum: int) -> Callable[[str], int]:
+    def parse(text: str) -> int:
+        if not text.isdecimal() or not minimum <= int(text) <= maximum:
+            message = f"expected an integer from {minimum} to {maximum}, got {text!r}"
+            raise argparse.ArgumentTypeError(message)
+        return int(text)
+
+    return parse
+
+
+def main(argv: Sequence[str]) -> int:
+    """Run the command. The exit status is 0 if the reports were written, whatever the marks."""
+    arguments = build_parser().parse_args(argv)
+    try:
+        if os.name != "posix":
+            raise GradingError("grading needs Linux or macOS; on Windows, use WSL or a container")
+        with tempfile.TemporaryDirectory(prefix="kubelab-hand-ins-") as scratch:
+            _run(arguments, Path(scratch))
+    except GradingError as error:
+        sys.stderr.write(escape_controls(f"error: {error}\n"))
+        return 1
+    except OSError as error:
+        if isinstance(error, BrokenPipeError):
+            raise
+        where = f"{error.filename}: " if error.filename else ""
+        sys.stderr.write(escape_controls(f"error: {where}{error.strerror}\n"))
+        return 1
+    return 0
+
+
+def _run(arguments: argparse.Namespace, scratch: Path) -> None:
+    assignment = load_assignment(arguments.assignment)
+    files = submissions.list_files(
+        arguments.folder, scratch, _list_own_files(arguments, assignment)
+    )
+    included = _take_rosters(files)
+    if not arguments.roster and len({path.read_bytes() for path in included.values()}) > 1:
+        raise GradingError(f"{' and '.join(included)} differ; choose one with --roster")
+    path = arguments.roster or next(iter(included.values()), None)
+    roster = seeds = _read_roster(path) if path else None
+    if arguments.gradebook:
+        roster = _read_roster(arguments.gradebook)
+    gradebook = None
+    if roster and (arguments.gradebook or arguments.column or roster.lms):
+        gradebook = Gradebook(roster, assignment, arguments.column)
+        _print(gradebook.describe())
+        if seeds is None or seeds is roster:
+            seeds = roster if roster.has_seeds else None
+    elif arguments.column:
+        raise GradingError("--column needs a gradebook; name its file with --gradebook")
+    grouped = submissions.group_files(
+        files, scratch, lambda name: bool(roster and roster.find_exactly(name))
+    )
+    students = match_students(grouped, roster, seeds)
+    if not students:
+        raise GradingError(f"{arguments.folder} is empty; add a file or folder for each student")
+    _report_matches(students, arguments.dry_run)
+    if not arguments.dry_run:
+        _prepare_output(arguments.output)
+        results = _grade_class(assignment, students, arguments)
+        _write_outputs(_build_outputs(assignment, students, results, gradebook), arguments.output)
+        if count := sum(result.needs_review for result in results):
+            _print(f"Review {format_count(count, 'student')} by hand; see overview.html for why.")
+
+
+def _take_rosters(files: submissions.Files) -> submissions.Files:
+    """Remove the roster and its copies from a class's files, and return them."""
+    tables = [name for name in files if "/" not in name and name.lower().endswith(TABLE_SUFFIXES)]
+    rosters = {}
+    for name in tables:
+        if strip_copy_marks(name.partition(".")[0]).lower() == Path(ROSTER_NAME).stem:
+            rosters[name] = files.pop(name)
+        elif not lms.parse_name(name, False):
+            _warn(f"{name} is taken for a hand-in; if it is the roster, name it with --roster.")
+    # A workbook is usually kept next to the CSV file that was saved from it.
+    return {name: path for name, path in rosters.items() if ".csv" in name.lower()} or rosters
+
+
+def _read_roster(path: Path) -> Roster:
+    roster = Roster(path)
+    if roster.sheet.is_legacy:
+        _warn(
+            f"{path} is not in UTF-8, so Windows-1252 was assumed, and names may be garbled. "
+            'Save it as "CSV UTF-8".'
+        )
+    return roster
+
+
+def _list_own_files(arguments: argparse.Namespace, assignment: Assignment) -> list[Path]:
+    """Return the teacher's files and folders, which may be among the hand-ins."""
+    outputs = ("", *REPORTS, GRADEBOOK, feedback.FOLDER, feedback.ARCHIVE)
+    return [
+        *filter(None, [arguments.roster, arguments.gradebook, Path(arguments.assignment)]),
+        *(arguments.output / name for name in outputs),
+        *(path for name in KEPT for path in arguments.output.glob(f"{Path(name).stem}.previous*")),
+        *(Path(item.location).parent for item in assignment.items if os.path.isabs(item.location)),
+    ]
+
+
+def _report_matches(students: list[Student], is_verbose: bool) -> None:
+    for student in students:
+        for warning in student.warnings if student.submissions else ["Nothing was handed in."]:
+            _warn(f"{student.name}: {warning}")
+        for one in student.submissions if is_verbose else ():
+            seed = "no seed" if student.seed is None else f"seed {student.seed}"
+            files = f"{format_count(len(one.files), 'file')} from {one.name}"
+            _print(" ".join([f"{student.name}: {seed}, {files}.", *one.problems]))
+
+
+def _build_outputs(
+    assignment: Assignment,
+    students: list[Student],
+    results: list[StudentResult],
+    gradebook: Gradebook | None,
+) -> dict[str, bytes]:
+    outputs = {}
+    for name, format_report in REPORTS.items():
+        # Excel needs the byte order mark to recognize UTF-8.
+        encoding = "utf-8-sig" if name.endswith(".csv") else "utf-8"
+        outputs[name] = format_report(assignment, results).encode(encoding)
+    if gradebook is not None:
+        points = {
+            student.member: result.sum_points(assignment.items)
+            for student, result in zip(students, results, strict=True)
+            if student.member and student.submissions and not result.needs_review
+        }
+        outputs[GRADEBOOK] = gradebook.fill_in(points)
+    return outputs | feedback.build_files(assignment, students, results)
+
+
+def _prepare_output(folder: Path) -> None:
+    """Make sure that the reports can be written, before any time is spent on grading."""
+    try:
+        folder.mkdir(parents=True, exist_ok=True)
+        tempfile.TemporaryFile(dir=folder).close()
+    except OSError as error:
+        raise GradingError(
+            f"cannot write to {folder}: {error.strerror}; choose another folder with --output"
+        ) from None
+
+
+def _write_outputs(outputs: dict[str, bytes], folder: Path) -> None:
+    """Write the reports, and set aside each earlier one that differs or is not written again."""
+    files = {folder / submissions.encode_file_name(name): data for name, data in outputs.items()}
+    for path in (folder / name for name in KEPT):
+        inner = path.rglob("[!.]*") if path.is_dir() else [path]
+        old = {file: file.read_bytes() for file in inner if file.is_file()}
+        if any(files.get(file) != data for file, data in old.items()):
+            copy = path.replace(storage.choose_free_name(path, "previous", old.get(path, b"")))
+            _print(f"Kept the previous {path.name} as {copy.name}")
+    (folder / feedback.FOLDER).mkdir(exist_ok=True)
+    for path, data in files.items():
+        storage.write_file(path, data)
+    names = dict.fromkeys("".join(name.partition("/")[:2]) for name in outputs)
+    _print(f"Wrote {', '.join(names)} to {folder}")
+
+
+def _grade_class(
+    assignment: Assignment, students: list[Student], arguments: argparse.Namespace
+) -> list[StudentResult]:
+    # This module needs POSIX, so it is imported only after that has been checked.
+    from kubelab.learn.grading.process import Grader
+
+    names = [name for student in students for one in student.submissions for name in one.files]
+    if any(handins.FORMATS.get(Path(name).suffix.lower()) != "manifest" for name in names):
+        _warn(WARNING)
+    grader = Grader(assignment.items, arguments.time_limit, arguments.memory_limit << 20)
+    possible = reports.format_points(sum(item.points for item in assignment.items))
+    width, results = max(_count_columns(student.name) for student in students), []
+    with ThreadPoolExecutor(arguments.jobs) as pool:
+        try:
+            for result in pool.map(grader.grade, students):
+                points = reports.format_total(result, assignment.items) or "?"
+                flags = [f"Needs review: {m.reason}" for m in result.marks if m.needs_review]
+                note = (*flags, *result.notes, "")[0]
+                padding = " " * (width - _count_columns(result.name))
+                _print(f"{result.name}{padding}  {points:>5} of {possible}  {note}".rstrip())
+                results.append(result)
+        finally:
+            grader.cancel()
+    return results
+
+
+def _count_columns(text: str) -> int:
+    """Return the width of text in a terminal, where a CJK character takes two columns."""
+    return sum(
+        2 if unicodedata.east_asian_width(character) in ("W", "F") else 1
+        for character in text
+        if not unicodedata.combining(character)
+    )
+
+
+def _warn(text: str) -> None:
+    sys.stderr.write(escape_controls(f"warning: {text}\n"))
+
+
+def _print(line: str) -> None:
+    sys.stdout.write(escape_controls(line).replace("\n", " ") + "\n")
+    sys.stdout.flush()

@@ -1,0 +1,178 @@
+"""Grade each hand-in in a process and a temporary folder of its own."""
+
+from __future__ import annotations
+
+import os
+import shutil
+import signal
+import subprocess
+import sys
+import tempfile
+from collections.abc import Sequence
+from contextlib import suppress
+from pathlib import Path
+
+from kubelab.learn.grading import lessons
+from kubelab.learn.grading.assignment import GradedItem
+from kubelab.learn.grading.claims import flag_lower_marks
+from kubelab.learn.grading.handins import COURSE, HandIn, is_as_shipped, plan_hand_ins
+from kubelab.learn.grading.job import Job
+from kubelab.learn.grading.lessons import copy_files
+from kubelab.learn.grading.results import Outcome, StudentResult, choose_best_marks, flag_item
+from kubelab.learn.grading.students import Student
+from kubelab.learn.grading.submissions import Files, add_without_replacing, encode_file_name
+from kubelab.learn.student import SEED_VARIABLE
+
+PACKAGE = Path(__file__).resolve().parents[2]
+# A whole hand-in may take this many times as long as one of its cells or checks.
+HAND_IN_TIME_FACTOR = 5
+STARTUP_SECONDS = 10
+ONLY_MATERIAL = "The hand-in has only the files that were handed out, without any answer."
+# The teacher's other variables, such as credentials, are not passed on to students' code.
+INHERITED_VARIABLES = ("PATH", "LANG", "LC_ALL", "LD_LIBRARY_PATH")
+# The working directory joins the module path last, so that a hand-in cannot shadow a library.
+WORKER = (
+    "import sys; sys.path[:] = {path!r}; from kubelab.learn.grading.worker import main; "
+    "sys.path.append(''); main()"
+)
+
+
+class Grader:
+    """Grades students, possibly from several threads at once."""
+
+    def __init__(self, items: Sequence[GradedItem], seconds: float, memory_bytes: int) -> None:
+        self.items, self.seconds, self.memory_bytes = items, seconds, memory_bytes
+        self.running: list[subprocess.Popen[bytes]] = []
+        self.is_cancelled = False
+        self.lesson_folders = lessons.list_lesson_folders(item.location for item in items)
+        self.lesson_files = lessons.list_lesson_files(*self.lesson_folders)
+
+    def grade(self, student: Student) -> StudentResult:
+        """Grade all hand-ins of a student."""
+        files: Files = {}
+        shipped: dict[str, str] = {}
+        for submission in student.submissions:
+            shipped |= submission.shipped
+            for name, path in submission.files.items():
+                add_without_replacing(files, encode_file_name(name), path)
+        own = {
+            name: path
+            for name, path in files.items()
+            if not lessons.is_lesson_material(name, path, self.lesson_files, self.lesson_folders)
+            and not is_as_shipped(name, path, shipped)
+        }
+        hand_ins, (marks, notes, _) = plan_hand_ins(own, self.items)
+        problems = [problem for one in student.submissions for problem in one.problems]
+        if not own and not problems:
+            notes.append(ONLY_MATERIAL if files else "Nothing was handed in.")
+        if student.may_be_unmatched:
+            problems.append("A hand-in that matches no name could belong to this student.")
+        marks += [flag_item(item, problem) for problem in problems[:1] for item in self.items]
+        seed = student.seed
+        for hand_in in hand_ins:
+            passed = [mark.item for mark in marks if mark.share >= hand_in.enough]
+            if any(item.id not in passed for item in hand_in.items):
+                outcome = self._grade_hand_in(student, files, hand_in, passed)
+                marks += outcome.marks
+                notes += outcome.notes
+                seed = outcome.seed if seed is None else seed
+        for folder in self.lesson_folders:
+            notes += lessons.describe_replaced_files(files, folder)
+        notes = list(dict.fromkeys([*notes, *problems]))
+        return StudentResult(
+            student.name,
+            seed or 0,
+            flag_lower_marks(choose_best_marks(marks, self.items), marks, self.items, files),
+            tuple(notes),
+            tuple(student.warnings),
+        )
+
+    def cancel(self) -> None:
+        """Stop all running processes, and start no new ones."""
+        self.is_cancelled = True
+        for process in list(self.running):
+            _kill_group(process)
+
+    def _grade_hand_in(
+        self, student: Student, all_files: Files, hand_in: HandIn, passed: list[str]
+    ) -> Outcome:
+        names = list(hand_in.files)
+        with tempfile.TemporaryDirectory(
+            prefix="kubelab-grade-", ignore_cleanup_errors=True
+        ) as tmp:
+            home, work = Path(tmp), Path(tmp, "work")
+            is_code = hand_in.format in ("notebook", "script")
+            if is_code:
+                # Code runs next to the student's other files, as it did in Jupyter.
+                directory, files = (work / names[0]).parent, [Path(names[0]).name]
+            else:
+                directory, files = work, names
+            job = Job(
+                hand_in.format,
+                files,
+                list(hand_in.items),
+                student.seed,
+                self.seconds,
+                self.memory_bytes,
+                str(home / "results.jsonl"),
+                student.lacks_seed,
+                passed,
+                [attempt.to_json() for attempt in hand_in.attempts],
+            )
+            try:
+                if is_code:
+                    _copy_course(directory)
+                    copy_files(self.lesson_files, directory)
+                copy_files(all_files if is_code else {n: all_files[n] for n in names}, work)
+                problem = self._run_worker(job, home, directory)
+            except OSError as error:
+                problem = f"it could not be graded ({error.strerror or error})"
+            return job.read_outcome(problem)
+
+    def _run_worker(self, job: Job, home: Path, directory: Path) -> str:
+        """Run a job, and return how its process ended."""
+        if self.is_cancelled:
+            return "grading was interrupted"
+        environment = {name: os.environ[name] for name in INHERITED_VARIABLES if name in os.environ}
+        environment |= {
+            "HOME": str(home),
+            "TMPDIR": str(home),
+            "KUBELAB_STILL": "1",
+            "MPLBACKEND": "Agg",
+            "OPENBLAS_NUM_THREADS": "1",
+            "PYTHONHASHSEED": "0",
+            SEED_VARIABLE: str(job.seed or 0),
+        }
+        path = [str(PACKAGE.parent), *(os.path.abspath(entry) for entry in sys.path if entry)]
+        timeout = STARTUP_SECONDS + self.seconds * HAND_IN_TIME_FACTOR
+        with subprocess.Popen(
+            [sys.executable, "-c", WORKER.format(path=path)],
+            stdin=subprocess.PIPE,
+            stdout=subprocess.DEVNULL,
+            stderr=subprocess.DEVNULL,
+            cwd=directory,
+            env=environment,
+            start_new_session=True,
+        ) as process:
+            self.running.append(process)
+            try:
+                process.communicate(job.to_json().encode(), timeout)
+            except subprocess.TimeoutExpired:
+                return f"it was stopped, because it ran for more than {timeout:g} seconds in total"
+            finally:
+                _kill_group(process)
+                self.running.remove(process)
+        return f"its process ended with status {process.returncode}"
+
+
+def _kill_group(process: subprocess.Popen[bytes]) -> None:
+    """Kill a process together with any that it has started."""
+    with suppress(ProcessLookupError, PermissionError):
+        os.killpg(process.pid, signal.SIGKILL)
+
+
+def _copy_course(directory: Path) -> None:
+    """Copy the files that the lessons read."""
+    if COURSE.is_dir():
+        unneeded = shutil.ignore_patterns(".*", "*.ipynb", "*.json", "figures")
+        shutil.copytree(COURSE, directory, ignore=unneeded)

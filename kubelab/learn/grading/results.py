@@ -1,0 +1,89 @@
+"""Marks for single items, and their combination into a student's result."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Sequence
+from typing import NamedTuple
+
+from kubelab.learn.grading.assignment import GradedItem
+
+NOT_HANDED_IN = "No answer was handed in."
+NEEDS_REVIEW = "Needs review."
+
+
+class Mark(NamedTuple):
+    """The grade for one item.
+
+    Attributes:
+        item: The ID of the item.
+        share: The fraction of the item's points that was earned, from 0 to 1.
+        reason: What was wrong, or an empty string.
+        mistake: The kind of mistake, in words that are the same for every student who made it.
+        needs_review: Whether the grader could not judge the answer, so that the teacher must.
+        is_fallback: Whether the mark is for something that may not be an answer to this item at
+            all. Unless it passes, it counts only if there is no other mark.
+    """
+
+    item: str
+    share: float
+    reason: str = ""
+    mistake: str = ""
+    needs_review: bool = False
+    is_fallback: bool = False
+
+
+def flag_item(item: GradedItem, reason: str, *, is_fallback: bool = False) -> Mark:
+    """Return a mark that leaves the decision to the teacher."""
+    return Mark(item.id, 0, reason, NEEDS_REVIEW, True, is_fallback)
+
+
+class Outcome(NamedTuple):
+    """What grading one hand-in produced. `seed` is the seed that the checks used."""
+
+    marks: list[Mark]
+    notes: list[str]
+    seed: int | None = None
+
+
+class StudentResult(NamedTuple):
+    """A student's mark for each item of the assignment, in order."""
+
+    name: str
+    seed: int
+    marks: tuple[Mark, ...]
+    notes: tuple[str, ...]
+    # Lateness, and problems with the roster, which can name others. Only the teacher sees them.
+    warnings: tuple[str, ...] = ()
+
+    @property
+    def needs_review(self) -> bool:
+        """Whether an item is flagged, in which case the student has no total yet."""
+        return any(mark.needs_review for mark in self.marks)
+
+    def sum_points(self, items: Sequence[GradedItem]) -> float:
+        """Return the total number of points that the student earned."""
+        return sum(mark.share * item.points for mark, item in zip(self.marks, items, strict=True))
+
+
+def group_by_reason(marks: Iterable[Mark]) -> dict[str, list[Mark]]:
+    """Group marks, so that a report can give each reason once."""
+    groups: dict[str, list[Mark]] = {}
+    for mark in marks:
+        groups.setdefault(mark.reason, []).append(mark)
+    return groups
+
+
+def choose_best_marks(marks: Sequence[Mark], items: Sequence[GradedItem]) -> tuple[Mark, ...]:
+    """Return the best mark for each item. Only full marks outweigh a flag."""
+
+    def rank(mark: Mark) -> tuple[bool, bool, bool, float]:
+        return mark.share == 1, not mark.is_fallback, mark.needs_review, mark.share
+
+    def choose(item: GradedItem) -> Mark:
+        own = [mark for mark in marks if mark.item == item.id]
+        best = max(own, key=rank, default=Mark(item.id, 0, NOT_HANDED_IN, NOT_HANDED_IN))
+        if best.needs_review and (share := max(mark.share for mark in own)):
+            return best._replace(reason=f"{best.reason} What could be graded earns {share:.0%}.")
+        return best
+
+    return tuple(map(choose, items))

@@ -1,0 +1,115 @@
+"""Read CSV files as spreadsheets and learning management systems save them."""
+
+from __future__ import annotations
+
+import codecs
+import csv
+import io
+import re
+from collections.abc import Callable
+from pathlib import Path
+from typing import NamedTuple
+
+from kubelab.api import manifests
+from kubelab.learn.grading.assignment import GradingError
+
+MAX_BYTES = 20_000_000
+MAX_TITLE_ROWS = 20
+DELIMITERS = ",;\t|"
+# Excel's plain CSV format uses the Windows code page. This table also fills its five gaps.
+WINDOWS_1252 = "".join(bytes([n]).decode("cp1252", "ignore") or chr(n) for n in range(256))
+WORKBOOK_SIGNATURES = (b"PK\x03\x04", b"\xd0\xcf\x11\xe0")
+
+
+class Sheet(NamedTuple):
+    """A table without its title rows. `rows` maps line numbers to cells. `header` may be empty."""
+
+    path: Path
+    header: list[str]
+    rows: dict[int, list[str]]
+    delimiter: str
+    has_byte_order_mark: bool
+    # Whether the file is not Unicode, so that its encoding had to be assumed.
+    is_legacy: bool
+
+    def encode(self, text: str) -> bytes:
+        """Encode a copy of the table, in which even a misread cell keeps its bytes."""
+        mark = codecs.BOM_UTF8 if self.has_byte_order_mark else b""
+        return mark + (bytes(map(WINDOWS_1252.index, text)) if self.is_legacy else text.encode())
+
+    def find_column(self, *headings: str) -> int | None:
+        """Return the index of the first of these headings that the table has."""
+        own = [normalize_heading(cell) for cell in self.header]
+        for heading in map(normalize_heading, headings):
+            if own.count(heading) > 1:
+                name = self.header[own.index(heading)]
+                raise GradingError(f"{self.path} has two columns named {name!r}; remove one")
+            if heading in own:
+                return own.index(heading)
+        return None
+
+
+def normalize_heading(text: str) -> str:
+    """Reduce a heading to its letters and digits, in lowercase."""
+    return re.sub(r"[\W_]+", "", text.casefold())
+
+
+def get_cell(row: list[str], column: int | None) -> str:
+    """Return a cell's text, without the `="…"` that protects text from a spreadsheet."""
+    text = " ".join(row[column].split()) if column is not None and column < len(row) else ""
+    return text[2:-1] if text.startswith('="') and text.endswith('"') else text
+
+
+def read_sheet(path: Path, score_header: Callable[[list[str]], int]) -> Sheet:
+    """Read a table. Its header is the row with the highest positive score, if there is one.
+
+    Raises:
+        GradingError: The file cannot be read, or it is not a CSV file.
+    """
+    try:
+        with path.open("rb") as file:
+            data = file.read(MAX_BYTES + 1)
+    except OSError as error:
+        raise GradingError(f"cannot read {path}: {error.strerror}") from None
+    if data.startswith(WORKBOOK_SIGNATURES):
+        raise GradingError(f"{path} is a workbook or an archive; save the table as CSV")
+    if len(data) > MAX_BYTES:
+        raise GradingError(f"{path} is larger than the limit of {MAX_BYTES // 10**6} MB")
+    # Moodle puts a student's whole online text into one cell.
+    csv.field_size_limit(MAX_BYTES)
+    text, is_legacy = _decode(data)
+    text = text.replace("\0", "").rstrip("\x1a")
+    text = re.sub(r'(?i)\A"?sep=[^\r\n]*', "", text)
+    delimiter, header_line, best_score = max(DELIMITERS, key=text.count), 0, 0
+    for candidate in (delimiter, *DELIMITERS):
+        for line, row in _parse_rows(text, candidate, MAX_TITLE_ROWS).items():
+            if (score := score_header(row)) > best_score:
+                delimiter, header_line, best_score = candidate, line, score
+    rows = _parse_rows(text, delimiter)
+    header = rows.get(header_line, [])
+    rows = {line: row for line, row in rows.items() if line > header_line and row != header}
+    return Sheet(path, header, rows, delimiter, data.startswith(codecs.BOM_UTF8), is_legacy)
+
+
+def _decode(data: bytes) -> tuple[str, bool]:
+    """Return a file's text, and whether Windows-1252 had to be assumed."""
+    if data.startswith((codecs.BOM_UTF16_LE, codecs.BOM_UTF16_BE)):
+        return manifests.decode_text(data), False
+    if b"\0" in data[:2]:
+        return data.decode("utf-16-le" if data[0] else "utf-16-be", "replace"), False
+    data = data.removeprefix(codecs.BOM_UTF8)
+    try:
+        return data.decode(), False
+    except UnicodeDecodeError:
+        return "".join(WINDOWS_1252[byte] for byte in data), True
+
+
+def _parse_rows(text: str, delimiter: str, limit: int | None = None) -> dict[int, list[str]]:
+    reader = csv.reader(io.StringIO(text, newline=""), delimiter=delimiter)
+    rows = {}
+    for row in reader:
+        if any(cell.strip() for cell in row):
+            rows[reader.line_num] = row
+        if len(rows) == limit:
+            break
+    return rows

@@ -1,0 +1,179 @@
+"""Collect each student's files from a folder or an export, and unpack their archives."""
+
+from __future__ import annotations
+
+import os
+import re
+import tempfile
+import unicodedata
+from collections.abc import Callable, Iterator, Sequence
+from contextlib import suppress
+from dataclasses import dataclass, field
+from pathlib import Path, PurePosixPath
+
+from kubelab.api.links import DownloadError
+from kubelab.learn import course_files, work_file
+from kubelab.learn.grading import lms
+from kubelab.learn.grading.assignment import GradingError
+from kubelab.learn.grading.roster import fold_name
+from kubelab.learn.packs import archives
+from kubelab.sim.storage import NewerVersionError
+
+MAX_EXPORT_BYTES, MAX_EXPORT_FILES = 500_000_000, 50_000
+MAX_STUDENT_BYTES, MAX_STUDENT_FILES = 200_000_000, 5_000
+MAX_FILE_BYTES = 20_000_000
+MAX_ARCHIVE_DEPTH = 2
+CLUTTER = ("__MACOSX", "__pycache__", "Thumbs.db", "desktop.ini")
+# Canvas names the feedback after a student's file, and text under a name like a.pdf does not open.
+FEEDBACK_SUFFIXES = ("", ".html", ".ipynb", ".json", ".md", ".py", ".txt", ".yaml", ".yml", ".zip")
+
+# Files on disk by relative name. An unpacked file has a random name on disk.
+Files = dict[str, Path]
+
+
+@dataclass(eq=False)
+class Submission:
+    """The files that were handed in under one name. `seed` is the one in a saved work file."""
+
+    name: str
+    lms_id: str = ""
+    feedback_path: str = ""
+    seed: int | None = None
+    is_late: bool = False
+    files: Files = field(default_factory=dict)
+    # The fingerprints of the course's files, from the record that `kubelab lab` left among them.
+    shipped: dict[str, str] = field(default_factory=dict)
+    # Why some of the files could not be read.
+    problems: list[str] = field(default_factory=list)
+    size: int = 0
+    count: int = 0
+
+
+def list_files(source: Path, scratch: Path, excluded: Sequence[Path]) -> Files:
+    """Return the files of a whole class. An archive is unpacked into `scratch`.
+
+    Raises:
+        GradingError: The folder or archive cannot be read, or it exceeds a limit.
+    """
+    try:
+        if not (source.is_file() and archives.is_archive(source.name)):
+            entries = _walk(source, {os.path.realpath(path) for path in excluded})
+            return {os.fsencode(name).decode(errors="surrogateescape"): p for name, p in entries}
+        files = _unpack(source.name, source, scratch, (MAX_EXPORT_BYTES, MAX_EXPORT_FILES))
+    except OSError as error:
+        raise GradingError(
+            f"cannot read the folder {source}: {error.strerror}; pass a folder or a zip file"
+        ) from None
+    except DownloadError as error:
+        raise GradingError(f"{error}; download it again, or pass the unpacked folder") from None
+    if work_file.MANIFEST in files:
+        return {source.name: source.resolve()}
+    tops = {name.partition("/")[0] for name in files}
+    if len(tops) == 1 and tops.isdisjoint(files) and not lms.parse_name(min(tops), True):
+        return {name.partition("/")[2]: path for name, path in files.items()}
+    return files
+
+
+def _walk(folder: Path, excluded: set[str]) -> Iterator[tuple[str, Path]]:
+    for path in sorted(folder.iterdir()):
+        if _is_hidden(path.name) or os.path.realpath(path) in excluded:
+            continue
+        if path.is_dir() and not path.is_symlink() and os.access(path, os.R_OK | os.X_OK):
+            # An empty folder still names a student.
+            inner = list(_walk(path, excluded)) or [("", path)]
+            yield from ((f"{path.name}/{name}", file) for name, file in inner)
+        else:
+            yield path.name, path
+
+
+def _is_hidden(name: str) -> bool:
+    return name in CLUTTER or (name.startswith(".") and name != course_files.RECORD_NAME)
+
+
+def _unpack(name: str, path: Path, scratch: Path, limits: tuple[int, int]) -> Files:
+    if path.stat().st_size > limits[0]:
+        raise DownloadError(f"{name} is larger than the limit of {limits[0] // 10**6} MB")
+    files = {}
+    for entry, data in archives.read_files(name, path.read_bytes(), "archive", limits).items():
+        # Some Windows tools separate folders with backslashes.
+        parts = [part for part in re.split(r"[\\/\0]", entry) if part.strip(".")]
+        if parts and not entry.endswith("\\") and not any(map(_is_hidden, parts)):
+            with tempfile.NamedTemporaryFile(dir=scratch, delete=False) as file:
+                file.write(data)
+            files["/".join(parts)] = Path(file.name)
+    return dict(sorted(files.items()))
+
+
+def group_files(files: Files, scratch: Path, is_listed: Callable[[str], bool]) -> list[Submission]:
+    """Group a class's files by student. A name in the roster is never taken for an exported one."""
+    submissions: dict[tuple[str, str], Submission] = {}
+    for name, path in files.items():
+        if name == course_files.RECORD_NAME:
+            continue
+        top, slash, rest = unicodedata.normalize("NFC", name).partition("/")
+        owner = top if slash else PurePosixPath(top.removesuffix(".gz")).stem
+        exported = None if is_listed(owner) else lms.parse_name(top, bool(slash))
+        owner, lms_id, file, feedback, is_late = exported or (owner, "", top, "", False)
+        submission = submissions.setdefault((fold_name(owner), lms_id), Submission(owner, lms_id))
+        submission.is_late |= is_late
+        if PurePosixPath(feedback).suffix.lower() in FEEDBACK_SUFFIXES:
+            submission.feedback_path = submission.feedback_path or feedback
+        if not name.endswith("/"):
+            _add_file(submission, rest or file.lstrip(".") or top, path, scratch)
+    for submission in submissions.values():
+        if _contains_export(submission):
+            submission.files.clear()
+            submission.problems.append("This is the export of a class; pass it as FOLDER instead.")
+    return list(submissions.values())
+
+
+def _contains_export(submission: Submission) -> bool:
+    names = [
+        next(filter(None, (lms.parse_name(part, False) for part in name.split("/"))), None)
+        for name in submission.files
+    ]
+    return all(names) and len({name.student for name in names if name}) > 1
+
+
+def _add_file(submission: Submission, name: str, path: Path, scratch: Path, depth: int = 0) -> None:
+    if path.is_symlink() or not path.is_file() or not os.access(path, os.R_OK):
+        submission.problems.append(f"{name} is not a regular file that can be read.")
+        return
+    size = path.stat().st_size
+    if size > MAX_FILE_BYTES and not archives.is_archive(name):
+        submission.problems.append(f"{name} exceeds the limit of {MAX_FILE_BYTES:,} bytes.")
+        return
+    submission.size += size
+    submission.count += 1
+    try:
+        if submission.size > MAX_STUDENT_BYTES or submission.count > MAX_STUDENT_FILES:
+            raise ValueError(
+                f"Only {MAX_STUDENT_FILES:,} files and {MAX_STUDENT_BYTES // 10**6} MB were read"
+            )
+        if archives.is_archive(name):
+            if depth == MAX_ARCHIVE_DEPTH:
+                raise ValueError(f"{name} is nested in too many archives")
+            limits = archives.UNPACKED_BYTES, MAX_STUDENT_FILES
+            for inner, file in _unpack(name, path, scratch, limits).items():
+                inner_name = unicodedata.normalize("NFC", f"{name}/{inner}")
+                _add_file(submission, inner_name, file, scratch, depth + 1)
+        elif PurePosixPath(name).name == work_file.MANIFEST:
+            submission.seed = work_file.parse_manifest(path.read_bytes(), name) or submission.seed
+        elif PurePosixPath(name).name == course_files.RECORD_NAME:
+            with suppress(NewerVersionError):
+                submission.shipped |= course_files.read_record(path.parent, path.name)
+        else:
+            add_without_replacing(submission.files, name, path)
+    except (DownloadError, ValueError) as error:
+        if f"{error}." not in submission.problems:
+            submission.problems.append(f"{error}.")
+
+
+def encode_file_name(name: str) -> str:
+    """Return a name that is stored as UTF-8, even if the locale has another encoding."""
+    return os.fsdecode(name.encode(errors="surrogateescape"))
+
+
+def add_without_replacing(files: Files, name: str, path: Path) -> None:
+    """Add a file, in a folder of its own if its name is taken."""
+    files[f"copy-{len(files)}/{name}" if name in files else name] = path

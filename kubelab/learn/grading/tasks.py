@@ -1,0 +1,53 @@
+"""Find the teacher's copy of a task, wherever the student kept theirs."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Sequence
+from dataclasses import replace
+from urllib.parse import unquote
+
+from kubelab.learn.grading.assignment import GradedItem
+from kubelab.learn.grading.roster import fold_name
+from kubelab.learn.packs import course, packs
+from kubelab.learn.packs.items import Pack
+
+EXTENSION = re.compile(r"\.(?:ya?ml|zip|tgz|tar\.gz|git)$")
+
+
+def locate_task(item: GradedItem) -> tuple[Pack, str]:
+    """Return the teacher's pack, and the name of the task in it."""
+    pack, name = packs.resolve_location(item.location)
+    # The name of an installed pack can differ from that of its folder.
+    return replace(pack, name=item.id.rpartition("/")[0]), name
+
+
+class AssignedTasks:
+    """The practice tasks among some items."""
+
+    def __init__(self, items: Sequence[GradedItem]) -> None:
+        self.items = {item.id: item for item in items if item.kind == "task"}
+        one_per_pack = {item.id.rpartition("/")[0]: item for item in self.items.values()}
+        self.packs = {fold_name(name): locate_task(item)[0] for name, item in one_per_pack.items()}
+
+    def resolve_location(self, location: str) -> tuple[Pack, str] | None:
+        """Translate a student's ID, path or URL into the teacher's pack and an item's name."""
+        path = fold_name(unquote(location.strip().partition("?")[0])).rstrip("/")
+        *folders, last = (EXTENSION.sub("", part) for part in re.split(r"[\\/#]", path))
+        parent, installed = (folders or [""])[-1], packs.list_pack_names()
+        if parent in self.packs:
+            candidates = [self.packs[parent]]
+        elif last in self.packs and not path.endswith((".yaml", ".yml")):
+            return self.packs[last], ""
+        elif parent in (*installed, *course.list_lesson_folders()) or path in installed:
+            return None
+        else:
+            # Downloading or uploading a pack often renames its folder.
+            candidates = list(self.packs.values())
+        matches = [(p, name) for p in candidates for name in p.files if fold_name(name) == last]
+        return matches[0] if len(matches) == 1 else None
+
+    def find_item(self, location: str) -> GradedItem | None:
+        """Return the assigned task that a student's ID, path or URL refers to."""
+        match = self.resolve_location(location)
+        return self.items.get(f"{match[0].name}/{match[1]}") if match else None

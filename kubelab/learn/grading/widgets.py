@@ -1,0 +1,51 @@
+"""Grade the recorded work on tasks and incidents, by replaying it on a new cluster.
+
+What a record claims never earns points. It only decides whether a failure is flagged.
+"""
+
+from __future__ import annotations
+
+from functools import partial
+
+from kubelab.learn import lab
+from kubelab.learn.grading import checks
+from kubelab.learn.grading.assignment import GradedItem
+from kubelab.learn.grading.job import Job
+from kubelab.learn.grading.results import Mark
+from kubelab.learn.grading.tasks import AssignedTasks, locate_task
+from kubelab.learn.incidents.incident import Incident
+from kubelab.learn.packs import actions, attempts
+from kubelab.views.core.controls.journal import get_journal
+
+REPLAY_FAILS = "The check passed for the student, but the replay fails."
+
+
+def grade_attempts(job: Job, name: str, text: str) -> None:
+    """Grade the attempts in a notebook or a progress file. Raises ValueError if it is damaged."""
+    tasks = AssignedTasks(job.items)
+    incidents = {item.id: item for item in job.items if item.kind == "incident"}
+    for attempt in attempts.read_file(name, text):
+        if item := tasks.find_item(attempt.item):
+            job.record_task_seed(item, attempt.seed)
+            job.grade(item, partial(_grade_attempt, item, attempt))
+        elif (item := incidents.get(attempt.item)) and not attempt.is_partial:
+            job.grade(item, partial(_grade_repair, item, attempt))
+
+
+def _grade_repair(item: GradedItem, attempt: attempts.Attempt) -> Mark:
+    incident = lab.incident(int(item.location), attempt.seed)
+    assert isinstance(incident, Incident)
+    actions.repeat_actions(get_journal(incident.cluster), attempt.commands)
+    mark = checks.grade_incident(item, incident.cluster)
+    return mark if mark.share else checks.doubt_failure(item, mark, REPLAY_FAILS)
+
+
+def _grade_attempt(item: GradedItem, attempt: attempts.Attempt) -> Mark:
+    if attempt.solution_shown:
+        return Mark(item.id, 0, checks.USED_SOLUTION, checks.USED_SOLUTION)
+    mark = checks.grade_task(item, attempts.replay(attempt, *locate_task(item)).stage)
+    if attempt.is_partial:
+        return checks.doubt_failure(item, mark, "Part of the work was done outside the widget.")
+    if attempt.claims_solved:
+        return checks.doubt_failure(item, mark, REPLAY_FAILS)
+    return mark

@@ -1,0 +1,78 @@
+"""The `access` check, which tests what RBAC allows a user, a group or a ServiceAccount to do.
+
+`can` and `cannot` ask the API server about individual permissions. A task that says "and nothing
+else" needs `limit`, which lists the subject's effective rules in every namespace and rejects any
+permission that is neither named by the check nor held since the start of the task.
+"""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterable, Iterator
+from itertools import product
+from typing import NamedTuple
+
+from kubelab.api.objects import name_of
+from kubelab.learn.packs.runner import Runner
+from kubelab.learn.packs.verdicts import require
+
+# A row of `kubectl auth can-i --list`: resource, non-resource URLs, resource names and verbs.
+_RULE = re.compile(r"(\S*)\s+\[(.*?)\]\s+\[.*?\]\s+\[(.*?)\]\s*")
+
+
+class Permission(NamedTuple):
+    """A verb on a resource, such as `get` on `pods/log`, in one namespace."""
+
+    verb: str
+    resource: str
+    namespace: str
+
+    def __str__(self) -> str:
+        return f"{self.verb} {self.resource} in namespace {self.namespace}"
+
+
+def expand_permissions(entries: Iterable[str]) -> Iterator[Permission]:
+    """Expand entries such as `get,list pods,services shop` into individual permissions."""
+    for entry in entries:
+        verbs, resources, namespace = (*entry.split(), "default")[:3]
+        for verb, resource in product(verbs.split(","), resources.split(",")):
+            yield Permission(verb, resource, namespace)
+
+
+def require_access(runner: Runner, subject: str, entries: Iterable[str], *, allowed: bool) -> None:
+    """Raise `CheckFailedError` unless the API server allows (or denies) every one of the
+    permissions.
+    """
+    expected = "yes" if allowed else "no"
+    for permission in expand_permissions(entries):
+        resource, _, subresource = permission.resource.partition("/")
+        flag = f" --subresource={subresource}" if subresource else ""
+        command = (
+            f"auth can-i {permission.verb} {resource}{flag} -n {permission.namespace} {subject}"
+        )
+        _, out, err = runner.kubectl(command)
+        require(out.split()[:1] == [expected], f"kubectl {command}", (out or err).strip(), expected)
+
+
+def require_limit(runner: Runner, start: Runner, subject: str, entries: Iterable[str]) -> None:
+    """Raise `CheckFailedError` if the subject has gained a permission that is not listed."""
+    limit = set(expand_permissions(entries))
+    for namespace in map(name_of, runner.cluster.moment().list("Namespace")):
+        original = set(_list_permissions(start, subject, namespace))
+        for permission in _list_permissions(runner, subject, namespace):
+            require(
+                permission in original or permission in limit,
+                f"kubectl auth can-i --list -n {namespace} {subject}",
+                f"permission to {permission}",
+                "only the permissions that the task asks for",
+            )
+
+
+def _list_permissions(runner: Runner, subject: str, namespace: str) -> Iterator[Permission]:
+    command = f"auth can-i --list -n {namespace} {subject}"
+    status, out, err = runner.kubectl(command)
+    require(not status, f"kubectl {command}", err.strip(), "a list of permissions")
+    for line in out.splitlines():
+        if rule := _RULE.fullmatch(line):
+            for verb in rule[3].split():
+                yield Permission(verb, rule[1] or rule[2], namespace)

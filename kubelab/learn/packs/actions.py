@@ -1,0 +1,163 @@
+"""List the work in a cluster's journal as actions, and repeat them.
+
+Each action is a JSON list:
+
+    ["step", EVENTS, TIME]    Let time pass.
+    ["skip", …]               Skip heartbeats.
+    ["probe", …]              Start a lookup or a request.
+    ["cells", COUNT]          Cells had made this many changes so far. Only they can repeat those.
+    [KIND, TEXT]              Give an input to the journal's terminal.
+"""
+
+from __future__ import annotations
+
+import json
+from bisect import bisect_left
+from collections.abc import Iterable, Iterator
+from contextlib import contextmanager
+
+from kubelab.api.objects import EMPTY
+from kubelab.cluster.cluster import Cluster
+from kubelab.sim import time_skip
+from kubelab.sim.history import EventLimitReached, ExternalInput
+from kubelab.sim.kernel import EPOCH_NS
+from kubelab.tools.terminal.commands import STAND_INS
+from kubelab.tools.terminal.session import TerminalSession
+from kubelab.views.core.controls.journal import CONTINUED, Entry, Journal, Mark
+
+Action = list[object]
+
+# What Step starts, without a command, in the DNS and traffic views.
+PROBE_VERBS = ("resolve", "curl", "connect")
+MAX_REPLAY_EVENTS = 500_000
+
+
+def list_entries(journal: Journal) -> list[Entry]:
+    """Return the inputs of all views and terminal widgets in order, without the undone ones."""
+    journal.forget_rewound()
+    return sorted(
+        [*journal.entries, *journal.observed],
+        key=lambda one: (one.start.inputs, one.start.ns, one.start.events, one.end.inputs),
+    )
+
+
+def list_cell_changes(journal: Journal) -> list[int]:
+    """Return the indexes of the cluster's inputs that changed it and are not in the journal."""
+    entries, inputs = list_entries(journal), journal.cluster.history.inputs
+    starts = [0, *(entry.end.inputs for entry in entries)]
+    ends = [*(entry.start.inputs for entry in entries), len(inputs)]
+    others = (index for gap in map(range, starts, ends) for index in gap)
+    return [n for n in others if journal.has_changes(n, n + 1) and not _is_probe(inputs[n])]
+
+
+def has_cell_changes(journal: Journal, since: int) -> bool:
+    """Check whether anything but the journal's inputs has changed the cluster after an event."""
+    inputs = journal.cluster.history.inputs
+    return any(inputs[n].position >= since for n in list_cell_changes(journal)[-1:])
+
+
+def list_actions(journal: Journal, start: Mark | None = None) -> list[Action]:
+    """Return the actions that lead to the present.
+
+    They begin at `start`, which is the end of a task's setup. Without it, cells did the setup.
+    """
+    changes = list_cell_changes(journal)
+    count = bisect_left(changes, start.inputs) if start else 0
+    actions: list[Action] = []
+    previous = start or journal.start
+    for entry in [*list_entries(journal), None]:
+        mark, first = entry.start if entry else journal.mark(), previous.inputs
+        if entry and entry.kind == CONTINUED:
+            previous = previous._replace(inputs=entry.end.inputs)
+            continue
+        has_moved = (mark.ns, mark.events) != (previous.ns, previous.events)
+        if (total := bisect_left(changes, mark.inputs)) > count:
+            actions.append(["cells", total])
+            count, first, has_moved = total, max(first, changes[total - 1]), True
+        actions += _iter_view_inputs(journal.cluster.history.inputs[first : mark.inputs])
+        if has_moved:
+            actions.append(["step", mark.events, mark.ns - EPOCH_NS])
+        if entry:
+            actions.append([entry.kind, entry.text])
+            previous = entry.end
+    return actions
+
+
+def _iter_view_inputs(inputs: Iterable[ExternalInput]) -> Iterator[Action]:
+    for one in inputs:
+        if one.target == time_skip.NAME and one.verb in ("lapse", "skip_heartbeats"):
+            yield ["step", one.position, one.now - EPOCH_NS]
+            yield ["skip", one.verb, *one.args]
+        elif _is_probe(one):
+            yield ["step", one.position, one.now - EPOCH_NS]
+            arguments = [None if value is EMPTY else value for value in one.args]
+            yield ["probe", one.target.removeprefix("tools/"), one.verb, *arguments]
+
+
+def _is_probe(one: ExternalInput) -> bool:
+    return (
+        one.target.startswith("tools/")
+        and one.verb in PROBE_VERBS
+        and all(value is EMPTY or isinstance(value, str | int) for value in one.args)
+    )
+
+
+def repeat_actions(journal: Journal, actions: Iterable[str]) -> None:
+    """Repeat recorded actions. Raises ValueError if they are damaged or take too long."""
+    history = journal.cluster.history
+    history.end = len(journal.cluster.trace) + MAX_REPLAY_EVENTS
+    try:
+        with _refuse_stand_ins(journal):
+            for action in actions:
+                _repeat_action(journal, json.loads(action))
+    except EventLimitReached:
+        raise ValueError(f"a replay is limited to {MAX_REPLAY_EVENTS:,} events") from None
+    except (TypeError, LookupError, json.JSONDecodeError):
+        raise ValueError("the recorded actions are damaged") from None
+    finally:
+        history.end = float("inf")
+
+
+@contextmanager
+def _refuse_stand_ins(journal: Journal) -> Iterator[None]:
+    """Keep a replay from building an image, which can run Python."""
+    session = journal.get_session()
+    commands = session.commands if isinstance(session, TerminalSession) else {}
+    commands.update(dict.fromkeys(STAND_INS, lambda *_: ("kubelab: this is not replayed", 127)))
+    try:
+        yield
+    finally:
+        for name in STAND_INS:
+            del commands[name]
+
+
+def _repeat_action(journal: Journal, action: object) -> None:
+    cluster = journal.cluster
+    match action:
+        case ["step", int(events), int(time)]:
+            step_to(cluster, events, time)
+        case ["skip", "lapse" | "skip_heartbeats" as verb, *times]:
+            cluster.history.inject(time_skip.NAME, verb, *(int(str(t)) for t in times))
+        case ["probe", str(node), str(verb), *values] if verb in PROBE_VERBS:
+            arguments = [EMPTY if value is None else value for value in values]
+            cluster.history.inject(f"tools/{node}", verb, *arguments)
+        case ["cells", int()]:
+            pass
+        case [str(kind), str() | None as text]:
+            journal.perform(kind, text)
+        case _:
+            raise TypeError(action)
+
+
+def step_to(cluster: Cluster, events: int, time: int) -> None:
+    """Repeat the steps of a view, up to a time.
+
+    The number of events differs between releases. It only decides where to stop among the events
+    that are due at exactly that time.
+    """
+    world, end = cluster.world, EPOCH_NS + time
+    while (due := world.next_time()) is not None and due <= end:
+        if due == end and len(cluster.trace) >= events:
+            break
+        cluster.step(1)
+    world.now = max(world.now, end)

@@ -1,0 +1,174 @@
+"""The work that a learner did in widgets and views, kept so that it can be replayed.
+
+The same task, seed and commands always produce the same cluster. A returning learner therefore gets
+the cluster back from the commands alone, and a grader can judge them without trusting any result.
+"""
+
+from __future__ import annotations
+
+import json
+from collections.abc import Iterable, Mapping, Sequence
+from dataclasses import asdict, dataclass, replace
+
+from kubelab.learn.packs.actions import repeat_actions
+from kubelab.learn.packs.items import Pack
+from kubelab.learn.packs.progress import get_progress_store, parse_entries
+from kubelab.learn.packs.progress_entries import set_aside
+from kubelab.learn.packs.rendering import Renderable, is_static
+from kubelab.learn.packs.session import PracticeSession
+from kubelab.learn.packs.task_terminal import VIEW_ACTION, TaskTerminal
+from kubelab.learn.packs.workbench import TaskJournal
+from kubelab.sim import storage
+
+# The type of the notebook output that holds attempts, and the version of its format.
+MIME_TYPE = "application/vnd.kubelab.attempts+json"
+# Version 2 added challenges, and version 3 the work in any view. Outputs that only have commands
+# from a task's terminal are still written as version 1.
+VERSION = 3
+MAX_COMMANDS = 1_000
+WIDGET_STATE_MIME_TYPE = "application/vnd.jupyter.widget-state+json"
+
+
+@dataclass(frozen=True)
+class Attempt:
+    """What a learner did since the start of a task, an incident or an exercise."""
+
+    item: str
+    seed: int
+    commands: tuple[str, ...] = ()
+    solution_shown: bool = False
+    # Whether the checks passed for the learner. Only a replay can confirm this.
+    claims_solved: bool = False
+    # Whether Python code also changed the cluster, so that the commands alone do not repeat it.
+    is_partial: bool = False
+    # Whether the commands are those of `actions.py`, rather than the inputs of a `TaskTerminal`.
+    in_workbench: bool = False
+
+    def with_commands(self, commands: Sequence[str], *, is_partial: bool) -> Attempt:
+        """Return the attempt with other commands. It is also partial if they are too many."""
+        is_partial = is_partial or len(commands) > MAX_COMMANDS
+        return replace(self, commands=tuple(commands[:MAX_COMMANDS]), is_partial=is_partial)
+
+    @property
+    def key(self) -> str:
+        """The name under which the progress file keeps the latest attempt of this kind."""
+        return f"{'workbench, ' if self.in_workbench else ''}seed {self.seed}"
+
+    def to_json(self) -> dict[str, object]:
+        """Return the attempt as it is stored."""
+        fields = {**asdict(self), "commands": list(self.commands)}
+        if not self.in_workbench:
+            del fields["in_workbench"]
+        return fields
+
+    @classmethod
+    def from_json(cls, data: object) -> Attempt:
+        """Read a stored attempt. Raises ValueError if it is damaged or too long."""
+        fields = data if isinstance(data, dict) else {}
+        item, seed, commands = (fields.get(name) for name in ("item", "seed", "commands"))
+        if not (
+            isinstance(item, str)
+            and type(seed) is int
+            and isinstance(commands, list)
+            and all(isinstance(command, str) for command in commands)
+        ):
+            raise ValueError("the recorded commands of a task are damaged")
+        if len(commands) > MAX_COMMANDS:
+            raise ValueError(f"a task is limited to {MAX_COMMANDS:,} recorded commands")
+        flags = ("solution_shown", "claims_solved", "is_partial", "in_workbench")
+        return cls(item, seed, tuple(commands), *(bool(fields.get(name)) for name in flags))
+
+
+def replay(attempt: Attempt, pack: Pack, name: str) -> PracticeSession:
+    """Run an attempt on a new cluster of the given task. Raises PackError or SetupError."""
+    session = PracticeSession([(pack, name)], attempt.seed)
+    session.saves_progress = False
+    if attempt.in_workbench:
+        repeat_actions(TaskJournal(session.stage), attempt.commands)
+        return session
+    terminal = TaskTerminal(session)
+    for command in attempt.commands:
+        terminal.enter(command)
+    return session
+
+
+def save(attempt: Attempt, previous: Attempt) -> None:
+    """Keep an attempt in the progress file, in place of its previous state.
+
+    Each seed has its latest attempt and its latest solved one, so starting over loses no solution.
+    """
+    store = get_progress_store()
+    saved = store.get_entry(attempt.item).setdefault("attempts", {})
+    key = attempt.key
+    replaced, saved[key] = saved.get(key), attempt.to_json()
+    if replaced != previous.to_json():
+        # Another notebook has worked on the same task.
+        set_aside(saved, key, replaced)
+    if attempt.claims_solved:
+        is_assisted = attempt.solution_shown or attempt.is_partial
+        saved[f"{key}, solved with help" if is_assisted else f"{key}, solved"] = attempt.to_json()
+    store.save()
+
+
+def load(item: str, seed: int, *, in_workbench: bool = False) -> Attempt:
+    """Return the latest attempt at a task, which may be empty. Raises ValueError if damaged."""
+    empty = Attempt(item, seed, in_workbench=in_workbench)
+    saved = get_progress_store().get_entry(item).get("attempts", {}).get(empty.key)
+    return empty if saved is None else Attempt.from_json(saved)
+
+
+def build_output(items: Iterable[str]) -> dict[str, object]:
+    """Return a MIME bundle that keeps the attempts at some tasks in a saved notebook."""
+    entries = get_progress_store().entries
+    saved = [one for item in items for one in entries.get(item, {}).get("attempts", {}).values()]
+    has_actions = any(isinstance(one, dict) and _has_actions(one) for one in saved)
+    # An empty record tells the grader that nothing was done, as opposed to lost.
+    return {MIME_TYPE: {"version": VERSION if has_actions else 1, "attempts": saved}}
+
+
+def _has_actions(saved: Mapping[str, object]) -> bool:
+    return bool(saved.get("in_workbench")) or ascii(VIEW_ACTION)[1:-1] in ascii(saved)
+
+
+def attach_record(result: Renderable, item: str) -> Renderable:
+    """Make the result of a check carry an item's attempts into the notebook, and return it."""
+    if get_progress_store().entries.get(item, {}).get("attempts") and not is_static():
+        # A verdict is frozen.
+        vars(result)["saved_data"] = build_output([item])
+    return result
+
+
+def read_file(name: str, text: str) -> list[Attempt]:
+    """Return the attempts in a notebook or a progress file. Raises ValueError if it is damaged."""
+    if MIME_TYPE in text:
+        return read_notebook(text)
+    return read_progress(parse_entries(text.encode(), name))
+
+
+def read_progress(entries: Mapping[str, Mapping[str, object]]) -> list[Attempt]:
+    """Return the attempts in the entries of a progress file. Raises ValueError if damaged."""
+    tables = [entry.get("attempts") for entry in entries.values()]
+    return _parse(one for table in tables if isinstance(table, dict) for one in table.values())
+
+
+def read_notebook(text: str) -> list[Attempt]:
+    """Return the attempts in the outputs of a saved notebook. Raises ValueError if damaged."""
+    saved: list[object] = []
+    try:
+        notebook = json.loads(text)
+        outputs = [one for cell in notebook["cells"] for one in cell.get("outputs", [])]
+        bundles = [output.get("data", {}) for output in outputs]
+        # Jupyter can also save the state of widgets, which has a copy of their outputs.
+        widgets = notebook.get("metadata", {}).get("widgets", {}).get(WIDGET_STATE_MIME_TYPE, {})
+        bundles += [one["state"].get("still", {}) for one in widgets.get("state", {}).values()]
+        for bundle in bundles:
+            if (record := bundle.get(MIME_TYPE)) is not None:
+                storage.check_version("the record of a task", record.get("version"), VERSION)
+                saved += record["attempts"]
+    except (json.JSONDecodeError, LookupError, TypeError, AttributeError, RecursionError):
+        raise ValueError("it is not a valid Jupyter notebook") from None
+    return _parse(saved)
+
+
+def _parse(saved: Iterable[object]) -> list[Attempt]:
+    return list(dict.fromkeys(map(Attempt.from_json, saved)))

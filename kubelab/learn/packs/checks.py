@@ -1,0 +1,374 @@
+"""Run the checks of a task against a cluster.
+
+Each check runs on its own fork, so the learner's cluster never changes. The simulation first
+advances a little, which gives the learner's last command time to take effect. A check that does not
+pass raises `CheckFailedError` with what it examined, what it found and what it expected.
+"""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterator
+from dataclasses import dataclass
+from typing import TYPE_CHECKING, Any
+
+from kubelab.api import jsonpath
+from kubelab.api.errors import ApiError
+from kubelab.api.objects import get, name_of, uid_of
+from kubelab.api.regexp.machine import compile_regexp
+from kubelab.api.status_conditions import is_ready
+from kubelab.cluster.cluster import Cluster
+from kubelab.learn.packs import access, changes, probes
+from kubelab.learn.packs.items import Check, CheckSpec, ScriptCommand
+from kubelab.learn.packs.runner import CommandFailedError, Runner
+from kubelab.learn.packs.verdicts import CheckFailedError, fork_cluster, require, truncate_value
+from kubelab.sim.history import EventLimitReached
+from kubelab.sim.kernel import Event
+from kubelab.sim.links import is_user_client
+
+if TYPE_CHECKING:
+    from kubelab.cluster.cluster import Cluster
+
+# How long the simulation advances before the checks run.
+SETTLE_SECONDS = 30
+# How often a check with `for` is repeated.
+ROUND_SECONDS = 20
+FAILURES = {
+    "refused": "a refused connection",
+    "timeout": "a timeout",
+    "unknown": "a failed DNS lookup",
+}
+
+
+@dataclass
+class InitialState:
+    """The cluster as it was at the start of the task."""
+
+    cluster: Any
+    _things: dict[Any, Any] | None = None
+
+    @property
+    def moment(self) -> Any:
+        """Return a snapshot of the cluster's objects."""
+        return self.cluster.moment()
+
+    @property
+    def things(self) -> dict[Any, Any]:
+        """Return the user-managed objects, which `only` compares against."""
+        if self._things is None:
+            self._things = changes.get_tracked_objects(self.moment)
+        return self._things
+
+
+@dataclass(frozen=True)
+class CheckResult:
+    """The result of one check. `failed` is None if the check passed."""
+
+    check: Check
+    failed: CheckFailedError | None = None
+
+    @property
+    def holds(self) -> bool:
+        """Return whether the check passed."""
+        return self.failed is None
+
+
+def run_checks(
+    runner: Runner, before: InitialState, patience: int = SETTLE_SECONDS
+) -> list[CheckResult]:
+    """Run all checks of the runner's item, without changing the runner's cluster."""
+    return list(iter_checks(runner, before, patience))
+
+
+def iter_checks(
+    runner: Runner, before: InitialState, patience: int = SETTLE_SECONDS
+) -> Iterator[CheckResult]:
+    """Run the checks one at a time, so that the caller can stop at the first failure."""
+    later = fork_cluster(runner.cluster)
+    later.run(patience)
+    for check in runner.item.checks:
+        yield CheckResult(check, run_check(later, check, runner, before))
+
+
+def run_check(
+    cluster: Cluster, check: Check, said: Runner, before: InitialState
+) -> CheckFailedError | None:
+    """Run one check on a fork of the cluster, and return its failure or None."""
+    runner = Runner(cluster.fork(), said.item, said.answer, said.cause)
+    try:
+        runner.run(check.after)
+        for _ in range(max(1, check.lasts // ROUND_SECONDS)):
+            if check.lasts:
+                runner.cluster.run(ROUND_SECONDS)
+            CHECKERS[check.look.kind](runner, check.look, before)
+    except CheckFailedError as error:
+        return error
+    except CommandFailedError as error:
+        return CheckFailedError(
+            f"`{truncate_value(error.done.step.shown, 100)}`, on a copy of your cluster",
+            (error.done.err or error.done.out).strip(),
+            "the command to succeed",
+        )
+    except EventLimitReached as error:
+        return CheckFailedError(check.that, str(error), "the cluster to settle")
+    except (ApiError, ValueError, LookupError, TimeoutError) as error:
+        return CheckFailedError(
+            _describe_check(check.look), truncate_value(str(error)), "a response without an error"
+        )
+    return None
+
+
+def _describe_check(spec: CheckSpec) -> str:
+    return f"{spec.kind} {spec.what}" if isinstance(spec.what, str) else spec.kind
+
+
+def _check_wait(runner: Runner, spec: CheckSpec, _: InitialState) -> None:
+    within = spec.wants["within"]
+    if not runner.cluster.run_until(spec.what, within):
+        what, _, condition = spec.what.partition(" ")
+        raise CheckFailedError(
+            what, _describe_state(runner, what), f"{condition.strip()} within {within} s"
+        )
+
+
+def _describe_state(runner: Runner, what: str) -> str:
+    """Describe an object using the columns that `kubectl get` prints."""
+    kind, *place = what.split("/")
+    space = f" -n {place[0]}" if len(place) == 2 else ""
+    _, out, err = runner.kubectl(f"get {kind} {place[-1]}{space}")
+    rows = [line.split() for line in out.splitlines()]
+    if len(rows) != 2 or len(rows[0]) > len(rows[1]):
+        return err.strip() or out.strip() or "nothing"
+    return ", ".join(f"{head} {cell}" for head, cell in zip(rows[0][1:], rows[1][1:], strict=False))
+
+
+def _check_kubectl(runner: Runner, spec: CheckSpec, _: InitialState) -> None:
+    status, out, err = runner.kubectl(runner.substitute_commands(spec.what))
+    # `kubectl auth can-i` prints "no" and exits with status 1, so a check that has expectations
+    # about the output is decided by those alone.
+    if spec.wants and "fails" not in spec.wants and out.strip():
+        status = 0
+    _check_command_output(f"kubectl {spec.what}", spec.wants, status, out, err)
+
+
+def _check_ssh(runner: Runner, spec: CheckSpec, _: InitialState) -> None:
+    done = runner.step(ScriptCommand(0, "ssh", spec.what))
+    _check_command_output(
+        f"ssh {spec.what}", spec.wants, done.status, done.out, done.err or done.out
+    )
+
+
+def _check_access(runner: Runner, spec: CheckSpec, before: InitialState) -> None:
+    access.require_access(runner, spec.what, spec.wants.get("can", ()), allowed=True)
+    access.require_access(runner, spec.what, spec.wants.get("cannot", ()), allowed=False)
+    if "limit" in spec.wants:
+        start = Runner(before.cluster.fork(), runner.item)
+        access.require_limit(runner, start, spec.what, spec.wants["limit"])
+
+
+def _check_command_output(
+    what: str, wants: dict[str, Any], status: int, out: str, err: str
+) -> None:
+    """Raise `CheckFailedError` unless a command's exit status and output meet a check's
+    expectations.
+    """
+    out, err = out.strip(), err.strip()
+    if "fails" in wants:
+        words = "" if wants["fails"] in ("true", "yes", "True") else wants["fails"]
+        wanted = f"an error that contains {words!r}" if words else "an error"
+        require(
+            status and words in err, what, err if status else out or "the command succeeded", wanted
+        )
+        return
+    expected = wants.get("says") or "the command to succeed"
+    require(not status, what, err or out or f"exit status {status}", expected)
+    saw = out or "no output"
+    if "says" in wants:
+        require(out == wants["says"].strip(), what, saw, wants["says"].strip() or "no output")
+    if "matches" in wants:
+        is_match = compile_regexp(f"(?s){wants['matches']}").matches(out)
+        require(is_match, what, saw, f"output that matches {wants['matches']}")
+    if "lacks" in wants:
+        is_match = compile_regexp(f"(?s){wants['lacks']}").matches(out)
+        require(not is_match, what, saw, f"output that does not match {wants['lacks']}")
+    if "count" in wants and (lines := len(out.splitlines())) != wants["count"]:
+        error = CheckFailedError(what, f"a line count of {lines}", str(wants["count"]))
+        error.output = f"{lines} ({', '.join(out.splitlines())})" if lines else "0"
+        raise error
+    for name, holds in (("least", float.__ge__), ("most", float.__le__)):
+        if name in wants:
+            number = _parse_number(out, what)
+            require(holds(number, wants[name]), what, saw, f"at {name} {wants[name]:g}")
+
+
+def _parse_number(text: str, what: str) -> float:
+    try:
+        return probes.parse_number(text or "0")
+    except ValueError:
+        raise CheckFailedError(what, truncate_value(text), "a number") from None
+
+
+def find_senders(runner: Runner, who: str) -> list[str]:
+    """Return the pods that send a request: one by name, or all ready pods with a label."""
+    space, _, rest = who.rpartition("/")
+    if "=" not in rest:
+        return [who]
+    space = space or "default"
+    pods = [pod for pod in runner.cluster.moment().list("Pod", space, rest) if _is_serving(pod)]
+    require(pods, f"pods with the label {who}", "no ready pod", "at least one ready pod")
+    return sorted(f"{space}/{name_of(pod)}" for pod in pods)
+
+
+def _is_serving(pod: Any) -> bool:
+    ok = is_ready(pod)
+    return ok and not get(pod, "metadata", "deletionTimestamp")
+
+
+def _check_curl(runner: Runner, spec: CheckSpec, _: InitialState) -> None:
+    wanted = spec.wants["gives"]
+    for pod in find_senders(runner, spec.wants["from"]):
+        for __ in range(spec.wants["times"]):
+            answer = runner.cluster.curl(pod, spec.what)
+            body = str(answer.body or "").strip()
+            if wanted in probes.CURL_EXIT_CODES:
+                holds = not answer.status and probes.CURL_EXIT_CODES[wanted] in str(answer.error)
+            elif wanted.isdecimal():
+                holds = answer.status == int(wanted)
+            else:
+                holds = answer.status == 200 and compile_regexp(f"(?s){wanted}").matches(body)
+            saw = answer.error or f"{answer.status} {body}".strip()
+            require(
+                holds,
+                f"{spec.what} from {_describe_pod(runner, pod)}",
+                saw,
+                _describe_expected_response(wanted),
+            )
+
+
+def _describe_expected_response(gives: str) -> str:
+    """Describe the response that a `curl` check expects."""
+    if gives in FAILURES:
+        return FAILURES[gives]
+    return f"HTTP status {gives}" if gives.isdecimal() else f"a response that matches {gives}"
+
+
+def _describe_pod(runner: Runner, pod: str) -> str:
+    space, _, name = pod.rpartition("/")
+    pods = runner.cluster.moment().list("Pod", space or "default")
+    nodes = [get(one, "spec", "nodeName", default="") for one in pods if name_of(one) == name]
+    return f"{pod} on {nodes[0]}" if nodes else pod
+
+
+def _parse_name(text: str) -> tuple[str, str, str]:
+    """Split `service/web` or `service/shop/web` into kind, namespace and name."""
+    kind, *rest = text.split("/")
+    return kind, rest[0] if len(rest) == 2 else "default", rest[-1]
+
+
+def _check_same(runner: Runner, spec: CheckSpec, before: InitialState) -> None:
+    now = runner.cluster.moment()
+    for what, path in spec.what:
+        kind, space, name = _parse_name(what)
+        row = now.row_of(kind)
+        old, new = before.moment.find(row, name, space), now.find(row, name, space)
+        require(old is not None, what, "it did not exist at the start", "an existing object")
+        require(new is not None, what, "it was deleted", "it to still exist")
+        assert old is not None and new is not None
+        if path:
+            before_value, now_is = (_render_jsonpath(path, obj) for obj in (old, new))
+            require(
+                before_value == now_is, f"{what} {path}", now_is, f"{before_value}, as at the start"
+            )
+            continue
+        require(uid_of(old) == uid_of(new), what, "it was deleted and re-created", "the original")
+        for part in ("spec", "data"):
+            require(old.get(part) == new.get(part), what, f"its {part} was changed", "no change")
+
+
+def _render_jsonpath(path: str, obj: Any) -> str:
+    template = path if "{" in path else jsonpath.normalize_relaxed_path(path)
+    return jsonpath.compile_template(template).render(obj).strip() or "nothing"
+
+
+def _check_only(runner: Runner, spec: CheckSpec, before: InitialState) -> None:
+    moment = runner.cluster.moment()
+    allowed = []
+    for text in spec.what:
+        kind, space, name = _parse_name(text)
+        row = moment.row_of(kind)
+        allowed.append((row.kind, space if row.namespaced else "", name))
+    hurt = changes.find_changes(before.things, moment, allowed.__contains__)
+    wanted = f"changes only to {', '.join(spec.what)}" if spec.what else "no changes"
+    require(not hurt, "the objects that changed", ", ".join(hurt[:3]), wanted)
+
+
+def _check_answer(runner: Runner, spec: CheckSpec, _: InitialState) -> None:
+    require(runner.answer, "your answer", "no answer yet", "an answer, given with `answer VALUE`")
+    wanted = spec.wants.get("says")
+    if wanted is None:
+        status, out, err = runner.kubectl(runner.substitute_commands(spec.what))
+        require(not status, f"kubectl {spec.what}", err.strip(), "the command to succeed")
+        words = re.split(r"\s+", out.strip())
+        wanted = words[spec.wants["word"] - 1] if len(words) >= spec.wants["word"] else ""
+    # `kubectl get -o name` puts the kind before a name.
+    given, right = (text.strip().lower().rpartition("/")[2] for text in (runner.answer, wanted))
+    same = given == right
+    # The verdict must not reveal the correct answer.
+    require(same, "your answer", runner.answer, "a different answer")
+
+
+def _check_always_ready(runner: Runner, spec: CheckSpec, before: InitialState) -> None:
+    namespace, _, selector = spec.what.rpartition("/")
+    namespace, minimum = namespace or "default", spec.wants["pods"]
+    writes = [event.id for event in _iter_pod_writes(runner.cluster, before, namespace)]
+    for event_id in (*writes, len(runner.cluster.trace)):
+        pods = runner.cluster.at(event=event_id).list("Pod", namespace, selector)
+        count = sum(is_ready(pod) and not get(pod, "metadata", "deletionTimestamp") for pod in pods)
+        what = f"the ready pods with the label {selector} at event {event_id}"
+        require(count >= minimum, what, count, f"at least {minimum} at all times")
+
+
+def _check_not_forced(runner: Runner, spec: CheckSpec, before: InitialState) -> None:
+    _, namespace, name = _parse_name(spec.what)
+    pod = before.moment.find(before.moment.row_of("pod"), name, namespace)
+    require(pod is not None, spec.what, "it did not exist at the start", "an existing pod")
+    node = get(pod, "spec", "nodeName")
+    if not node or is_powered_off(before.cluster, node):
+        return
+    trace = runner.cluster.trace
+    for event in _iter_pod_writes(runner.cluster, before, namespace):
+        if event.detail["key"].endswith(f"/{name}") and event.detail.get("change") == "delete":
+            # In a graceful deletion, the request that removes the object comes from the kubelet.
+            request = event
+            while request.verb != "request" and request.cause:
+                request = trace[request.cause - 1]
+            expected = "its kubelet to confirm that it has stopped"
+            require(not is_user_client(request.actor), spec.what, "it was force-deleted", expected)
+
+
+def _iter_pod_writes(cluster: Cluster, before: InitialState, namespace: str) -> Iterator[Event]:
+    """Yield etcd's writes to the pods of a namespace since the start of the task."""
+    prefix = f"/registry/pods/{namespace}/"
+    for event in cluster.trace.iter_from(len(before.cluster.trace)):
+        if event.verb == "txn" and str(event.detail.get("key", "")).startswith(prefix):
+            yield event
+
+
+def is_powered_off(cluster: Cluster, node: str) -> bool:
+    """Return whether a node's machine is off, as opposed to merely unreachable."""
+    kernel = cluster.world.components.get(f"kernel/{node}")
+    return kernel is not None and kernel.stopped
+
+
+CHECKERS = {
+    "wait": _check_wait,
+    "kubectl": _check_kubectl,
+    "ssh": _check_ssh,
+    "access": _check_access,
+    "curl": _check_curl,
+    "same": _check_same,
+    "only": _check_only,
+    "answer": _check_answer,
+    "always_ready": _check_always_ready,
+    "not_forced": _check_not_forced,
+}

@@ -1,0 +1,97 @@
+"""The words around questions, exercises and challenges, which a lesson can translate."""
+
+from __future__ import annotations
+
+import re
+from pathlib import Path
+
+from kubelab.learn.packs import lesson_file
+from kubelab.learn.packs.source import PackError
+
+PLACEHOLDER = re.compile(r"\{(\w+)\}")
+# Lessons refer to these keys and placeholders, so they cannot be renamed.
+DEFAULT_LABELS = {
+    # Questions.
+    "predict": "Predict",
+    "confidence": "Confidence",
+    "guessing": "guessing",
+    "fairly_sure": "fairly sure",
+    "certain": "certain",
+    "submit": "Submit",
+    "change": "Change my answer",
+    "compare": "Compare with the trace",
+    "choose_first": "Choose one of the options first.",
+    "how_to_answer": "Answer with {call} before running the next cell.",
+    "submitted": (
+        "Your prediction: {option} (confidence {sure} of 3). Run the next cells, then check it."
+    ),
+    "predict_first": "Make a prediction first.",
+    "how_to_predict": (
+        "submit an answer to the question, or call {call} with your choice, and then run this "
+        "cell again"
+    ),
+    "not_yet": "This has not happened in your cluster yet.",
+    "not_run": "Its experiment has not been run yet.",
+    "next": "next",
+    "run_experiment": "run the cells below the question first",
+    "run_cell": "run the cell under “{heading}” that begins with `{line}`",
+    "current_cluster": "c and %kubectl now use the cluster “{name}”.",
+    "current_copy": "c and %kubectl now use the cluster “{name}”, a fresh copy of “{start}”.",
+    "correct": "That is correct.",
+    "incorrect": "That is not correct.",
+    "predicted": "You predicted: {option} (confidence {sure} of 3).",
+    "correct_answer": "Correct answer: {option}.",
+    "no_option": "Result: No option fully describes this cluster.",
+    "why_not": "Why not {option}: {text}",
+    "reason": "Reason: {text}",
+    "evidence": "Evidence: {text}",
+    "ask_cause": "Which event caused this?",
+    # Exercises.
+    "not_attempted": "Not attempted yet.",
+    "write_answer": "write your answer in the cell, then run it again",
+    "looked_at": "looked at",
+    "saw": "saw",
+    "wanted": "wanted",
+    "hint": "hint",
+    "ask_for_hint": "run {call} for help",
+    "numbered_hint": "Hint {number} of {count} for {id}: {text}",
+    "no_more_hints": "{id} has no more hints. Next: expand the solution below the exercise.",
+    "solved": "Solved.",
+    # Challenges.
+    "challenge": "Challenge: {title}",
+    "check": "Check",
+    "again": "Start over",
+    "your_answer": "your answer",
+    "restored": "Your work from last time was restored.",
+    "restored_partly": "Your commands from last time were restored, but no changes from Python.",
+    "in_fork": "The workbench shows a what-if. Only the original cluster is checked.",
+    "rewound": "The cluster was rewound to a moment before the challenge. Press Start over.",
+    "too_long": "There are too many actions to save. Press Start over.",
+}
+
+
+class Labels(dict[str, str]):
+    """The text of each label."""
+
+    def fill(self, key: str, **values: object) -> str:
+        """Return a label with values for its placeholders. Any other braces stay as they are."""
+        return PLACEHOLDER.sub(lambda match: str(values.get(match[1], match[0])), self[key])
+
+    def capitalize(self, key: str) -> str:
+        """Return a label for a button, or for the start of a sentence."""
+        return self[key][:1].upper() + self[key][1:]
+
+
+def get_labels(id: str) -> Labels:
+    """Return the labels for a question or an exercise that has been looked up."""
+    lesson = lesson_file.OPENED.get(id.rpartition("/")[0])
+    return Labels(DEFAULT_LABELS | (lesson.labels if lesson else {}))
+
+
+def load_labels(folder: Path) -> Labels:
+    """Return the labels of the lesson in a folder, or the defaults if it has no valid one."""
+    try:
+        lesson = lesson_file.read_lesson_file(folder)
+    except PackError:
+        lesson = None
+    return Labels(DEFAULT_LABELS | (lesson.labels if lesson else {}))

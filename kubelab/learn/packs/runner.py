@@ -1,0 +1,146 @@
+"""Run pack scripts on a cluster, in a sandbox.
+
+Scripts use the built-in kubectl, which can only read files in the pack's folder (with variables
+filled in) and cannot write files or start programs. For `helm`, see `helm.py`. A runaway script is
+stopped after a fixed number of events, so the limit is the same on every machine.
+"""
+
+from __future__ import annotations
+
+import shlex
+from collections.abc import Callable
+from functools import partial
+from typing import TYPE_CHECKING, NamedTuple
+
+from kubelab.api.client.verbs import run_verb
+from kubelab.learn.packs import helm, scripts
+from kubelab.learn.packs.items import Item, Script, ScriptCommand
+from kubelab.learn.packs.parser import substitute_variables
+from kubelab.learn.packs.verdicts import truncate_value
+from kubelab.network import podclient
+from kubelab.sim.history import EventLimitReached
+from kubelab.tools.kubectl import commands, filesystem
+
+if TYPE_CHECKING:
+    from kubelab.cluster.cluster import Cluster
+
+# The event budget of a setup, solution or check, which takes about 20 seconds. An hour of a
+# three-node cluster uses about 1,000.
+MAX_EVENTS = 60_000
+
+
+class CommandResult(NamedTuple):
+    """A finished command, with its exit status and output."""
+
+    step: ScriptCommand
+    status: int = 0
+    out: str = ""
+    err: str = ""
+
+
+class CommandFailedError(Exception):
+    """Raised when a script's command fails. `done` has the details."""
+
+    def __init__(self, done: CommandResult) -> None:
+        super().__init__(f"`{truncate_value(done.step.shown, 100)}` failed: {done.err.strip()}")
+        self.done = done
+
+
+def substitute_commands(text: str, kubectl: Callable[[str], tuple[int, str, str]]) -> str:
+    """Replace each `$(kubectl …)` with its output. Raises ValueError if a command fails."""
+    spans = scripts.find_substitutions(text)
+    if spans and text.count("$(") > 10 * scripts.MAX_SUBSTITUTIONS:
+        raise ValueError("the command has too many `$(…)` substitutions")
+    for begin, end, quote in reversed(spans):
+        inner = text[begin + 2 : end - 1].strip().removeprefix("kubectl")
+        status, out, err = kubectl(substitute_commands(inner, kubectl))
+        if status:
+            raise ValueError(err.strip())
+        signs = '"\\$`' if quote else "\"'\\"
+        escaped = "".join(f"\\{one}" if one in signs else one for one in out.rstrip("\n"))
+        text = text[:begin] + escaped + text[end:]
+    return text
+
+
+class Runner:
+    """Runs an item's commands on a cluster, and records the `answer` and `cause` given."""
+
+    def __init__(self, cluster: Cluster, item: Item, answer: str = "", cause: str = "") -> None:
+        self.cluster, self.item = cluster, item
+        self.answer, self.cause = answer, cause
+        self.done: list[CommandResult] = []
+
+    def run(self, script: Script, *, strict: bool = True) -> None:
+        """Run a script. If `strict` is true, raise CommandFailedError when a command fails."""
+        self.limit_events()
+        for step in script.steps:
+            done = self.step(step)
+            self.done.append(done)
+            if done.status and strict:
+                raise CommandFailedError(done)
+
+    def limit_events(self) -> None:
+        """Limit the cluster to `MAX_EVENTS` more events."""
+        self.cluster.history.end = len(self.cluster.trace) + MAX_EVENTS
+
+    def run_typed_command(self, step: ScriptCommand) -> CommandResult:
+        """Run one of the learner's commands with a fresh event budget."""
+        self.limit_events()
+        try:
+            return self.step(step)
+        finally:
+            self.cluster.history.end = float("inf")
+
+    def step(self, step: ScriptCommand) -> CommandResult:
+        """Run one command."""
+        try:
+            if step.word == "kubectl":
+                stdin = self._get_stdin(step)
+                return CommandResult(
+                    step, *self.kubectl(self.substitute_commands(step.rest), stdin)
+                )
+            if step.word == "helm":
+                args = shlex.split(self.substitute_commands(step.rest))
+                status, out = helm.run_helm(self.cluster, self.item, args)
+                return CommandResult(step, status, *(("", out) if status else (out, "")))
+            if step.word == "ssh":
+                node, *words = shlex.split(self.substitute_commands(step.rest))
+                out, status = podclient.run(
+                    self.cluster, node, " ".join(words), self._get_stdin(step)
+                )
+                return CommandResult(step, status, out)
+            self._run_builtin(step)
+        except (ValueError, LookupError, TimeoutError) as error:
+            return CommandResult(step, 1, "", f"error: {error}\n")
+        except EventLimitReached:
+            message = f"the script was stopped because it took more than {MAX_EVENTS:,} events\n"
+            return CommandResult(step, 1, "", message)
+        return CommandResult(step)
+
+    def _get_stdin(self, step: ScriptCommand) -> str:
+        return self.substitute_commands(step.stdin) if step.filled else step.stdin
+
+    def kubectl(self, args: str, stdin: str = "") -> tuple[int, str, str]:
+        """Run the built-in kubectl and return its exit status, stdout and stderr."""
+        with filesystem.restrict_to_directory(
+            self.item.folder, partial(substitute_variables, names=self.item.names)
+        ):
+            return commands.execute(self.cluster, args, stdin)
+
+    def substitute_commands(self, text: str) -> str:
+        """Replace each `$(…)` in a text with the command's output."""
+        return substitute_commands(text, self._run_substitution)
+
+    def _run_substitution(self, command: str) -> tuple[int, str, str]:
+        """Run the contents of `$(…)`: an ssh command, or the arguments of kubectl."""
+        if not command.startswith("ssh "):
+            return self.kubectl(command)
+        done = self.step(ScriptCommand(0, "ssh", command.removeprefix("ssh ")))
+        return done.status, done.out, done.err or done.out
+
+    def _run_builtin(self, step: ScriptCommand) -> None:
+        if step.word in ("answer", "cause"):
+            setattr(self, step.word, step.rest.strip("'\""))
+        else:
+            words = [] if step.word == "settle" else step.rest.split()
+            run_verb(self.cluster, step.word, words, step.stdin)

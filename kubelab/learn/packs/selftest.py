@@ -1,0 +1,190 @@
+"""Self-test the items of a pack: `kubelab practice --test FOLDER`.
+
+For each item and seed, the initial cluster must fail the checks, the solution must run without
+errors and pass them, and every cheat must fail them. Exactly one of a question's options must be
+true. Checks that never fail are reported, because they may not test anything.
+"""
+
+from __future__ import annotations
+
+import shlex
+import time
+from collections.abc import Iterator, Sequence
+from dataclasses import dataclass, field
+
+from kubelab.learn.packs import checks, helm, packs
+from kubelab.learn.packs.items import QUESTION, Check, Item, Pack
+from kubelab.learn.packs.rendering import escape_controls
+from kubelab.learn.packs.runner import CommandFailedError, Runner
+from kubelab.learn.packs.session import PracticeSession
+from kubelab.learn.packs.source import PackError
+from kubelab.learn.packs.stage import SetupError, Stage
+from kubelab.learn.packs.verdicts import fork_cluster, truncate_value
+
+# Acceptable waiting times for a learner.
+START_SECONDS, CHECK_SECONDS = 2.0, 1.0
+# The simulation speed while a pasted solution runs.
+FASTER = 20.0
+
+
+@dataclass
+class SelfTestResult:
+    """The result of self-testing one item."""
+
+    id: str
+    problems: list[str] = field(default_factory=list)
+    # The indexes of the checks that failed at least once.
+    failed: set[int] = field(default_factory=set)
+    remarks: list[str] = field(default_factory=list)
+    start: float = 0.0
+    check: float = 0.0
+
+    @property
+    def holds(self) -> bool:
+        """Whether the item has no problems."""
+        return not self.problems
+
+    def format_lines(self) -> Iterator[str]:
+        """Yield the lines of the report."""
+        times = f"start {self.start:.1f} s, checks {self.check:.1f} s" if self.start else ""
+        yield escape_controls(f"{'✓' if self.holds else '✗'} {self.id:<32} {times}".rstrip())
+        for text in (*self.problems, *self.remarks):
+            yield from (f"    {line}" for line in escape_controls(text).splitlines())
+
+
+def check_item(
+    pack: Pack, name: str, seeds: int | Sequence[int] = 5, told: bool = False
+) -> SelfTestResult:
+    """Self-test an item with a count or list of seeds. `told` reports what caught each cheat."""
+    report = SelfTestResult(f"{pack.name}/{name}")
+    item = None
+    for seed in range(seeds) if isinstance(seeds, int) else seeds:
+        try:
+            item = packs.load_item(pack, name, seed)
+            if item.needs_helm and (reason := helm.explain_unavailable()):
+                report.remarks.append(f"not tested, because {reason}")
+                return report
+            _run_seed(report, item, seed, told)
+        except PackError as error:
+            # A parse error is the same for every seed.
+            report.problems.append(str(error))
+            break
+        except (SetupError, CommandFailedError) as error:
+            report.problems.append(f"seed {seed}: {error}")
+    if item is not None and report.holds:
+        idle = [c.that for number, c in enumerate(item.checks) if number not in report.failed]
+        report.remarks += [
+            f"this check never failed, so add a cheat that tests it: {that}" for that in idle
+        ]
+    return report
+
+
+def _run_seed(report: SelfTestResult, item: Item, seed: int, is_verbose: bool) -> None:
+    # In Pyodide, process_time overflows and raises an error after 36 minutes.
+    began = time.perf_counter()
+    stage = Stage(item, seed)
+    report.start = max(report.start, time.perf_counter() - began)
+    if item.kind == QUESTION:
+        began = time.perf_counter()
+        true = stage.find_true_options()
+        report.check = max(report.check, time.perf_counter() - began)
+        if len(true) != 1:
+            problem = f"options {' and '.join(true)} are true" if true else "no option is true"
+            report.problems.append(f"seed {seed}: {problem}; exactly one must be true")
+        return
+    began = time.perf_counter()
+    untouched = stage.run_checks()
+    report.check = max(report.check, time.perf_counter() - began)
+    report.failed |= {number for number, result in enumerate(untouched) if not result.holds}
+    if all(result.holds for result in untouched):
+        report.problems.append(f"seed {seed}: every check passes before the task is solved")
+    _try_solution(report, stage)
+    _try_alternatives(report, stage)
+    for cheat in item.cheats:
+        runner = stage.fork()
+        runner.run(cheat, strict=False)
+        caught = _find_failing_check(report, stage, runner)
+        if caught is None:
+            shown = truncate_value(cheat.text.strip(), 200)
+            report.problems.append(f"seed {seed}: a cheat passes every check:\n  {shown}")
+        elif is_verbose:
+            report.remarks.append(f"seed {seed}: a cheat is caught by: {caught.that}")
+
+
+def _try_alternatives(report: SelfTestResult, stage: Stage) -> None:
+    """Record a problem for each alternative solution that fails to run or to pass the checks."""
+    for number, script in enumerate(stage.item.alternatives, 1):
+        runner, name = stage.fork(), f"seed {stage.seed}: alternative {number}"
+        try:
+            runner.run(script)
+        except CommandFailedError as error:
+            report.problems.append(f"{name} stops at line {error.done.step.line}: {error}")
+            continue
+        report.problems += [
+            f"{name} fails “{result.check.that}”\n  {result.failed}"
+            for result in stage.run_checks(runner)
+            if not result.holds
+        ]
+
+
+def _find_failing_check(report: SelfTestResult, stage: Stage, runner: Runner) -> Check | None:
+    """Return a check that catches a cheat, or None.
+
+    All checks that have never failed are run. The others are run only until one fails.
+    """
+    later = fork_cluster(runner.cluster)
+    later.run(checks.SETTLE_SECONDS)
+    caught, known = None, set(report.failed)
+    for number, check in sorted(enumerate(stage.item.checks), key=lambda row: row[0] in known):
+        if caught is not None and number in known:
+            break
+        if checks.run_check(later, check, runner, stage.before) is not None:
+            report.failed.add(number)
+            caught = caught or check
+    return caught
+
+
+def check_in_shell(pack: Pack, name: str, seed: int = 0) -> SelfTestResult:
+    """Test an item's solution as a learner would, by running it in a real shell."""
+    from kubelab.learn.packs.terminal import Terminal
+
+    report = SelfTestResult(f"{pack.name}/{name}")
+    terminal = Terminal(PracticeSession([(pack, name)], seed), FASTER)
+    try:
+        item = terminal.sitting.item
+        status, out = terminal.paste(item.solution.text)
+        if status:
+            last = "\n  ".join(out.strip().splitlines()[-4:])
+            report.problems.append(f"the pasted solution exited with status {status}:\n  {last}")
+        stage = terminal.sitting.stage
+        with stage.cluster.lock:
+            missing = [result for result in stage.run_checks() if not result.holds]
+        report.problems += [f"the pasted solution fails “{one.check.that}”" for one in missing]
+    finally:
+        terminal.end()
+    return report
+
+
+def _try_solution(report: SelfTestResult, stage: Stage) -> None:
+    seed, item = stage.seed, stage.item
+    if not item.solution.steps:
+        report.problems.append("the item has no `solution`, so it cannot be tested")
+        return
+    runner = stage.fork()
+    try:
+        runner.run(item.solution)
+    except CommandFailedError as error:
+        line = f"{error.done.step.line}: " if error.done.step.line else ""
+        report.problems.append(f"seed {seed}: the solution stopped at line {line}{error}")
+        return
+    for result in stage.run_checks(runner):
+        if result.failed is not None:
+            why = result.failed
+            report.problems.append(
+                f"seed {seed}: the solution fails “{result.check.that}”\n"
+                f"  looked at {why.looked_at} · saw {why.saw} · wanted {why.wanted}\n"
+                "  to investigate, run: kubelab practice "
+                f"{shlex.quote(packs.get_item_argument(item))} --seed "
+                f"{seed} "
+                "--solved"
+            )

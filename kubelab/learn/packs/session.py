@@ -1,0 +1,493 @@
+"""A practice session: the selected items, the current one and the score.
+
+Terminals, notebooks and tests all use this interface. Each learner command is a method that returns
+something to display, and time comes from the caller's clock. An exam withholds results until the
+end. A drill shows them immediately, and hints are free.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Sequence
+from dataclasses import dataclass, field, replace
+from datetime import datetime
+
+from kubelab.api.errors import ApiError
+from kubelab.learn.packs import course, packs, scripts
+from kubelab.learn.packs.checks import CheckResult
+from kubelab.learn.packs.hooks import grading_hook
+from kubelab.learn.packs.items import INCIDENT, QUESTION, Item, Pack, ScriptCommand
+from kubelab.learn.packs.progress import get_progress_store
+from kubelab.learn.packs.rendering import Note, Renderable, escape_controls
+from kubelab.learn.packs.stage import SetupError, Stage
+from kubelab.learn.packs.verdicts import truncate_value
+
+# Naming the root cause of an incident earns this share of its points.
+ROOT_CAUSE_SHARE = 0.2
+# The script commands, other than kubectl, that are available in the learner's shell.
+ACTS = ("skip", "settle", "ssh", "write_file", *scripts.REPAIR_VERBS)
+COMMANDS = (
+    "task",
+    "check",
+    "hint",
+    "next",
+    "back",
+    "again",
+    "solution",
+    "score",
+    "story",
+    "answer",
+    "cause",
+    *ACTS,
+)
+
+
+@dataclass
+class SessionEntry:
+    """An item in a session and its result. An item is worth one point per minute."""
+
+    pack: Pack
+    name: str
+    item: Item
+    share: float = 0.0
+    tries: int = 0
+    hints: int = 0
+    begun: bool = False
+    shown: bool = False
+    late: bool = False
+    missing: list[str] = field(default_factory=list)
+
+    @property
+    def points(self) -> float:
+        """The points earned."""
+        return self.share * self.item.minutes
+
+
+class TextOutput(Renderable):
+    """The output of a command, which is truthy if the command succeeded."""
+
+    def __init__(self, *lines: str, good: bool = True) -> None:
+        self.lines, self.good = tuple(map(escape_controls, lines)), good
+
+    def plain(self) -> str:
+        """Return the message as plain text."""
+        return "\n".join(self.lines)
+
+    def __bool__(self) -> bool:
+        return self.good
+
+
+class PracticeSession:
+    """One learner's session with a sequence of items."""
+
+    def __init__(
+        self,
+        chosen: Sequence[tuple[Pack, str]],
+        seed: int = 0,
+        *,
+        exam: bool = False,
+        minutes: int = 0,
+        clock: Callable[[], datetime] | None = None,
+        changed: Callable[[Stage], None] = lambda _: None,
+    ) -> None:
+        self.entries = [
+            SessionEntry(pack, name, packs.load_item(pack, name, seed)) for pack, name in chosen
+        ]
+        self.seed, self.exam, self.minutes, self.clock = seed, exam, minutes, clock
+        # Called whenever the current cluster changes.
+        self.changed = changed
+        self.began = clock() if clock is not None else None
+        self.at = 0
+        self.over = False
+        # This is false during a replay, whose answers were counted when they were first given.
+        self.saves_progress = True
+        # The tasks that the learner has opened, by position, so that they can return to them.
+        self._stages: dict[int, Stage] = {}
+        self.stage = self._begin()
+
+    # Navigation.
+
+    @property
+    def entry(self) -> SessionEntry:
+        """The entry for the current item."""
+        return self.entries[self.at]
+
+    @property
+    def item(self) -> Item:
+        """The current item."""
+        return self.entry.item
+
+    def _begin(self) -> Stage:
+        stage = Stage(self.item, self.seed, until=self.clock() if self.clock else None)
+        self.changed(stage)
+        self.entry.begun = True
+        self._stages[self.at] = stage
+        if hook := grading_hook.get():
+            hook.on_task_started(stage)
+        return stage
+
+    def _switch_to(self, position: int) -> None:
+        """Make another item the current one, as the learner left it. Raises SetupError."""
+        previous, self.at = self.at, position
+        stage = self._stages.get(position)
+        if stage is None:
+            try:
+                self.stage = self._begin()
+            except SetupError:
+                self.at = previous
+                raise
+            return
+        if self.clock is not None:
+            # The cluster was paused in the meantime, and kubectl computes ages from the real time.
+            behind = int((self.clock() - stage.cluster.now).total_seconds())
+            if behind > 0:
+                stage.runner.run_typed_command(ScriptCommand(0, "skip", str(behind)))
+        self.changed(stage)
+        self.stage = stage
+
+    def get_seconds_remaining(self) -> int | None:
+        """Return the seconds remaining, or None if there is no timer."""
+        if not self.minutes or self.clock is None or self.began is None:
+            return None
+        return self.minutes * 60 - int((self.clock() - self.began).total_seconds())
+
+    def format_header(self) -> str:
+        """Return a header with the item's position, title, domain, duration and the time left."""
+        item, left = self.item, self.get_seconds_remaining()
+        parts = [item.title, *([item.area] if item.area else []), f"{item.minutes} min"]
+        if len(self.entries) > 1:
+            parts.insert(0, f"{self.at + 1} of {len(self.entries)}")
+        if left is not None:
+            parts.append(f"{left // 60}:{left % 60:02} left" if left > 0 else "time is up")
+        return " · ".join(parts)
+
+    # Learner commands.
+
+    def task(self) -> TextOutput:
+        """Show the current task."""
+        item = self.item
+        lines = [self.format_header(), *item.text.splitlines()]
+        if item.kind == QUESTION:
+            lines += [f"  {letter}) {option.says}" for letter, option in item.lettered.items()]
+            lines.append("You can inspect the cluster first. To choose an option, type: answer a")
+        if item.files:
+            lines.append(f"Files in your working directory: {', '.join(item.files)}")
+        return TextOutput(*lines)
+
+    def check(self) -> Renderable:
+        """Run the checks and show which ones pass."""
+        if self.exam and not self.over:
+            return TextOutput("In an exam, results are shown at the end. Type `next` to continue.")
+        if self.item.kind == QUESTION:
+            return Note(
+                "this is a multiple-choice question", "choose an option, for example `answer a`"
+            )
+        results = self.run_checks()
+        lines, seen = [], ""
+        for result in results:
+            details = _format_failure(result)
+            lines.append(f"{'✓' if result.holds else '✗'} {result.check.that}")
+            lines += [f"    {'same as above' if details == seen else details}"] if details else []
+            seen = details or seen
+        good = all(result.holds for result in results)
+        if good:
+            lines.append(self._format_solved_message())
+        return TextOutput(*lines, good=good)
+
+    def run_checks(self) -> list[CheckResult]:
+        """Grade the current task, and count that as a try."""
+        if hook := grading_hook.get():
+            hook.on_task_checked(self.stage)
+        self.entry.tries += 1
+        return self._grade()
+
+    def _format_solved_message(self) -> str:
+        if self.item.kind == INCIDENT and self.entry.share < 1:
+            return (
+                f"Repaired. What was the root cause? Name it for {ROOT_CAUSE_SHARE:.0%} of the "
+                "points, "
+                "for example: cause service/web"
+            )
+        return "Solved." + (" Type `next` to continue." if self.at + 1 < len(self.entries) else "")
+
+    def _grade(self) -> list[CheckResult]:
+        """Grade the cluster and record the result."""
+        results = self.stage.run_checks()
+        share = sum(r.check.points for r in results if r.holds) / sum(
+            r.check.points for r in results
+        )
+        if share < 1 and not self.stage.has_progress(results):
+            share = 0.0
+        if self.item.kind == INCIDENT:
+            named = bool(self.stage.runner.cause) and self.stage.is_root_cause(
+                self.stage.runner.cause
+            )
+            share = share * (1 - ROOT_CAUSE_SHARE) + ROOT_CAUSE_SHARE * named
+        self._record_score(share, [result.check.that for result in results if not result.holds])
+        return results
+
+    def _record_score(self, share: float, missing: list[str]) -> None:
+        entry, left = self.entry, self.get_seconds_remaining()
+        # A drill keeps the best attempt. In an exam, the final state counts.
+        if share >= entry.share or (self.exam and not self.over):
+            entry.late = entry.late or (left is not None and left < 0 and share > entry.share)
+            entry.share, entry.missing = share, missing
+        if not self.saves_progress:
+            return
+        kept = get_progress_store().get_entry(self.item.id)
+        kept.update(
+            score=max(round(100 * share), kept.get("score", 0)), tries=kept.get("tries", 0) + 1
+        )
+        if share == 1 or (self.item.kind == INCIDENT and not missing):
+            kept["passed"] = True
+        get_progress_store().save()
+
+    def hint(self) -> Renderable:
+        """Show the next hint."""
+        entry, hints = self.entry, self.item.hints
+        if self.exam:
+            return Note("there are no hints in an exam", "type `next` to continue")
+        if entry.hints >= len(hints):
+            word = "no more hints" if hints else "no hints for this task"
+            return Note(
+                f"there are {word}",
+                "type `solution` to see a solution, but a hand-in that uses it earns no points",
+            )
+        entry.hints += 1
+        kept = get_progress_store().get_entry(self.item.id)
+        kept["hints"] = max(entry.hints, kept.get("hints", 0))
+        get_progress_store().save()
+        return TextOutput(f"Hint {entry.hints} of {len(hints)}: {hints[entry.hints - 1]}")
+
+    def solution(self) -> Renderable:
+        """Show a solution that can be pasted into the shell."""
+        if self.exam and not self.over:
+            return Note("solutions are not shown during an exam", "type `next` to continue")
+        if self.item.kind == QUESTION:
+            return Note(
+                "a question has no stored solution", "choose an option to see what the cluster does"
+            )
+        self.entry.shown = True
+        return TextOutput(*self.item.solution.text.splitlines())
+
+    def again(self) -> TextOutput:
+        """Restart the current item."""
+        if self.clock is None:
+            self.stage.reset()
+            self.changed(self.stage)
+        else:
+            # Rebuild the cluster, so that its clock matches the real time.
+            self.stage = self._begin()
+        return TextOutput("The cluster was reset to the start of the task.", *self.task().lines)
+
+    def next(self) -> TextOutput:
+        """Move to the next item, or show the score after the last one."""
+        if self.over:
+            return self.score()
+        if self._is_time_up():
+            return self.finish()
+        self._leave_item()
+        skipped = []
+        for position in range(self.at + 1, len(self.entries)):
+            try:
+                self._switch_to(position)
+            except SetupError as error:
+                skipped.append(f"{error}.")
+            else:
+                return TextOutput(*skipped, *self.task().lines)
+        self.over = True
+        return TextOutput(*skipped, *self.score().lines)
+
+    def back(self, number: str = "") -> Renderable:
+        """Return to a task that was opened earlier, with its cluster as the learner left it.
+
+        Args:
+            number: The task's number, counting from 1. The default is the previous task.
+        """
+        if self.over or self._is_time_up():
+            return self.finish()
+        opened = {str(position + 1): position for position in sorted(self._stages)}
+        earlier = [name for name, position in opened.items() if position < self.at]
+        if not number and not earlier:
+            return Note("there is no earlier task", "type `next` to continue")
+        position = opened.get(str(number) or earlier[-1])
+        if position is None:
+            return Note(f"you have not opened task {number}", f"choose one of {', '.join(opened)}")
+        self._leave_item()
+        self._switch_to(position)
+        return self.task()
+
+    def _is_time_up(self) -> bool:
+        left = self.get_seconds_remaining()
+        return self.exam and left is not None and left <= 0
+
+    def _leave_item(self) -> None:
+        """Grade the current item before leaving it."""
+        if self.entry.begun and self.item.kind != QUESTION and (self.exam or self.entry.share < 1):
+            self._grade()
+
+    def finish(self) -> TextOutput:
+        """Grade the current item, end the session and show the score."""
+        if not self.over:
+            self._leave_item()
+            self.over = True
+        return self.score()
+
+    def answer(self, word: str) -> Renderable:
+        """Answer a question, or give the value that a task asks for."""
+        if not word:
+            return Note(
+                "the answer is missing", "type it after the command, for example `answer web-1`"
+            )
+        if self.item.kind != QUESTION:
+            self.stage.runner.answer = word
+            return TextOutput(
+                f"Your answer is {word}." + ("" if self.exam else " Type `check` to grade it.")
+            )
+        letter = word.strip(").").lower()
+        if letter not in self.item.lettered:
+            known = ", ".join(self.item.lettered)
+            return Note(f"there is no option {word!r}", f"choose one of {known}")
+        if self.stage.runner.answer and not self.exam:
+            return Note(
+                "you have already answered this question",
+                "type `next` to continue or `again` to retry",
+            )
+        self.stage.runner.answer = letter
+        true = self.stage.find_true_options()
+        self.entry.tries += 1
+        self._record_score(float(letter == true), [])
+        if self.exam:
+            return TextOutput(f"Your answer is {letter}. Type `next` to continue.")
+        return self._reveal_answer(letter, true)
+
+    def _reveal_answer(self, letter: str, true: str) -> TextOutput:
+        """Compare the answer with what really happens, and play that out in the learner's
+        cluster.
+        """
+        options = self.item.lettered
+        self.stage.runner.run(self.item.broken, strict=False)
+        self.stage.cluster.history.end = float("inf")
+        lines = [f"✓ {letter}) {options[letter].says}"]
+        if letter != true:
+            lines = [f"✗ {letter}) {options[letter].says}"]
+            lines += [options[letter].because] if options[letter].because else []
+            lines += [f"What actually happened: {one}) {options[one].says}" for one in true]
+        elif options[letter].because:
+            lines.append(options[letter].because)
+        return TextOutput(
+            *lines,
+            "This has now happened in your cluster, so you can inspect the result.",
+            good=letter == true,
+        )
+
+    def cause(self, what: str) -> Renderable:
+        """Name the root cause of an incident."""
+        if self.item.kind != INCIDENT:
+            return Note(
+                "only incidents have a root cause to name", "type `check` to grade this task"
+            )
+        try:
+            right = self.stage.is_root_cause(what)
+        except ApiError as error:
+            return Note(
+                str(error), "name an object or a component, for example `cause service/web`"
+            )
+        self.stage.runner.cause = what
+        if self.exam:
+            return TextOutput(f"You named {what} as the root cause.")
+        if right:
+            self._grade()
+            return TextOutput(f"✓ {what} is the root cause.")
+        return TextOutput(f"✗ {what} is not the root cause.", good=False)
+
+    def act(self, word: str, rest: str = "", stdin: str = "") -> TextOutput:
+        """Run one of the script commands that are available to learners."""
+        (step,) = scripts.parse(f"{word} {rest}".strip(), "you").steps
+        done = self.stage.runner.run_typed_command(replace(step, stdin=stdin))
+        if done.status or done.out:
+            return TextOutput(f"{done.out}{done.err}".strip(), good=not done.status)
+        now = f"{self.stage.cluster.now:%H:%M:%S}"
+        return TextOutput(
+            f"The cluster time is now {now}." if word in ("skip", "settle") else "Done."
+        )
+
+    # Results.
+
+    def story(self) -> TextOutput:
+        """Show what the learner did and how the cluster reacted."""
+        from kubelab import views
+
+        cluster, since = self.stage.cluster, self.stage.since
+        return TextOutput(*views.story(cluster, lines=4, since_event=since).splitlines())
+
+    def score(self) -> TextOutput:
+        """Show the points by domain, the hints used and the lessons to review."""
+        if self.exam and not self.over:
+            done = sum(entry.begun for entry in self.entries)
+            return TextOutput(
+                f"{done} of {len(self.entries)} tasks started. The score is shown at the end."
+            )
+        areas: dict[str, list[SessionEntry]] = {}
+        for entry in self.entries:
+            areas.setdefault(entry.item.area or entry.pack.title, []).append(entry)
+        parts = [f"{area} {_format_points(area_entries)}" for area, area_entries in areas.items()]
+        lines = [" · ".join(parts)]
+        if self.over and len(self.entries) > 1:
+            lines.append(
+                f"{_format_points(self.entries)} points in total (each task is worth one point "
+                "per minute)"
+            )
+        for entry in self.entries:
+            lines += _build_remarks(entry) if entry.begun else []
+        if again := self.lessons_to_review():
+            lines.append("Lessons to review (run `kubelab lab` to open the course):")
+            lines += [f"  {course.get_notebook_title(number)}" for number in again]
+        return TextOutput(*lines)
+
+    def lessons_to_review(self) -> list[str]:
+        """Return the notebooks that cover the unsolved items, most useful first."""
+        scores: dict[str, float] = {}
+        for entry in self.entries:
+            if not entry.begun or entry.share == 1 or (entry is self.entry and not self.over):
+                continue
+            domain = entry.pack.domains.get(entry.item.area)
+            numbers = entry.item.notebooks or (domain.notebooks if domain else ())
+            for number in numbers:
+                scores[number] = scores.get(number, 0) + entry.item.minutes * (1 - entry.share)
+        return sorted(scores, key=lambda number: (-scores[number], number))[:4]
+
+
+def _format_points(entries: list[SessionEntry]) -> str:
+    started = [entry for entry in entries if entry.begun]
+    if not started:
+        return "not started"
+    earned, most = sum(e.points for e in started), sum(e.item.minutes for e in entries)
+    return f"{round(earned, 1):g} of {most}"
+
+
+def _build_remarks(entry: SessionEntry) -> list[str]:
+    """Return the report's remarks for an item, such as failed checks and hints used."""
+    remarks = []
+    if entry.share < 1:
+        remarks += [f"failed check: {that}" for that in entry.missing]
+        if entry.item.kind == QUESTION:
+            remarks.append("wrong answer" if entry.tries else "not answered")
+        elif entry.item.kind == INCIDENT and entry.share and not entry.missing:
+            remarks.append("repaired, but the root cause was not identified")
+        elif not remarks:
+            remarks.append("not solved")
+    if entry.hints:
+        remarks.append(f"{entry.hints} hint{'s' if entry.hints > 1 else ''}")
+    if entry.shown:
+        remarks.append("solution shown")
+    if entry.late:
+        remarks.append("finished after the time limit")
+    return [f"  {entry.item.title}: {'; '.join(remarks)}"] if remarks else []
+
+
+def _format_failure(result: CheckResult) -> str:
+    """Describe what a failed check examined, found and expected."""
+    if result.failed is None:
+        return ""
+    why, saw = result.failed, truncate_value(" ".join(result.failed.saw.split()))
+    return f"{why.looked_at} · saw: {saw} · wanted: {why.wanted}"

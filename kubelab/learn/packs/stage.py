@@ -1,0 +1,206 @@
+"""A running item: the learner's cluster and a snapshot of its initial state.
+
+    stage = Stage(packs.item("cka/refused"), seed=1)
+    stage.judged()  # Runs each check on a fork of the cluster.
+
+The same item and seed produce the same cluster on every machine. The setup runs in simulated time,
+so objects have realistic ages. With `until`, the setup ends at exactly that time.
+"""
+
+from __future__ import annotations
+
+import tempfile
+from contextlib import suppress
+from dataclasses import replace
+from datetime import datetime, timedelta
+from functools import lru_cache
+from pathlib import Path
+from typing import Any
+
+from kubelab.api import manifests
+from kubelab.api.errors import ApiError
+from kubelab.cluster.cluster import Cluster
+from kubelab.learn.packs import causes, checks, helm, paths, source
+from kubelab.learn.packs.checks import CheckResult, InitialState
+from kubelab.learn.packs.items import INCIDENT, QUESTION, Item
+from kubelab.learn.packs.parser import INSTALLS, substitute_variables
+from kubelab.learn.packs.runner import CommandFailedError, Runner
+from kubelab.learn.packs.scripts import parse_duration
+from kubelab.learn.packs.verdicts import fork_cluster
+from kubelab.sim.history import EventLimitReached
+
+# The default age of an incident when the learner receives it.
+UNNOTICED_SECONDS = 300
+# The time allowed for each setup command that waits.
+WAIT_SECONDS = 30
+MAX_START_ATTEMPTS = 6
+
+
+@lru_cache(maxsize=16)
+def _build_settled_cluster(nodes: int, seed: int) -> Cluster:
+    """Return a settled default cluster. Most items start from a fork of it."""
+    cluster = Cluster(nodes, seed=seed)
+    cluster.settle()
+    return cluster
+
+
+class SetupError(Exception):
+    """Raised when an item cannot be set up. The message says which step failed."""
+
+
+class Stage:
+    """A running item. `runner` holds the learner's cluster and answers."""
+
+    def __init__(self, item: Item, seed: int = 0, until: datetime | None = None) -> None:
+        self.item, self.seed = item, seed
+        # The range of events that make up the hidden root cause.
+        self.broke = range(0)
+        self.has_handed_out = False
+        if item.needs_helm and (reason := helm.explain_unavailable()):
+            raise SetupError(f"{item.id} cannot be started, because {reason}")
+        try:
+            self.runner = self._set_up(None) if until is None else self._set_up_until(until)
+        except (
+            ApiError,
+            CommandFailedError,
+            EventLimitReached,
+            ValueError,
+            TypeError,
+            TimeoutError,
+            OverflowError,
+        ) as error:
+            raise SetupError(f"{item.id} cannot be started: {error}") from None
+        # The learner's own work has no event limit.
+        self.cluster.history.end = float("inf")
+        self.since = len(self.cluster.trace)
+        self.last = self.cluster.trace[self.since - 1]
+        self.before = InitialState(self.cluster.fork())
+
+    @property
+    def cluster(self) -> Any:
+        """The learner's cluster."""
+        return self.runner.cluster
+
+    def _set_up_until(self, until: datetime) -> Runner:
+        """Run the setup so that it ends at a given time, which keeps object ages correct."""
+        scripts = (self.item.start.script, self.item.broken, self.item.since)
+        steps = [step for script in scripts for step in script.steps]
+        # Most commands take no time, but some wait.
+        took = sum(parse_duration(s.rest) if s.word == "skip" else WAIT_SECONDS for s in steps)
+        took += 2 * WAIT_SECONDS
+        for _ in range(MAX_START_ATTEMPTS):
+            runner = self._set_up(until - timedelta(seconds=took))
+            early = (until - runner.cluster.now).total_seconds()
+            if early >= 0:
+                runner.cluster.run(early)
+                return runner
+            took += WAIT_SECONDS - int(early)
+        raise TimeoutError("its scripts take longer on every attempt")
+
+    def _set_up(self, epoch: datetime | None) -> Runner:
+        item, start = self.item, self.item.start
+        if epoch is None and isinstance(start.nodes, int) and not start.options:
+            cluster = _build_settled_cluster(start.nodes, self.seed).fork()
+        else:
+            cluster = Cluster(start.nodes, seed=self.seed, epoch=epoch, **start.options)
+        runner = Runner(cluster, item)
+        runner.limit_events()
+        cluster.settle()
+        for name, description in start.images.items():
+            cluster.add_image(name, description)
+        for given in start.apply:
+            cluster.apply(manifests.load(self._load_manifest(given)))
+        cluster.settle()
+        runner.run(start.script)
+        if item.kind != QUESTION:
+            before = len(cluster.trace)
+            runner.run(item.broken)
+            self.broke = range(before, len(cluster.trace))
+            runner.run(item.since)
+            if item.kind == INCIDENT and not item.since.steps:
+                cluster.run(UNNOTICED_SECONDS, quick=True)
+        runner.done.clear()
+        return runner
+
+    def _load_manifest(self, given: str) -> str:
+        if "\n" in given or ": " in given:
+            return given
+        file = INSTALLS.get(given) or paths.resolve_inside(self.item.folder, given)
+        return substitute_variables(
+            source.read_pack_file(file, manifests.MAX_MANIFEST_BYTES), self.item.names
+        )
+
+    def hand_out(self, folder: Path) -> None:
+        """Copy the item's files into the learner's folder, with the `vary` values filled in.
+
+        Raises:
+            SetupError: If a file cannot be copied, or its source or target is outside its folder.
+        """
+        size = 0
+        try:
+            for name, path in paths.walk(self.item.folder, list(self.item.files)):
+                target = paths.resolve_inside(folder, name)
+                if path.is_dir():
+                    target.mkdir(parents=True, exist_ok=True)
+                    continue
+                data = path.read_bytes()
+                with suppress(UnicodeDecodeError):
+                    data = substitute_variables(data.decode(), self.item.names).encode()
+                size += len(data)
+                paths.check_totals(0, size)
+                target.parent.mkdir(parents=True, exist_ok=True)
+                target.write_bytes(data)
+        except (ValueError, OSError) as error:
+            raise SetupError(f"cannot copy the files of {self.item.id}: {error}") from None
+        self.has_handed_out = True
+
+    def read_handouts(self) -> dict[str, str]:
+        """Return the item's files for a simulated terminal, by relative path."""
+        with tempfile.TemporaryDirectory() as folder:
+            self.hand_out(Path(folder))
+            return {
+                path.relative_to(folder).as_posix(): path.read_text("utf-8", "replace")
+                for path in sorted(Path(folder).rglob("*"))
+                if path.is_file()
+            }
+
+    def reset(self) -> None:
+        """Reset the cluster to its initial state."""
+        self.runner = Runner(self.before.cluster.fork(), self.item)
+        self.has_handed_out = False
+
+    def leads_to(self, cluster: Cluster) -> bool:
+        """Check whether a cluster's history includes the start of this item."""
+        return len(cluster.trace) >= self.since and cluster.trace[self.since - 1] == self.last
+
+    def fork(self) -> Runner:
+        """Return a runner on a copy of the cluster."""
+        return Runner(fork_cluster(self.cluster), self.item, self.runner.answer, self.runner.cause)
+
+    def run_checks(self, runner: Runner | None = None) -> list[CheckResult]:
+        """Run the checks on the learner's cluster, or on another runner's."""
+        return checks.run_checks(runner or self.runner, self.before)
+
+    def has_progress(self, results: list[CheckResult]) -> bool:
+        """Check whether any check passes now that failed at the start."""
+        passing = tuple(result.check for result in results if result.holds)
+        untouched = Runner(self.before.cluster, replace(self.item, checks=passing))
+        return bool(passing) and not all(result.holds for result in self.run_checks(untouched))
+
+    def is_root_cause(self, what: str) -> bool:
+        """Check whether a name, such as `quota/budget`, is the incident's root cause.
+
+        Raises ApiError if the name has an unknown kind.
+        """
+        events = [self.before.cluster.trace[number] for number in self.broke]
+        return causes.matches_cause(what, events, self.before.moment)
+
+    def find_true_options(self) -> str:
+        """Return the letters of a question's options that turn out to be true."""
+        later = self.fork()
+        later.run(self.item.broken)
+        return "".join(
+            letter
+            for letter, option in self.item.lettered.items()
+            if checks.run_check(later.cluster, option.when, later, self.before) is None
+        )

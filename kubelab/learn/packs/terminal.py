@@ -1,0 +1,203 @@
+"""Practice in a terminal, with a served cluster, the learner's shell and helper commands.
+
+One server and one kubeconfig are used for the whole session, and each item swaps in its own
+cluster. All files live in one temporary folder, which is removed however the shell exits.
+"""
+
+from __future__ import annotations
+
+import json
+import os
+import shlex
+import shutil
+import signal
+import subprocess
+import sys
+import tempfile
+import threading
+from pathlib import Path
+from typing import Any
+
+from kubelab.api.rest import Response
+from kubelab.learn.packs import shell_client, shells
+from kubelab.learn.packs.rendering import Renderable, escape_controls
+from kubelab.learn.packs.session import COMMANDS, PracticeSession
+from kubelab.learn.packs.stage import Stage
+
+PATH = "/kubelab/practice"
+HELP = (
+    "Commands: check · hint · next · back · again · solution · score · answer WORD · skip 5m · exit"
+)
+# The signals for termination and for a closed terminal.
+TERMINATION_SIGNALS = (signal.SIGTERM, signal.SIGHUP) if hasattr(signal, "SIGHUP") else ()
+# Keyboard signals, which are meant for the programs running in the shell.
+KEYBOARD_SIGNALS = (signal.SIGINT, signal.SIGQUIT) if hasattr(signal, "SIGQUIT") else ()
+# How long the shell has to exit after its terminal closes.
+EXIT_TIMEOUT_SECONDS = 2
+
+
+class Terminal:
+    """A practice session in a terminal."""
+
+    def __init__(self, sitting: PracticeSession, speed: float = 1.0) -> None:
+        self.sitting, self.speed = sitting, speed
+        sitting.changed = self.put
+        self.folder = Path(tempfile.mkdtemp(prefix="kubelab-"))
+        self.server: Any = None
+        self.lock = threading.Lock()
+        try:
+            self.put(sitting.stage)
+            self._write_commands()
+        except BaseException:
+            self.end()
+            raise
+
+    # The served cluster.
+
+    def put(self, stage: Stage) -> None:
+        """Serve an item's cluster, and copy its files to the learner's folder."""
+        # When the learner returns to a task, the files that they have edited must survive.
+        if not stage.has_handed_out:
+            stage.hand_out(self.work)
+        if self.server is None:
+            config = str(self.folder / "kubeconfig")
+            self.server = stage.cluster.serve(kubeconfig=config, speed=self.speed, served_by="")
+            self.server.services[PATH] = self.handle_request
+        else:
+            self.server.cluster = stage.cluster
+            # kubectl caches API discovery.
+            shutil.rmtree(self.folder / "cache", ignore_errors=True)
+
+    @property
+    def work(self) -> Path:
+        """The initial working directory of the learner's shell."""
+        directory = self.folder / "practice"
+        directory.mkdir(exist_ok=True)
+        return directory
+
+    # Helper commands.
+
+    def _write_commands(self) -> None:
+        """Write a wrapper script for each command, and for kubectl if it is not installed."""
+        server = self.server
+        settings = {
+            "host": "127.0.0.1",
+            "port": server.port,
+            "path": PATH,
+            "token": server.token,
+            "authority": server.authority.pem.decode(),
+        }
+        info = self.folder / "server.json"
+        info.write_text(json.dumps(settings), "utf-8")
+        info.chmod(0o600)
+        bin_ = self.folder / "bin"
+        bin_.mkdir()
+        python = shlex.quote(sys.executable)
+        program = f"{python} -I -S {shlex.quote(shell_client.__file__)} {shlex.quote(str(info))}"
+        for name in COMMANDS:
+            _write_script(bin_ / name, f'{program} {name} "$@"')
+        # In a terminal, `ssh` can open an interactive shell.
+        kubelab = shlex.join(shells.build_kubelab_command())
+        _write_script(bin_ / "ssh", f'{kubelab} ssh "$@"')
+        _write_script(bin_ / "k", 'kubectl "$@"')
+        if shutil.which("kubectl") is None:
+            _write_script(bin_ / "kubectl", f'{kubelab} kubectl "$@"')
+
+    def handle_request(self, body: bytes) -> Response:
+        """Handle a request from one of the helper commands."""
+        asked = json.loads(body)
+        # Hold the clock, because the forks used for grading share state with the cluster.
+        with self.lock, self.sitting.stage.cluster.lock:
+            output, status = self.run_command(asked["words"], asked.get("stdin", ""))
+        return Response(200, body=json.dumps({"text": output, "status": status}))
+
+    def run_command(self, words: list[str], stdin: str) -> tuple[str, int]:
+        """Run a command and return its output and exit status."""
+        name, *rest = words
+        try:
+            shown = self._dispatch(name, rest, stdin)
+        except Exception as error:
+            # A traceback would not help the learner, and the session should continue.
+            return escape_controls(f"error: {error}"), 1
+        return shown.plain(), 0 if not isinstance(shown, Renderable) or shown else 1
+
+    def _dispatch(self, name: str, rest: list[str], stdin: str) -> Renderable:
+        sitting = self.sitting
+        if name not in COMMANDS:
+            raise ValueError(f"unknown command {name!r}")
+        if name in ("answer", "cause", "back"):
+            return getattr(sitting, name)(" ".join(rest))  # type: ignore[no-any-return]
+        if hasattr(sitting, name):
+            return getattr(sitting, name)()  # type: ignore[no-any-return]
+        return sitting.act(name, " ".join(rest), stdin)
+
+    # The shell.
+
+    @property
+    def settings(self) -> dict[str, str]:
+        """The environment variables that point a shell at the cluster and helper commands."""
+        return {
+            "KUBECONFIG": self.server.kubeconfig,
+            "KUBECACHEDIR": str(self.folder / "cache"),
+            # A shell prompt that runs Git must not treat the pack's files as a bare repository.
+            "GIT_CONFIG_PARAMETERS": "'safe.bareRepository=explicit'",
+            "PATH": f"{self.folder / 'bin'}{os.pathsep}{os.environ.get('PATH', os.defpath)}",
+        }
+
+    def paste(self, text: str, limit_seconds: float = 120) -> tuple[int, str]:
+        """Run text in a shell as if it were pasted, and return its exit status and output."""
+        command, environment = ["sh", "-e", "-c", text], {**os.environ, **self.settings}
+        try:
+            ended = subprocess.run(
+                command,
+                env=environment,
+                cwd=self.work,
+                stdin=subprocess.DEVNULL,
+                stdout=subprocess.PIPE,
+                stderr=subprocess.STDOUT,
+                text=True,
+                check=False,
+                timeout=limit_seconds,
+            )
+        except subprocess.TimeoutExpired:
+            return 1, f"timed out after {limit_seconds:.0f} s"
+        return ended.returncode, ended.stdout
+
+    def run(self, signals: list[int]) -> None:
+        """Open the shell and wait for it to exit. `signals` collects the signals received."""
+        command, environment = shells.prepare_shell_command(self.folder, self.settings)
+        sys.stdout.write(f"{self.sitting.task().plain()}\n\n{HELP}\n")
+        sys.stdout.flush()
+        _wait_for_shell(subprocess.Popen(command, env=environment, cwd=self.work), signals)
+        # A closed terminal can signal more than once, even after Python has removed its handlers at
+        # shutdown. The signals cannot be ignored any earlier, because the shell would inherit that.
+        for number in (*KEYBOARD_SIGNALS, *TERMINATION_SIGNALS):
+            signal.signal(number, signal.SIG_IGN)
+
+    def end(self) -> None:
+        """Stop the server and remove the temporary folder."""
+        if self.server is not None:
+            self.server.stop()
+        shutil.rmtree(self.folder, ignore_errors=True)
+
+
+def _wait_for_shell(shell: subprocess.Popen[bytes], signals: list[int]) -> None:
+    """Wait for the shell to exit, and terminate it if the terminal closes."""
+    while True:
+        try:
+            shell.wait(0.2)
+            return
+        except subprocess.TimeoutExpired:
+            if any(number in TERMINATION_SIGNALS for number in signals):
+                break
+    shell.send_signal(signal.SIGHUP)
+    try:
+        shell.wait(EXIT_TIMEOUT_SECONDS)
+    except subprocess.TimeoutExpired:
+        shell.kill()
+        shell.wait()
+
+
+def _write_script(path: Path, line: str) -> None:
+    path.write_text(f"#!/bin/sh\nexec {line}\n", "utf-8")
+    path.chmod(0o700)

@@ -1,0 +1,166 @@
+"""Practice in the playground: the catalog of tasks, visitors' own packs and the task panel."""
+
+from __future__ import annotations
+
+import shutil
+from base64 import b64decode, b64encode
+from collections.abc import Iterator
+from dataclasses import replace
+from importlib.util import find_spec
+from pathlib import Path
+from typing import Any
+
+from kubelab.learn.packs import archives, checks, course, packs, selection, sources
+from kubelab.learn.packs.items import INCIDENT, Item, Pack
+from kubelab.learn.packs.progress import get_progress_store
+from kubelab.learn.packs.session import PracticeSession
+from kubelab.learn.packs.stage import Stage
+from kubelab.learn.packs.verdicts import truncate_value
+
+# Where the visitor's own packs are unpacked.
+PACKS = Path("packs")
+# These tasks sign a certificate, which needs the cryptography package.
+CERTIFICATE_TASKS = ("cka/user-certificate",)
+MAX_EXAM_MINUTES = 240
+
+
+def summarize_item(path: str, item: Item) -> dict[str, Any]:
+    """Return an item's entry in the catalog."""
+    return {
+        "id": path,
+        "title": item.title,
+        "kind": item.kind,
+        "area": item.area,
+        "minutes": item.minutes,
+    }
+
+
+def build_catalog() -> list[dict[str, Any]]:
+    """List the built-in packs, with the items that can be solved in a browser."""
+    catalog = []
+    for pack in map(packs.load_pack, packs.list_pack_names()):
+        items = [summarize_item(f"{pack.name}/{n}", packs.load_item(pack, n)) for n in pack.files]
+        items = [item for item in items if item["id"] not in CERTIFICATE_TASKS]
+        areas = [*pack.domains, *(item["area"] for item in items)]
+        items.sort(key=lambda item: (areas.index(item["area"]), item["minutes"], item["title"]))
+        catalog.append({"name": pack.name, "title": pack.title, "items": items})
+    return catalog
+
+
+def import_pack(files: dict[str, str] | None, link: str) -> dict[str, Any]:
+    """Load a pack from uploaded files or from a link.
+
+    The result lists the valid items, the errors in the other items, and the pack's files, so that
+    the page can store them.
+    """
+    if files is None:
+        source = sources.fetch_pack(link)
+    else:
+        given = {name: b64decode(data) for name, data in files.items()}
+        source = archives.pack_from_files("mine", given)
+        if len(given) == 1 and archives.is_archive(next(iter(given))):
+            source = archives.read_archive(*given.popitem())
+    folder = PACKS / source.folder
+    shutil.rmtree(folder, ignore_errors=True)
+    archives.write_files(source.files, folder)
+    pack = packs.load_unpacked(folder)
+    if source.item:
+        pack.files.setdefault(Path(source.item).stem, folder / source.item)
+    place = pack.folder.relative_to(Path.cwd()).as_posix()
+    items, wrong = [], []
+    for name in (*pack.order, *(name for name in pack.files if name not in pack.order)):
+        try:
+            items.append(summarize_item(f"{place}/{name}", packs.load_item(pack, name)))
+        except packs.PackError as error:
+            wrong.append(str(error))
+    if not items and not wrong:
+        raise packs.NotFoundError("no items found; an item needs `kind: Task` and a `title`")
+    return {
+        "name": folder.name,
+        "title": pack.title,
+        "items": items,
+        "wrong": wrong,
+        "first": f"{place}/{Path(source.item).stem}" if source.item else "",
+        "link": link,
+        "files": {
+            f"{folder.name}/{name}": b64encode(data).decode() for name, data in source.files.items()
+        },
+    }
+
+
+def choose_task(path: str) -> list[tuple[Pack, str]]:
+    """Return the items of a session with a single task. Raise ValueError if it cannot run here."""
+    if path in CERTIFICATE_TASKS and find_spec("cryptography") is None:
+        raise ValueError(
+            f"{path} needs to sign certificates, which a browser cannot do; run it on your own "
+            "machine"
+        )
+    pack, name = packs.resolve_location(path)
+    if not name:
+        raise ValueError(f"{path} is a pack; choose one of its tasks")
+    return [(pack, name)]
+
+
+def choose_exam(path: str, minutes: int, seed: int, solved: list[str]) -> list[tuple[Pack, str]]:
+    """Choose tasks as `kubelab practice --exam` does: by domain weight, unsolved ones first."""
+    if not 1 <= minutes <= MAX_EXAM_MINUTES:
+        raise ValueError(f"an exam takes from 1 to {MAX_EXAM_MINUTES} minutes, got {minutes}")
+    for name in solved:
+        get_progress_store().get_entry(name.removeprefix(f"{PACKS}/"))["passed"] = True
+    pack, _ = packs.resolve_location(path)
+    files = {n: file for n, file in pack.files.items() if f"{path}/{n}" not in CERTIFICATE_TASKS}
+    return selection.select_items(replace(pack, files=files), seed, minutes, exam=True)
+
+
+def describe(session: PracticeSession) -> dict[str, Any]:
+    """Return what the task panel shows. An exam reveals no checks, and no score until its end."""
+    item, entry = session.item, session.entry
+    return {
+        "title": item.title,
+        "kind": item.kind,
+        "area": item.area,
+        "minutes": item.minutes,
+        "text": item.text,
+        "files": list(item.files),
+        "options": {letter: option.says for letter, option in item.lettered.items()},
+        "answer": session.stage.runner.answer,
+        "checks": [] if session.exam else [check.that for check in item.checks],
+        "hints": list(item.hints[: entry.hints]),
+        "hints_left": len(item.hints) - entry.hints,
+        "solution": item.solution.text if entry.shown else "",
+        "solved": not session.exam and entry.share == 1,
+        "needs_cause": item.kind == INCIDENT
+        and (session.exam or (0 < entry.share < 1 and not entry.missing)),
+        "exam": _describe_exam(session) if session.exam else None,
+    }
+
+
+def _describe_exam(session: PracticeSession) -> dict[str, Any]:
+    exam: dict[str, Any] = {
+        "position": session.at,
+        "opened": [entry.begun for entry in session.entries],
+    }
+    if session.over:
+        exam["results"] = [
+            summarize_item(entry.name, entry.item)
+            | {"share": entry.share, "missing": entry.missing}
+            for entry in session.entries
+        ]
+        exam["lessons"] = [course.get_notebook_title(n) for n in session.lessons_to_review()]
+    return exam
+
+
+def iter_check_results(stage: Stage) -> Iterator[dict[str, Any]]:
+    """Run a task's checks one at a time, so that the terminal can respond in between."""
+    for result in checks.iter_checks(stage.runner, stage.before):
+        failure = result.failed
+        if failure is None:
+            yield {"passed": True}
+        else:
+            saw = truncate_value(" ".join(failure.saw.split()))
+            yield {
+                "passed": False,
+                "checked": failure.looked_at,
+                "saw": saw,
+                "wanted": failure.wanted,
+            }

@@ -1,0 +1,441 @@
+"""The Python side of the playground: a terminal, practice tasks and shared links.
+
+Every action of the visitor is logged with the time of the terminal session. The simulation is
+deterministic, so a link only needs that log to rebuild the cluster, the files and the scrollback.
+A link has these fields:
+
+    version   4
+    start     {"nodes", "seed"}, or {"item"} for a practice task. If the visitor continued from a
+              link of version 1, it also has that link's `acts` and `end`.
+    actions   [[nanoseconds, kind, *arguments], ...], with the kinds of `Playground._perform` and
+              `RecordingJournal.repeat`
+    end       The time at which the link was made.
+    last      The time, target and verb of the last event, to detect a replay that differs.
+    view      The workbench's tab (`scene`) and its position.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from functools import partial
+from pathlib import Path
+from typing import Any, cast
+
+from kubelab import views
+from kubelab.cluster import Cluster
+from kubelab.learn.packs import scripts, selftest
+from kubelab.learn.packs.items import QUESTION
+from kubelab.learn.packs.packs import resolve_location
+from kubelab.learn.packs.session import COMMANDS, PracticeSession
+from kubelab.learn.packs.stage import Stage
+from kubelab.learn.packs.task_terminal import restrict_to_learner
+from kubelab.learn.playground import old_links, places, practice, worker
+from kubelab.learn.playground.old_links import MAX_SECONDS, LinkRefusedError
+from kubelab.learn.playground.recording import RecordingJournal, get_plain_options
+from kubelab.node.programs.pyapp import compiler
+from kubelab.node.runtime.custom_images.store import SHOP_MANIFEST
+from kubelab.sim.history import EventLimitReached
+from kubelab.sim.kernel import EPOCH_NS, SECOND
+from kubelab.tools.kubectl import commands
+from kubelab.tools.terminal.session import TerminalSession
+from kubelab.views.core import widget as live
+from kubelab.views.core.controls.journal import get_journal
+from kubelab.views.core.cursor import Cursor
+from kubelab.views.core.view import View
+from kubelab.views.dashboard_view.tabs import MAP, TABS
+
+# Version 3 only added kinds of action and fields of the cursor, so version 2 needs no conversion.
+LINK_VERSION = 4
+# Limits on what a shared link can request.
+MAX_NODES, MAX_ACTIONS, MAX_EVENTS = 100, 2000, 300_000
+# The most simulated time that one command can skip. A day takes a browser several seconds.
+MAX_SKIP_SECONDS = 86_400
+# A task allows its views these verbs, which only repeat what Ask and Send do.
+PROBING_VERBS = ("resolve", "send_requests")
+# The actions that are methods of the terminal session.
+TERMINAL_ACTIONS = ("feed", "interrupt", "end_input", "close_editor", "write_file", "resize")
+# The terminal has its own `ssh`.
+PRACTICE_COMMANDS = tuple(word for word in COMMANDS if word not in ("ssh", "skip"))
+EXAMPLES = Path(__file__).with_name("examples")
+HOME = "/home/learner/"
+FIRST_FILE = "examples/web.yaml"
+DEFAULT_START = {"nodes": 3, "seed": 0}
+
+_compile_source = compiler.compile_source
+
+
+class Playground(worker.Page):
+    """Handles the requests of the playground. Most of them return the result of `_poll`."""
+
+    def __init__(self, cluster: Cluster) -> None:
+        super().__init__(cluster)
+        # New sessions with the default settings start from a copy of this cluster.
+        self.empty = cluster.fork()
+        self.examples = {
+            path.relative_to(EXAMPLES).as_posix(): path.read_text("utf-8")
+            for path in sorted(EXAMPLES.rglob("*"))
+            if path.is_file()
+        } | {"shop.yaml": SHOP_MANIFEST.read_text("utf-8")}
+        # Python apps run in the same interpreter as this module. Those from a link need consent.
+        self.allows_python, self.blocked_python = True, False
+        self.position: dict[str, Any] | None = None
+        self._start(DEFAULT_START)
+
+    # Sessions.
+
+    def _start(self, start: dict[str, Any], session: PracticeSession | None = None) -> None:
+        """Begin a new terminal session, with an empty cluster or with that of a practice task."""
+        nodes, seed = start.get("nodes", 3), int(start.get("seed", 0))
+        if start.get("item"):
+            session = PracticeSession(practice.choose_task(str(start["item"])))
+        if session is not None:
+            cluster = session.stage.cluster
+        elif "acts" in start:
+            cluster = worker.story(nodes, seed)
+        else:
+            cluster = (
+                self.empty.fork() if start == DEFAULT_START else worker.create_cluster(nodes, seed)
+            )
+        self.start, self.session, self.cluster = start, session, cluster
+        self._attach_journal()
+        if "acts" in start:
+            cluster.history.end = MAX_EVENTS
+            old_links.replay(cluster, session, start["acts"], start["end"])
+            cluster.history.end = float("inf")
+        self.stage: Stage | None = None
+        self.actions: list[list[Any]] = []
+        self.results: Iterator[dict[str, Any]] = iter(())
+        self.terminal = TerminalSession(cluster)
+        self.terminal.commands["skip"] = self.terminal.commands["run"] = self._skip_time
+        if session is None:
+            for name, text in self.examples.items():
+                self.terminal.write_file(f"{HOME}examples/{name}", text)
+        else:
+            restrict_to_learner(self.terminal)
+            for word in PRACTICE_COMMANDS:
+                self.terminal.commands[word] = partial(self._run_practice_command, word)
+        self._follow_cluster()
+
+    def _attach_journal(self) -> None:
+        journal = get_journal(self.cluster)
+        if not isinstance(journal, RecordingJournal):
+            journal = RecordingJournal(self.cluster, lambda: self.terminal)
+            journal.session.commands["skip"] = self._skip_time
+            if self.session is not None:
+                restrict_to_learner(journal.session, PROBING_VERBS)
+            journal.install()
+        self.journal = journal
+
+    def _skip_time(self, arguments: list[str], stdin: str) -> tuple[str, int]:
+        try:
+            seconds = scripts.parse_duration(" ".join(arguments))
+        except ValueError:
+            seconds = -1
+        if not 0 <= seconds <= MAX_SKIP_SECONDS:
+            return "skip: expected a duration of at most one day, such as 30 or 5m\n", 2
+        cast(Cluster, self.terminal.cluster).run(seconds, quick=True)
+        return "", 0
+
+    def _run_practice_command(self, word: str, arguments: list[str], stdin: str) -> tuple[str, int]:
+        assert self.session is not None
+        if word == "next" and not self.session.exam:
+            return "To continue, press Next task above the terminal.\n", 0
+        output = old_links.run_practice_command(self.session, word, " ".join(arguments), stdin)
+        return output.plain() + "\n", 0 if output else 1
+
+    def _follow_cluster(self) -> None:
+        """Keep the terminal, the task and the view on one cluster when either replaces it."""
+        stage = self.session and self.session.stage
+        if stage and (stage is not self.stage or stage.cluster is not self.cluster):
+            if stage.cluster is not self.terminal.cluster:
+                self.terminal.set_cluster(stage.cluster)
+            if not stage.has_handed_out:
+                for name, text in stage.read_handouts().items():
+                    self.terminal.write_file(HOME + name, text)
+            self.stage = stage
+        self.cluster = self.terminal.cluster
+        self._attach_journal()
+        if stage:
+            stage.runner.cluster = self.cluster
+
+    def _poll(self) -> dict[str, Any]:
+        """Return everything that has changed for the terminal and the task panel."""
+        update = self.terminal.poll()
+        live.refresh_stale_views()
+        editor, page = update.editor, update.page
+        return {
+            "output": update.output,
+            "clear": update.clear,
+            "prompt": update.prompt,
+            "editor": editor and {"path": editor.path, "text": editor.text},
+            "page": page and _describe_page(page),
+            "stale_view": self.live is None or self.live.root.cluster is not self.cluster,
+            "seconds": (self.cluster.world.now - EPOCH_NS) // SECOND,
+            "task": self.session and practice.describe(self.session),
+            "blocked_python": self.blocked_python,
+        }
+
+    # Actions.
+
+    def _perform(self, kind: str, *arguments: Any) -> Any:
+        """Perform one action, for the visitor or from a link."""
+        result = None
+        if kind in TERMINAL_ACTIONS or kind == "open_page":
+            result = getattr(self.terminal, kind)(*arguments)
+        elif kind == "practice" and self.session and arguments[0] in (*PRACTICE_COMMANDS, "finish"):
+            result = old_links.run_practice_command(self.session, *map(str, arguments))
+        elif kind == "view":
+            scene, options, content = arguments
+            old_links.send_command(old_links.SCENES[scene](self.cluster).change(**options), content)
+        else:
+            self.journal.repeat(kind, *arguments)
+        self._follow_cluster()
+        return result
+
+    def _act(self, kind: str, *arguments: Any) -> Any:
+        """Perform and log one of the visitor's actions."""
+        time = self.terminal.elapsed_ns
+        result = self._perform(kind, *arguments)
+        self.actions.append([time, kind, *arguments])
+        return result
+
+    def command_view(self, widget: worker.Widget, content: dict[str, Any]) -> None:
+        """Pass a command to the workbench, and log what it did to the cluster."""
+        assert self.live is not None
+        time, before = self.terminal.elapsed_ns, self.journal.get_moment()
+        self.journal.start_recording()
+        super().command_view(widget, content)
+        actions = self.journal.finish_recording(self.live.view.owner)
+        if actions and actions[0][0] == "step" and self.actions:
+            if self.actions[-1][1:] == ["step", *before]:
+                # Play advances several times a second, which would soon fill the link.
+                time = self.actions.pop()[0]
+        self.actions += [[time, *action] for action in actions]
+
+    def on_tick(self, seconds: float = 0) -> dict[str, Any]:
+        """Let simulated time pass."""
+        if seconds:
+            self.terminal.advance(min(seconds, MAX_SKIP_SECONDS))
+            self._follow_cluster()
+            self.show_present()
+        return self._poll()
+
+    def on_terminal(self, kind: str, arguments: list[Any]) -> dict[str, Any]:
+        """Pass a line, a control key, a saved file or a new width to the terminal."""
+        self._act(kind, *arguments)
+        previous = self.actions[-2] if len(self.actions) > 1 else []
+        if kind in ("write_file", "resize") and previous[1:-1] == [kind, *arguments[:-1]]:
+            # The editor saves continually, but a link only needs the last version.
+            del self.actions[-2]
+        return self._poll()
+
+    def on_complete(self, line: str) -> dict[str, Any]:
+        """Return the Tab completions of a line."""
+        completion = self.terminal.complete(line)
+        return {"start": completion.start, "candidates": list(completion.candidates)}
+
+    def on_files(self, path: str = "") -> dict[str, Any]:
+        """List the files in the home directory, and return the text of one of them."""
+        files = [name.removeprefix(HOME) for name in self.terminal.list_files()]
+        if path not in files:
+            path = min(
+                files, key=lambda name: (name != FIRST_FILE, name.startswith(".")), default=""
+            )
+        return {"files": files, "path": path, "text": path and self.terminal.read_file(HOME + path)}
+
+    def on_validate(self, text: str) -> list[dict[str, Any]]:
+        """Validate manifests on a fork of the cluster, and return the errors with line numbers."""
+        if not text.strip():
+            return []
+        _, _, errors = commands.execute(self.cluster.fork(), "create --dry-run=server -f -", text)
+        lines = [line for line in errors.splitlines() if line and "(AlreadyExists)" not in line]
+        return [places.locate_error(text, line) for line in lines]
+
+    def on_preview(self, url: str = "") -> dict[str, Any]:
+        """List the URLs that lead to an app, and load one of them."""
+        urls = list(self.terminal.list_urls())
+        url = url or (*urls, "")[0]
+        return {"urls": urls, "page": _describe_page(self._act("open_page", url)) if url else None}
+
+    # Practice.
+
+    def on_reset(self, item: str = "") -> dict[str, Any]:
+        """Start over with an empty cluster, or start a practice task."""
+        self._start({"item": item} if item else DEFAULT_START)
+        self.allows_python, self.blocked_python = True, False
+        return self._poll()
+
+    def on_exam(self, pack: str, minutes: int, seed: int, solved: list[str]) -> dict[str, Any]:
+        """Start an exam. The page keeps the time, and finishes the exam when it is up."""
+        chosen = practice.choose_exam(pack, minutes, seed, solved)
+        self._start({}, PracticeSession(chosen, seed, exam=True))
+        return self._poll()
+
+    def on_practice(self, word: str, rest: str = "") -> dict[str, Any]:
+        """Run a command of the task panel."""
+        output = self._act("practice", word, rest)
+        return self._poll() | {"message": output.plain()}
+
+    def on_check(self, index: int) -> dict[str, Any]:
+        """Run one of the task's checks. Index 0 takes a new copy of the cluster for all of them."""
+        if self.session is None or self.session.exam or self.session.item.kind == QUESTION:
+            raise ValueError("there is nothing to check")
+        if index == 0:
+            self.results = practice.iter_check_results(self.session.stage)
+        return next(self.results)
+
+    def on_pack(self, files: dict[str, str] | None = None, link: str = "") -> dict[str, Any]:
+        """Load one of the visitor's own packs."""
+        return practice.import_pack(files, link)
+
+    def on_selftest(self, item: str) -> dict[str, Any]:
+        """Return the output of `kubelab practice --test` for one item."""
+        return {"text": "\n".join(selftest.check_item(*resolve_location(item)).format_lines())}
+
+    # Links.
+
+    def on_state(self) -> dict[str, Any]:
+        """Return the state that a link needs in order to reproduce this page."""
+        if self.session is not None and self.session.exam:
+            raise ValueError("an exam cannot be shared")
+        if len(self.actions) > MAX_ACTIONS or len(self.cluster.trace) > MAX_EVENTS:
+            raise ValueError(f"a link has at most {MAX_ACTIONS} actions and {MAX_EVENTS} events")
+        state = {
+            "version": LINK_VERSION,
+            "start": self.start,
+            "actions": self.actions,
+            "end": self.terminal.elapsed_ns,
+            "last": self._identify_last_event(),
+        }
+        if self.session is not None and practice.PACKS in Path(self.start["item"]).parents:
+            state["pack"] = self.session.entry.pack.title
+        if self.live is not None:
+            view = self.live.root.inner or self.live.root
+            state["view"] = {
+                "scene": self.live.root.describe_tabs()["tab"],
+                "options": get_plain_options(view),
+                "by": view.by,
+                # JavaScript would round the time if it were a number.
+                "cursor": [*view.cursor[:-1], str(view.cursor.ns)],
+                "past": view.is_past,
+                "selection": view.desk.selection,
+            }
+        return state
+
+    def _identify_last_event(self) -> list[Any]:
+        event = self.cluster.trace[-1]
+        return [event.ns - EPOCH_NS, event.target, event.verb]
+
+    def on_restore(self, link: Any, trusted: bool = False) -> dict[str, Any]:
+        """Rebuild the session in a link.
+
+        An invalid link raises ValueError and leaves the page unchanged. A link from another release
+        may replay differently, which the result reports as `differs`.
+        """
+        before = dict(vars(self))
+        try:
+            link = _migrate(link)
+            item = link["start"].get("item")
+            if link.get("pack") and not any(Path(f"{item}.{e}").exists() for e in ("yaml", "yml")):
+                return {"needs": str(link["pack"])}
+            self.allows_python, self.blocked_python = trusted, False
+            self._replay(link)
+            differs = link.get("last") not in (None, self._identify_last_event())
+            self.position = None if differs else link.get("view")
+        except Exception as error:
+            vars(self).update(before)
+            if isinstance(error, EventLimitReached):
+                raise ValueError(f"a link has at most {MAX_EVENTS} events") from error
+            raise (
+                error if isinstance(error, LinkRefusedError) else ValueError("it is damaged")
+            ) from error
+        return self._poll() | {"differs": differs, "history": list(self.terminal.history)}
+
+    def _replay(self, link: dict[str, Any]) -> None:
+        start, actions, end = link["start"], link["actions"], link["end"]
+        sizes = [(start.get("nodes", 3) - 1, MAX_NODES - 1), (len(actions), MAX_ACTIONS)]
+        sizes.append((len(start.get("acts", ())), MAX_ACTIONS))
+        if not all(isinstance(size, int) and 0 <= size <= limit for size, limit in sizes):
+            raise LinkRefusedError(
+                f"a link has at most {MAX_NODES} nodes and {MAX_ACTIONS} actions"
+            )
+        if max([end, *(action[0] for action in actions)]) > MAX_SECONDS * SECOND:
+            raise LinkRefusedError("a link can cover at most a week of simulated time")
+        self._start(start)
+        for time, kind, *arguments in actions:
+            self._advance_to(time)
+            self._perform(kind, *arguments)
+        self.actions = list(actions)
+        self._advance_to(end)
+        self.cluster.history.end = float("inf")
+
+    def _advance_to(self, time: int) -> None:
+        self.cluster.history.end = MAX_EVENTS
+        if time > self.terminal.elapsed_ns:
+            self.terminal.advance_to(time)
+            self._follow_cluster()
+
+    def on_open(self, name: str = MAP, width: float = 0) -> dict[str, Any]:
+        """Open the workbench at a tab and, if a link has just been restored, at the link's step."""
+        tab = name if name in TABS else MAP
+        position, self.position = self.position, None
+        if position is not None:
+            try:
+                return self.display(_open_at(self.cluster, tab, position), width)
+            except (ValueError, TypeError, LookupError, AttributeError):
+                views.dashboard(self.cluster).select("", "").now()
+        return self.display(views.dashboard(self.cluster).select("tab", tab), width)
+
+    def compile_app_source(self, source: Any, path: str) -> Any:
+        """Compile a file of a Python app, unless it may come from a link that is not trusted."""
+        if not self.allows_python:
+            self.blocked_python = True
+            raise PermissionError("kubelab does not run Python from a link until you allow it")
+        return _compile_source(source, path)
+
+
+def _migrate(link: dict[str, Any]) -> dict[str, Any]:
+    """Convert a link of version 1, whose manifest becomes a file."""
+    if link.get("version", 1) in (2, 3, LINK_VERSION):
+        return link
+    if "version" in link:
+        raise LinkRefusedError("it was made by a newer version of kubelab")
+    start = {key: link[key] for key in ("nodes", "seed", "item") if key in link}
+    return {
+        "start": start | {"acts": link.get("acts", []), "end": link.get("end", [0, 0])},
+        "actions": [[0, "write_file", f"{HOME}manifest.yaml", str(link.get("text", ""))]],
+        "end": 0,
+        "last": link.get("last"),
+        "pack": link.get("pack"),
+    }
+
+
+def _open_at(cluster: Cluster, tab: str, position: dict[str, Any]) -> View:
+    bench = views.dashboard(cluster)
+    if position["selection"]:
+        kind, name = map(str, position["selection"])
+        bench.desk.selection = kind, name
+    view = bench.select("tab", tab).innermost
+    # The map stands in for a tab that no longer exists.
+    if position["scene"] == tab:
+        view.change(**position["options"])
+    view.climb(position["by"])
+    cursor = Cursor(*map(int, position["cursor"]))
+    view.jump(cursor.event)
+    view.cursor = cursor
+    if not position["past"]:
+        # Step may have run the cluster slightly ahead of the picture.
+        view.ahead, view.desk.event = (cursor.event, len(view.cluster.trace)), None
+    view.state()
+    return bench
+
+
+def _describe_page(page: Any) -> dict[str, Any]:
+    return {"url": page.url, "status": page.status, "html": page.html, "error": page.error}
+
+
+def start(cluster: Cluster | None = None) -> Playground:
+    """Make this worker serve a new playground, and return it."""
+    playground = worker.page = Playground(cluster or worker.create_cluster())
+    compiler.compile_source = playground.compile_app_source  # type: ignore[assignment]
+    return playground

@@ -1,0 +1,343 @@
+"""Build the DNS records for Services and pods, as a pure function of a query and API objects.
+
+A name under `svc` refers to a Service, one of its endpoints (by hostname, or by IP address with
+dashes) or one of its ports. A name under `pod` encodes an IP address. A Service with a ClusterIP
+resolves to that address whether or not any pod is ready. A headless Service resolves to its ready
+endpoints, and an ExternalName Service resolves to a CNAME.
+
+A name that does not exist returns NXDOMAIN. A name that exists but has no record of the requested
+type returns NOERROR with no answers (NODATA). Both responses include the zone's SOA record.
+
+Upstream: CoreDNS's plugin/kubernetes and plugin/backend_lookup.go, which implement version 1.1.0 of
+the DNS-based service discovery specification. Multicluster zones are not supported.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from typing import Any
+
+from kubelab.api.objects import Obj, get, key_of, name_of, namespace_of
+from kubelab.network.addresses import is_address
+from kubelab.network.dns.names import (
+    KubernetesPluginOptions,
+    LookupCaches,
+    NoSuchName,
+    PluginReply,
+    Target,
+    extract_address_from_reverse,
+    find_zone,
+    get_ready_endpoints,
+    index_by_service,
+    port_matches,
+    to_fqdn,
+)
+from kubelab.network.payloads import ResourceRecord
+
+DNS_SCHEMA_VERSION = "1.1.0"
+VERSION_TTL = 28800
+# The maximum length of a CNAME chain.
+MAX_CNAME_DEPTH = 8
+
+# Resolves an external name and type to the records that the upstream server returns.
+Upstream = Callable[[str, str], "tuple[ResourceRecord, ...] | None"]
+
+
+def resolve_query(
+    caches: LookupCaches,
+    options: KubernetesPluginOptions,
+    name: str,
+    type_: str,
+    upstream: Upstream | None = None,
+) -> PluginReply:
+    """Build the reply to a query. `name` must be absolute and is matched case-insensitively."""
+    lowered = name.lower()
+    zone = find_zone(options, lowered)
+    if not zone:
+        return PluginReply("", passed_on=True)
+    if type_ in ("AXFR", "IXFR"):
+        return PluginReply("REFUSED")
+    question = RecordBuilder(caches, options, zone, upstream)
+    owner = name[len(name) - len(zone) :]
+    soa = (question.build_soa(owner),)
+    try:
+        reply = question.resolve(name, lowered, type_)
+    except NoSuchName:
+        if any(lowered.endswith(suffix) for suffix in options.fallthrough):
+            return PluginReply("", passed_on=True)
+        return PluginReply("NXDOMAIN", (), soa)
+    return reply if reply.answers else PluginReply("NOERROR", (), soa, origin=reply.origin)
+
+
+class RecordBuilder:
+    """Resolves a single query against the caches."""
+
+    def __init__(
+        self,
+        caches: LookupCaches,
+        options: KubernetesPluginOptions,
+        zone: str,
+        upstream: Upstream | None,
+    ) -> None:
+        self.caches = caches
+        self.options = options
+        self.zone = zone
+        self.upstream = upstream
+
+    def build_soa(self, owner: str) -> ResourceRecord:
+        """Return the zone's SOA record, whose TTL determines how long a denial may be cached."""
+        ttl = self.options.ttl
+        data = f"ns.dns.{owner} hostmaster.{owner} {self.caches.serial} 7200 1800 86400 {ttl}"
+        return ResourceRecord(owner, min(ttl, 300), "SOA", data)
+
+    def resolve(self, name: str, lowered: str, type_: str) -> PluginReply:
+        """Return the records for a name in one of the configured zones."""
+        if type_ == "SOA" and lowered == self.zone:
+            return PluginReply("NOERROR", (self.build_soa(name),))
+        if type_ == "NS" and lowered == self.zone:
+            return self._build_ns_reply(name)
+        if type_ == "TXT" and lowered == f"dns-version.{self.options.zone}":
+            text = ResourceRecord(name, VERSION_TTL, "TXT", f'"{DNS_SCHEMA_VERSION}"')
+            return PluginReply("NOERROR", (text,), origin="specification")
+        if type_ == "PTR":
+            address = extract_address_from_reverse(lowered)
+            if address:
+                return self._build_ptr_reply(name, address)
+        targets = self.find(lowered)
+        origin = targets[0].origin if targets else ""
+        if type_ in ("A", "AAAA"):
+            return PluginReply(
+                "NOERROR", self._build_address_records(name, lowered, type_, targets), origin=origin
+            )
+        if type_ == "CNAME" and targets and not is_address(targets[0].host):
+            alias = ResourceRecord(name, self.options.ttl, "CNAME", to_fqdn(targets[0].host))
+            return PluginReply("NOERROR", (alias,), origin=origin)
+        if type_ == "SRV":
+            return self._build_srv_reply(name, targets)._replace(origin=origin)
+        return PluginReply("NOERROR", origin=origin)
+
+    # Finding the targets of a name.
+
+    def find(self, name: str) -> list[Target]:
+        """Return the targets of a lowercase name, or an empty list if it exists but has none."""
+        if name == self.zone:
+            return []
+        if name == f"ns.dns.{self.zone}":
+            return [target._replace(name=name) for target in self._find_own_services()]
+        labels = name.removesuffix("." + self.zone).split(".")
+        category = labels.pop()
+        if category not in ("svc", "pod"):
+            raise NoSuchName
+        if not labels:
+            return []
+        namespace = labels.pop()
+        if not self._is_namespace_exposed(namespace):
+            raise NoSuchName
+        if not labels:
+            if category == "pod" and self.options.pods == "disabled":
+                raise NoSuchName
+            return []
+        subject = labels.pop()
+        if len(labels) > 2:
+            raise NoSuchName
+        if category == "pod":
+            return self._find_pod(namespace, subject, name)
+        endpoint = labels[0] if len(labels) == 1 else ""
+        port, protocol = (labels[0], labels[1]) if len(labels) == 2 else ("", "")
+        return self._find_service(
+            namespace, subject, endpoint, port.removeprefix("_"), protocol.removeprefix("_")
+        )
+
+    def _is_namespace_exposed(self, namespace: str) -> bool:
+        """Check whether a namespace exists and the Corefile exposes it."""
+        exposed = self.options.namespaces
+        return self.caches.namespaces.get(namespace) is not None and (
+            not exposed or namespace in exposed
+        )
+
+    def _find_pod(self, namespace: str, subject: str, name: str) -> list[Target]:
+        """Resolve an IP address written with dashes. Pod names themselves are not DNS names."""
+        if self.options.pods == "disabled":
+            raise NoSuchName
+        is_ipv4 = subject.count("-") == 3 and "--" not in subject
+        address = subject.replace("-", "." if is_ipv4 else ":")
+        if not is_address(address):
+            raise NoSuchName
+        if self.options.pods == "verified" and self.caches.pods is not None:
+            pods = self.caches.pods.get_by_index("address", address)
+            if not any(namespace_of(pod) == namespace for pod in pods):
+                raise NoSuchName
+        return [Target(address, 0, name, "the name itself")]
+
+    def _find_service(
+        self, namespace: str, name: str, endpoint: str, port: str, protocol: str
+    ) -> list[Target]:
+        service = self.caches.services.get(f"{namespace}/{name}")
+        if service is None:
+            raise NoSuchName
+        spec = service["spec"]
+        key = key_of(service)
+        fqdn = f"{name}.{namespace}.svc.{self.zone}"
+        if spec.get("type") == "ExternalName":
+            if endpoint or is_address(spec.get("externalName", "")):
+                raise NoSuchName
+            return [Target(spec["externalName"], 0, fqdn, f"service {key}")]
+        headless = spec.get("clusterIP") == "None"
+        if self.options.ignore_empty_service and not headless:
+            # With `ignore empty_service`, a Service without ready endpoints does not exist.
+            if not any(map(get_ready_endpoints, self.caches.slices.get_by_index("service", key))):
+                raise NoSuchName
+        if headless or endpoint:
+            targets = self._find_endpoints(key, fqdn, endpoint, port, protocol)
+        else:
+            addresses = spec.get("clusterIPs") or [spec.get("clusterIP", "")]
+            targets = [
+                Target(address, entry["port"], fqdn, f"service {key}")
+                for entry in spec.get("ports") or ()
+                if port_matches(port, entry.get("name"), protocol, entry.get("protocol"))
+                for address in addresses
+                if address
+            ]
+        if not targets:
+            raise NoSuchName
+        return targets
+
+    def _find_endpoints(
+        self, key: str, fqdn: str, endpoint: str, port: str, protocol: str
+    ) -> list[Target]:
+        """Return a Service's ready endpoints, once for each matching port."""
+        out: list[Target] = []
+        for slice_ in (
+            self.caches.slices.get_by_index("service", key) if self.options.endpoints else ()
+        ):
+            ports: Any = slice_.get("ports") or ({"name": "", "port": -1},)
+            for entry in get_ready_endpoints(slice_):
+                label = self.get_endpoint_hostname(entry)
+                if endpoint and endpoint != label:
+                    continue
+                for item in ports:
+                    if port_matches(port, item.get("name"), protocol, item.get("protocol")):
+                        number = item.get("port")
+                        number = -1 if number is None else number
+                        name = f"{label}.{fqdn}"
+                        address = entry["addresses"][0]
+                        out.append(Target(address, number, name, f"endpoints of {key}"))
+        return out
+
+    def get_endpoint_hostname(self, entry: Obj) -> str:
+        """Return an endpoint's DNS label: its hostname, or else its IP address with dashes."""
+        if entry.get("hostname"):
+            return str(entry["hostname"])
+        if self.options.endpoint_pod_names and get(entry, "targetRef", "name"):
+            return str(entry["targetRef"]["name"])
+        return str(entry["addresses"][0]).replace(".", "-").replace(":", "-")
+
+    # Building records.
+
+    def _build_address_records(
+        self, name: str, lowered: str, type_: str, targets: list[Target], depth: int = 0
+    ) -> tuple[ResourceRecord, ...]:
+        out: dict[ResourceRecord, None] = {}
+        version = 4 if type_ == "A" else 6
+        for item in targets:
+            if is_address(item.host):
+                if (":" in item.host) == (version == 6):
+                    out[ResourceRecord(name, self.options.ttl, type_, item.host)] = None
+                continue
+            target = to_fqdn(item.host)
+            if target.lower() == lowered or depth >= MAX_CNAME_DEPTH:
+                continue
+            alias = ResourceRecord(name, self.options.ttl, "CNAME", target)
+            if target.lower().endswith("." + self.zone):
+                inside = target.lower()
+                try:
+                    alias_targets = self.find(inside)
+                except NoSuchName:
+                    continue
+                rest = self._build_address_records(target, inside, type_, alias_targets, depth + 1)
+                if not rest:
+                    continue
+            else:
+                outside = self.upstream(target, type_) if self.upstream else None
+                if outside is None:
+                    continue
+                rest = outside
+            out[alias] = None
+            out.update(dict.fromkeys(rest))
+        return tuple(out)
+
+    def _build_srv_reply(self, name: str, targets: list[Target]) -> PluginReply:
+        """Build an SRV record for each port, with its target's address as an additional record."""
+        targets = [item for item in targets if is_address(item.host)]
+        weight = max(1, 100 * 100 // (100 * len(targets))) if targets else 0
+        ttl = self.options.ttl
+        answers: dict[ResourceRecord, None] = {}
+        additional: dict[ResourceRecord, None] = {}
+        for item in targets:
+            if item.port < 1:
+                continue
+            data = f"0 {weight} {item.port} {item.name}"
+            answers[ResourceRecord(name, ttl, "SRV", data)] = None
+            type_ = "AAAA" if ":" in item.host else "A"
+            additional[ResourceRecord(item.name, ttl, type_, item.host)] = None
+        return PluginReply("NOERROR", tuple(answers), (), tuple(additional))
+
+    def _build_ptr_reply(self, name: str, address: str) -> PluginReply:
+        """Build PTR records for the Service that has an address, or else for each such endpoint."""
+        ttl = self.options.ttl
+        services = self.caches.services
+        for service in (
+            *services.get_by_index("clusterIP", address),
+            *services.get_by_index("secondIP", address),
+        ):
+            host = f"{name_of(service)}.{namespace_of(service)}.svc.{self.options.zone}"
+            return PluginReply(
+                "NOERROR",
+                (ResourceRecord(name, ttl, "PTR", host),),
+                origin=f"service {key_of(service)}",
+            )
+        out: dict[ResourceRecord, None] = {}
+        origin = ""
+        for slice_ in self.caches.slices.get_by_index("address", address):
+            namespace, _, service_name = index_by_service(slice_).partition("/")
+            for entry in get_ready_endpoints(slice_):
+                if entry["addresses"][0] == address:
+                    tail = f"{service_name}.{namespace}.svc.{self.options.zone}"
+                    out[
+                        ResourceRecord(
+                            name, ttl, "PTR", f"{self.get_endpoint_hostname(entry)}.{tail}"
+                        )
+                    ] = None
+                    origin = f"endpoints of {namespace}/{service_name}"
+        if not out:
+            raise NoSuchName
+        return PluginReply("NOERROR", tuple(out), origin=origin)
+
+    def _find_own_services(self) -> list[Target]:
+        """Return the Services that select this server, or the server itself if there are none."""
+        own = self.caches.own_address
+        out: dict[Target, None] = {}
+        for slice_ in self.caches.slices.get_by_index("address", own):
+            key = index_by_service(slice_)
+            service = self.caches.services.get(key)
+            if service is None:
+                continue
+            fqdn = f"{name_of(service)}.{namespace_of(service)}.svc.{self.options.zone}"
+            for address in get(service, "spec", "clusterIPs", default=()) or (
+                get(service, "spec", "clusterIP", default=""),
+            ):
+                if is_address(address):
+                    out[Target(address, 0, fqdn, f"service {key}")] = None
+        return list(out) or [Target(own, 0, f"ns.dns.{self.options.zone}", "this server")]
+
+    def _build_ns_reply(self, name: str) -> PluginReply:
+        ttl = self.options.ttl
+        targets = self._find_own_services()
+        answers = tuple(
+            dict.fromkeys(ResourceRecord(name, ttl, "NS", item.name) for item in targets)
+        )
+        additional = tuple(
+            ResourceRecord(item.name, ttl, "AAAA" if ":" in item.host else "A", item.host)
+            for item in targets
+        )
+        return PluginReply("NOERROR", answers, (), additional, origin=targets[0].origin)

@@ -1,0 +1,268 @@
+"""Static pods, which the kubelet runs directly from manifests on the node's disk.
+
+The kubelet scans its `staticPodPath` at startup, when a file is written, and on every node
+status check. A new file starts a pod, a changed file replaces its pod, and a removed file stops it.
+The pod's UID is a hash of the manifest, and its name ends with the node's name. Every file
+whose name does not start with a dot counts, so a backup beside a manifest can mask an edit.
+
+To make a static pod visible, the kubelet maintains a mirror pod in the API server. The mirror has
+no effect on the pod, and it is recreated if it is deleted.
+
+Upstream: file.go and common.go in pkg/kubelet/config, and pkg/kubelet/pod/mirror_client.go.
+Manifests from a URL are not supported, and a volume that mounts a parent directory does not show
+the manifests.
+"""
+
+from __future__ import annotations
+
+import hashlib
+import json
+from typing import TYPE_CHECKING, Any
+
+from kubelab.api import manifests
+from kubelab.api.objects import EMPTY, Obj, freeze, get, key_of, merge_fields, name_of, namespace_of
+from kubelab.api.rest import Response
+from kubelab.node.kubelet import config, static_pod_defaults
+from kubelab.node.kubelet.pod.pod_worker import PodWorker
+from kubelab.node.kubelet.static_pod_defaults import SOURCE, is_static
+from kubelab.node.runtime.filesystem.disk import normalize_path
+
+if TYPE_CHECKING:
+    from kubelab.node.kubelet.kubelet import Kubelet
+
+DIRECTORY = config.STATIC_POD_PATH
+HASH = "kubernetes.io/config.hash"
+MIRROR = "kubernetes.io/config.mirror"
+SEEN = "kubernetes.io/config.seen"
+# Exported by earlier releases. The kubelet reads manifests with any suffix.
+SUFFIXES = (".yaml", ".yml", ".json")
+RETRY_SECONDS = 10.0
+
+
+def is_mirror(pod: Obj) -> bool:
+    """Check whether a pod is the mirror of a static pod."""
+    return MIRROR in get(pod, "metadata", "annotations", default=EMPTY)
+
+
+def parse_static_pod(text: str, path: str, node: str, timestamp: str) -> Obj | None:
+    """Parse a manifest into a static pod, or return None if it is not a valid Pod."""
+    try:
+        objects = manifests.load(text)
+    except ValueError:
+        return None
+    if (
+        len(objects) != 1
+        or objects[0].get("kind") != "Pod"
+        or not get(objects[0], "spec", "containers")
+    ):
+        return None
+    pod = objects[0]
+    serialized = json.dumps(pod, sort_keys=True, default=dict)
+    uid = hashlib.md5(f"{serialized}\nhost:{node}\nfile:{path}".encode()).hexdigest()
+    metadata = pod["metadata"]
+    annotations = {**get(metadata, "annotations", default=EMPTY)}
+    annotations.update({HASH: uid, SEEN: timestamp, SOURCE: "file"})
+    spec = static_pod_defaults.apply_defaults(pod["spec"])
+    tolerations = [*get(spec, "tolerations", default=())]
+    tolerations.append({"effect": "NoExecute", "operator": "Exists"})
+    return freeze(  # type: ignore[no-any-return]
+        {
+            "apiVersion": "v1",
+            "kind": "Pod",
+            "metadata": {
+                **metadata,
+                "name": f"{name_of(pod)}-{node}",
+                "uid": uid,
+                "namespace": metadata.get("namespace") or "default",
+                "annotations": annotations,
+            },
+            "spec": {**spec, "nodeName": node, "tolerations": tolerations},
+            "status": {"phase": "Pending"},
+        }
+    )
+
+
+class StaticPods:
+    """Manages one kubelet's static pods and their mirror pods."""
+
+    def __init__(self, kubelet: Kubelet) -> None:
+        self.kubelet = kubelet
+        # A relative path starts at the directory of the configuration file.
+        path = kubelet.config["staticPodPath"]
+        self.path: str = path and normalize_path(path, kubelet.config_file.rpartition("/")[0])
+        kubelet.runtime.disk.ensure_volume(DIRECTORY)
+        kubelet.runtime.watched_path = self.path or DIRECTORY
+        # The contents of each file at the last scan, and the pod that it defines.
+        self.files: dict[str, str] = {}
+        self.pods: dict[str, Obj] = {}
+        # The mirror pods in the API server, by key.
+        self.mirrors: dict[str, Obj] = {}
+        # Pending requests by key. For a deletion, the value is the mirror pod's UID.
+        self.asked: dict[str, str] = {}
+
+    def find_worker(self, key: str) -> PodWorker | None:
+        """Return the worker for a static pod, if there is one."""
+        for worker in self.kubelet.workers.values():
+            if worker.key == key and is_static(worker.pod):
+                return worker
+        return None
+
+    def get_desired_pod(self, key: str) -> Obj | None:
+        """Return the pod that the manifests define for a key. If several do, the last wins."""
+        paths = [path for path, pod in self.pods.items() if key_of(pod) == key]
+        return self.pods[max(paths)] if paths else None
+
+    # Manifest files.
+
+    def scan(self) -> None:
+        """Scan the manifest directory, and start or stop pods to match it."""
+        kubelet = self.kubelet
+        listed = kubelet.runtime.disk.read_files(self.path) if self.path else {}
+        files = {path: listed[path] for path in sorted(listed) if path.rpartition("/")[2][0] != "."}
+        if files == self.files:
+            return
+        keys = {key_of(pod): None for pod in self.pods.values()}
+        for name, text in files.items():
+            if text == self.files.get(name):
+                continue
+            pod = parse_static_pod(text, name, kubelet.node_name, kubelet.timestamp)
+            if pod is None:
+                kubelet.note(unreadable=name)
+                self.pods.pop(name, None)
+            else:
+                self.pods[name] = pod
+                keys[key_of(pod)] = None
+        for name in self.files:
+            if name not in files:
+                self.pods.pop(name, None)
+        self.files = files
+        for key in keys:
+            self.reconcile(key)
+
+    def reconcile(self, key: str) -> None:
+        """Start or stop the pod with a key so that it matches the manifests."""
+        kubelet, desired, worker = self.kubelet, self.get_desired_pod(key), self.find_worker(key)
+        if worker is not None:
+            if desired is None or desired["metadata"]["uid"] != worker.uid:
+                self._terminate(worker)
+            return
+        if desired is not None:
+            worker = kubelet.workers[desired["metadata"]["uid"]] = PodWorker(kubelet, desired)
+            kubelet.note(pod=key, static=True)
+            worker.mirror = self._get_mirror_uid(worker)
+            worker.on_pod_added()
+        self.sync_mirror_pod(key)
+
+    def _terminate(self, worker: PodWorker) -> None:
+        """Gracefully terminate a pod whose manifest was changed or removed."""
+        if worker.ending.begun:
+            return
+        spec = worker.pod["spec"]
+        metadata = merge_fields(
+            worker.pod["metadata"],
+            deletionTimestamp=self.kubelet.timestamp,
+            deletionGracePeriodSeconds=spec.get("terminationGracePeriodSeconds", 30),
+        )
+        self.kubelet.note(pod=worker.key, manifest_gone=True)
+        worker.update(merge_fields(worker.pod, metadata=metadata))
+
+    def on_pod_cleaned_up(self, worker: PodWorker) -> None:
+        """Start any replacement that was waiting for a static pod to be cleaned up."""
+        if is_static(worker.pod):
+            self.reconcile(worker.key)
+
+    # Mirror pods.
+
+    def on_mirror(self, old: Obj | None, new: Obj | None) -> None:
+        """Handle a change to a mirror pod."""
+        pod = new if new is not None else old
+        assert pod is not None
+        key = key_of(pod)
+        if new is None:
+            self.mirrors.pop(key, None)
+        else:
+            self.mirrors[key] = new
+        worker = self.find_worker(key)
+        if worker is not None:
+            before, worker.mirror = worker.mirror, self._get_mirror_uid(worker)
+            if worker.mirror and worker.mirror != before:
+                worker.writer.send_full_status()
+        self.sync_mirror_pod(key)
+
+    def _get_mirror_uid(self, worker: PodWorker) -> str:
+        """Return the UID of the up-to-date mirror for a worker's pod, or an empty string."""
+        mirror = self.mirrors.get(worker.key)
+        if mirror is None or mirror["metadata"].get("deletionTimestamp"):
+            return ""
+        if mirror["metadata"]["annotations"][MIRROR] != worker.uid:
+            return ""
+        return str(mirror["metadata"]["uid"])
+
+    def sync_mirror_pod(self, key: str) -> None:
+        """Create a missing mirror pod, or delete an outdated one."""
+        kubelet, mirror, worker = self.kubelet, self.mirrors.get(key), self.find_worker(key)
+        if not kubelet.ready_for_pods or key in self.asked:
+            return
+        if mirror is not None:
+            if worker is None or not worker.mirror:
+                kubelet.note(mirror=key, does="deletes a mirror pod whose static pod is gone")
+                uid = self.asked[key] = mirror["metadata"]["uid"]
+                options = {"gracePeriodSeconds": 0, "preconditions": {"uid": uid}}
+                kubelet.delete(
+                    "v1/Pod",
+                    namespace_of(mirror),
+                    name_of(mirror),
+                    body=options,
+                    reply="static.on_mirror_response",
+                    context=(key,),
+                )
+        elif worker is not None and not worker.ending.begun:
+            kubelet.note(mirror=key, does="creates the mirror pod for a static pod")
+            self.asked[key] = ""
+            kubelet.create(
+                self._build_mirror(worker.pod), reply="static.on_mirror_response", context=(key,)
+            )
+
+    def _build_mirror(self, pod: Obj) -> Obj:
+        """Build the mirror pod for a static pod."""
+        metadata = {k: v for k, v in pod["metadata"].items() if k != "uid"}
+        metadata["annotations"] = {**metadata["annotations"], MIRROR: pod["metadata"]["uid"]}
+        node = self.kubelet.node.node
+        if node is not None:
+            metadata["ownerReferences"] = [
+                {
+                    "apiVersion": "v1",
+                    "kind": "Node",
+                    "name": name_of(node),
+                    "uid": node["metadata"]["uid"],
+                    "controller": True,
+                }
+            ]
+        return freeze(  # type: ignore[no-any-return]
+            {
+                "apiVersion": "v1",
+                "kind": "Pod",
+                "metadata": metadata,
+                "spec": pod["spec"],
+            }
+        )
+
+    def on_mirror_response(self, response: Response, key: str) -> None:
+        """Handle the result of creating or deleting a mirror pod, and retry if it failed."""
+        deleting = self.asked.pop(key)
+        kubelet = self.kubelet
+        kubelet.promote()
+        if response.status == 404 or (response.ok and deleting):
+            mirror = self.mirrors.get(key)
+            if mirror is not None and mirror["metadata"]["uid"] == deleting:
+                del self.mirrors[key]
+            self.sync_mirror_pod(key)
+        elif response.ok:
+            self.mirrors.setdefault(key, response.body)
+        else:
+            kubelet.note(mirror=key, error=response.message[:200])
+            kubelet.after(RETRY_SECONDS, "reflect", key, background=True)
+
+    def get_uid_in_api(self, worker: Any) -> str:
+        """Return the UID of a worker's pod in the API server, or an empty string if it has none."""
+        return worker.mirror if is_static(worker.pod) else worker.uid  # type: ignore[no-any-return]

@@ -1,0 +1,621 @@
+"""Databases and message queues. All accept connections, and Redis also stores data.
+
+Redis supports its most common commands. It saves its data to its working directory, `/data`, at its
+save points and on SIGTERM, or after every write with `appendonly yes`. It loads the data again on
+startup. If Redis is killed, it loses everything written since it last saved.
+
+PostgreSQL, MySQL, MariaDB and MongoDB create their users from the environment when they first
+start, and check logins against them. On a volume, those users outlast a change of the environment.
+A Redis replica stores nothing, and passes reads on to its primary.
+
+Upstream: the official Docker Hub images. Not simulated: queries and privileges.
+"""
+
+from __future__ import annotations
+
+import json
+import re
+from contextlib import suppress
+from fnmatch import fnmatchcase
+from itertools import pairwise
+from typing import Any, NamedTuple
+
+from kubelab.network.payloads import GRPC_HEALTH, Exchange, HttpRequest, HttpResponse
+from kubelab.node.programs.redis_protocol import SimpleString, decode, with_password
+from kubelab.node.programs.redis_protocol import encode as encoded
+from kubelab.node.runtime.arguments import (
+    PORT,
+    list_arguments,
+    report_ignored,
+    report_unused_arguments,
+)
+from kubelab.node.runtime.filesystem import base_images
+from kubelab.node.runtime.filesystem.disk import normalize_path
+from kubelab.node.runtime.filesystem.tar import write_entry
+from kubelab.node.runtime.process import Deferred, Process, Server
+
+DUMP_FILE = "dump.rdb"
+# Redis saves after this many seconds if there were that many writes, for each pair of numbers.
+DEFAULT_SAVE_POINTS = "3600 1 300 100 60 10000"
+# The key under which a dump holds the expiration times.
+DEADLINES = "\0deadlines"
+ACCOUNTS_FILE = ".kubelab-accounts"
+DATA_DIRECTORIES = {
+    "postgres": "/var/lib/postgresql/data",
+    "mysql": "/var/lib/mysql",
+    "mariadb": "/var/lib/mysql",
+    "mongo": "/data/db",
+}
+SERVER_COMMANDS = (
+    r"(?:\S*/)?(?:redis-server|postgres|mysqld|mariadbd|mongod|memcached|rabbitmq-server|etcd)"
+)
+# The Redis settings that are simulated, with their valid values and the error for any other value.
+REDIS_SETTINGS = {
+    "port": (PORT, "argument couldn't be parsed into an integer"),
+    "appendonly": ("yes|no", "argument must be 'yes' or 'no'"),
+    "maxmemory": (r"[0-9]{1,18}([kmg]b?|b)?", "argument must be a memory value"),
+    "save": (r"(\d+ +\d+( +|$))*|['\"]{2}", "Invalid save parameters"),
+    **dict.fromkeys(("replicaof", "slaveof"), (r"\S+ +\d{1,5}|no one", "Invalid master port")),
+    **dict.fromkeys(("requirepass", "masterauth", "maxmemory-policy", "include"), (".*", "")),
+}
+# The Redis commands that only read data, which are the ones that a replica accepts.
+READ_COMMANDS = (
+    "get mget exists ttl keys dbsize llen lrange hget hgetall hexists hkeys hvals hlen sismember "
+    "smembers scard"
+)
+# Real Redis commands that are not simulated.
+UNSIMULATED_COMMANDS = (
+    "acl bgsave blpop brpop client cluster command debug decrby eval exec getset hello hmget hmset "
+    "lindex lrem memory monitor mset multi persist publish rename replicaof role save scan select "
+    "sentinel shutdown slaveof slowlog spop strlen subscribe time type xadd xread zadd zrange"
+)
+
+
+class WrongType(Exception):
+    """Raised for a command on a key that holds another type of value."""
+
+
+class Login(NamedTuple):
+    """A client's attempt to log in to a database. The response is a `LoginResult`."""
+
+    user: str = ""
+    password: str = ""
+    database: str = ""
+    # Whether the client uses the server's Unix socket.
+    is_local: bool = False
+
+    def __repr__(self) -> str:
+        return f"login as {self.user}"
+
+
+class LoginResult(NamedTuple):
+    """The names of the server's databases, or the server's reason for refusing a login."""
+
+    databases: tuple[str, ...] = ()
+    error: str = ""
+
+
+class TcpServer(Server):
+    """A database or queue that accepts connections on its port and checks passwords."""
+
+    steady = inherits_environment = True
+
+    ports = {
+        "redis": 6379,
+        "postgres": 5432,
+        "mysql": 3306,
+        "mariadb": 3306,
+        "mongo": 27017,
+        "memcached": 11211,
+        "rabbitmq": 5672,
+        "etcd": 2379,
+    }
+    # Additional HTTP ports for status and management.
+    beside = {"etcd": (2381,), "rabbitmq": (15672,)}
+    passwords = {
+        "postgres": ("POSTGRES_PASSWORD", "POSTGRES_HOST_AUTH_METHOD"),
+        "mysql": (
+            "MYSQL_ROOT_PASSWORD",
+            "MYSQL_ALLOW_EMPTY_PASSWORD",
+            "MYSQL_RANDOM_ROOT_PASSWORD",
+        ),
+    }
+    refusals = {
+        "postgres": "Error: Database is uninitialized and superuser password is not specified.",
+        "mysql": "[ERROR] Database is uninitialized and password option is not specified",
+    }
+
+    def __init__(self, name: str) -> None:
+        self.name = name
+        # The password of each user. If there are none, every login succeeds.
+        self.accounts: dict[str, str] = {}
+        self.databases: tuple[str, ...] = ()
+
+    def start(self, process: Process) -> None:
+        path = self._get_accounts_path(process)
+        try:
+            accounts, databases = json.loads((path and process.files.text(path)) or "")
+            self.accounts, self.databases = dict(accounts), tuple(map(str, databases))
+        except (ValueError, TypeError):
+            names = self.passwords.get(self.name)
+            if names and not process.unknown and not process.get_setting(*names):
+                process.log(self.refusals[self.name])
+                process.exit(1)
+                return
+            self._initialize(process)
+            with suppress(OSError):
+                if path:
+                    write_entry(process.files, path, json.dumps([self.accounts, self.databases]))
+        port = self.read_port(process)
+        process.listen(port)
+        declared = [port for port, protocol in process.config.ports if protocol == "TCP"]
+        # A vendor's image may be configured for other ports.
+        for other in (*self.beside.get(self.name, ()), *(declared if process.unknown else ())):
+            process.listen(other)
+        process.log(f"{self.name}: ready to accept connections on port {port}")
+
+    def read_port(self, process: Process) -> int:
+        """Return the port on the command line or the default one, and report other arguments."""
+        option = rf"(?:--port[ =]|-c ?port=)({PORT})\b"
+        report_unused_arguments(process, SERVER_COMMANDS, option)
+        match = re.search(option, " ".join(process.argv))
+        return int(match[1]) if match else self.ports[self.name]
+
+    def _get_accounts_path(self, process: Process) -> str:
+        """Return the file that keeps the accounts, if the data directory is on a volume."""
+        folder = process.env.get("PGDATA") or DATA_DIRECTORIES.get(self.name, "")
+        return f"{folder}/{ACCOUNTS_FILE}" if folder and process.files.is_mounted(folder) else ""
+
+    def _initialize(self, process: Process) -> None:
+        """Create the users and databases that the environment asks for."""
+        read = process.get_setting
+        if self.name == "postgres":
+            user = read("POSTGRES_USER", "POSTGRESQL_USERNAME") or "postgres"
+            database = read("POSTGRES_DB", "POSTGRES_DATABASE", "POSTGRESQL_DATABASE") or user
+            self.databases = tuple(sorted({"postgres", "template0", "template1", database}))
+            password = read("POSTGRES_PASSWORD", "POSTGRESQL_PASSWORD")
+            if password and read("POSTGRES_HOST_AUTH_METHOD") != "trust":
+                self.accounts[user] = password
+            if password := read("POSTGRES_POSTGRES_PASSWORD", "POSTGRESQL_POSTGRES_PASSWORD"):
+                self.accounts["postgres"] = password
+        elif self.name in ("mysql", "mariadb"):
+            database = read("MYSQL_DATABASE", "MARIADB_DATABASE") or "mysql"
+            system = ("information_schema", "mysql", "performance_schema", "sys")
+            self.databases = tuple(sorted({*system, database}))
+            password = read("MYSQL_ROOT_PASSWORD", "MARIADB_ROOT_PASSWORD")
+            if read("MYSQL_RANDOM_ROOT_PASSWORD", "MARIADB_RANDOM_ROOT_PASSWORD"):
+                password = process.container_id[:32]
+                process.log(f"GENERATED ROOT PASSWORD: {password}")
+            if password or not process.unknown:
+                self.accounts["root"] = password
+            if user := read("MYSQL_USER", "MARIADB_USER"):
+                self.accounts[user] = read("MYSQL_PASSWORD", "MARIADB_PASSWORD")
+        elif self.name == "mongo":
+            self.databases = ("admin", "config", "local")
+            if password := read("MONGO_INITDB_ROOT_PASSWORD", "MONGODB_ROOT_PASSWORD"):
+                user = read("MONGO_INITDB_ROOT_USERNAME", "MONGODB_ROOT_USER") or "root"
+                self.accounts[user] = password
+
+    def request(self, process: Process, port: int, protocol: str, payload: Any) -> Any:
+        if isinstance(payload, Login):
+            error = self._check_login(process, payload)
+            if error:
+                process.log(error)
+            return LoginResult((), error) if error else LoginResult(self.databases)
+        if self.name == "etcd" and payload == GRPC_HEALTH and port not in self.beside["etcd"]:
+            return "SERVING"
+        return HttpResponse(200, "ok", tls=payload.tls) if type(payload) is HttpRequest else "ok"
+
+    def _check_login(self, process: Process, login: Login) -> str:
+        """Return the server's error for a login, or an empty string if it succeeds."""
+        user, is_own = login.user, process.peer[0] == process.ip
+        is_wrong = bool(self.accounts) and self.accounts.get(user) != login.password
+        # Databases that a script or a query has created are unknown, so a name is checked only if
+        # the server has no initialization scripts.
+        is_missing = (
+            login.database not in ("", *self.databases)
+            and not process.unknown
+            and not process.files.names("/docker-entrypoint-initdb.d")
+        )
+        if self.name == "postgres":
+            # The official image trusts connections from its own container.
+            if is_wrong and is_own and user not in self.accounts:
+                return f'FATAL:  role "{user}" does not exist'
+            if is_wrong and not is_own and not login.password:
+                return "fe_sendauth: no password supplied"
+            if is_wrong and not is_own:
+                return f'FATAL:  password authentication failed for user "{user}"'
+            return f'FATAL:  database "{login.database}" does not exist' if is_missing else ""
+        if self.name == "mongo":
+            is_anonymous = not user and not login.password
+            return (
+                "MongoServerError: Authentication failed." if is_wrong and not is_anonymous else ""
+            )
+        if is_wrong:
+            host = "localhost" if login.is_local else "127.0.0.1" if is_own else process.peer[0]
+            used = "YES" if login.password else "NO"
+            return (
+                f"ERROR 1045 (28000): Access denied for user '{user}'@'{host}' "
+                f"(using password: {used})"
+            )
+        if is_missing and self.databases:
+            return f"ERROR 1049 (42000): Unknown database '{login.database}'"
+        return ""
+
+
+class Redis(TcpServer):
+    """Redis, with strings, counters, lists, hashes, sets and expiration.
+
+    A hash is stored as a dictionary of strings, and a set as a dictionary of empty strings.
+    """
+
+    def __init__(self, name: str) -> None:
+        super().__init__(name)
+        self.held: dict[str, Any] = {}
+        # When each temporary key expires, and the time of the current command, in nanoseconds.
+        self.deadlines: dict[str, int] = {}
+        self.now = 0
+        self.saved_ns = self.unsaved_writes = 0
+        # When the next snapshot is due, if one is scheduled.
+        self.snapshot_ns: int | None = None
+        self.settings = {"maxmemory": "0", "maxmemory-policy": "noeviction", "appendonly": "no"}
+
+    def start(self, process: Process) -> None:
+        if error := self._load_settings(process):
+            process.write(f"{error}\n")
+            process.exit(1)
+            return
+        self.saved_ns = process.now
+        self.load_keys(_read_dump(process))
+        super().start(process)
+
+    def signal(self, process: Process, name: str) -> None:
+        if name == "SIGTERM" and self._list_save_points():
+            self._save(process)
+        super().signal(process, name)
+
+    def timer(self, process: Process, name: str) -> None:
+        self._save(process)
+
+    def _save(self, process: Process) -> None:
+        self.saved_ns, self.unsaved_writes, self.snapshot_ns = process.now, 0, None
+        if self.held or _read_dump(process):
+            try:
+                process.files.write(f"{process.working_dir}/{DUMP_FILE}", self.save_state())
+            except OSError:
+                process.log(f"Failed opening the RDB file {DUMP_FILE} for saving")
+
+    def _list_save_points(self) -> list[tuple[int, int]]:
+        """Return the seconds and the number of writes of each save point."""
+        pairs = re.findall(r"([0-9]{1,9}) +([0-9]{1,9})", self.settings["save"])
+        return [(int(seconds), int(writes)) for seconds, writes in pairs]
+
+    def _record_write(self, process: Process) -> None:
+        """Save now, or schedule a snapshot for the first save point that has enough writes."""
+        if self.settings["appendonly"] == "yes":
+            self._save(process)
+            return
+        self.unsaved_writes += 1
+        points = self._list_save_points()
+        waits = [seconds for seconds, writes in points if self.unsaved_writes >= writes]
+        if waits and (due := self.saved_ns + min(waits) * 10**9) != self.snapshot_ns:
+            self.snapshot_ns = due
+            process.after(max(0, due - process.now) / 1e9, "snapshot", background=True)
+
+    def restore_state(self, process: Process, state: str) -> None:
+        """Put back the keys of a saved cluster, which Redis may not have written to disk yet."""
+        self.load_keys(state)
+        if self.save_state() != (_read_dump(process) or "{}"):
+            self._record_write(process)
+
+    def save_state(self) -> str:
+        return json.dumps({**self.held, DEADLINES: self.deadlines} if self.deadlines else self.held)
+
+    def load_keys(self, dump: str) -> None:
+        self.held = json.loads(dump) if dump else {}
+        self.deadlines = self.held.pop(DEADLINES, {})
+
+    def _load_settings(self, process: Process) -> str:
+        """Read the configuration file and the command line, and return a fatal error or ""."""
+        settings, name = self.settings, ""
+        if base_images.is_bitnami(process.image):
+            settings["requirepass"] = process.get_setting("REDIS_PASSWORD")
+        elif process.image.last.startswith("gb-"):
+            # The guestbook's followers have the name of their primary built in.
+            primary = "redis-leader" if "follower" in process.image.last else "redis-master"
+            settings["replicaof"] = f"{primary} 6379"
+        ignored = []
+        for word in list_arguments(process):
+            if word.startswith("--"):
+                name, _, value = word[2:].partition(" ")
+                settings[name := name.lower()] = value
+            elif name and name != "include":
+                settings[name] = f"{settings[name]} {word}".strip()
+            elif (
+                text := process.files.text(normalize_path(word, process.working_dir))
+            ) is not None:
+                self._read_configuration(text)
+            elif not re.fullmatch(rf"{SERVER_COMMANDS}|\S*entrypoint\.sh", word):
+                if not process.unknown and process.custom is None and word.endswith(".conf"):
+                    return (
+                        f"Fatal error, can't open config file '{word}': No such file or directory"
+                    )
+                ignored.append(word)
+        if settings.get("port") == "0":
+            # Redis then listens only on its TLS port or its socket.
+            ignored.append(f"--port {settings.pop('port')}")
+        for name, value in settings.items():
+            pattern, reason = REDIS_SETTINGS.get(name, (".*", ""))
+            if name == "port" and value.isdecimal():
+                reason = "argument must be between 0 and 65535 inclusive"
+            if not re.fullmatch(pattern, value, re.IGNORECASE | re.DOTALL):
+                return f"*** FATAL CONFIG FILE ERROR ***\n>>> '{name} \"{value}\"'\n{reason}"
+        ignored += [f"--{name}" for name in settings if name not in REDIS_SETTINGS]
+        report_ignored(process, " ".join(ignored))
+        settings.setdefault("save", DEFAULT_SAVE_POINTS)
+        settings["maxmemory"] = _parse_size(settings["maxmemory"])
+        return ""
+
+    def _read_configuration(self, text: str) -> None:
+        for key, value in re.findall(r"^[ \t]*([^\s#]\S*)(.*)", text, re.MULTILINE):
+            key, value = key.lower(), value.strip().strip("\"'")
+            # Each `save` line adds a save point, and an empty one removes them all.
+            earlier = self.settings.get(key, "") if key == "save" and value else ""
+            self.settings[key] = f"{earlier} {value}".strip()
+
+    def read_port(self, process: Process) -> int:
+        return int(self.settings.get("port", self.ports[self.name]))
+
+    @property
+    def primary(self) -> tuple[str, int] | None:
+        """The host and port of the server that this one replicates, if any."""
+        text = self.settings.get("replicaof") or self.settings.get("slaveof", "")
+        match = re.fullmatch(r"(\S+) +([0-9]{1,5})", text)
+        return (match[1], int(match[2])) if match else None
+
+    def handle(self, process: Process, flow: int, port: int, payload: Any) -> None:
+        """Pass a read on to the primary."""
+        command = encoded(_split_request(str(payload))[1])
+        request = with_password(command, self.settings.get("masterauth", ""))
+        process.ask(str(flow), "connect", *(self.primary or ()), "TCP", request)
+
+    def answered(self, process: Process, key: str, result: Any) -> None:
+        """Return the primary's reply to the client."""
+        if isinstance(result, Exchange) and not result.error:
+            process.respond(int(key), result.body)
+        else:
+            text = "-kubelab: this replica reads from its primary, which is unreachable\r\n"
+            process.respond(int(key), text)
+
+    def request(self, process: Process, port: int, protocol: str, payload: Any) -> Any:
+        password, words = _split_request(str(payload or "PING"))
+        if not words:
+            return "-ERR Protocol error\r\n"
+        self.now = process.now
+        self.do_del(*(key for key, deadline in self.deadlines.items() if deadline <= self.now))
+        name, args = words[0].lower(), words[1:]
+        required = self.settings.get("requirepass", "")
+        if required and password != required:
+            if password is None:
+                return "-NOAUTH Authentication required.\r\n"
+            return "-WRONGPASS invalid username-password pair or user is disabled.\r\n"
+        if name == "auth":
+            return "+OK\r\n" if required else "-ERR AUTH called without any password configured\r\n"
+        command = getattr(self, f"do_{name}", None)
+        if name == "config" and len(args) == 2 and args[0].lower() == "get":
+            return encoded(self.setting(process, args[1]))
+        if name == "config" or name in UNSIMULATED_COMMANDS.split():
+            return f"-kubelab: the Redis command {name.upper()} is not simulated\r\n"
+        if command is None:
+            return f"-ERR unknown command '{words[0]}'\r\n"
+        is_write = name not in ("ping", "info", *READ_COMMANDS.split())
+        if self.primary and is_write:
+            return "-READONLY You can't write against a read only replica.\r\n"
+        if self.primary and name in READ_COMMANDS.split():
+            return Deferred
+        try:
+            reply = encoded(command(*args))
+        except WrongType:
+            return "-WRONGTYPE Operation against a key holding the wrong kind of value\r\n"
+        except TypeError:
+            return f"-ERR wrong number of arguments for '{name}' command\r\n"
+        except ValueError:
+            return "-ERR value is not an integer or out of range\r\n"
+        if is_write:
+            self._record_write(process)
+        return reply
+
+    def setting(self, process: Process, name: str) -> list[str]:
+        """Handle CONFIG GET."""
+        return [name, self.settings[name]] if name in self.settings else []
+
+    # Commands. Their return values are encoded in the Redis protocol.
+
+    def do_ping(self, text: str = "") -> Any:
+        return text or SimpleString("PONG")
+
+    def _value(self, key: str, empty: Any, *, create: bool = False) -> Any:
+        """Return a key's value, or `empty` if it has none. Raises WrongType."""
+        value = self.held.setdefault(key, empty) if create else self.held.get(key, empty)
+        if type(value) is not type(empty):
+            raise WrongType
+        return value
+
+    def do_set(self, key: str, value: str, *options: str) -> Any:
+        flags = [option.upper() for option in options]
+        if ("NX" in flags and key in self.held) or ("XX" in flags and key not in self.held):
+            return None
+        units = {"EX": 10**9, "PX": 10**6}
+        lifetimes = [int(n) * units[flag] for flag, n in pairwise(flags) if flag in units]
+        self.held[key] = value
+        self.deadlines.pop(key, None)
+        if lifetimes:
+            self.deadlines[key] = self.now + lifetimes[0]
+        return SimpleString("OK")
+
+    def do_setex(self, key: str, seconds: str, value: str) -> Any:
+        return self.do_set(key, value, "EX", seconds)
+
+    def do_setnx(self, key: str, value: str) -> int:
+        return self.do_set(key, value, "NX") is not None
+
+    def do_get(self, key: str) -> Any:
+        return self._value(key, "") if key in self.held else None
+
+    def do_mget(self, *keys: str) -> list[str | None]:
+        return [value if isinstance(value, str) else None for value in map(self.held.get, keys)]
+
+    def do_append(self, key: str, text: str) -> int:
+        self.held[key] = self._value(key, "") + text
+        return len(self.held[key])
+
+    def do_expire(self, key: str, seconds: str) -> int:
+        if key in self.held:
+            self.deadlines[key] = self.now + int(seconds) * 10**9
+        return key in self.held
+
+    def do_ttl(self, key: str) -> int:
+        if key in self.deadlines:
+            return round((self.deadlines[key] - self.now) / 1e9)
+        return -1 if key in self.held else -2
+
+    def do_del(self, *keys: str) -> int:
+        for key in keys:
+            self.deadlines.pop(key, None)
+        return sum(self.held.pop(key, None) is not None for key in keys)
+
+    def do_exists(self, *keys: str) -> int:
+        return sum(key in self.held for key in keys)
+
+    def do_incr(self, key: str, step: str = "1") -> int:
+        self.held[key] = str(int(self._value(key, "0")) + int(step))
+        return int(self.held[key])
+
+    do_incrby = do_incr
+
+    def do_decr(self, key: str) -> int:
+        return self.do_incr(key, "-1")
+
+    def do_keys(self, pattern: str) -> list[str]:
+        return [key for key in self.held if fnmatchcase(key, pattern)]
+
+    def do_dbsize(self) -> int:
+        return len(self.held)
+
+    def do_flushall(self) -> Any:
+        self.held, self.deadlines = {}, {}
+        return SimpleString("OK")
+
+    do_flushdb = do_flushall
+
+    def do_rpush(self, key: str, *values: str) -> int:
+        self._value(key, [], create=True).extend(values)
+        return len(self.held[key])
+
+    def do_lpush(self, key: str, *values: str) -> int:
+        self.held[key] = [*reversed(values), *self._value(key, [])]
+        return len(self.held[key])
+
+    def do_lpop(self, key: str) -> Any:
+        return self.held[key].pop(0) if self._value(key, []) else None
+
+    def do_rpop(self, key: str) -> Any:
+        return self.held[key].pop() if self._value(key, []) else None
+
+    def do_llen(self, key: str) -> int:
+        return len(self._value(key, []))
+
+    def do_lrange(self, key: str, first: str, last: str) -> list[str]:
+        end = None if last == "-1" else int(last) + 1
+        return list(self._value(key, []))[int(first) : end]
+
+    def do_ltrim(self, key: str, first: str, last: str) -> Any:
+        self._value(key, [])[:] = self.do_lrange(key, first, last)
+        return SimpleString("OK")
+
+    def do_hset(self, key: str, *words: str) -> int:
+        if not words or len(words) % 2:
+            raise TypeError
+        fields = self._value(key, {}, create=True)
+        before = len(fields)
+        fields.update(zip(words[::2], words[1::2], strict=True))
+        return len(fields) - before
+
+    def do_hget(self, key: str, field: str) -> Any:
+        return self._value(key, {}).get(field)
+
+    def do_hgetall(self, key: str) -> list[str]:
+        return [word for pair in self._value(key, {}).items() for word in pair]
+
+    def do_hincrby(self, key: str, field: str, step: str) -> int:
+        value = int(self.do_hget(key, field) or 0) + int(step)
+        self.do_hset(key, field, str(value))
+        return value
+
+    def do_hdel(self, key: str, *names: str) -> int:
+        fields = self._value(key, {})
+        present = [name for name in dict.fromkeys(names) if name in fields]
+        for name in present:
+            del fields[name]
+        if not fields:
+            self.do_del(key)
+        return len(present)
+
+    def do_hexists(self, key: str, field: str) -> int:
+        return field in self._value(key, {})
+
+    def do_hkeys(self, key: str) -> list[str]:
+        return list(self._value(key, {}))
+
+    def do_hvals(self, key: str) -> list[str]:
+        return list(self._value(key, {}).values())
+
+    def do_hlen(self, key: str) -> int:
+        return len(self._value(key, {}))
+
+    def do_sadd(self, key: str, *members: str) -> int:
+        return self.do_hset(key, *(word for member in members for word in (member, "")))
+
+    do_srem, do_sismember, do_smembers, do_scard = do_hdel, do_hexists, do_hkeys, do_hlen
+
+    def do_info(self, *_: str) -> str:
+        if self.primary:
+            return f"# Replication\r\nrole:slave\r\nmaster_host:{self.primary[0]}\r\n"
+        return "# Replication\r\nrole:master\r\nconnected_slaves:0\r\n"
+
+
+def _read_dump(process: Process) -> str:
+    return process.files.text(f"{process.working_dir}/{DUMP_FILE}") or ""
+
+
+def _split_request(text: str) -> tuple[str | None, list[str]]:
+    """Return the password of a leading AUTH command, if there is one, and the command to run."""
+    words = _split_command(text)
+    if len(words) < 2 or words[0].lower() != "auth":
+        return None, words
+    rest = text[len(encoded(words)) :] if text.startswith("*") else text.partition("\n")[2]
+    return words[-1], _split_command(rest) or words
+
+
+def _split_command(text: str) -> list[str]:
+    """Split a command, which is either a RESP array or a line of words."""
+    try:
+        words = decode(text) if text.startswith("*") else text.split()
+    except ValueError:
+        return []
+    return [str(word) for word in words] if isinstance(words, list) else []
+
+
+def _parse_size(text: str) -> str:
+    """Convert a size such as 2mb to bytes."""
+    for unit, factor in (("kb", 1 << 10), ("mb", 1 << 20), ("gb", 1 << 30)):
+        if text.lower().endswith(unit) and text[:-2].isdecimal():
+            return str(int(text[:-2]) * factor)
+    return text
+
+
+def format_reply(text: str) -> str:
+    """Format a reply as redis-cli prints it when stdout is not a terminal."""
+    lines = text.split("\r\n")
+    kept = [line[line[:1] in ("+", "-", ":") :] for line in lines if line[:1] not in ("$", "*")]
+    return "\n".join(kept).rstrip("\n")

@@ -1,0 +1,87 @@
+"""The one-line file servers of tutorials: `python -m http.server` and BusyBox's `httpd`.
+
+Upstream: Python's http.server and BusyBox httpd. Not simulated: CGI and authentication.
+"""
+
+from __future__ import annotations
+
+import html
+from typing import Any
+from urllib.parse import quote, unquote
+
+from kubelab.api.command_line import Syntax
+from kubelab.network.payloads import HttpRequest, HttpResponse
+from kubelab.node.programs.webserver import MIME_TYPES
+from kubelab.node.runtime.filesystem.disk import normalize_path
+from kubelab.node.runtime.process import Process, Program, Refuse
+from kubelab.sim.kernel import to_datetime
+
+HTML = (("Content-Type", "text/html"),)
+PYTHON = Syntax("b|bind= d|directory=", harmless="p|protocol=", max_operands=1)
+HTTPD = Syntax("p= h=", harmless="f", ignored="v c= u=")
+
+
+class FileServer(Program):
+    """A server for the files in a directory. Only Python's lists directories and logs requests."""
+
+    steady = inherits_environment = True
+
+    def __init__(self, args: tuple[str, ...], *, is_python: bool) -> None:
+        self.args, self.is_python = args, is_python
+        self.port = self.directory = self.host = ""
+
+    def _read_options(self, process: Process) -> None:
+        if self.is_python:
+            options = PYTHON.parse(self.args)
+            self.host, self.port = options.get("b", "0.0.0.0"), "".join(options.operands) or "8000"
+        else:
+            options = HTTPD.parse(self.args)
+            HTTPD.report_ignored(options, "httpd", process.log)
+            self.host, _, self.port = options.get("p", "80").rpartition(":")
+        self.directory = options.get("d" if self.is_python else "h", ".")
+
+    def start(self, process: Process) -> None:
+        try:
+            self._read_options(process)
+        except ValueError as problem:
+            process.log(f"kubelab: {'http.server' if self.is_python else 'httpd'}: {problem}")
+            process.exit(2)
+            return
+        if not self.port.isdecimal() or len(self.port) > 5 or not 0 < int(self.port) < 65536:
+            process.log(f"error: invalid port: {self.port!r}")
+            process.exit(2)
+            return
+        self.directory = normalize_path(self.directory, process.working_dir)
+        process.listen(int(self.port))
+        if self.is_python:
+            url = f"http://{self.host}:{self.port}/"
+            process.log(f"Serving HTTP on {self.host} port {self.port} ({url}) ...")
+
+    def request(self, process: Process, port: int, protocol: str, payload: Any) -> Any:
+        is_foreign = self.host in ("127.0.0.1", "localhost") and process.peer[0] != process.ip
+        if is_foreign or not isinstance(payload, HttpRequest):
+            return Refuse
+        response = self._serve_path(process, unquote(payload.path.partition("?")[0]))
+        if self.is_python and "kube-probe/" not in dict(payload.headers).get("User-Agent", ""):
+            time = to_datetime(process.now).strftime("%d/%b/%Y %H:%M:%S")
+            line = f'"{payload.method} {payload.path} HTTP/1.1" {response.status} -'
+            process.log(f"{process.peer[0]} - - [{time}] {line}")
+        return response
+
+    def _serve_path(self, process: Process, path: str) -> HttpResponse:
+        files, place = process.files, self.directory + normalize_path(path)
+        for candidate in (place, f"{place}/index.html"):
+            if (text := files.text(candidate)) is not None:
+                kind = MIME_TYPES.get(candidate.rpartition(".")[2], "application/octet-stream")
+                return HttpResponse(200, str(text), (("Content-Type", kind),))
+        if not self.is_python or not files.is_directory(place):
+            return HttpResponse(404, "<html><body><h1>404 Not Found</h1></body></html>\n", HTML)
+        names = [name + "/" * files.is_directory(f"{place}/{name}") for name in files.names(place)]
+        links = "".join(
+            f'<li><a href="{quote(name, errors="replace")}">{html.escape(name)}</a></li>\n'
+            for name in names
+        )
+        title = f"<h1>Directory listing for {html.escape(path)}</h1>"
+        return HttpResponse(
+            200, f"<html>\n<body>\n{title}\n<ul>\n{links}</ul>\n</body>\n</html>\n", HTML
+        )

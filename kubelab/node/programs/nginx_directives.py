@@ -1,0 +1,107 @@
+"""Checks the directives of an nginx configuration, and finds those that have no effect here.
+
+nginx has several hundred directives. One that kubelab does not simulate is recognized by the first
+word of its name, so a typo later in such a name causes a notice instead of an error.
+
+Upstream: ngx_conf_handler in nginx's ngx_conf_file.c.
+"""
+
+from __future__ import annotations
+
+import posixpath
+import re
+from collections.abc import Iterator, Sequence
+from difflib import get_close_matches
+from ipaddress import ip_network
+from typing import TYPE_CHECKING
+
+from kubelab.node.programs.nginx_config import BadConfiguration, Directive
+
+if TYPE_CHECKING:
+    from kubelab.node.runtime.filesystem.files import FileSystem
+
+ANY, MANY = ("http", "server", "location"), 1000
+# The blocks in which each simulated directive is allowed, and its least and most arguments.
+SIMULATED = {
+    "events": (("main",), 0, 0),
+    "http": (("main",), 0, 0),
+    "pid": (("main",), 1, 1),
+    "upstream": (("http",), 1, 1),
+    "server": (("http", "upstream"), 0, MANY),
+    "listen": (("server",), 1, MANY),
+    "server_name": (("server",), 1, MANY),
+    "location": (("server", "location"), 1, 2),
+    "return": (("server", "location"), 1, 2),
+    "proxy_pass": (("location",), 1, 1),
+    "alias": (("location",), 1, 1),
+    "root": (ANY, 1, 1),
+    "index": (ANY, 1, MANY),
+    "add_header": (ANY, 2, 3),
+    "allow": (ANY, 1, 1),
+    "deny": (ANY, 1, 1),
+}
+# Directives that only tune a real server.
+HARMLESS = re.compile(
+    r"(worker|keepalive|tcp|gzip|sendfile)(_\w+)?|\w+_(temp_path|buffers?|buffer_size|hash_\w+)"
+    r"|user|daemon|use|multi_accept|proxy_http_version|proxy_buffering"
+)
+LISTEN_PARAMETER = re.compile(
+    r"default(_server)?|ssl|http2|quic|proxy_protocol|deferred|bind|reuseport|\w+=.*"
+)
+# The first words of the directives of nginx and of its common modules.
+FIRST_WORDS = (
+    "absolute accept access acme add addition aio ancient auth autoindex balancer body break "
+    "brotli charset chunked client connection content create dav debug default directio disable "
+    "early echo empty env epoll error etag expires fastcgi flv geo geoip geoip2 grpc gunzip "
+    "hash header http2 http3 if ignore image init internal ip js large least limit lingering "
+    "load lock log lua mail map master max memcached merge min mirror modern modsecurity more "
+    "mp4 msie open opentracing otel output override pcre perl port post postpone proxy quic "
+    "random read real recursive referer request reset resolver rewrite rtmp satisfy scgi secure "
+    "send server set slice source split ssi ssl sticky stream stub sub subrequest thread timer "
+    "try types underscores uninitialized userid uwsgi valid variables vhost working xml xslt "
+    "zone"
+)
+
+
+def check_directives(
+    files: FileSystem, body: Sequence[Directive], context: str = "main"
+) -> Iterator[str]:
+    """Yield a notice for each directive that has no effect. Raises BadConfiguration."""
+    servers = [directive for directive in body if directive.name == "server"]
+    if context == "upstream" and servers[1:]:
+        yield f"kubelab: only the first server of the upstream in {servers[0].place} is used"
+    for directive in body:
+        name = directive.name
+        if problem := _find_problem(directive, context):
+            raise BadConfiguration(f"{problem} in {directive.place}")
+        if name.endswith("_cache_path") and directive.words:
+            path = posixpath.join("/etc/nginx", directive.words[0]).rstrip("/")
+            if not files.is_directory(posixpath.dirname(path)):
+                raise BadConfiguration(f'mkdir() "{path}" failed (2: No such file or directory)')
+        if name in SIMULATED and not name == context == "location":
+            yield from check_directives(files, directive.body, name)
+        elif not HARMLESS.fullmatch(name):
+            yield f'kubelab: "{name}" in {directive.place} is not simulated and has no effect'
+
+
+def _find_problem(directive: Directive, context: str) -> str:
+    """Return nginx's error for a directive, or an empty string if it is valid."""
+    name, words = directive.name, directive.words
+    if name not in SIMULATED:
+        is_known = HARMLESS.fullmatch(name) or name.partition("_")[0] in FIRST_WORDS.split()
+        is_typo = get_close_matches(name, SIMULATED, 1, 0.9)
+        return f'unknown directive "{name}"' if is_typo or not is_known else ""
+    contexts, least, most = SIMULATED[name]
+    if context not in contexts:
+        return f'"{name}" directive is not allowed here'
+    if not least <= len(words) <= most:
+        return f'invalid number of arguments in "{name}" directive'
+    for word in words[1:] if name == "listen" else ():
+        if not LISTEN_PARAMETER.fullmatch(word):
+            return f'invalid parameter "{word}"'
+    if name in ("allow", "deny") and words[0] not in ("all", "unix:"):
+        try:
+            ip_network(words[0], strict=False)
+        except ValueError:
+            return f'invalid parameter "{words[0]}"'
+    return ""

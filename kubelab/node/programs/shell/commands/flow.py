@@ -1,0 +1,221 @@
+"""Shell commands for timing and control flow, such as sleep, exit, trap, source and wait."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING, Any
+
+from kubelab.api.command_line import NotSimulated, Syntax
+from kubelab.node.programs.shell.dispatch import find_file, run_program
+from kubelab.node.programs.shell.language.control import (
+    READ,
+    SIGNAL_NAMES,
+    WAIT,
+    parse_seconds,
+    suspend_script,
+)
+from kubelab.node.programs.shell.language.invocation import SHELLS
+from kubelab.node.programs.shell.language.jobs import (
+    ANY_JOB,
+    UNKNOWN,
+    key_of,
+    list_background_jobs,
+    terminate_job,
+)
+from kubelab.node.programs.shell.language.lexer import ShellSyntaxError
+from kubelab.node.programs.shell.language.operands import NO_SUCH_FILE, resolve_path
+from kubelab.node.programs.shell.language.parser import compile_script
+from kubelab.node.programs.shell.language.variables import ExpansionError
+
+if TYPE_CHECKING:
+    from kubelab.node.programs.shell.language.script import Script
+
+
+def sleep(script: Script, args: list[str]) -> Any:
+    """Run `sleep N`."""
+    total = 0.0
+    for word in args:
+        seconds = parse_seconds(word)
+        if seconds is None:
+            script.error(f"sleep: invalid number '{word}'")
+            return 1
+        total += seconds
+    if not args:
+        script.error("BusyBox v1.38.0 multi-call binary.\n\nUsage: sleep [N]...")
+        return 1
+    return suspend_script(script, total)
+
+
+def exit_(script: Script, args: list[str]) -> int:
+    """Run `exit [N]`."""
+    code = script.status
+    if args:
+        if not args[0].lstrip("-").isdigit():
+            script.error(f"sh: exit: Illegal number: {args[0]}")
+            code = 2
+        else:
+            code = int(args[0]) & 255
+    script.leave(code)
+    return code
+
+
+def true(script: Script, args: list[str]) -> int:
+    """Run `true` or `:`."""
+    return 0
+
+
+def false(script: Script, args: list[str]) -> int:
+    """Run `false`."""
+    return 1
+
+
+def trap(script: Script, args: list[str]) -> int:
+    """Run `trap 'COMMANDS' SIGNAL…`."""
+    args = Syntax(stops_after=1).parse(args).operands
+    if not args and script.traps:
+        raise NotSimulated("listing the traps")
+    if len(args) < 2:
+        args = ["-", *args]
+    try:
+        code = compile_script(args[0], "trap:")
+    except ShellSyntaxError as problem:
+        script.error(f"sh: {problem}")
+        return 2
+    for name in args[1:]:
+        signal = {**SIGNAL_NAMES, "0": "EXIT"}.get(name, name.upper().removeprefix("SIG"))
+        if signal in ("DEBUG", "RETURN"):
+            raise NotSimulated(f"the {signal} trap")
+        if args[0] == "-":
+            script.traps.pop(signal, None)
+        else:
+            script.traps[signal] = code
+    return 0
+
+
+def return_(script: Script, args: list[str]) -> int:
+    """Run `return [N]`."""
+    try:
+        status = int(args[0]) & 255 if args else script.status
+    except ValueError:
+        script.error(f"sh: return: {args[0]}: numeric argument required")
+        status = 2
+    if script.shells and script.shells[-1].kind != "shell":
+        script.back(status)
+    elif any(call.kind != "shell" for call in script.shells):
+        script.leave(status)
+    return status
+
+
+def source(script: Script, args: list[str]) -> Any:
+    """Run `. FILE [ARGUMENT…]`, which executes a file's commands in the current shell."""
+    if not args:
+        script.error("sh: .: filename argument required")
+        return 2
+    path = find_file(script, args[0]) or resolve_path(script, args[0])
+    text = script.take_all() if path == "/dev/stdin" else script.files.read(path)
+    if text is None and path == "/dev/stdin":
+        return READ
+    if text is None and script.lenient and script.process.custom is None:
+        script.error(f"kubelab: skipped {args[0]}, because this image's files are not simulated")
+        return 0
+    if text is None and script.shell == "bash":
+        script.error(f"sh: {args[0]}: {NO_SUCH_FILE}")
+        return 1
+    if text is None:
+        raise ExpansionError(f"can't open '{args[0]}': {NO_SUCH_FILE}")
+    if script.splice_text(text, "source", args[0]):
+        call = script.shells[-1]
+        call.variables.setdefault("BASH_SOURCE", script.save_variable("BASH_SOURCE"))
+        script.variables["BASH_SOURCE"] = args[0]
+        if args[1:]:
+            call.parameters = script.get_elements("@")
+            script.set_parameters(args[1:])
+    return script.status
+
+
+def exec_(script: Script, args: list[str]) -> Any:
+    """Run `exec COMMAND`, which replaces the shell, or `exec >FILE`, which redirects it."""
+    args = Syntax(stops_after=1).parse(args).operands
+    if not args:
+        if script.framed:
+            script.framed = False
+            script.keep_redirections()
+        return 0
+    if not script.reading and not script.again and not (script.typed and args[0] in SHELLS):
+        script.at = len(script.code)
+        script.traps.pop("EXIT", None)
+    return run_program(script, args)
+
+
+def _resolve_job(script: Script, word: str) -> str:
+    """Return the PID for a job specification such as `%1` or `%%`. A PID is returned as it is."""
+    for job in reversed(list_background_jobs(script)) if word.startswith("%") else ():
+        is_named = not word[1:].isdecimal() and job.source.startswith(word[1:])
+        if is_named or word[1:] in ("%", "+", str(job.job_number)):
+            return job.key.rpartition("-")[2]
+    return word
+
+
+def fg(script: Script, args: list[str]) -> Any:
+    """Run `fg [%JOB]`, which waits for a background job in the foreground."""
+    word = "%" + (args[0] if args else "").removeprefix("%")
+    job = script.process.jobs.get(key_of(_resolve_job(script, word)))
+    if job is None:
+        script.error(f"sh: fg: {args[0] if args else 'current'}: no such job")
+        return 1
+    script.write(f"{job.source}\n")
+    script.awaited = (job.key,)
+    return WAIT
+
+
+def wait(script: Script, args: list[str]) -> Any:
+    """Run `wait [PID…]`, which waits for the given jobs or for all of them."""
+    options, jobs = Syntax("n", harmless="f").parse(args), script.process.jobs
+    own = [key for key, job in jobs.items() if job.parent is script]
+    # Without arguments, wait does not return the status of the last job.
+    keys = [key_of(_resolve_job(script, word)) for word in options.operands] or [*own, ""]
+    keys = [ANY_JOB] * ("n" in options) + keys
+    if any(key in own for key in keys):
+        script.awaited = tuple(keys)
+        return WAIT
+    return script.ended.get(keys[-1], UNKNOWN) if args else 0
+
+
+def kill(script: Script, signal: str, word: str) -> int:
+    """Signal the shell, the main process or a job. Signal `0` only checks that it exists."""
+    process, pid = script.process, _resolve_job(script, word)
+    job, is_own = process.jobs.get(key_of(pid)), pid == script.variable("$")
+    status = 128 + next(int(number) for number, name in SIGNAL_NAMES.items() if name == signal)
+    if job is None and pid != "1" and not is_own:
+        script.error(f"sh: can't kill pid {pid}: No such process")
+        return 1
+    if signal == "0":
+        return 0
+    if job is not None and signal in job.traps and signal != "KILL":
+        job.interrupt(job.traps[signal])
+        process.runtime.on_job_advanced(process, job.key)
+    elif job is not None:
+        terminate_job(process, pid, status)
+    elif pid == "1" and process.container_id != "terminal":
+        process.runtime.signal(process.container_id, f"SIG{signal}")
+    elif is_own and signal in script.traps and signal != "KILL":
+        script.caught.append(script.traps[signal])
+    elif is_own and not script.typed:
+        script.leave(status)
+        return status
+    return 0
+
+
+COMMANDS: dict[str, Any] = {
+    "sleep": sleep,
+    "exit": exit_,
+    "true": true,
+    ":": true,
+    "false": false,
+    "trap": trap,
+    "return": return_,
+    ".": source,
+    "source": source,
+    "exec": exec_,
+    "wait": wait,
+    "fg": fg,
+}

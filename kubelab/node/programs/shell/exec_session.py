@@ -1,0 +1,58 @@
+"""A command that runs in a container alongside its main process.
+
+Exec probes, lifecycle hooks and `kubectl exec` all run this way, with the simulated shell and the
+container's filesystem. A shell that is given no script reads commands from stdin.
+
+Upstream: runc exec, through a containerd task. Not simulated: sending signals to the command.
+"""
+
+from __future__ import annotations
+
+from kubelab.node.programs.shell.dispatch import ShellScript, create_script
+from kubelab.node.programs.shell.language import invocation
+from kubelab.node.runtime import sessions
+from kubelab.node.runtime.cri.api import ExecResult
+from kubelab.node.runtime.process import Process
+
+
+class ExecSession(sessions.Session):
+    """A command whose output is collected until it ends."""
+
+    script: ShellScript
+    # Whether a failure is reported as a success.
+    forgiving = False
+
+    def __init__(self, process: Process, argv: tuple[str, ...], key: str, stdin: str = "") -> None:
+        self.process = process
+        self.key = key
+        inner = invocation.parse_shell_invocation(argv)
+        if inner is not None and inner.reads_stdin:
+            # A shell that is given no script reads commands from stdin.
+            self.script = create_script((argv[0], "-c", stdin or ":"), key)
+        else:
+            self.script = create_script(argv, key)
+            self.script.inputs[0] = stdin
+        self.script.process = process
+        self.script.lenient = process.unknown
+        self.script.output = []
+
+    def begin(self) -> None:
+        self.script.run()
+
+    def resume(self, status: int) -> None:
+        self.script.resume(status)
+
+    def get_result(self) -> ExecResult | None:
+        script = self.script
+        if not script.done:
+            return None
+        if self.forgiving and script.status:
+            return ExecResult(0, "")
+        output, errors = script.output or [], list(script.errors)
+        stdout = []
+        for piece in output:
+            if errors and piece == errors[0]:
+                del errors[0]
+            else:
+                stdout.append(piece)
+        return ExecResult(script.status, "".join(output), "".join(stdout), "".join(script.errors))

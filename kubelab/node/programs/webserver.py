@@ -1,0 +1,413 @@
+"""The nginx and httpd web servers.
+
+They serve the files under `/usr/share/nginx/html` and `/usr/local/apache2/htdocs`, so a volume
+mounted there replaces the welcome page. nginx reads `/etc/nginx/nginx.conf` and its includes at
+startup and on `nginx -s reload`. It logs a notice for each directive that is not simulated.
+The hostnames in `proxy_pass` must resolve at startup, and the server must be able to write its
+temporary files and its PID file.
+
+Upstream: the official nginx and httpd images. Not simulated: TLS, conditions and rewrites.
+"""
+
+from __future__ import annotations
+
+import re
+from contextlib import suppress
+from ipaddress import ip_address, ip_network
+from typing import Any, NamedTuple
+
+from kubelab.network.addresses import is_address
+from kubelab.network.payloads import Exchange, HttpRequest, HttpResponse, Resolution
+from kubelab.node.programs import nginx_config
+from kubelab.node.programs.generic import PORT_OPTION, find_configured_ports
+from kubelab.node.programs.nginx_config import BadConfiguration, Directive, find_directive
+from kubelab.node.programs.nginx_directives import check_directives
+from kubelab.node.runtime.arguments import report_unused_arguments
+from kubelab.node.runtime.filesystem import base_images
+from kubelab.node.runtime.filesystem.base_images import CONFIGURATION, DOCUMENT_ROOTS
+from kubelab.node.runtime.filesystem.files import ReadOnly
+from kubelab.node.runtime.process import Forward, Process, Server
+from kubelab.sim.kernel import to_datetime
+
+SOFTWARE = {"nginx": "nginx/1.29.1", "httpd": "Apache/2.4.65 (Unix)"}
+# The servers' own commands, and the options that keep them in the foreground.
+USUAL_ARGUMENTS = (
+    r"\S*(nginx(-debug)?|httpd(-foreground)?|apachectl)|-g ?daemon off;|-D ?FOREGROUND"
+)
+REASON_PHRASES = {
+    301: "Moved Permanently",
+    302: "Found",
+    303: "See Other",
+    307: "Temporary Redirect",
+    308: "Permanent Redirect",
+    400: "Bad Request",
+    403: "Forbidden",
+    404: "Not Found",
+    500: "Internal Server Error",
+    502: "Bad Gateway",
+    503: "Service Temporarily Unavailable",
+    504: "Gateway Time-out",
+}
+MIME_TYPES = {
+    "html": "text/html",
+    "htm": "text/html",
+    "txt": "text/plain",
+    "css": "text/css",
+    "json": "application/json",
+    "js": "application/javascript",
+}
+
+
+# The directives of a location, of its server and of the `http` block.
+Scopes = tuple[tuple[Directive, ...], ...]
+
+
+class ServerBlock(NamedTuple):
+    """A `server` block of the configuration."""
+
+    ports: tuple[int, ...]
+    names: tuple[str, ...]
+    body: tuple[Directive, ...]
+
+
+def get_software(name: str, process: Process) -> str:
+    """Return the server's name and version, which follows the tag of its image."""
+    version = process.env.get(f"{name.upper()}_VERSION", "")
+    match = re.match(r"\d+\.\d+(\.\d+)?", version if process.custom else process.image.tag)
+    if match is None or f"/{match[0]}." in SOFTWARE[name]:
+        return SOFTWARE[name]
+    return re.sub(r"[\d.]+", match[0] if match[1] else f"{match[0]}.0", SOFTWARE[name])
+
+
+class WebServer(Server):
+    """The program for both images."""
+
+    steady = True
+
+    def __init__(self, name: str) -> None:
+        self.name, self.software = name, SOFTWARE[name]
+        self.sites: tuple[ServerBlock, ...] = (ServerBlock((80,), (), ()),)
+        # The server of each `upstream` block, by name.
+        self.upstreams: dict[str, str] = {}
+        # The hostnames that must still be resolved before the server can start.
+        self.unknown: list[str] = []
+        # The directives at the top level and in the `http` block, such as the paths that it writes.
+        self.paths: tuple[Directive, ...] = ()
+
+    # Startup.
+
+    def start(self, process: Process) -> None:
+        self.software = get_software(self.name, process)
+        report_unused_arguments(process, USUAL_ARGUMENTS, *[PORT_OPTION] * process.unknown)
+        if self.name == "nginx" and not self.load_config(process):
+            process.exit(1)
+            return
+        if problem := self._check_runtime_files(process):
+            process.log(problem)
+            process.exit(1)
+            return
+        hosts = (
+            host
+            for block in _list_directives(self.sites)
+            for host in self._get_upstream_hosts(block)
+        )
+        self.unknown = list(dict.fromkeys(hosts))
+        if self.unknown:
+            process.ask("start", "resolve", self.unknown[0], "A")
+        else:
+            self.begin(process)
+
+    def _check_runtime_files(self, process: Process) -> str:
+        """Return the server's error if it cannot write the files that it needs to start."""
+        is_unrestricted = not process.config.user[0] and not process.config.read_only_root
+        if is_unrestricted or process.unknown or process.custom is not None:
+            return ""
+        if self.name == "httpd":
+            path = "/usr/local/apache2/logs/httpd.pid"
+            reason = _try_to_create(process, path, is_directory=False)
+            return reason and f"[core:error] ({reason}) AH00099: could not create {path}"
+        for directive, folder in base_images.NGINX_TEMP_PATHS.items():
+            path = (find_directive(self.paths, directive) or (f"/var/cache/nginx/{folder}",))[0]
+            if reason := _try_to_create(process, path, is_directory=True):
+                return f'nginx: [emerg] mkdir() "{path}" failed ({reason})'
+        path = (find_directive(self.paths, "pid") or ("/run/nginx.pid",))[0]
+        # /var/run is a link to /run, so a volume can be mounted at either path.
+        real = re.sub(r"^/var/run/", "/run/", path)
+        reason = _try_to_create(process, real, is_directory=False)
+        if reason and real.startswith("/run/"):
+            reason = _try_to_create(process, f"/var{real}", is_directory=False) and reason
+        return reason and f'nginx: [emerg] open() "{path}" failed ({reason})'
+
+    def signal(self, process: Process, name: str) -> None:
+        """Reload nginx's configuration on SIGHUP. If it is invalid, the old one stays in effect."""
+        if name != "SIGHUP":
+            super().signal(process, name)
+        elif self.name == "nginx" and self.load_config(process):
+            process.log("signal 1 (SIGHUP) received, reconfiguring")
+            ports = [port for site in self.sites for port in site.ports]
+            for _, port in [row for row in process.ports if row[1] not in ports]:
+                process.close(port)
+            for port in ports:
+                with suppress(OSError):
+                    process.listen(port)
+
+    def begin(self, process: Process) -> None:
+        """Listen on all configured ports."""
+        if process.unknown and self.sites:
+            # A vendor's configuration is unknown, so its default site is also on the pod's ports.
+            declared = (port for port, protocol in process.config.ports if protocol == "TCP")
+            taken = [port for site in self.sites for port in site.ports]
+            ports = (*declared, *process.config.asked_ports, *find_configured_ports(process))
+            *others, default = self.sites
+            added = tuple(port for port in ports if port not in taken)
+            self.sites = (*others, default._replace(ports=default.ports + added))
+        for port in dict.fromkeys(port for site in self.sites for port in site.ports):
+            try:
+                process.listen(port)
+            except OSError:
+                where = f"0.0.0.0:{port}"
+                process.log(
+                    f"{self.name}: [emerg] bind() to {where} failed (98: Address already in use)"
+                )
+                process.exit(1)
+                return
+        process.log("ready for start up")
+
+    def load_config(self, process: Process) -> bool:
+        """Load nginx's configuration. If it is invalid, log the error and return False."""
+        try:
+            read = tuple(nginx_config.read(process.files, CONFIGURATION))
+            for notice in list(check_directives(process.files, read)):
+                process.log(notice)
+        except BadConfiguration as problem:
+            process.log(f"nginx: [emerg] {problem}")
+            return False
+        inner = [block for http in read if http.name == "http" for block in http.body]
+        self.paths = (*read, *inner)
+        self.upstreams = {
+            block.words[0]: find_directive(block.body, "server")[0]
+            for block in inner
+            if block.name == "upstream" and find_directive(block.body, "server")
+        }
+        self.sites = tuple(
+            ServerBlock(
+                _get_listen_ports(block.body), find_directive(block.body, "server_name"), block.body
+            )
+            for block in inner
+            if block.name == "server"
+        )
+        return True
+
+    def _get_upstream_hosts(self, block: Directive) -> list[str]:
+        """Return the hostnames in a directive that nginx must resolve at startup."""
+        if block.name != "proxy_pass" or "$" in block.words[0]:
+            return []
+        name = re.sub(r"^\w+://|/.*", "", block.words[0])
+        host = self.upstreams.get(name, name).partition(":")[0]
+        return [] if re.fullmatch(r"[\d.]+", host) else [host]
+
+    def answered(self, process: Process, key: str, result: Any) -> Any:
+        """Handle the result of a name lookup or of a proxied request."""
+        if isinstance(result, Resolution):
+            if not result.addresses:
+                text = f'host not found in upstream "{self.unknown[0]}"'
+                process.log(f"nginx: [emerg] {text} in /etc/nginx/conf.d/default.conf")
+                process.exit(1)
+                return None
+            del self.unknown[0]
+            if self.unknown:
+                process.ask("start", "resolve", self.unknown[0], "A")
+            else:
+                self.begin(process)
+            return None
+        if not isinstance(result, Exchange) or result.error:
+            timed_out = isinstance(result, Exchange) and "timed out" in result.error
+            return self.finished(process, self.problem(504 if timed_out else 502))
+        return self.finished(process, HttpResponse(result.status, result.body))
+
+    # Responses.
+
+    def request(self, process: Process, port: int, protocol: str, payload: Any) -> Any:
+        if not isinstance(payload, HttpRequest):
+            return self.problem(400)
+        answer = self.answer(process, port, payload)
+        if isinstance(answer, Forward):
+            return answer
+        if not dict(payload.headers).get("User-Agent", "").startswith("kube-probe/"):
+            process.log(self._format_access_log(process, payload, answer))
+        return self.finished(process, answer)._replace(tls=payload.tls and process.unknown)
+
+    def answer(self, process: Process, port: int, request: HttpRequest) -> HttpResponse | Forward:
+        """Return the response that the configuration specifies for a request."""
+        path, _, query = request.path.partition("?")
+        host = request.host.partition(":")[0]
+        sites = [site for site in self.sites if port in site.ports]
+        if not sites:
+            # A reload has removed the port while the request was waiting.
+            return self.problem(503)
+        site = next((site for site in sites if host in site.names), sites[0])
+        prefix, body = nginx_config.match_location(site.body, path)
+        values = {
+            "hostname": process.sandbox.config.hostname,
+            "host": host,
+            "uri": path,
+            "request_uri": request.path,
+            "args": query,
+            "remote_addr": process.peer[0],
+            "server_addr": process.ip,
+            "server_port": str(port),
+            "request_method": request.method,
+        }
+        scopes = (body, site.body, self.paths)
+        answer = self._run_handler(process, request, prefix, scopes, values)
+        for directive in _inherit(scopes, "add_header"):
+            name, text, *always = directive.words
+            if isinstance(answer, Forward):
+                process.log(f"kubelab: add_header {name} has no effect on a proxied response")
+            elif always or answer.status < 400:
+                header = (name, _substitute_variables(text, values))
+                answer = answer._replace(headers=(*answer.headers, header))
+        return answer
+
+    def _run_handler(
+        self,
+        process: Process,
+        request: HttpRequest,
+        prefix: str,
+        scopes: Scopes,
+        values: dict[str, str],
+    ) -> HttpResponse | Forward:
+        """Apply `return` and the access rules, and then proxy the request or serve a file."""
+        body, path = scopes[0], values["uri"]
+        return_args = find_directive(_inherit(scopes, "return"), "return")
+        if return_args:
+            return self._handle_return(
+                [_substitute_variables(word, values) for word in return_args]
+            )
+        if _is_denied(scopes, process.peer[0]):
+            return self.problem(403)
+        target = find_directive(body, "proxy_pass")
+        if target:
+            return self._handle_proxy_pass(
+                _substitute_variables(target[0], values), prefix, request
+            )
+        alias = find_directive(body, "alias")
+        root = (find_directive(_inherit(scopes, "root"), "root") or (DOCUMENT_ROOTS[self.name],))[0]
+        place = alias[0] + (path[len(prefix) :] if prefix else "") if alias else root + path
+        index = find_directive(_inherit(scopes, "index"), "index") or ("index.html",)
+        return self._serve_file(process, place, path, index)
+
+    def _handle_return(self, words: list[str]) -> HttpResponse:
+        """Handle `return CODE [TEXT or URL]`."""
+        code = int(words[0]) if words[0].isdigit() else 302
+        text = words[1] if len(words) > 1 else "" if words[0].isdigit() else words[0]
+        if code in (301, 302, 307, 308):
+            return self.problem(code)._replace(headers=(("Location", text),))
+        return HttpResponse(code, text) if text or code == 200 else self.problem(code)
+
+    def _handle_proxy_pass(self, target: str, prefix: str, request: HttpRequest) -> Forward:
+        """Handle `proxy_pass URL`. A path in the URL replaces the location's prefix."""
+        scheme, _, rest = target.partition("://")
+        name, slash, path = rest.partition("/")
+        path = f"/{path}{request.path[len(prefix) :]}" if slash else request.path
+        url = f"{scheme}://{self.upstreams.get(name, name)}{path}"
+        return Forward(url, request.method, (), request.body)
+
+    def _serve_file(
+        self, process: Process, place: str, path: str, index: tuple[str, ...]
+    ) -> HttpResponse:
+        """Serve a file or the index of a directory."""
+        files, is_directory = process.files, path.endswith("/")
+        for candidate in (
+            [f"{place.rstrip('/')}/{name}" for name in index] if is_directory else [place]
+        ):
+            text = files.text(candidate)
+            if text is not None:
+                kind = MIME_TYPES.get(candidate.rpartition(".")[2], "application/octet-stream")
+                return HttpResponse(200, str(text), (("Content-Type", kind),))
+        if not files.is_directory(place):
+            return self.problem(404)
+        if is_directory:
+            return self.problem(403)
+        return self.problem(301)._replace(headers=(("Location", f"{path}/"),))
+
+    def problem(self, code: int) -> HttpResponse:
+        """Return the default page for a redirect or error status."""
+        title = f"{code} {REASON_PHRASES.get(code, 'Unknown')}"
+        body = (
+            f"<html>\n<head><title>{title}</title></head>\n<body>\n<center><h1>{title}</h1>"
+            f"</center>\n<hr><center>{self.software}</center>\n</body>\n</html>\n"
+        )
+        return HttpResponse(code, body)
+
+    def finished(self, process: Process, answer: HttpResponse) -> HttpResponse:
+        """Add the standard headers to a response."""
+        timestamp = to_datetime(process.now).strftime("%a, %d %b %Y %H:%M:%S GMT")
+        headers = {
+            "Server": self.software,
+            "Date": timestamp,
+            "Content-Type": "text/html",
+            "Content-Length": str(len(answer.body.encode("utf-8", "surrogateescape"))),
+            **dict(answer.headers),
+        }
+        return answer._replace(headers=tuple(headers.items()))
+
+    def _format_access_log(
+        self, process: Process, request: HttpRequest, answer: HttpResponse
+    ) -> str:
+        """Format a line of the access log."""
+        timestamp = to_datetime(process.now).strftime("%d/%b/%Y:%H:%M:%S +0000")
+        agent = dict(request.headers).get("User-Agent", "-")
+        line = f'{process.peer[0]} - - [{timestamp}] "{request.method} {request.path} HTTP/1.1" '
+        line += f"{answer.status} {len(answer.body)}"
+        return f'{line} "-" "{agent}" "-"' if self.name == "nginx" else line
+
+
+def _inherit(scopes: Scopes, *names: str) -> list[Directive]:
+    """Return the directives with these names from the innermost block that has any."""
+    levels = ([directive for directive in body if directive.name in names] for body in scopes)
+    return next(filter(None, levels), [])
+
+
+def _is_denied(scopes: Scopes, client: str) -> bool:
+    """Check whether the first `allow` or `deny` that matches a client's address denies it."""
+    for rule in _inherit(scopes, "allow", "deny"):
+        source = rule.words[0]
+        is_comparable = source != "unix:" and is_address(client)
+        if source == "all" or (
+            is_comparable and ip_address(client) in ip_network(source, strict=False)
+        ):
+            return rule.name == "deny"
+    return False
+
+
+def _try_to_create(process: Process, path: str, *, is_directory: bool) -> str:
+    """Create a file or directory, and return the errno and message if that fails."""
+    try:
+        if not is_directory:
+            process.files.write(path, "1\n")
+        elif not process.files.is_directory(path):
+            process.files.make_directory(path)
+    except ReadOnly:
+        return "30: Read-only file system"
+    except PermissionError:
+        return "13: Permission denied"
+    except FileNotFoundError:
+        return "2: No such file or directory"
+    return ""
+
+
+def _get_listen_ports(body: tuple[Directive, ...]) -> tuple[int, ...]:
+    """Return the ports in a server's `listen` directives, or 80 by default."""
+    ports = [block.words[0].rpartition(":")[2] for block in body if block.name == "listen"]
+    return tuple(int(word) for word in dict.fromkeys(ports) if word.isdigit()) or (80,)
+
+
+def _list_directives(sites: tuple[ServerBlock, ...]) -> list[Directive]:
+    """Return all directives of the servers and their locations."""
+    return [inner for site in sites for block in site.body for inner in (block, *block.body)]
+
+
+def _substitute_variables(text: str, values: dict[str, str]) -> str:
+    """Substitute nginx variables in a text."""
+    return re.sub(r"\$\{?(\w+)\}?", lambda at: values.get(at[1], ""), text)

@@ -1,0 +1,193 @@
+"""A runtime's disk, images and containers as plain data, for a saved cluster.
+
+Each program decides what to keep of its memory, and most keep nothing. A restored container that
+was running therefore needs `resume_program`, which starts the program again without changing the
+container's status.
+
+Upstream: the metadata, snapshots and logs that containerd keeps under /var/lib and /var/log.
+"""
+
+from __future__ import annotations
+
+from contextlib import suppress
+from typing import NamedTuple
+
+from kubelab.node.runtime.cri.api import ContainerConfig, ContainerStatus, ImageStatus, Sandbox
+from kubelab.node.runtime.cri.container import Container
+from kubelab.node.runtime.cri.errors import CannotStart
+from kubelab.node.runtime.cri.runtime_service import Runtime
+from kubelab.node.runtime.custom_images.image import CustomImage
+from kubelab.node.runtime.filesystem.modes import FileContents
+from kubelab.node.runtime.host_shell import HOST
+from kubelab.node.runtime.hosted import HostedProgram
+from kubelab.node.runtime.process import Process, Program, build_image_files
+from kubelab.node.runtime.sessions import ScriptProgram
+from kubelab.sim.log import AppendOnlyLog
+
+
+class SavedFiles(NamedTuple):
+    """The differences between a process's own files and those of its image.
+
+    `sub_paths` holds the contents of subPath mounts, which do not follow their volumes.
+    """
+
+    changed: dict[str, str]
+    deleted: tuple[str, ...]
+    links: dict[str, str]
+    sub_paths: dict[str, dict[str, str]]
+    packages: tuple[str, ...]
+
+
+class SavedContainer(NamedTuple):
+    """A container. It has no `files` if it has not run since the machine booted.
+
+    Attributes:
+        startup_ns: How long the program took to open its first port.
+        component: The component that runs in the container, such as CoreDNS.
+        program_state: What the program's `save_state` has returned.
+    """
+
+    config: ContainerConfig
+    status: ContainerStatus
+    image: CustomImage | None
+    files: SavedFiles | None = None
+    log: tuple[tuple[int, str], ...] = ()
+    startup_ns: int = 0
+    component: str = ""
+    program_state: str = ""
+
+
+class SavedDisk(NamedTuple):
+    volumes: dict[str, dict[str, str]]
+    roots: dict[str, FileContents]
+    stamps: dict[str, str]
+    is_full: bool
+
+
+class SavedRuntime(NamedTuple):
+    disk: SavedDisk
+    images: dict[str, ImageStatus]
+    pull_credentials: dict[str, tuple[str, ...]]
+    sandboxes: tuple[Sandbox, ...]
+    containers: tuple[SavedContainer, ...]
+    is_out_of_pids: bool
+
+
+def copy_volumes(volumes: dict[str, dict[str, str]]) -> dict[str, dict[str, str]]:
+    return {path: dict(files) for path, files in volumes.items()}
+
+
+def capture_runtime(runtime: Runtime) -> SavedRuntime:
+    disk = runtime.disk
+    return SavedRuntime(
+        SavedDisk(copy_volumes(disk.volumes), dict(disk.roots), dict(disk.stamps), disk.full),
+        dict(runtime.images.images),
+        dict(runtime.images.secured),
+        tuple(runtime.sandboxes.values()),
+        tuple(_capture_container(one) for one in runtime.containers.values() if one.id != HOST),
+        runtime.pids_gone,
+    )
+
+
+def _capture_container(container: Container) -> SavedContainer:
+    saved = SavedContainer(container.config, container.status, container.custom)
+    process, program = container.process, get_main_program(container)
+    if process is None or not container.status.started_ns:
+        return saved
+    return saved._replace(
+        files=capture_files(process),
+        log=tuple(process.lines),
+        startup_ns=process.startup_ns,
+        component=program.component if isinstance(program, HostedProgram) else "",
+        program_state=program.save_state() if isinstance(program, Program) else "",
+    )
+
+
+def get_main_program(container: Container) -> object:
+    """Return a container's program, or the server that its shell script has started."""
+    program = container.program
+    return (program.hosted or program) if isinstance(program, ScriptProgram) else program
+
+
+def capture_files(process: Process) -> SavedFiles:
+    image, files = build_image_files(process.image, process.custom), process.files
+
+    def is_same(text: str, original: str | None) -> bool:
+        return text == original and getattr(text, "__dict__", 0) == getattr(original, "__dict__", 0)
+
+    return SavedFiles(
+        {path: text for path, text in files.own.items() if not is_same(text, image.get(path))},
+        tuple(path for path in image if path not in files.own),
+        dict(files.links),
+        copy_volumes(files.parts),
+        process.packages,
+    )
+
+
+def restore_files(process: Process, saved: SavedFiles) -> None:
+    files = process.files
+    files.own = build_image_files(process.image, process.custom) | saved.changed
+    for path in saved.deleted:
+        files.own.pop(path, None)
+    files.links, files.parts = dict(saved.links), copy_volumes(saved.sub_paths)
+    process.packages = saved.packages
+
+
+def restore_disk(runtime: Runtime, saved: SavedRuntime) -> None:
+    """Replace the files and images on a node's disk."""
+    disk = runtime.disk
+    disk.volumes = copy_volumes(saved.disk.volumes)
+    disk.roots, disk.stamps = dict(saved.disk.roots), dict(saved.disk.stamps)
+    disk.full, runtime.pids_gone = saved.disk.is_full, saved.is_out_of_pids
+    runtime.images.images = dict(saved.images)
+    runtime.images.secured = dict(saved.pull_credentials)
+
+
+def restore_containers(runtime: Runtime, saved: SavedRuntime) -> None:
+    """Register the sandboxes and containers, without starting any program."""
+    for sandbox in saved.sandboxes:
+        runtime.register_sandbox(sandbox)
+    for row in saved.containers:
+        status, sandbox = row.status, runtime.sandboxes[row.status.sandbox_id]
+        image = ImageStatus(status.image, status.image_id, 0, custom=row.image)
+        container = Container(status.id, sandbox, row.config, image, status.created_ns)
+        container.config, container.status = row.config, status
+        runtime.containers[status.id] = container
+        runtime.by_pod.setdefault(status.pod_uid, []).append(status.id)
+        if row.files is not None:
+            container.process = Process(runtime, status.id, sandbox, row.config, (), row.image)
+            container.process.exited = True
+
+
+def resume_program(runtime: Runtime, saved: SavedContainer) -> None:
+    """Start the program of a restored container, in place of any that it has already."""
+    container = runtime.containers[saved.status.id]
+    if container.process is not None and not container.process.exited:
+        runtime.release_process(container, container.process)
+    with suppress(CannotStart):
+        runtime.prepare(container)
+        assert container.process is not None
+        # A script runs from its first line, so it expects the files of its image.
+        if saved.files is not None and not isinstance(container.program, ScriptProgram):
+            restore_files(container.process, saved.files)
+        if isinstance(container.program, HostedProgram):
+            container.program.was_serving = bool(saved.component)
+        runtime.launch_program(container)
+        container.status = container.status._replace(started_ns=saved.status.started_ns)
+        if container.running:
+            container.status = saved.status
+        elif saved.files is not None:
+            # It may have started before one of its files was changed.
+            resume_program(runtime, saved._replace(files=None))
+
+
+def restore_contents(runtime: Runtime, saved: SavedContainer) -> None:
+    """Replace what a resumed program has written so far with the saved files, log and state."""
+    container = runtime.containers[saved.status.id]
+    process, program = container.process, get_main_program(container)
+    if process is not None and saved.files is not None:
+        restore_files(process, saved.files)
+        process.lines = AppendOnlyLog(list(saved.log))
+        process.started_ns, process.startup_ns = saved.status.started_ns, saved.startup_ns
+    if process is not None and isinstance(program, Program):
+        program.restore_state(process, saved.program_state)

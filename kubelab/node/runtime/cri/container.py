@@ -1,0 +1,125 @@
+"""The runtime's record of a container: its status, its program and the calls that wait on it.
+
+Upstream: a containerd container with its task and shim.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterable
+from typing import Any
+
+from kubelab.node.runtime.cpu import CpuQueue
+from kubelab.node.runtime.cpu_meter import CpuMeter, update_meters
+from kubelab.node.runtime.cri.api import (
+    CREATED,
+    RUNNING,
+    ContainerConfig,
+    ContainerStatus,
+    ImageStatus,
+    Sandbox,
+)
+from kubelab.node.runtime.hosted import HostedProgram
+from kubelab.node.runtime.process import Process
+from kubelab.node.runtime.sessions import Session
+from kubelab.sim.links import get_role
+from kubelab.sim.log import AppendOnlyLog
+from kubelab.sim.logbook import format_entries
+
+# The components whose logs come from the trace. The others write their own lines.
+NARRATED_ROLES = ("etcd", "apiserver", "controller-manager", "scheduler", "kube-proxy")
+
+
+class Container:
+    """A container in a sandbox, from creation to removal."""
+
+    def __init__(
+        self, id_: str, sandbox: Sandbox, config: ContainerConfig, image: ImageStatus, now_ns: int
+    ) -> None:
+        self.id = id_
+        self.sandbox = sandbox
+        self.custom = image.custom
+        self.config = image.custom.apply_defaults(config) if image.custom else config
+        self.status = ContainerStatus(
+            id_,
+            sandbox.id,
+            sandbox.config.uid,
+            config.name,
+            config.attempt,
+            image.name,
+            image.id,
+            CREATED,
+            now_ns,
+            asked_image=config.image,
+        )
+        self.program: Any = None
+        self.process: Process | None = None
+        # The requests that wait for the CPU, once there has been one.
+        self.queue: CpuQueue | None = None
+        self.meter: CpuMeter | None = None
+        # The last event of its component that is in the log.
+        self.logged_event = 0
+        self.sessions: dict[str, Session] = {}
+        self.last_session = 0
+        # The StopContainer calls that wait for the exit, and the timer of the pending SIGKILL.
+        self.waiting: list[tuple[str, int]] = []
+        self.kill_timer: int | None = None
+        self.kill_ns = 0
+        # Whether it was healthy in a real cluster and has not received a signal since.
+        self.runs_elsewhere = False
+
+    def read_log(self) -> AppendOnlyLog[tuple[int, str]]:
+        """Return the log, after adding what the container's component has done in the meantime."""
+        process, program = self.process, self.program
+        if process is None:
+            return AppendOnlyLog()
+        if isinstance(program, HostedProgram) and get_role(program.component) in NARRATED_ROLES:
+            world = process.runtime.world
+            end_ns = world.now if self.running else self.status.finished_ns
+            events = [
+                event
+                for event in world.logbook.read(world.trace, program.component)
+                if event.id > self.logged_event and process.started_ns <= event.ns <= end_ns
+            ]
+            if events:
+                self.logged_event = events[-1].id
+                lines = [*process.lines, *format_entries(events)]
+                process.lines = AppendOnlyLog(sorted(lines, key=lambda line: line[0]))
+        return process.lines
+
+    def update_meters(self, neighbors: Iterable[Container], now: float) -> None:
+        """Account for the latest sample of the CPU queue."""
+        update_meters(self, neighbors, now)
+
+    def drop_clients(self) -> None:
+        """Drop all sessions and pending calls because the daemon has stopped."""
+        for key in self.sessions:
+            self.close_session(key)
+        self.waiting, self.kill_timer = [], None
+        if self.process is not None:
+            self.process.attached = {}
+
+    def new_session_key(self) -> str:
+        self.last_session += 1
+        return f"exec-{self.last_session}"
+
+    def close_session(self, key: str) -> None:
+        """End an exec session whose client has disconnected."""
+        self.sessions = {name: session for name, session in self.sessions.items() if name != key}
+        if self.process is not None:
+            self.process.stop_timer(key)
+
+    def awaits_network(self, container_id: str, key: str) -> bool:
+        """Return whether a script in this container still waits for the network to answer it."""
+        if container_id != self.id or self.process is None:
+            return False
+        return key == "main" or key in self.sessions or key in self.process.jobs
+
+    @property
+    def running(self) -> bool:
+        """Whether the main process is running."""
+        return self.status.state == RUNNING
+
+    @property
+    def pod(self) -> str:
+        """The pod's name, as `namespace/name`."""
+        return f"{self.sandbox.config.namespace}/{self.sandbox.config.name}"

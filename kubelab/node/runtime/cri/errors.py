@@ -1,0 +1,121 @@
+"""Runtime error messages, in containerd's wording. Other runtimes override them.
+
+Runtimes detect a missing command at different times. containerd and Docker create the container and
+then fail to start it, whereas CRI-O fails to create it.
+
+Upstream: the errors of containerd's CRI plugin, runc and the registry.
+"""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING, Any
+
+from kubelab.node.runtime.cri.api import UNAVAILABLE, ContainerConfig, Sandbox, SandboxConfig
+from kubelab.node.runtime.images import ImageReference, PullError
+
+if TYPE_CHECKING:
+    from kubelab.node.runtime.filesystem.disk import Disk
+
+INIT_ERROR_PREFIX = "unable to start container process: error during container init: exec: "
+RPC_ERROR_PREFIX = "rpc error: code = Unknown desc = "
+ADD_FAILED = 'plugin type="bridge" failed (add): failed to allocate for range 0: '
+
+
+class CannotStart(Exception):
+    """Raised when a command is missing or not executable.
+
+    `word` is the command and `why` is the reason. If `word` is empty, the program itself could not
+    be constructed.
+    """
+
+    def __init__(self, word: str, why: str = "") -> None:
+        super().__init__(word)
+        self.word = word
+        missing = "executable file not found in $PATH"
+        if "/" in word:
+            missing = f"stat {word}: no such file or directory"
+        self.why = why or missing
+
+    @property
+    def text(self) -> str:
+        """The error as runc reports it."""
+        return f'"{self.word}": {self.why}' if self.word else self.why
+
+
+class RuntimeErrors:
+    """Builds the error messages of a runtime."""
+
+    # The socket on which the runtime listens for the kubelet.
+    socket = "/var/run/containerd/containerd.sock"
+    # The status reason of a container that failed to start.
+    cannot_start = "StartError"
+    # Whether a missing command is detected when the container is created.
+    checks_early = False
+
+    def unavailable(self) -> str:
+        """Return the error that a client gets when the runtime is down and its socket is
+        missing.
+        """
+        why = f"dial unix {self.socket}: connect: no such file or directory"
+        return f'{UNAVAILABLE}connection error: desc = "transport: Error while dialing: {why}"'
+
+    def container_id(self, sandbox: Sandbox, config: ContainerConfig, drawn: str) -> str:
+        """Return the ID of a new container, given the random ID `drawn`."""
+        del sandbox, config
+        return drawn
+
+    def format_network_error(self, sandbox_id: str, config: SandboxConfig, error: str) -> str:
+        """Return the error for a sandbox whose network setup failed."""
+        del config
+        return f'failed to setup network for sandbox "{sandbox_id}": {error}'
+
+    def format_handler_error(self, handler: str) -> str:
+        """Return the error for an unknown RuntimeClass handler."""
+        return f'failed to get sandbox runtime: no runtime for "{handler}" is configured'
+
+    def check_profiles(self, disk: Disk, config: ContainerConfig) -> str:
+        """Return the error for a missing AppArmor or seccomp profile, or an empty string.
+
+        An AppArmor profile counts as loaded if /etc/apparmor.d contains a file with its name.
+        """
+        if config.apparmor and not disk.is_file(f"/etc/apparmor.d/{config.apparmor}"):
+            return (
+                "failed to get container spec opts: failed to generate apparmor spec opts: "
+                f"apparmor profile not found {config.apparmor}"
+            )
+        if config.seccomp and not disk.is_file(config.seccomp):
+            return (
+                f'failed to create containerd container: cannot load seccomp profile "'
+                f'{config.seccomp}": open {config.seccomp}: no such file or directory'
+            )
+        return ""
+
+    def pull_problem(self, name: str, reference: ImageReference, error: PullError) -> str:
+        """Return the error for a failed image pull."""
+        del name, reference
+        return str(error)
+
+    def format_start_error(self, problem: CannotStart) -> str:
+        """Return the status message of a container that failed to start."""
+        return (
+            "failed to create containerd task: failed to create shim task: OCI runtime create "
+            f"failed: runc create failed: {INIT_ERROR_PREFIX}{problem.text}: unknown"
+        )
+
+    def format_start_response(self, name: str, text: str) -> str:
+        """Return the error that the caller of a failed StartContainer receives."""
+        del name
+        return text
+
+    def get_fallback_program(self, problem: CannotStart) -> Any:
+        """Return the program to run in place of a missing command, or None to fail the start."""
+        del problem
+
+    def exit_code(self, problem: CannotStart) -> int:
+        """Return the exit code of a container that failed to start."""
+        del problem
+        return 128
+
+    def format_exec_error(self, error: str, drawn: str) -> str:
+        """Return the error for an exec that failed to start. `drawn` is the exec ID."""
+        return f'failed to exec in container: failed to start exec "{drawn}": {error}'

@@ -1,0 +1,413 @@
+"""Execution of programs inside containers, from start to exit.
+
+Every call into a program (start, timer, signal or request) goes through `call_program`. An
+exception in a learner's program is logged and ends its container with exit code 1, but never stops
+the
+simulation. When a program exits, its timers and ports are released, its exec sessions fail, and the
+kubelet is notified that the pod has changed.
+
+Upstream: containerd's shim, runc, and the Linux kernel's processes and OOM killer.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from typing import TYPE_CHECKING, Any, cast
+
+from kubelab.network import hosts, resolvconf
+from kubelab.network.kernel import Kernel
+from kubelab.node.runtime import cpu_meter, pid_namespace, resource_usage
+from kubelab.node.runtime.cri.api import EXITED, RUNNING, CallResult, ExecResult
+from kubelab.node.runtime.cri.container import Container
+from kubelab.node.runtime.cri.errors import CannotStart, RuntimeErrors
+from kubelab.node.runtime.cri.memory import MemoryMixin
+from kubelab.node.runtime.cri.ports import PortsMixin
+from kubelab.node.runtime.filesystem.modes import with_permissions
+from kubelab.node.runtime.filesystem.mount_table import list_mounts
+from kubelab.node.runtime.host_shell import HOST
+from kubelab.node.runtime.hosted import HostedProgram
+from kubelab.node.runtime.launcher import Launcher
+from kubelab.node.runtime.process import PROGRAM_KEY_PREFIX, Process, Refuse
+from kubelab.node.runtime.sessions import NOT_SIMULATED, Job, ScriptProgram
+from kubelab.node.runtime.work import LiveProgram
+from kubelab.sim.extension import Extension
+from kubelab.sim.kernel import Component
+from kubelab.sim.mistakes import Mistake
+
+if TYPE_CHECKING:
+    from kubelab.node.runtime.filesystem.disk import Disk
+
+OOM_SECONDS = 1.0
+# The maximum size of a termination message, in bytes.
+MAX_TERMINATION_MESSAGE_BYTES = 4096
+EXEC_ERROR_PREFIX = (
+    "OCI runtime exec failed: exec failed: unable to start container process: exec: "
+)
+
+
+class ExecutionMixin(PortsMixin, MemoryMixin, RuntimeErrors, Component):
+    """The part of `Runtime` that runs programs and their processes."""
+
+    node: str
+    disk: Disk
+    containers: dict[str, Container]
+    programs: dict[str, type]
+    launcher: Launcher
+
+    if TYPE_CHECKING:
+
+        @property
+        def kernel(self) -> Kernel: ...
+
+        def leave(self) -> None: ...
+
+        def answer(
+            self, caller: str, call_id: int, answer: CallResult, seconds: float = 0.0
+        ) -> None: ...
+
+    def generate_id(self) -> str:
+        """Generate a random ID of 64 hexadecimal digits."""
+        chance = self.chance
+        return "".join(f"{chance.random_uint64():016x}" for _ in range(4))
+
+    # Starting and exiting.
+
+    def prepare(self, container: Container) -> None:
+        """Select the program for a container. Raises CannotStart."""
+        config = container.config
+        argv = config.command + config.args
+        process = Process(
+            cast(Any, self), container.id, container.sandbox, config, argv, container.custom
+        )
+        try:
+            program = self.launcher.select_program(process)
+        except CannotStart as problem:
+            program = self.get_fallback_program(problem)
+            if program is None:
+                raise
+        except Mistake as mistake:
+            raise CannotStart("", str(mistake).partition("\n")[0]) from None
+        except Exception as problem:
+            raise CannotStart("", f"{type(problem).__name__}: {problem}") from None
+        container.program, container.process = program, process
+
+    def host(
+        self, process: Process, argv: tuple[str, ...], directory: str, env: dict[str, str]
+    ) -> bool:
+        """Start the image's program from the main script, and return False if there is none."""
+        program = self.launcher.select_called_program(process, argv, directory, env)
+        main = self.containers[process.container_id].program
+        if program is None or not isinstance(main, ScriptProgram):
+            return False
+        process.argv = argv
+        if program.inherits_environment:
+            process.env.update(env)
+            process.working_dir = directory
+        self.note(program=describe_program(program))
+        main.host(process, program)
+        process.update_cpu_usage()
+        return True
+
+    def launch_program(self, container: Container) -> None:
+        """Start a container's program. Raises CannotStart."""
+        if container.process is None:
+            self.prepare(container)
+        config, program, process = container.config, container.program, container.process
+        assert process is not None
+        process.started_ns = self.now
+        container.status = container.status._replace(state=RUNNING, started_ns=self.now)
+        process.update_cpu_usage()
+        self._write_defaults(process)
+        pid_namespace.link_filesystems(process)
+        self.note(program=describe_program(program))
+        memory = resource_usage.get_base_memory(container)
+        if config.memory_limit_bytes and memory > config.memory_limit_bytes:
+            self.after(OOM_SECONDS, "out_of_memory", container.id)
+        self.call_program(container, "start")
+
+    def _write_defaults(self, process: Process) -> None:
+        config = process.sandbox.config
+        own = process.files.own
+        own.setdefault(process.config.message_path, with_permissions("", 0o666))
+        own["/etc/hostname"] = f"{config.hostname}\n"
+        own["/etc/hosts"] = hosts.render(*process.sandbox.get_host_entries())
+        own["/etc/resolv.conf"] = resolvconf.render(config.resolv_conf)
+        own["/proc/mounts"] = "".join(
+            f"{' '.join(row)} 0 0\n" for row in list_mounts(process.config)
+        )
+
+    def call_program(self, container: Container, method: str, *args: Any) -> Any:
+        """Call a method of a container's program, and exit the container if the method raises."""
+        program, process = container.program, container.process
+        assert process is not None
+        handler = getattr(program, method, None)
+        if handler is None:
+            # A learner's class only has to define the methods that it needs.
+            return Refuse
+        try:
+            return handler(process, *args)
+        except OSError as error:
+            process.log(str(error))
+            process.exit(1)
+        return Refuse
+
+    def add_program(self, name: str, program: type) -> None:
+        """Register a learner's class as the program of an image, such as `mine` or `shop/mine`."""
+        self.note(image=name, program=program.__name__)
+        self.programs[name] = program
+
+    def exited(self, process: Process, code: int, reason: str = "") -> None:
+        """Handle the exit of the main process, which ends the container."""
+        container = self.containers[process.container_id]
+        tail = process.tail()
+        self.release_process(container, process)
+        if container.runs_elsewhere:
+            self._continue_as_unknown(container, process)
+            return
+        self.cancel(container.kill_timer)
+        container.kill_timer = None
+        message = process.files.text(container.config.message_path) or ""
+        container.status = container.status._replace(
+            state=EXITED,
+            finished_ns=self.now,
+            exit_code=code,
+            message=message[-MAX_TERMINATION_MESSAGE_BYTES:],
+            reason=reason or ("Completed" if code == 0 else "Error"),
+            log_tail=tail,
+        )
+        process.runtime.ended_cpu_seconds += cpu_meter.read_meter(
+            container, process.runtime.seconds
+        ).used
+        container.meter = None
+        process.update_cpu_usage()
+        self.promote()
+        self.note(ended=container.config.name, pod=container.pod, exit_code=code)
+        self.note(reason=container.status.reason)
+        for session in container.sessions.values():
+            self.answer(session.caller, session.call_id, CallResult(True, ExecResult(137, "")))
+        container.sessions = {}
+        for call_id, caller in process.attached.items():
+            self.answer(caller, call_id, CallResult(True, ExecResult(code, "")))
+        process.attached = {}
+        for caller, call_id in container.waiting:
+            self.answer(caller, call_id, CallResult(True))
+        container.waiting = []
+        if not self.orphaned:
+            self.send(f"kubelet/{self.node}", "changed", container.status.pod_uid)
+
+    def release_process(self, container: Container, process: Process) -> None:
+        """Release the timers, ports and hosted component of a process."""
+        process.exited = True
+        if process.partial:
+            process.write("\n")
+        for timer in process.timers.values():
+            self.cancel(timer)
+        process.timers, process.jobs = {}, {}
+        for protocol, port in process.ports:
+            self.kernel.close(process.ip, protocol, port)
+        process.ports = []
+        if isinstance(program := resource_usage.own_program(container.program), LiveProgram):
+            program.release()
+        if isinstance(container.program, HostedProgram):
+            self._end_component(container.program)
+
+    def _continue_as_unknown(self, container: Container, ended: Process) -> None:
+        """Keep a container running as an unknown program after it exits for lack of its real
+        files.
+        """
+        status, container.runs_elsewhere = container.status, False
+        process = Process(cast(Any, self), container.id, ended.sandbox, ended.config, ended.argv)
+        container.program, container.process = self.launcher.create_stand_in(), process
+        self.launch_program(container)
+        container.status, process.started_ns = status, ended.started_ns
+
+    def processes(self) -> tuple[str, ...]:
+        """Return the components, such as CoreDNS, that run in this node's containers."""
+        programs = [c.program for c in self.containers.values() if c.running]
+        return tuple(p.component for p in programs if isinstance(p, HostedProgram) and p.component)
+
+    def end_hosted_programs(self) -> None:
+        """End the components of the containers that were running when the power went off.
+
+        Each program decides what is left: CoreDNS is removed, while etcd keeps its data.
+        """
+        for container in self.containers.values():
+            if container.running and isinstance(container.program, HostedProgram):
+                container.program.end(self.world)
+
+    def _end_component(self, program: HostedProgram) -> None:
+        """Remove a container's hosted component and close its ports."""
+        program.end(self.world)
+        listeners = self.kernel.listeners
+        owned_ports = [key for key in listeners if listeners[key].owner == program.component]
+        for ip, protocol, port in owned_ports:
+            self.kernel.close(ip, protocol, port)
+
+    def force_kill_container(self, container: Container, reason: str = "") -> None:
+        """Kill a container with SIGKILL, which its program cannot handle."""
+        if container.process is not None and container.running:
+            container.runs_elsewhere = False
+            self.exited(container.process, 137, reason)
+
+    def overuse(self, container_id: str) -> None:
+        """Schedule an OOM kill for a container that has exceeded its memory limit."""
+        container = self.containers.get(container_id)
+        if container is not None:
+            self.note(pod=container.pod, container=container.config.name)
+            self.after(OOM_SECONDS, "out_of_memory", container_id)
+
+    def out_of_memory(self, container_id: str) -> None:
+        """Kill a container that has exceeded its memory limit."""
+        container = self.containers.get(container_id)
+        if container is not None and container.running:
+            limit = container.config.memory_limit_bytes
+            self.note(pod=container.pod, container=container.config.name, limit_bytes=limit)
+            self.force_kill_container(container, "OOMKilled")
+
+    def signal(self, container_id: str, name: str) -> None:
+        """Send a signal to the main process of a container."""
+        container = self.containers.get(container_id)
+        if container is None or not container.running or container_id == HOST:
+            return
+        if name == "SIGKILL":
+            self.force_kill_container(container)
+        else:
+            container.runs_elsewhere = False
+            self.call_program(container, "signal", name)
+
+    # Timers.
+
+    def program_timer(self, container_id: str, name: str) -> None:
+        """Handle the expiry of a timer set by a container's program or by one of its commands."""
+        container = self.containers.get(container_id)
+        if container is None or not container.running or container.process is None:
+            return
+        self.note(pod=container.pod, container=container.config.name, timer=name)
+        container.process.timers.pop(name, None)
+        was_busy = container.process.busy.pop(name, None)
+        self._resume_after_timer(container, name)
+        if was_busy:
+            container.process.update_cpu_usage(if_threads_changed=True)
+
+    def _resume_after_timer(self, container: Container, name: str) -> None:
+        assert container.process is not None
+        # Even a periodic program can change what the next probe or eviction check finds.
+        self.stirred = self.now
+        if name in container.sessions:
+            container.sessions[name].resume(0)
+            self._poll_session(container, name)
+        elif name in container.process.jobs:
+            container.process.jobs[name].resume(0)
+            self.on_job_advanced(container.process, name)
+        else:
+            self.call_program(container, "timer", name)
+
+    def on_job_advanced(self, process: Process, key: str) -> None:
+        """Update the exec session or main process that may be waiting for a job that has
+        advanced.
+        """
+        container, key = (
+            self.containers[process.container_id],
+            self.launcher.propagate_progress(process, key),
+        )
+        if key in container.sessions:
+            self._poll_session(container, key)
+        elif container.running and isinstance(container.program, ScriptProgram):
+            container.program.look(process)
+
+    # Exec sessions and their network requests.
+
+    def execute_command(
+        self,
+        container: Container,
+        argv: tuple[str, ...],
+        caller: str,
+        call_id: int,
+        stdin: str = "",
+        *,
+        probes: bool = False,
+    ) -> CallResult | None:
+        """Run a command in a container, and return its result or None if it is still running.
+
+        If `probes` is true and the container's program is unknown, the command always succeeds.
+        """
+        if not container.running or container.process is None:
+            return CallResult(False, None, "container is not running")
+        try:
+            session = self.launcher.open_exec(container, argv, stdin, probes=probes)
+        except CannotStart as problem:
+            if argv and (text := self.launcher.explain_missing(container.process, argv[0])):
+                # A probe or hook is assumed to succeed, because the real command exists.
+                status = 0 if probes else NOT_SIMULATED
+                return CallResult(True, ExecResult(status, f"{text}\n", "", f"{text}\n"))
+            return CallResult(False, None, f"{EXEC_ERROR_PREFIX}{problem.text}: unknown")
+        if isinstance(session, ExecResult):
+            return CallResult(True, session)
+        session.begin()
+        result = session.get_result()
+        if result is not None:
+            self.note(exit_code=result.exit_code, output=result.output[:200])
+            return CallResult(True, result)
+        if container.running:
+            session.caller, session.call_id = caller, call_id
+            container.sessions[session.key] = session
+            return None
+        return CallResult(True, ExecResult(137, ""))
+
+    def _poll_session(self, container: Container, key: str) -> None:
+        """Send the result to the caller if the session has finished."""
+        session = container.sessions.get(key)
+        result = session.get_result() if session else None
+        if session and result is not None:
+            del container.sessions[key]
+            self.note(exit_code=result.exit_code, output=result.output[:200])
+            self.answer(session.caller, session.call_id, CallResult(True, result))
+            if container.id == HOST:
+                self.leave()
+
+    def finished(self, token: tuple[str, str], result: object) -> None:
+        """Pass a result from the network tools to the command or program that requested it."""
+        if token[1].startswith(PROGRAM_KEY_PREFIX):
+            self.deliver_response(*token, result)
+        else:
+            self.resume(token, lambda script: script.accept_response(result))
+
+    def network_failed(self, token: tuple[str, str]) -> None:
+        """Fail a network request that could not be carried out."""
+        if token[1].startswith(PROGRAM_KEY_PREFIX):
+            self.deliver_response(*token, None)
+        else:
+            self.resume(token, lambda script: 1)
+
+    def resume(self, token: tuple[str, str], deliver: Callable[[Job], int | None]) -> bool:
+        """Give a response to the script that waits for it, and return whether it has continued.
+
+        `deliver` returns the status of the script's command, or None if that keeps waiting.
+        """
+        container = self.containers.get(token[0])
+        if container is None or not container.running or container.process is None:
+            return False
+        self.note(pod=container.pod, container=container.config.name)
+        key, program = token[1], container.program
+        session, job = container.sessions.get(key), container.process.jobs.get(key)
+        script = session.script if session else job
+        if script is None and isinstance(program, ScriptProgram):
+            script = program.script
+        if script is None or not script.awaits_response or (status := deliver(script)) is None:
+            return False
+        if session:
+            session.resume(status)
+            self._poll_session(container, key)
+        elif job is not None:
+            job.resume(status)
+            self.on_job_advanced(container.process, key)
+        else:
+            program.resume(container.process, status)
+        return True
+
+
+def describe_program(program: Any) -> str:
+    """Return a program's name for the trace."""
+    if isinstance(program, ScriptProgram):
+        return " ".join(program.argv)[:80]
+    return (program.guard.program if isinstance(program, Extension) else type(program)).__name__

@@ -1,0 +1,55 @@
+"""Memory that a program acquires while it runs, for metrics, the OOM killer and eviction.
+
+Upstream: the memory controller of Linux cgroups.
+"""
+
+from __future__ import annotations
+
+from kubelab.node.runtime import resource_usage
+from kubelab.node.runtime.cri.container import Container
+from kubelab.node.runtime.process import Process
+from kubelab.sim.kernel import Component
+
+# The keys in `Process.timers`, which are canceled when the process exits.
+OOM_TIMER, LEAK_TIMER = "out-of-memory", "leak"
+
+
+class MemoryMixin(Component):
+    """The part of `Runtime` that tracks changes in memory usage."""
+
+    containers: dict[str, Container]
+    # Whether memory usage can change without any change to a pod.
+    has_varying_memory = False
+
+    def add_memory(self, process: Process, size: int) -> None:
+        """Change the bytes that a process uses, and kill it if that exceeds its limit."""
+        if not size or process.exited:
+            return
+        process.acquired_bytes += size
+        self.has_varying_memory, self.stirred = True, self.now
+        container = self.containers[process.container_id]
+        if 0 < container.config.memory_limit_bytes < resource_usage.get_memory_bytes(container):
+            self.kill_for_memory(process)
+
+    def kill_for_memory(self, process: Process) -> None:
+        if OOM_TIMER not in process.timers:
+            process.timers[OOM_TIMER] = self.after(0, "out_of_memory", process.container_id)
+
+    def start_leak(self, process: Process, rate: int, script: str = "", total: int = 0) -> None:
+        """Add bytes every second. The memory of a busy script is freed when that script ends."""
+        process.timers[f"{LEAK_TIMER}/{script}"] = self.after(
+            1, "leak", process.container_id, rate, script, total, background=True
+        )
+
+    def leak(self, container_id: str, rate: int, script: str, total: int) -> None:
+        """Handle one second of a leak."""
+        container = self.containers.get(container_id)
+        if container is None or not container.running or container.process is None:
+            return
+        self.note(pod=container.pod, container=container.config.name)
+        if script and script not in container.process.busy:
+            self.add_memory(container.process, -total)
+        else:
+            self.add_memory(container.process, rate)
+            self.start_leak(container.process, rate, script, total + rate if script else 0)
+        self.note(mebibytes=resource_usage.get_memory_bytes(container) >> 20)

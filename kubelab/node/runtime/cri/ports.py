@@ -1,0 +1,239 @@
+"""Delivery of network requests to the programs in a node's containers.
+
+A program can respond immediately, not respond at all, or return `Forward` to call another server
+first. In that case the client also waits for the other server's response.
+
+A request first waits in the container's queue (`runtime/cpu.py`), and then for a worker if the
+program limits their number. The requests that a load hands to a program have negative flow IDs.
+"""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING, Any
+
+from kubelab.network.kernel import ANY_PORT
+from kubelab.network.payloads import HttpRequest
+from kubelab.node.runtime import cpu, resource_usage
+from kubelab.node.runtime.cri.container import Container
+from kubelab.node.runtime.process import (
+    PROGRAM_KEY_PREFIX,
+    Deferred,
+    Forward,
+    NoAnswer,
+    Process,
+    Refuse,
+    WorkerPool,
+)
+from kubelab.node.runtime.work import SAMPLE_AGENT, FinishedCall, LiveProgram, RequestWork
+from kubelab.sim.kernel import SECOND, Component
+from kubelab.sim.tree import EMPTY, Obj
+
+if TYPE_CHECKING:
+    from kubelab.network.kernel import Kernel
+
+# The key prefix of a request that is waiting for another server's response.
+FLOW_PREFIX = "flow-"
+# A request that would wait longer than this for the CPU is never answered.
+MAX_QUEUE_SECONDS = 120.0
+# A single request with the default cost counts as usage, but is answered at once unless the queue
+# is longer than this. Linux likewise lets a container burst within each period of 100 ms.
+BURST_SECONDS = 0.1
+# The most requests that wait for the workers of a port, which is gunicorn's default.
+MAX_BACKLOG = 2048
+
+
+class PortsMixin(Component):
+    """The part of `Runtime` that passes requests to programs."""
+
+    node: str
+    containers: dict[str, Container]
+
+    if TYPE_CHECKING:
+
+        @property
+        def kernel(self) -> Kernel: ...
+
+        def call_program(self, container: Container, method: str, *args: Any) -> Any: ...
+
+    def listen(self, process: Process, port: int, protocol: str) -> None:
+        """Listen on a port for a program. Raises OSError if the port is in use."""
+        pod = f"{process.namespace}/{process.pod_name}"
+        token = (process.container_id, port, protocol)
+        self.kernel.listen(process.ip, protocol, port, self.name, token, pod)
+
+    def close(self, process: Process, port: int, protocol: str) -> None:
+        """Stop listening on a port."""
+        self.kernel.close(process.ip, protocol, port)
+
+    def serve(self, token: tuple[str, int, str], payload: Any, peer: tuple[str, int]) -> Any:
+        """Return the response of the program on a port: a payload, Forward, NoAnswer or Refuse."""
+        container_id, port, protocol = token
+        container = self.containers.get(container_id)
+        if container is None or not container.running or container.process is None:
+            return Refuse
+        self.note(pod=container.pod, container=container.config.name, port=port)
+        container.process.peer = peer
+        return self.call_program(container, "request", port, protocol, payload)
+
+    def is_steady(self, token: tuple[str, int, str]) -> bool:
+        """Check whether the program on a port always gives the same response to the same
+        request.
+        """
+        container = self.containers.get(token[0])
+        return container is not None and bool(getattr(container.program, "steady", False))
+
+    @property
+    def seconds(self) -> float:
+        """The current time on the CPU model's clock."""
+        return (self.now - self.world.epoch) / SECOND
+
+    def declared_work(self, container: Container, port: int, payload: object) -> RequestWork | None:
+        """Return what a container's program does for a request, if the program declares it."""
+        describe = getattr(resource_usage.own_program(container.program), "work", None)
+        return None if describe is None else describe(container.process, port, payload)
+
+    def queue_wait(self, token: tuple[str, int, str]) -> float:
+        """Return how many seconds a request to a port would wait for the CPU."""
+        container = self.containers.get(token[0])
+        return container.queue.get_wait_time(self.seconds) if container and container.queue else 0.0
+
+    def received(self, token: tuple[str, int, str], flow_id: int, payload: Any) -> None:
+        """Handle a request that the kernel has delivered for a program."""
+        if token[1] == ANY_PORT and flow_id in self.kernel.flows:
+            token = (token[0], self.kernel.flows[flow_id].packet.destination_port, token[2])
+        container = self.containers.get(token[0])
+        seconds = self._enqueue_request(container, token[1], payload) if container else 0.0
+        if container and container.process and seconds is not None:
+            if pool := container.process.pools.get(token[1]):
+                seconds = max(seconds, pool.loaded_until - self.seconds)
+        if container is None or seconds == 0:
+            self._deliver_request(token, flow_id, payload)
+            return
+        self.note(pod=container.pod, container=container.config.name, port=token[1])
+        if seconds is None:
+            self.note(overloaded=True)
+        else:
+            self.note(queued_ms=round(seconds * 1000, 3))
+            self.after(seconds, "dequeued", token, flow_id, payload)
+
+    def _enqueue_request(self, container: Container, port: int, payload: object) -> float | None:
+        """Queue a request and return the seconds until its response, or None if it gets none."""
+        if not container.running or container.process is None:
+            return 0.0
+        if isinstance(resource_usage.own_program(container.program), LiveProgram):
+            return 0.0
+        agent = dict(payload.headers).get("User-Agent") if isinstance(payload, HttpRequest) else ""
+        now = self.seconds
+        if agent and agent.startswith("kube-probe/"):
+            wait = container.queue.get_wait_time(now) if container.queue else 0.0
+            return wait if wait >= BURST_SECONDS else 0.0
+        work = self.declared_work(container, port, payload) or RequestWork()
+        if hasattr(resource_usage.own_program(container.program), "handle"):
+            # A program that defers its responses does its own waiting.
+            work = work._replace(delay=0.0)
+        queue = cpu.get_cpu_queue(container, self.containers.values(), now)
+        cost, wait = resource_usage.request_cost(container, work), queue.get_wait_time(now)
+        if work.behavior is not None:
+            cost *= work.behavior.draw(self.chance.random)[0]
+        if agent == SAMPLE_AGENT:
+            # A load's sample measures the queue without adding to it.
+            return wait + queue.get_service_time(cost) + work.delay
+        done = queue.admit(now, cost, now + MAX_QUEUE_SECONDS)
+        if wait < BURST_SECONDS and not resource_usage.has_request_cost(container, work):
+            return work.delay
+        return None if done is None else done - now + work.delay
+
+    def dequeued(self, token: tuple[str, int, str], flow_id: int, payload: Any) -> None:
+        """Respond to a request that has had its turn on the CPU."""
+        if flow_id in self.kernel.flows:
+            self._deliver_request(token, flow_id, payload)
+
+    def _deliver_request(self, token: tuple[str, int, str], flow_id: int, payload: Any) -> None:
+        packet = self.kernel.flows[flow_id].packet
+        peer = (packet.source, packet.source_port)
+        reply = self.serve(token, payload, peer)
+        if isinstance(reply, Forward):
+            self.note(forwarded=reply.url)
+            process = self.containers[token[0]].process
+            assert process is not None
+            process.ask(f"{FLOW_PREFIX}{flow_id}", "curl", *reply)
+        elif reply is Deferred:
+            self.assign_worker(token[0], token[1], flow_id, payload, peer)
+        else:
+            self.respond(flow_id, reply)
+
+    def limit_workers(self, process: Process, port: int, count: int) -> None:
+        """Let a port handle at most this many deferred requests at a time."""
+        process.pools = {**process.pools, port: WorkerPool(count)}
+
+    def assign_worker(
+        self, container_id: str, port: int, flow_id: int, payload: object, peer: tuple[str, int]
+    ) -> None:
+        """Pass a deferred request to its program, or queue it until a worker is free."""
+        container = self.containers.get(container_id)
+        if container is None or not container.running or container.process is None:
+            self.respond(flow_id, Refuse)
+            return
+        self.note(pod=container.pod, container=container.config.name, port=port)
+        pool = container.process.pools.get(port)
+        if pool is not None and flow_id not in pool.active:
+            if len(pool.active) >= pool.size:
+                if len(pool.waiting) < MAX_BACKLOG or flow_id < 0:
+                    pool.waiting.append((flow_id, payload, peer))
+                return
+            pool.active[flow_id] = None
+        container.process.peer = peer
+        self.call_program(container, "handle", flow_id, port, payload)
+
+    def release_worker(self, process: Process, flow_id: int) -> None:
+        """Give the worker of a finished request to the next one."""
+        for port, pool in process.pools.items():
+            if pool.active.pop(flow_id, True) is None and pool.waiting:
+                request = pool.waiting.pop(0)
+                pool.active[request[0]] = None
+                self.after(0, "assign_worker", process.container_id, port, *request)
+
+    def respond(self, flow_id: int, reply: Any, calls: tuple[FinishedCall, ...] = ()) -> None:
+        """Send a program's response to the client. A load also learns which calls it took."""
+        if flow_id < 0:
+            args = (-flow_id, getattr(reply, "status", 0), calls)
+            self.world.push(self.now, self.name, "load", "responded", args, None)
+        elif reply is Refuse:
+            self.note(refused=True)
+            self.kernel.refuse(flow_id)
+        elif reply is not NoAnswer:
+            self.note(answer=str(getattr(reply, "status", reply))[:80])
+            self.kernel.reply(flow_id, reply)
+
+    def deliver_response(self, container_id: str, key: str, result: Any) -> None:
+        """Deliver the response to a request that a program made for itself or for a client."""
+        container = self.containers.get(container_id)
+        if container is None or not container.running:
+            return
+        self.note(pod=container.pod, container=container.config.name)
+        key = key.removeprefix(PROGRAM_KEY_PREFIX)
+        reply = self.call_program(container, "answered", key, result)
+        if key.startswith(FLOW_PREFIX):
+            self.respond(int(key.removeprefix(FLOW_PREFIX)), reply)
+
+    def ask(
+        self, process: Process, key: str, verb: str, name: str, *more: Any, conf: Obj = EMPTY
+    ) -> None:
+        """Send a request from a program or command to the node's network tools.
+
+        The verb is `curl` (a URL), `resolve` (a name and record type) or `connect` (a host, port
+        and protocol). `conf` overrides the pod's resolv.conf.
+        """
+        config = process.sandbox.config
+        pod = f"{config.namespace}/{config.name}"
+        self.send(
+            f"tools/{self.node}",
+            verb,
+            self.name,
+            (process.container_id, key),
+            pod,
+            process.ip,
+            conf or process.lookup(),
+            name,
+            *more,
+        )

@@ -1,0 +1,269 @@
+"""The base systems of images: their directories, files, tools and sizes.
+
+Most images are based on Debian and have the GNU tools. Small ones are based on BusyBox or on
+Alpine, which also uses BusyBox. `get_base_system` infers the base system from the image name. Sizes
+are the compressed sizes in the registry, in MB.
+
+Upstream: the layers and configuration of Docker Hub's official images. Not simulated: the programs
+in `/bin` as files, and most of `/etc` and `/usr`.
+"""
+
+from __future__ import annotations
+
+import re
+from functools import lru_cache
+from typing import TYPE_CHECKING, NamedTuple
+
+from kubelab.node.runtime.filesystem.files import IMAGE_DIRECTORIES
+
+if TYPE_CHECKING:
+    from kubelab.node.runtime.images import ImageReference
+
+PATH = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
+
+
+class BaseSystem(NamedTuple):
+    """The base system of an image."""
+
+    name: str
+    version: str
+    directories: tuple[str, ...]
+    gnu: bool = False
+    # Whether name resolution follows musl instead of glibc.
+    musl: bool = False
+
+
+_EXTRA_DIRECTORIES = (
+    "media",
+    "mnt",
+    "opt",
+    "run",
+    "sbin",
+    "srv",
+    "usr/bin",
+    "usr/lib",
+    "usr/local/bin",
+    "usr/sbin",
+    "usr/share",
+    "var/cache",
+    "var/lib",
+    "var/log",
+    "var/tmp",
+)
+BUSYBOX = BaseSystem("BusyBox", "1.38.0", (*IMAGE_DIRECTORIES, "usr/sbin", "var/spool", "var/www"))
+ALPINE = BaseSystem(
+    "Alpine Linux",
+    "3.22",
+    (*(name for name in IMAGE_DIRECTORIES if name != "lib64"), *_EXTRA_DIRECTORIES),
+    musl=True,
+)
+DEBIAN = BaseSystem(
+    "Debian GNU/Linux", "12 (bookworm)", (*IMAGE_DIRECTORIES, *_EXTRA_DIRECTORIES, "boot"), gnu=True
+)
+UBUNTU = BaseSystem(
+    "Ubuntu", "24.04 LTS", (*IMAGE_DIRECTORIES, *_EXTRA_DIRECTORIES, "boot"), gnu=True
+)
+
+# The size, base system and version variable of each well-known image.
+IMAGES = {
+    "nginx": (72, DEBIAN, "NGINX_VERSION"), "httpd": (58, DEBIAN, "HTTPD_VERSION"),
+    "redis": (45, DEBIAN, "REDIS_VERSION"), "postgres": (158, DEBIAN, "PG_VERSION"),
+    "mysql": (240, DEBIAN, "MYSQL_VERSION"), "mariadb": (125, UBUNTU, "MARIADB_VERSION"),
+    "mongo": (280, UBUNTU, "MONGO_VERSION"), "rabbitmq": (110, UBUNTU, "RABBITMQ_VERSION"),
+    "memcached": (33, DEBIAN, "MEMCACHED_VERSION"), "wordpress": (235, DEBIAN, "PHP_VERSION"),
+    "python": (380, DEBIAN, "PYTHON_VERSION"), "node": (400, DEBIAN, "NODE_VERSION"),
+    "perl": (340, DEBIAN, "PERL_VERSION"), "golang": (300, DEBIAN, "GOLANG_VERSION"),
+    "php": (180, DEBIAN, "PHP_VERSION"), "ruby": (370, DEBIAN, "RUBY_VERSION"),
+    "debian": (48, DEBIAN, ""), "ubuntu": (30, UBUNTU, ""), "alpine": (3.8, ALPINE, ""),
+    "busybox": (2.2, BUSYBOX, ""), "curl": (9.6, ALPINE, ""), "hello-world": (0.01, BUSYBOX, ""),
+    "pause": (0.32, BUSYBOX, ""), "agnhost": (53, ALPINE, ""), "etcd": (59, BUSYBOX, ""),
+    "coredns": (22, BUSYBOX, ""), "netshoot": (200, ALPINE, ""), "bash": (6, ALPINE, ""),
+    "jessie-dnsutils": (74, DEBIAN, ""), "dnsutils": (74, DEBIAN, ""),
+}  # fmt: skip
+# Other names under which vendors publish a well-known server.
+ALIASES = {
+    "nginx-unprivileged": "nginx",
+    "nginx-slim": "nginx",
+    "postgresql": "postgres",
+    "mongodb": "mongo",
+    "gb-redis-follower": "redis",
+    "gb-redisslave": "redis",
+}
+# The servers that vendors package with files and scripts of their own.
+REPACKAGED = (
+    "nginx", "httpd", "redis", "postgres", "mysql", "mariadb", "mongo", "rabbitmq", "memcached",
+    "etcd",
+)  # fmt: skip
+# The namespaces whose images have the official contents.
+OFFICIAL_NAMESPACES = ("", "library", "e2e-test-images", "nginx", "nginxinc")
+# Official images without bash, and those whose Alpine variants have none.
+WITHOUT_BASH = ("busybox", "alpine", "curl")
+ALPINE_WITHOUT_BASH = (
+    "nginx", "httpd", "redis", "memcached", "python", "node", "golang", "php", "ruby"
+)  # fmt: skip
+# Images that contain only their program.
+BARE_IMAGES = ("pause", "coredns", "hello-world", "http-echo")
+# Language images, which can run any program.
+LANGUAGES = ("python", "node", "perl", "golang", "php", "ruby", "wordpress")
+# The approximate size of an Alpine variant relative to the standard image.
+ALPINE_SIZE_RATIO = 0.4
+# The document roots of web servers, and the path of nginx's configuration.
+DOCUMENT_ROOTS = {"nginx": "/usr/share/nginx/html", "httpd": "/usr/local/apache2/htdocs"}
+CONFIGURATION = "/etc/nginx/nginx.conf"
+WELCOME = """<!DOCTYPE html>
+<html>
+<head>
+<title>Welcome to nginx!</title>
+</head>
+<body>
+<h1>Welcome to nginx!</h1>
+</body>
+</html>
+"""
+OWN_FILES: dict[str, dict[str, str]] = {
+    "nginx": {
+        f"{DOCUMENT_ROOTS['nginx']}/index.html": WELCOME,
+        CONFIGURATION: "events {}\nhttp {\n    include /etc/nginx/conf.d/*.conf;\n}\n",
+        "/etc/nginx/conf.d/default.conf": (
+            "server {\n    listen 80;\n    server_name localhost;\n    location / {\n"
+            f"        root {DOCUMENT_ROOTS['nginx']};\n        index index.html index.htm;\n    "
+            f"}}\n}}\n"
+        ),
+        "/var/log/nginx/": "",
+        "/var/cache/nginx/": "",
+    },
+    "httpd": {
+        f"{DOCUMENT_ROOTS['httpd']}/index.html": "<html><body><h1>It works!</h1></body></html>\n",
+        "/usr/local/apache2/logs/": "",
+    },
+}
+# The kinds of temporary files for which nginx creates a directory when it starts.
+NGINX_TEMP_PATHS = {
+    "client_body_temp_path": "client_temp",
+    "proxy_temp_path": "proxy_temp",
+    "fastcgi_temp_path": "fastcgi_temp",
+    "uwsgi_temp_path": "uwsgi_temp",
+    "scgi_temp_path": "scgi_temp",
+}
+_DEFAULT_SITE = "/etc/nginx/conf.d/default.conf"
+_UNPRIVILEGED_SITE = OWN_FILES["nginx"][_DEFAULT_SITE].replace("listen 80;", "listen 8080;")
+OWN_FILES["nginx-unprivileged"] = {
+    **OWN_FILES["nginx"],
+    CONFIGURATION: "pid /tmp/nginx.pid;\nevents {}\nhttp {\n"
+    + "".join(f"    {name} /tmp/{folder};\n" for name, folder in NGINX_TEMP_PATHS.items())
+    + "    include /etc/nginx/conf.d/*.conf;\n}\n",
+    _DEFAULT_SITE: _UNPRIVILEGED_SITE,
+}
+OWN_FILES["bitnami/nginx"] = {
+    "/app/index.html": WELCOME,
+    CONFIGURATION: "events {}\nhttp {\n    include /opt/bitnami/nginx/conf/server_blocks/*.conf;\n"
+    + _UNPRIVILEGED_SITE.replace(DOCUMENT_ROOTS["nginx"], "/app")
+    + "}\n",
+}
+# The lines that an image adds to /etc/passwd and to /etc/group.
+ACCOUNTS = {
+    "agnhost": (
+        "user-defined-in-image:x:1000:1000::/home/user-defined-in-image:/bin/sh\n",
+        "user-defined-in-image:x:1000:\ngroup-defined-in-image:x:50000:user-defined-in-image\n",
+    ),
+    "nginx": ("nginx:x:101:101:nginx user:/nonexistent:/bin/false\n", "nginx:x:101:\n"),
+}
+ACCOUNTS["nginx-unprivileged"] = ACCOUNTS["nginx"]
+WORKING_DIRECTORIES = {"redis": "/data", "httpd": "/usr/local/apache2"}
+
+
+def get_family(reference: ImageReference) -> str:
+    """Return the name of the official image that has the same program, such as `postgres`."""
+    return ALIASES.get(reference.last, reference.last)
+
+
+def get_namespace(reference: ImageReference) -> str:
+    """Return the path segment before an image's name, such as `library` or `bitnami`."""
+    return reference.path.rpartition("/")[0].rpartition("/")[2]
+
+
+def is_official(reference: ImageReference) -> bool:
+    """Check whether an image is one of Docker Hub's official images, or a mirror of one."""
+    return get_namespace(reference) == "library"
+
+
+def is_repackaged(reference: ImageReference) -> bool:
+    """Check whether an image is a vendor's own packaging of a well-known server."""
+    is_vendor = get_namespace(reference) not in OFFICIAL_NAMESPACES
+    return is_vendor and get_family(reference) in REPACKAGED
+
+
+def is_bitnami(reference: ImageReference) -> bool:
+    """Check whether an image is one of Bitnami's."""
+    return get_namespace(reference).startswith("bitnami")
+
+
+def lacks_bash(reference: ImageReference) -> bool:
+    """Check whether an image is known not to contain bash."""
+    if get_namespace(reference) not in (*OFFICIAL_NAMESPACES, "curlimages"):
+        return False
+    name = get_family(reference)
+    return name in WITHOUT_BASH or (name in ALPINE_WITHOUT_BASH and "alpine" in reference.tag)
+
+
+def is_known(reference: ImageReference) -> bool:
+    """Check whether the programs in an image are known, as they are for kubelab's own images."""
+    if reference.last in LANGUAGES or is_repackaged(reference):
+        return False
+    return get_family(reference) in IMAGES or "kubelab" in reference.path.split("/")
+
+
+def get_base_system(reference: ImageReference) -> BaseSystem:
+    """Return the base system of an image. Unknown images default to BusyBox."""
+    if "alpine" in reference.tag:
+        return ALPINE
+    name = get_family(reference)
+    return IMAGES[name][1] if name in IMAGES else BUSYBOX
+
+
+def get_size_mb(reference: ImageReference) -> float | None:
+    """Return the size of a well-known image in MB, or None for other images."""
+    if reference.last not in IMAGES:
+        return None
+    size, system, _ = IMAGES[reference.last]
+    return size * ALPINE_SIZE_RATIO if system is not ALPINE and "alpine" in reference.tag else size
+
+
+def get_working_directory(reference: ImageReference) -> str:
+    """Return the working directory of an image."""
+    return WORKING_DIRECTORIES.get(reference.last, "/")
+
+
+def get_environment(reference: ImageReference, uid: int) -> tuple[dict[str, str], str]:
+    """Return the environment variables that an image defines, and the user's home directory."""
+    variables = {"PATH": PATH, "HOSTNAME": ""}
+    version = re.match(r"\d+(\.\d+)+", reference.tag)
+    name = IMAGES[reference.last][2] if reference.last in IMAGES else ""
+    if name and version:
+        variables[name] = version[0]
+    return variables, "/" if uid else "/root"
+
+
+def copy_files(reference: ImageReference) -> dict[str, str]:
+    """Return a mutable copy of an image's files. Directory paths end with a slash."""
+    names = (f"bitnami/{reference.last}" * is_bitnami(reference), reference.last)
+    name = next((name for name in names if name in OWN_FILES), get_family(reference))
+    return dict(_build_files(get_base_system(reference), name))
+
+
+@lru_cache(maxsize=100)
+def _build_files(system: BaseSystem, name: str) -> dict[str, str]:
+    entries = {f"/{name}/": "" for name in system.directories}
+    shell = "/bin/bash" if system.gnu else "/bin/sh"
+    users, groups = ACCOUNTS.get(name, ("", ""))
+    entries["/etc/passwd"] = (
+        f"root:x:0:0:root:/root:{shell}\n"
+        f"nobody:x:65534:65534:nobody:/nonexistent:/bin/false\n{users}"
+    )
+    entries["/etc/group"] = f"root:x:0:\n{'nogroup' if system.gnu else 'nobody'}:x:65534:\n{groups}"
+    if system is not BUSYBOX:
+        entries["/etc/os-release"] = (
+            f'PRETTY_NAME="{system.name} {system.version}"\nNAME="{system.name}"\n'
+            f'VERSION_ID="{system.version.split()[0]}"\nID={system.name.split()[0].lower()}\n'
+        )
+    return {**entries, **OWN_FILES.get(name, {})}

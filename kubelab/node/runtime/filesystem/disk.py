@@ -1,0 +1,222 @@
+"""The disk of a node, with its files and the volumes that containers mount.
+
+Files are stored as a mapping from path to text. A directory exists if it contains a file or was
+created explicitly, in which case its path is stored with a trailing slash.
+
+Upstream: /var/lib/kubelet/pods and the rest of a node's disk, and pkg/volume/util/atomic_writer.go
+for atomic updates.
+"""
+
+from __future__ import annotations
+
+import hashlib
+from typing import TYPE_CHECKING, NamedTuple
+
+from kubelab.network import resolvconf
+from kubelab.network.fabric import FABRIC, Fabric
+from kubelab.node.runtime.filesystem import modes
+from kubelab.node.runtime.filesystem.modes import FileContents, with_permissions
+from kubelab.sim.kernel import Component, to_datetime
+
+if TYPE_CHECKING:
+    from kubelab.node.runtime.process import Process
+
+# The path prefix of network storage, which all nodes share.
+NETWORK_PREFIX = "/network/"
+CGROUP_ROOT = "/sys/fs/cgroup"
+# The directories that Debian and the kubelet create on a node.
+NODE_DIRECTORIES = (
+    "bin", "boot", "dev", "etc", "home", "lib", "lib64", "media", "mnt", "opt", "proc", "root",
+    "run", "sbin", "srv", "sys", "tmp", "usr/bin", "usr/lib", "usr/local/bin",
+    "usr/local/sbin", "usr/share", "var/lib/kubelet/pods", "var/log/pods", "var/run", "var/tmp",
+)  # fmt: skip
+# The operating system, as reported in the Node's status and in /etc/os-release.
+OS_IMAGE = "Kubelab Linux 1.0"
+KERNEL_VERSION = "6.12.0-kubelab"
+
+
+class MachineResources(NamedTuple):
+    """The size of a machine and how much of it is in use. The defaults are a default node's."""
+
+    cores: int = 4
+    memory_bytes: int = 8 << 30
+    disk_bytes: int = 100 << 30
+    used_memory_bytes: int = 0
+    used_disk_bytes: int = 0
+
+
+def get_machine_digest(node: str) -> str:
+    """Return the digits from which a node's IDs are derived. The first 32 are its machine ID."""
+    return hashlib.sha256(node.encode()).hexdigest()
+
+
+def normalize_path(path: str, directory: str = "/") -> str:
+    """Return the absolute path without `.`, `..` or repeated slashes."""
+    if path[:1] == "/" != path[-1:] and "//" not in path and "/." not in path:
+        return path
+    parts: list[str] = []
+    for part in (path if path.startswith("/") else f"{directory}/{path}").split("/"):
+        if part == "..":
+            del parts[-1:]
+        elif part not in ("", "."):
+            parts.append(part)
+    return "/" + "/".join(parts)
+
+
+def with_trailing_slash(path: str) -> str:
+    """Return the path with a trailing slash."""
+    return path if path.endswith("/") else f"{path}/"
+
+
+class Disk:
+    """A node's disk: a set of volumes by host path, each mapping relative paths to text.
+
+    The volume `/` holds every file that is in no other volume. Mounting a host directory also
+    exposes the volumes below it. Storage that all nodes share is kept by the network component.
+    """
+
+    def __init__(self, node: str = "localhost", runtime: Component | None = None) -> None:
+        self.runtime = runtime
+        own: dict[str, str] = {f"{name}/": "" for name in NODE_DIRECTORIES}
+        own["tmp/"] = own["var/tmp/"] = with_permissions("", modes.STICKY | 0o777)
+        own["etc/hostname"] = f"{node}\n"
+        own["etc/machine-id"] = f"{get_machine_digest(node)[:32]}\n"
+        own["etc/hosts"] = "127.0.0.1 localhost\n"
+        own["etc/resolv.conf"] = resolvconf.render(resolvconf.NODE_CONF)
+        own["etc/os-release"] = f'PRETTY_NAME="{OS_IMAGE}"\nID=kubelab\n'
+        self.volumes = {"/": own}
+        # The mode and owner of volume roots that differ from the default, by host path.
+        self.roots: dict[str, FileContents] = {}
+        # The timestamped directory that holds the current version of each volume's files.
+        self.stamps: dict[str, str] = {}
+        # The processes that follow each file, by the key of the following command.
+        self.followed: dict[str, dict[str, Process]] = {}
+        self.full = False
+
+    def _get_storage(self, path: str) -> dict[str, dict[str, str]]:
+        if self.runtime is None or not path.startswith(NETWORK_PREFIX):
+            return self.volumes
+        fabric: Fabric = self.runtime.world.components[FABRIC]
+        return fabric.storage
+
+    def ensure_volume(self, host_path: str) -> dict[str, str]:
+        """Return a volume's files. A new volume takes over the files already under its path."""
+        home, path = self._get_storage(host_path), normalize_path(host_path)
+        if path not in home:
+            outer, key = self.locate_path(path)
+            inside = [name for name in outer if name.startswith(f"{key}/")]
+            files = {name[len(key) + 1 :]: outer.pop(name) for name in inside}
+            root = files.pop("", "")
+            if isinstance(root, FileContents):
+                self.roots[path] = root
+            home[path] = files
+        return home[path]
+
+    def locate_path(self, path: str) -> tuple[dict[str, str], str]:
+        """Return the files of the volume that contains an absolute path, and the path's key in
+        it.
+        """
+        home, above, key = self._get_storage(path), path, ""
+        while above not in home and above != "/":
+            above, _, name = above.rpartition("/")
+            above, key = above or "/", f"{name}/{key}" if key else name
+        return home.setdefault(above, {}), key
+
+    def list_volumes_under(self, path: str) -> list[str]:
+        """Return the paths of the volumes at or below a path, excluding the root volume."""
+        start = with_trailing_slash(path)
+        return [
+            volume_path
+            for volume_path in self._get_storage(path)
+            if volume_path != "/" and f"{volume_path}/".startswith(start)
+        ]
+
+    def is_file(self, path: str) -> bool:
+        """Check whether the path is a file."""
+        files, key = self.locate_path(normalize_path(path))
+        return key in files
+
+    def is_directory(self, path: str) -> bool:
+        """Check whether the path is a directory."""
+        path = normalize_path(path)
+        files, key = self.locate_path(path)
+        return (
+            not key
+            or any(n.startswith(f"{key}/") for n in files)
+            or bool(self.list_volumes_under(path))
+        )
+
+    def text(self, path: str) -> str | None:
+        """Return the contents of a file, or None if it does not exist."""
+        files, key = self.locate_path(normalize_path(path))
+        return files.get(key)
+
+    def read_files(self, path: str) -> dict[str, str]:
+        """Return the files directly inside a directory, or the one file at a path, by path."""
+        path = normalize_path(path)
+        files, key = self.locate_path(path)
+        if key in files:
+            return {path: files[key]}
+        return {
+            with_trailing_slash(path) + name.rpartition("/")[2]: text
+            for name, text in files.items()
+            if name.rpartition("/")[0] == key and not name.endswith("/")
+        }
+
+    def _find_kubelet(self) -> Component | None:
+        if self.runtime is None:
+            return None
+        name = self.runtime.name.replace("runtime", "kubelet", 1)
+        kubelet: Component | None = self.runtime.world.components.get(name)
+        return kubelet
+
+    def read_cgroups(self, container_id: str, path: str) -> dict[str, str]:
+        """Return the cgroup files around a path, in the layout that the node's kubelet sets up."""
+        read = getattr(self._find_kubelet(), "read_cgroups", None)
+        return dict(read(container_id, path)) if read else {}
+
+    def measure_machine(self) -> MachineResources:
+        """Return the resources of the machine that has this disk."""
+        measure = getattr(self._find_kubelet(), "measure_machine", MachineResources)
+        return measure()
+
+    def write(self, path: str, text: str) -> None:
+        """Write a file, keeping its mode and owner unless the text has its own."""
+        files, key = self.locate_path(normalize_path(path))
+        if isinstance(old := files.get(key), FileContents) and not isinstance(text, FileContents):
+            text = with_permissions(text, old.mode, old.owner)
+        files[key] = text
+
+    def make_directory(self, path: str) -> None:
+        """Create a directory unless it exists."""
+        if not self.is_directory(path):
+            files, key = self.locate_path(normalize_path(path))
+            files[f"{key}/"] = ""
+
+    def replace(self, host_path: str, files: dict[str, str], now_ns: int) -> None:
+        """Replace all files of a volume atomically. Containers that mount it see the new files."""
+        volume, path = self.ensure_volume(host_path), normalize_path(host_path)
+        if path not in self.stamps or volume != files:
+            volume.clear()
+            volume.update(files)
+            number = int(hashlib.sha256(f"{path}{now_ns}".encode()).hexdigest()[:8], 16)
+            self.stamps[path] = f"{to_datetime(now_ns):..%Y_%m_%d_%H_%M_%S}.{number}"
+
+    def set_volume_ownership(self, host_path: str, group: int | None) -> None:
+        """Make a volume world-writable and, if a group is given, assign its contents to that
+        group.
+        """
+        volume, mode = self.ensure_volume(host_path), 0o777
+        if group is not None:
+            mode |= modes.SET_GROUP
+            for key, text in volume.items():
+                bits = modes.SET_GROUP | 0o770 if key.endswith("/") else 0o660
+                file_mode = modes.get_mode(text, directory=key.endswith("/")) | bits
+                volume[key] = with_permissions(text, file_mode, (modes.get_owner(text)[0], group))
+        self.roots[normalize_path(host_path)] = with_permissions("", mode, (0, group or 0))
+
+    def remove(self, host_path: str) -> None:
+        """Delete a volume."""
+        self.volumes.pop(host_path, None)
+        self.roots.pop(host_path, None)
+        self.stamps.pop(normalize_path(host_path), None)

@@ -1,0 +1,375 @@
+"""The main process of a container, as its program sees it.
+
+A program (see `launcher.py`) is called when it starts, when a timer expires, and when a
+signal or request arrives. It acts through its process: it sets timers, listens on ports, writes
+files and logs, and exits. All state is plain data, so a world can be copied while programs are
+running.
+
+Upstream: a Linux process under runc and a shim. Not simulated: child processes with their own PIDs
+(a command run by `exec` is a `Session`) and limits other than memory.
+"""
+
+from __future__ import annotations
+
+import base64
+import json
+from collections.abc import Mapping
+from typing import TYPE_CHECKING, Any, NamedTuple
+
+from kubelab.api.objects import merge_fields
+from kubelab.network import hosts, resolvconf
+from kubelab.node.runtime import cpu_meter, images
+from kubelab.node.runtime.cri.api import ContainerConfig, Sandbox
+from kubelab.node.runtime.custom_images.image import CustomImage
+from kubelab.node.runtime.filesystem import base_images
+from kubelab.node.runtime.filesystem.accounts import PASSWD, find_account
+from kubelab.node.runtime.filesystem.files import FileSystem
+from kubelab.node.runtime.resource_usage import busy_threads
+from kubelab.sim.log import AppendOnlyLog
+from kubelab.sim.tree import Obj
+
+if TYPE_CHECKING:
+    from kubelab.node.runtime.cri.runtime_service import Runtime
+
+TOKEN_PATH = "/var/run/secrets/kubernetes.io/serviceaccount/token"
+ANONYMOUS = "system:anonymous"
+# The key prefix of network requests made by a program rather than a shell command.
+PROGRAM_KEY_PREFIX = "program:"
+LOG_TAIL_LINES, LOG_TAIL_BYTES = 80, 2048
+# Rotation always keeps this many lines, unless they exceed the kubelet's containerLogMaxSize.
+MIN_LOG_LINES, MAX_LOG_BYTES = 5000, 10 << 20
+# The length of the timestamp and the stream name before each line in a log file.
+LOG_PREFIX_BYTES = 40
+
+
+class NoAnswer:
+    """Return this from `request` to leave the client waiting."""
+
+
+class Refuse:
+    """Return this from `request` to close the connection."""
+
+
+class Deferred:
+    """Return this from `request` to respond later, without any other effect.
+
+    The runtime then calls the program's `handle(process, flow, port, payload)`, and the program
+    passes `flow` to `process.respond` when the response is ready.
+    """
+
+
+class Forward(NamedTuple):
+    """Return this from `request` to forward the request to another server.
+
+    The program's `answered` method then builds the response from that server's response.
+    """
+
+    url: str
+    method: str = "GET"
+    headers: tuple[tuple[str, str], ...] = ()
+    body: str = ""
+
+
+class WorkerPool:
+    """The deferred requests that a port is handling, and those that wait for a worker."""
+
+    def __init__(self, size: int) -> None:
+        self.size = size
+        self.active: dict[int, None] = {}
+        # The flow, the payload and the client of each waiting request.
+        self.waiting: list[tuple[int, object, tuple[str, int]]] = []
+        # Until when the requests of loads occupy all workers, on the CPU model's clock.
+        self.loaded_until = 0.0
+
+
+def build_image_files(base: images.ImageReference, custom: CustomImage | None) -> dict[str, str]:
+    """Return the files with which a container of an image starts."""
+    # A build starts from the files of its base image, and may have removed some of them.
+    files = base_images.copy_files(base) if custom is None or custom.description else {}
+    return files | dict(custom.files) if custom else files
+
+
+class Process:
+    """A running container, as seen from inside."""
+
+    # Commands that this machine has in addition to the standard ones.
+    commands: Mapping[str, Any] = {}
+    # The memory that the program has acquired since it started.
+    acquired_bytes = 0
+    # The most cores that the program can use, or 0 for any number.
+    max_cores = 0
+    # The workers of each port that handles only some deferred requests at a time.
+    pools: Mapping[int, WorkerPool] = {}
+
+    def __init__(
+        self,
+        runtime: Runtime,
+        container_id: str,
+        sandbox: Sandbox,
+        config: ContainerConfig,
+        argv: tuple[str, ...],
+        custom: CustomImage | None = None,
+    ) -> None:
+        self.runtime = runtime
+        self.container_id = container_id
+        self.sandbox = sandbox
+        self.config = config
+        self.argv = argv
+        self.custom = custom
+        # A custom image has the system and the tools of its base image.
+        self.image = images.parse(custom.base if custom else config.image)
+        # Whether the contents of the image are unknown.
+        self.unknown = not base_images.is_known(self.image)
+        self.system = base_images.get_base_system(self.image)
+        self.env: dict[str, str] = dict(config.env)
+        self.working_dir = config.working_dir or base_images.get_working_directory(self.image)
+        self.files = FileSystem(
+            runtime.disk,
+            config.mounts,
+            read_only=config.read_only_root,
+            user=config.user,
+            image=build_image_files(self.image, custom),
+        )
+        self.files.seed = container_id
+        if custom is not None and config.user[0]:
+            if account := find_account(self.files.own.get(PASSWD, ""), config.user[0]):
+                self.env.setdefault("HOME", account[1])
+        self.started_ns = runtime.now
+        # How long the program took to open its first port, or 0 if it has opened none.
+        self.startup_ns = 0
+        self.timers: dict[str, int] = {}
+        # The threads that each waiting script keeps busy until its timer fires or is stopped.
+        self.busy: dict[str, float] = {}
+        self.ports: list[tuple[str, int]] = []
+        self.lines: AppendOnlyLog[tuple[int, str]] = AppendOnlyLog()
+        # The number of earlier lines that rotation has removed.
+        self.rotated_lines = 0
+        # The current line of output, until its newline is written.
+        self.partial = ""
+        self.exited = False
+        # The address and port of the client whose request is being handled.
+        self.peer = ("", 0)
+        # The background jobs (see `sessions.Job`) by key, and the most recent PID.
+        self.jobs: dict[str, Any] = {}
+        self.last_number = 1
+        # The foreground command, if the main process is a shell.
+        self.foreground: tuple[str, ...] = ()
+        # The attached clients that receive the output, by call ID.
+        self.attached: dict[int, str] = {}
+        # The packages that a package manager was asked to install.
+        self.packages: tuple[str, ...] = ()
+
+    # Information for programs.
+
+    @property
+    def pod_name(self) -> str:
+        """The pod's name, which is also its hostname."""
+        return self.sandbox.config.name
+
+    def environment(self) -> dict[str, str]:
+        """Return all environment variables, including the image's, in the order they were set."""
+        variables, home = base_images.get_environment(self.image, self.config.user[0])
+        variables["HOSTNAME"] = self.sandbox.config.hostname or self.pod_name
+        if self.config.tty:
+            variables["TERM"] = "xterm"
+        return {**variables, **self.env, "HOME": self.env.get("HOME", home)}
+
+    @property
+    def namespace(self) -> str:
+        """The pod's namespace."""
+        return self.sandbox.config.namespace
+
+    @property
+    def is_expected_to_exit(self) -> bool:
+        """Whether the manifest suggests that the process finishes its work and exits."""
+        return self.config.finite or self.config.one_off
+
+    def get_setting(self, *names: str) -> str:
+        """Return the first of these variables that is set, directly or in a file (`NAME_FILE`)."""
+        for name in names:
+            path = self.env.get(f"{name}_FILE")
+            if value := self.env.get(name) or (path and self.files.text(path)):
+                return value.removesuffix("\n") if path else value
+        return ""
+
+    def account(self) -> str:
+        """Return the user that the process authenticates as with its service account token."""
+        token = self.files.read(TOKEN_PATH) or ""
+        claims = token.split(".")[1] if token.count(".") == 2 else ""
+        if not claims:
+            return ANONYMOUS
+        payload = json.loads(base64.urlsafe_b64decode(claims + "=" * (-len(claims) % 4)))
+        return str(payload.get("sub", ANONYMOUS))
+
+    @property
+    def ip(self) -> str:
+        """The pod's IP address."""
+        return self.sandbox.ip
+
+    def lookup(self) -> Obj:
+        """Return the resolver configuration of the process."""
+        conf = resolvconf.apply_edits(self.sandbox.lookup(), self.files.text(resolvconf.PATH))
+        text = self.files.text("/etc/hosts")
+        if text is not None and text != hosts.render(*self.sandbox.get_host_entries()):
+            entries = [{"ip": ip, "hostnames": [name]} for name, ip in hosts.parse(text).items()]
+            conf = merge_fields(conf, hosts=entries)
+        return resolvconf.with_musl_rules(conf) if self.system.musl else conf
+
+    @property
+    def now(self) -> int:
+        """The virtual time, in nanoseconds since the Unix epoch."""
+        return self.runtime.now
+
+    @property
+    def attempt(self) -> int:
+        """The number of times this container has been restarted in its pod."""
+        return self.config.attempt
+
+    def elapsed_seconds(self) -> float:
+        """Return the number of seconds since the process started."""
+        return (self.runtime.now - self.started_ns) / 1e9
+
+    # Actions for programs.
+
+    def after(self, seconds: float, name: str, *, background: bool | None = None) -> None:
+        """Set a timer that calls the program's `timer(process, name)` method when it expires.
+
+        Mark a repeating timer as `background`, so that the simulation does not wait for it.
+        """
+        self.runtime.cancel(self.timers.get(name))
+        self.timers[name] = self.runtime.after(
+            seconds, "program_timer", self.container_id, name, background=background
+        )
+
+    def changed(self, name: str) -> None:
+        """Wake the command that follows a changed file. BusyBox polls once per second."""
+        if not self.exited and name not in self.timers:
+            self.after(0.0 if self.system.gnu else 1.0, name, background=True)
+
+    def stop_timer(self, name: str) -> None:
+        """Cancel a timer."""
+        self.runtime.cancel(self.timers.pop(name, None))
+        if self.busy.pop(name, None):
+            self.update_cpu_usage()
+
+    def update_cpu_usage(self, *, if_threads_changed: bool = False) -> None:
+        """Tell the node's CPU meters that this container's demand or settings have changed."""
+        containers = self.runtime.containers
+        container = containers.get(self.container_id)
+        if container is None:
+            return
+        meter = container.meter
+        if not (if_threads_changed and meter and meter.threads == busy_threads(container)):
+            cpu_meter.update_meters(container, containers.values(), self.runtime.seconds)
+
+    def listen(self, port: int, protocol: str = "TCP") -> None:
+        """Listen on a port. Requests are passed to `request(process, port, protocol, payload)`."""
+        if (protocol, port) not in self.ports:
+            self.runtime.listen(self, port, protocol)
+            self.ports.append((protocol, port))
+            self.startup_ns = self.startup_ns or max(self.now - self.started_ns, 1)
+
+    def ask(self, key: str, verb: str, name: str, *more: Any) -> None:
+        """Look up a name (`resolve`) or send a request (`curl`).
+
+        The result is passed to the program's `answered(process, key, result)` method.
+        """
+        self.runtime.ask(self, f"{PROGRAM_KEY_PREFIX}{key}", verb, name, *more)
+
+    def respond(self, flow: int, response: object) -> None:
+        """Send the response to a deferred request, or `Refuse` to close its connection."""
+        self.runtime.respond(flow, response)
+        self.runtime.release_worker(self, flow)
+
+    def close(self, port: int, protocol: str = "TCP") -> None:
+        """Stop listening on a port."""
+        if (protocol, port) in self.ports:
+            self.ports.remove((protocol, port))
+            self.runtime.close(self, port, protocol)
+
+    def log(self, line: str) -> None:
+        """Write a line to the container's log."""
+        self.lines.append((self.runtime.now, line))
+        if self.attached:
+            self.runtime.broadcast_output(self, line + "\n")
+
+    def write(self, text: str) -> None:
+        """Write text to stdout. Complete lines are added to the log."""
+        *complete_lines, self.partial = (self.partial + text).split("\n")
+        for line in complete_lines:
+            self.lines.append((self.runtime.now, line))
+        if self.attached:
+            self.runtime.broadcast_output(self, text)
+
+    def exit(self, code: int = 0) -> None:
+        """Exit the process, which ends the container."""
+        if not self.exited:
+            self.runtime.exited(self, code)
+
+    # Methods for the runtime.
+
+    def rotate_log(self, ns: int) -> None:
+        """Drop the lines from before a time, within `MIN_LOG_LINES` and `MAX_LOG_BYTES`."""
+        size = 0
+        for kept, (written_ns, line) in enumerate(reversed(self.lines)):
+            if size >= MAX_LOG_BYTES or (kept >= MIN_LOG_LINES and written_ns < ns):
+                dropped = len(self.lines) - kept
+                self.rotated_lines += dropped
+                self.lines = AppendOnlyLog(list(self.lines.iter_from(dropped)))
+                return
+            size += LOG_PREFIX_BYTES + len(line)
+
+    def tail(self) -> str:
+        """Return the end of the log, which the kubelet can use as a termination message."""
+        lines = self.lines[max(0, len(self.lines) - LOG_TAIL_LINES) :]
+        return ("".join(f"{line}\n" for _, line in lines) + self.partial)[-LOG_TAIL_BYTES:]
+
+
+class Program:
+    """The behavior of an image. Subclasses override the hooks, and must store only plain data.
+
+    Set `steady` if responses do not depend on when the request arrives.
+    """
+
+    steady = False
+    # Whether a script that starts the program passes on its variables and working directory.
+    inherits_environment = False
+
+    def start(self, process: Process) -> None:
+        """Handle the start of the process."""
+
+    def timer(self, process: Process, name: str) -> None:
+        """Handle the expiry of a timer set with `process.after`."""
+
+    def signal(self, process: Process, name: str) -> None:
+        """Handle a signal other than SIGKILL. By default, PID 1 ignores signals."""
+
+    def request(self, process: Process, port: int, protocol: str, payload: Any) -> Any:
+        """Handle a request on a port, and return a response, NoAnswer or Refuse."""
+        return Refuse
+
+    def answered(self, process: Process, key: str, result: Any) -> Any:
+        """Handle the result of `process.ask` or of a forwarded request.
+
+        For a forwarded request, return the response to send to the original client.
+        """
+
+    def get_attach_notice(self, process: Process) -> str:
+        """Return the line that a client sees when it attaches, if there is one."""
+        return ""
+
+    def save_state(self) -> str:
+        """Return what a saved cluster keeps of the program's memory."""
+        return ""
+
+    def restore_state(self, process: Process, state: str) -> None:
+        """Take back that memory, after the program has started again in an opened cluster."""
+
+
+class Server(Program):
+    """A program that exits with code 0 as soon as it receives a stop signal."""
+
+    def signal(self, process: Process, name: str) -> None:
+        if name in ("SIGTERM", "SIGQUIT", "SIGINT"):
+            process.log(f"received {name}, exiting")
+            process.exit(0)

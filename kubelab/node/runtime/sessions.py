@@ -1,0 +1,145 @@
+"""What the runtime knows about the commands that run in a container. The shell implements it.
+
+Upstream: the processes of a containerd task, and their stdin, stdout and terminal.
+"""
+
+from __future__ import annotations
+
+from abc import ABC, abstractmethod
+from typing import NamedTuple, Protocol
+
+from kubelab.node.runtime.cri.api import ExecResult
+from kubelab.node.runtime.process import Process, Program
+
+# The exit status of a command that is not simulated.
+NOT_SIMULATED = 127
+
+
+class Job(Protocol):
+    """A running script. Its timers and requests carry a key, by which the runtime finds it."""
+
+    @property
+    def awaits_response(self) -> bool:
+        """Whether the current command has sent a request and waits for the response."""
+
+    def accept_response(self, result: object) -> int | None:
+        """Take a network result, and return the command's status, or None if it keeps waiting."""
+
+    def accept_etcd_response(self, request: int, response: object) -> int | None:
+        """Take etcd's response and return 0, or None if the command does not wait for this one."""
+
+    def resume(self, status: int) -> None:
+        """Continue after the operation that the script waited for has finished."""
+
+    def set_terminal_size(self, width: int, height: int) -> None: ...
+
+
+class ScriptProgram(Program, ABC):
+    """A main process that is a script, and that can start the image's own program."""
+
+    argv: tuple[str, ...]
+    script: Job | None
+    # The image's own program, if the script has started it.
+    hosted: Program | None
+
+    @abstractmethod
+    def host(self, process: Process, program: Program) -> None:
+        """Start the image's own program."""
+
+    @abstractmethod
+    def feed_input(self, process: Process, text: str, end: bool) -> None:
+        """Take input from an attached client."""
+
+    @abstractmethod
+    def resume(self, process: Process, status: int) -> None:
+        """Continue the script after the operation that it waited for has finished."""
+
+    @abstractmethod
+    def look(self, process: Process) -> None:
+        """Exit the container if the script has finished."""
+
+
+class Session(ABC):
+    """A command that runs beside the main process, for the call `call_id` of `caller`."""
+
+    key: str
+    script: Job
+    caller = ""
+    call_id = 0
+
+    def belongs_to(self, caller: str, call_id: int) -> bool:
+        """Check whether the given call started this session."""
+        return (self.caller, self.call_id) == (caller, call_id)
+
+    @abstractmethod
+    def begin(self) -> None:
+        """Start the command."""
+
+    @abstractmethod
+    def resume(self, status: int) -> None:
+        """Continue the command after the operation that it waited for has finished."""
+
+    @abstractmethod
+    def get_result(self) -> ExecResult | None:
+        """Return the result, or None if the command is still running."""
+
+
+class Stream(Session):
+    """A session whose input and output are passed on as they arrive."""
+
+    # Whether stdin has been closed.
+    ended: bool
+
+    @abstractmethod
+    def feed_input(self, text: str, end: bool) -> None:
+        """Add input, and close stdin if `end` is true."""
+
+    @abstractmethod
+    def advance(self) -> None:
+        """Let the command consume the available input until it blocks."""
+
+    @abstractmethod
+    def take_output(self) -> list[tuple[str, str]]:
+        """Return the stdout and stderr written since the last call, in order."""
+
+
+class LoginUpdate(NamedTuple):
+    """The new output of a login, and what it is waiting for.
+
+    Attributes:
+        output: Pairs of stdout and stderr, in order.
+        prompt: The prompt if a line is wanted, and None otherwise. A command's prompt is empty.
+        request: What the client has to do: `("edit", path, text, editor)` or `("ssh", node)`.
+        runs_forever: Whether the current command runs until it is interrupted.
+        status: The exit status, once the login has ended.
+    """
+
+    output: tuple[tuple[str, str], ...] = ()
+    prompt: str | None = None
+    request: tuple[str, ...] = ()
+    runs_forever: bool = False
+    status: int | None = None
+
+
+class Login(Stream):
+    """The session of a user who has logged in to the node."""
+
+    # What the current command has asked the client to do.
+    request: tuple[str, ...]
+
+    @property
+    @abstractmethod
+    def directory(self) -> str:
+        """The working directory."""
+
+    @abstractmethod
+    def reply(self, result: str | None) -> None:
+        """Continue the command that made a request."""
+
+    @abstractmethod
+    def take_update(self) -> LoginUpdate | None:
+        """Return what the client does not know yet, if anything."""
+
+    @abstractmethod
+    def hang_up(self) -> None:
+        """End the jobs of the current command."""

@@ -1,0 +1,33 @@
+"""kubectl cluster-info: print the addresses of the control plane and cluster services.
+
+Upstream: k8s.io/kubectl/pkg/cmd/clusterinfo.
+"""
+
+from __future__ import annotations
+
+from kubelab.api import kinds
+from kubelab.tools.kubectl.cmd import cluster_info_dump
+from kubelab.tools.kubectl.session import Session
+
+
+def cluster_info(session: Session, args: list[str]) -> None:
+    """Run `kubectl cluster-info`."""
+    if args[:1] == ["dump"]:
+        cluster_info_dump.dump(session)
+        return
+    server = getattr(session.cluster, "url", "") or "https://kubernetes.default.svc"
+    session.print(f"Kubernetes control plane is running at {server}")
+    services = session.list(
+        kinds.get_by_qualified_name("v1/Service"),
+        "kube-system",
+        "kubernetes.io/cluster-service=true",
+    )
+    for service in services:
+        name, labels = service["metadata"]["name"], service["metadata"].get("labels") or {}
+        port = (service["spec"].get("ports") or [{}])[0].get("name", "")
+        where = f"{server}/api/v1/namespaces/kube-system/services/{name}:{port}/proxy"
+        session.print(f"{labels.get('kubernetes.io/name', name)} is running at {where}")
+    session.print()
+    session.print(
+        "To further debug and diagnose cluster problems, use 'kubectl cluster-info dump'."
+    )

@@ -1,0 +1,283 @@
+"""Find the cheapest changes that would let a pending pod be scheduled.
+
+`control_plane/scheduler/whatif/minimal_changes.py` finds the changes. This module turns them into
+patches of the owner's template, of the pod itself if it has no owner, or of a node. Each patch is
+first sent to a copy's API server as a dry run, and dropped if it is rejected.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from functools import partial
+from itertools import islice
+from typing import Any, NamedTuple
+
+from kubelab.api.clusterlike import ClusterLike
+from kubelab.api.objects import EMPTY, Obj, freeze, get, name_of, namespace_of, thaw
+from kubelab.api.rest import build_url, resolve_kind
+from kubelab.api.strategic import create_three_way_patch
+from kubelab.control_plane.scheduler.whatif.changes import (
+    NEW_NODE_SUFFIX,
+    recover_node,
+    uncordon_node,
+)
+from kubelab.control_plane.scheduler.whatif.minimal_changes import (
+    Solution,
+    generate_contested_solutions,
+    generate_solution_rounds,
+)
+from kubelab.control_plane.scheduler.whatif.trial import Change, Trial
+from kubelab.tools.oncall.coverage import explain_why_unschedulable_is_unknown, get_import_facts
+from kubelab.tools.oncall.steps import (
+    DRY,
+    CreateStep,
+    DeleteStep,
+    JoinStep,
+    PatchStep,
+    RecreateStep,
+    RepairStep,
+    Step,
+    strip_server_fields,
+)
+from kubelab.tools.oncall.templates import find_template_owner
+
+MAX_REMEDIES = 3
+# The number of solutions per round that are validated against the API server.
+MAX_SOLUTIONS_PER_ROUND = 12
+# The most nodes to name in a description. The command always includes all of them.
+MAX_NAMED_NODES = 4
+# Owners that roll out template changes, and owners whose pods must be deleted first.
+ROLLS = ("Deployment", "DaemonSet")
+OF_JOB = (
+    "controller-uid",
+    "job-name",
+    "batch.kubernetes.io/controller-uid",
+    "batch.kubernetes.io/job-name",
+)
+ORDER = "$setElementOrder/"
+
+
+class Remedy(NamedTuple):
+    """A change that would fix a problem. Call it with a cluster to apply it."""
+
+    words: str
+    # The object to patch, such as `deployment/web` or `node/node-1`.
+    target: str
+    patch: Obj
+    # The shell command, or empty if a machine must be repaired or added.
+    command: str
+    # The nodes on which the pod would then fit.
+    nodes: tuple[str, ...]
+    cost: float
+    steps: tuple[Step, ...] = ()
+
+    def __call__(self, cluster: ClusterLike) -> None:
+        """Apply the remedy to a cluster."""
+        for step in self.steps:
+            answer = step.carry_out(cluster)
+            if answer is not None and getattr(answer, "status", 200) >= 400:
+                raise ValueError(f"{self.words}: {answer.message}")
+
+    def to_dict(self) -> dict[str, Any]:
+        """Return the remedy as a JSON-serializable dict."""
+        return {
+            "words": self.words,
+            "target": self.target,
+            "patch": thaw(self.patch),
+            "command": self.command,
+            "nodes": list(self.nodes),
+        }
+
+
+def find_remedies(
+    cluster: ClusterLike, scheduler: Any, pod: Obj, most: int = MAX_REMEDIES
+) -> list[Remedy]:
+    """Return the cheapest remedies for a pod, given a copy of the cluster and its scheduler."""
+    if explain_why_unschedulable_is_unknown(get_import_facts(cluster), pod):
+        return []  # A fix cannot be tested when part of the cluster is missing.
+    classes = cluster.moment().list("PriorityClass")
+    trial = Trial(scheduler, pod)
+    for solutions in generate_solution_rounds(trial, classes):
+        remedies: list[Remedy] = []
+        for solution in islice(solutions, MAX_SOLUTIONS_PER_ROUND):
+            remedy = build_remedy(cluster, trial, pod, solution)
+            if remedy is not None and _is_accepted(cluster, pod, trial, solution, remedy):
+                remedies.append(remedy)
+            if len(remedies) == most:
+                break
+        if remedies:
+            return remedies
+    return []
+
+
+def build_remedy(cluster: ClusterLike, trial: Trial, pod: Obj, solution: Solution) -> Remedy | None:
+    """Convert a solution to a remedy, or return None if the owner has nothing to change."""
+    changes = solution.changes
+    steps: list[Step] = [CreateStep(obj) for change in changes for obj in change.objects]
+    edits = [change.written if change.objects else change.pod for change in changes]
+    wanted = [edit for edit in edits if edit is not None]
+    own = _build_pod_steps(cluster, pod, wanted) if wanted else []
+    if wanted and not own:
+        return None
+    steps += own
+    for change in changes:
+        if change.on:
+            steps += [
+                _build_node_step(trial, change, name)
+                for name in solution.nodes[: solution.together]
+            ]
+        if change.new:
+            steps.append(
+                JoinStep(solution.nodes[0].removesuffix(NEW_NODE_SUFFIX), solution.together)
+            )
+    words = describe_solution(solution)
+    if solution.victims:
+        first = solution.victims[0].partition("/")[2]
+        more = f" and {len(solution.victims) - 1} more" if solution.victims[1:] else ""
+        words += f", which preempts {first}{more}"
+    target, patch = get_target_and_patch(steps[-1] if len(changes) == 1 else steps[0])
+    commands = [step.command for step in steps]
+    command = " && ".join(commands) if all(commands) else ""
+    nodes = () if any(change.new for change in changes) else solution.nodes
+    return Remedy(words, target, patch, command, nodes, solution.cost, tuple(steps))
+
+
+def describe_solution(solution: Solution) -> str:
+    """Describe a solution in words."""
+    words = " and ".join(_describe_change(change, solution) for change in solution.changes)
+    return words if solution.together == 1 else f"{words}, because other pods are pending too"
+
+
+def _describe_change(change: Change, solution: Solution) -> str:
+    names, count = solution.nodes, solution.together
+    if change.new:
+        words = change.words.format(names[0].removesuffix(NEW_NODE_SUFFIX))
+        return words if count == 1 else words.replace("a node", f"{count} nodes", 1)
+    if not change.on:
+        return change.words
+    if count > 1:
+        *first, last = names if count <= MAX_NAMED_NODES else (*names[:2], f"{count - 2} more")
+        return change.words.format(f"{', '.join(first)} and {last}")
+    if len(names) > 2:
+        return change.words.format(f"any of {len(names)} nodes, such as {names[0]},").rstrip(",")
+    return change.words.format(" or ".join(names))
+
+
+def iter_uncertain_remedies(scheduler: Any, pod: Obj) -> Iterator[str]:
+    """Yield suggestions that work only if the pod is scheduled before other pending pods."""
+    for solution in generate_contested_solutions(Trial(scheduler, pod)):
+        yield (
+            f"It may help to {describe_solution(solution)}, "
+            "but other pending pods may be scheduled first."
+        )
+
+
+def get_target_and_patch(step: Step) -> tuple[str, Obj]:
+    """Return the object that a step changes, and its patch."""
+    if isinstance(step, (PatchStep, RecreateStep)):
+        return f"{step.kind.lower()}/{step.name}", step.patch
+    if isinstance(step, CreateStep):
+        return f"{step.obj['kind'].lower()}/{name_of(step.obj)}", step.obj
+    if isinstance(step, DeleteStep):
+        return f"pod/{step.name}", EMPTY
+    return f"node/{step.node if isinstance(step, RepairStep) else step.like}", EMPTY
+
+
+# Nodes.
+
+
+def _build_node_step(trial: Trial, change: Change, name: str) -> Step:
+    if change.node is recover_node:
+        return RepairStep(name)
+    known = trial.cache.get(name)
+    assert known is not None and known.obj is not None and change.node is not None
+    if change.node is uncordon_node:
+        patch = freeze({"spec": {"unschedulable": None}})
+        return PatchStep("Node", "", name, patch, f"kubectl uncordon {name}")
+    labels = change.node.args[0] if isinstance(change.node, partial) else {}
+    patch = freeze({"metadata": {"labels": labels}})
+    pairs = " ".join(f"{key}={value}" for key, value in labels.items())
+    return PatchStep("Node", "", name, patch, f"kubectl label node {name} {pairs} --overwrite")
+
+
+# Pods and their owners.
+
+
+def _build_pod_steps(cluster: ClusterLike, pod: Obj, edits: list[Any]) -> list[Step]:
+    """Return the steps that apply edits to a pod or its owner, or none if nothing changes."""
+    owner = find_template_owner(cluster.moment(), pod)
+    space, name = namespace_of(pod), name_of(pod)
+    if owner is None:
+        patch = build_patch(pod, ("spec",), edits)
+        if not patch:
+            return []
+        answer = PatchStep("Pod", space, name, patch).carry_out(cluster, DRY)
+        if answer.status < 400:
+            return [PatchStep("Pod", space, name, patch)]
+        return [RecreateStep("Pod", space, name, patch)]
+    kind, owner_name = owner["kind"], name_of(owner)
+    patch = build_patch(owner, ("spec", "template", "spec"), edits)
+    if not patch:
+        return []
+    if kind == "Job":
+        labels = dict.fromkeys(OF_JOB)
+        template = {**patch["spec"]["template"], "metadata": {"labels": labels}}
+        patch = freeze({"spec": {"selector": None, "template": template}})
+        return [RecreateStep(kind, space, owner_name, patch)]
+    steps: list[Step] = [PatchStep(kind, space, owner_name, patch)]
+    return steps if kind in ROLLS else [*steps, DeleteStep(space, name)]
+
+
+def build_patch(obj: Obj, path: tuple[str, ...], edits: list[Any]) -> Obj:
+    """Return the strategic merge patch that applies edits to the pod spec at `path`."""
+    twin = thaw(obj)
+    for edit in edits:
+        edit(get(twin, *path))
+    if path == ("spec",) and twin["spec"].get("priorityClassName"):
+        # The API server computes the priority from the class.
+        twin["spec"].pop("priority", None)
+    elif path != ("spec",):
+        get(twin, *path).pop("priority", None)
+        get(twin, *path).pop("preemptionPolicy", None)
+    patch_body: Obj = _strip_order_directives(
+        create_three_way_patch(obj, freeze(twin), obj, resolve_kind(obj["kind"]))
+    )
+    return patch_body
+
+
+def _strip_order_directives(patch: Any) -> Any:
+    """Remove the `$setElementOrder` directives, because the order never changes."""
+    if isinstance(patch, dict):
+        return Obj(
+            {k: _strip_order_directives(v) for k, v in patch.items() if not k.startswith(ORDER)}
+        )
+    return (
+        freeze([_strip_order_directives(item) for item in patch])
+        if isinstance(patch, list)
+        else patch
+    )
+
+
+def _is_accepted(
+    cluster: ClusterLike, pod: Obj, trial: Trial, solution: Solution, remedy: Remedy
+) -> bool:
+    """Check whether the API server accepts every step and the resulting pod."""
+    if any(
+        step.carry_out(cluster, DRY).status >= 400
+        for step in remedy.steps
+        if isinstance(step, (PatchStep, CreateStep))
+    ):
+        return False
+    if not any(change.pod and not change.objects for change in solution.changes):
+        return True
+    changed = thaw(strip_server_fields(trial.apply_changes(solution.changes)))
+    changed["metadata"]["name"] = "kubelab-dry-run"
+    if changed["spec"].get("priorityClassName"):
+        changed["spec"].pop("priority", None)
+        changed["spec"].pop("preemptionPolicy", None)
+    space = namespace_of(pod)
+    for quota in cluster.moment().list("ResourceQuota", space):
+        # The quota already counts this pod, and no remedy increases its requests.
+        cluster.request("DELETE", build_url(resolve_kind("ResourceQuota"), space, name_of(quota)))
+    answer = cluster.request("POST", build_url(resolve_kind("Pod"), space) + DRY, changed)
+    return bool(answer.status < 400)

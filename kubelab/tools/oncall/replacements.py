@@ -1,0 +1,239 @@
+"""Track whether the pods affected by a change were replaced, are pending or are missing.
+
+A pod is affected if it was deleted, it failed or its node became unreachable. Its owner's new pods
+count as replacements. Every affected pod is accounted for, unless its owner was scaled down.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Collection
+from typing import NamedTuple
+
+from kubelab.api.clusterlike import ClusterLike
+from kubelab.api.objects import Obj, controller_of, get, key_of, name_of, namespace_of, uid_of
+from kubelab.api.podstatus import is_true
+from kubelab.control_plane.controllers.nodelifecycle.condition_taints import UNREACHABLE
+from kubelab.control_plane.controllers.nodelifecycle.taint_eviction import (
+    get_min_toleration_seconds,
+)
+from kubelab.sim.kernel import SECOND, parse_timestamp
+from kubelab.sim.plurals import join_names
+from kubelab.tools.oncall.answer import format_duration
+from kubelab.tools.oncall.owners import KINDS, TERMINAL_PHASES
+from kubelab.tools.oncall.rejected import format_rejection_message
+from kubelab.tools.oncall.templates import (
+    belongs_to_node,
+    find_template_owner,
+    get_desired_pod_count,
+    get_owner_uid,
+)
+
+SILENT = Obj(key=UNREACHABLE, effect="NoExecute")
+
+
+class UnreplacedPods(NamedTuple):
+    """Pods of one owner that were not replaced on another node, and the reason."""
+
+    owner: str
+    pods: tuple[str, ...]
+    reason: str
+
+
+class Workload:
+    """The pods of one owner after a change. A pod without an owner is its own workload."""
+
+    def __init__(self, owner: Obj | None, pod: Obj) -> None:
+        self.owner = owner
+        # Report a CronJob in place of its Jobs, and a custom resource in place of its pods.
+        ref = controller_of(owner if owner is not None else pod)
+        self.name = key_of(owner if owner is not None else pod)
+        if ref is not None and (owner is None or ref["kind"] == "CronJob"):
+            self.name = f"{namespace_of(pod)}/{ref['name']}"
+        # Old pods that were deleted or failed, and those that remain on an unreachable node.
+        self.gone: list[Obj] = []
+        self.stranded: list[Obj] = []
+        # New pods that are scheduled, and those that are pending.
+        self.placed: list[Obj] = []
+        self.waiting: list[Obj] = []
+        # The number of old and new pods that count as replicas.
+        self.current = 0
+
+
+class ReplacementAnalyzer:
+    """Compares a cluster's pods with those of a copy in which the `silent` nodes are lost."""
+
+    def __init__(self, cluster: ClusterLike, twin: ClusterLike, silent: Collection[str]) -> None:
+        self._twin, self._silent = twin, silent
+        self._now, self._then = twin.moment(), cluster.moment()
+        self.before = {uid_of(pod): pod for pod in self._then.list("Pod")}
+        self.after = {uid_of(pod): pod for pod in self._now.list("Pod")}
+        # Workloads by the UID of the template's owner, and by the UID of the pod's controller.
+        self._workloads: dict[str, Workload] = {}
+        self._controlled: dict[str, Workload] = {}
+        # The number of rescheduled pods and the pending pods, by owner name.
+        self.moved: dict[str, int] = {}
+        self.waiting: dict[str, list[Obj]] = {}
+        # All new pods that are scheduled, by owner name.
+        self.placed: dict[str, list[Obj]] = {}
+        self.unreplaced: list[UnreplacedPods] = []
+        # Previously pending pods that are now scheduled, and affected pods without an owner.
+        self.started: list[str] = []
+        self.lost: list[str] = []
+        # Pods whose controller is not simulated, by owner kind.
+        self._foreign: dict[str, list[str]] = {}
+        # When the last replacement pod was created.
+        self.last_ns = 0
+        self._classify_old_pods()
+        self._classify_new_pods()
+        for workload in self._workloads.values():
+            self._account_for(workload)
+        self.unreplaced.sort(key=lambda one: -len(one.pods))
+
+    @property
+    def unsure(self) -> list[str]:
+        """What could not be determined."""
+        rows = self._foreign.items()
+        return [f"whether the {kind} controller replaces {join_names(pods)}" for kind, pods in rows]
+
+    def _get_workload(self, pod: Obj) -> Workload:
+        key = get_owner_uid(pod) or uid_of(pod)
+        if key not in self._controlled:
+            owner = find_template_owner(self._now, pod) or find_template_owner(self._then, pod)
+            whole = key if owner is None else uid_of(owner)
+            self._controlled[key] = self._workloads.setdefault(whole, Workload(owner, pod))
+        return self._controlled[key]
+
+    def _classify_old_pods(self) -> None:
+        for uid, pod in self.before.items():
+            node, now = _get_node_name(pod), self.after.get(uid)
+            if not node or _is_finished(pod) or belongs_to_node(pod):
+                continue
+            if is_terminating(pod) and node not in self._silent:
+                continue
+            if now is None or is_terminating(now) or get(now, "status", "phase") == "Failed":
+                self._get_workload(pod).gone.append(pod)
+            elif node in self._silent and not _is_finished(now):
+                self._get_workload(pod).stranded.append(pod)
+
+    def _classify_new_pods(self) -> None:
+        for uid, pod in self.after.items():
+            if is_terminating(pod) or get(pod, "status", "phase") == "Failed":
+                continue
+            workload, old = self._get_workload(pod), self.before.get(uid)
+            workload.current += not _is_finished(pod)
+            if old is not None:
+                if _get_node_name(pod) and not _get_node_name(old):
+                    self.started.append(key_of(pod))
+            elif not _get_node_name(pod):
+                workload.waiting.append(pod)
+            else:
+                workload.placed.append(pod)
+
+    def _account_for(self, workload: Workload) -> None:
+        name, gone = workload.name, workload.gone
+        if workload.placed:
+            self.placed.setdefault(name, []).extend(workload.placed)
+        if workload.waiting:
+            self.waiting.setdefault(name, []).extend(workload.waiting)
+        if not gone and not workload.stranded:
+            return
+        if workload.owner is None and controller_of([*gone, *workload.stranded][0]) is None:
+            self.lost += map(key_of, [*gone, *workload.stranded])
+            return
+        if workload.stranded:
+            self._add(workload, workload.stranded, self._explain_why_stranded(workload.stranded[0]))
+        nodes = {_get_node_name(pod) for pod in gone}
+        back = [
+            pod
+            for pod in workload.placed
+            if _get_node_name(pod) in nodes and self._is_cordoned(pod)
+        ]
+        if back:
+            self._add(
+                workload, back, "it tolerates the cordon, so its replacement lands on the same node"
+            )
+        moved = [pod for pod in workload.placed if pod not in back][: len(gone)]
+        if moved:
+            self.moved[name] = self.moved.get(name, 0) + len(moved)
+            times = (parse_timestamp(pod["metadata"]["creationTimestamp"]) for pod in moved)
+            self.last_ns = max(self.last_ns, *times)
+        left = len(gone) - len(moved) - len(back) - len(workload.waiting)
+        if left > 0:
+            self._record_missing(workload, left)
+
+    def _add(self, workload: Workload, pods: list[Obj], reason: str) -> None:
+        self.unreplaced.append(UnreplacedPods(workload.name, tuple(map(key_of, pods)), reason))
+
+    def _is_cordoned(self, pod: Obj) -> bool:
+        return bool(get(self._find_node(pod), "spec", "unschedulable"))
+
+    def _find_node(self, pod: Obj) -> Obj | None:
+        node_object: Obj | None = self._now.find(self._now.row_of("Node"), _get_node_name(pod), "")
+        return node_object
+
+    def _explain_why_stranded(self, pod: Obj) -> str:
+        """Explain why a pod is still on an unreachable node."""
+        patience = get_min_toleration_seconds([SILENT], pod)
+        if patience is None:
+            return "it tolerates an unreachable node indefinitely, so it is never evicted"
+        taints = get(self._find_node(pod), "spec", "taints", default=())
+        if any(taint["effect"] == SILENT["effect"] for taint in taints):
+            long = format_duration(round(patience * SECOND))
+            return (
+                f"it has not been evicted yet, because it tolerates an unreachable node for {long}"
+            )
+        return (
+            "it is not evicted, because evictions slow down or stop while many nodes are "
+            "unreachable"
+        )
+
+    def _record_missing(self, workload: Workload, left: int) -> None:
+        """Record why `left` pods have no replacement, if their owner still needs them."""
+        known, first = workload.owner, workload.gone[0]
+        if known is None or known["kind"] not in KINDS:
+            kind = get(controller_of(first), "kind") if known is None else known["kind"]
+            self._foreign.setdefault(kind, []).extend(map(key_of, workload.gone))
+            return
+        row = self._now.row_of(known["kind"])
+        owner = self._now.find(row, name_of(known), namespace_of(known))
+        if owner is None or get(owner, "spec", "suspend") or _is_complete(owner):
+            return
+        missing = min(left, get_desired_pod_count(owner) - workload.current)
+        if missing > 0:
+            # List terminating pods first, because they delay their replacements.
+            ordered = sorted(workload.gone, key=lambda pod: uid_of(pod) not in self.after)
+            self._add(workload, ordered[:missing], self._explain_why_missing(owner, ordered[0]))
+
+    def _explain_why_missing(self, owner: Obj, old: Obj) -> str:
+        """Explain why an owner has not replaced a pod."""
+        kind = owner["kind"]
+        for row in get(owner, "status", "conditions", default=()):
+            if row["type"] in ("Failed", "FailureTarget") and row["status"] == "True":
+                return f"its {kind} has failed: {row.get('message') or row['reason']}"
+        if refusal := format_rejection_message(self._twin.fork(), owner):
+            return f"its replacement is rejected: {refusal}"
+        if uid_of(old) in self.after:
+            waits = f"its {kind} waits until the old pod is gone"
+            if _get_node_name(old) in self._silent:
+                return f"{waits}; recover the node, delete it, or taint it out-of-service"
+            return waits
+        if kind == "StatefulSet":
+            return "its StatefulSet waits until the pods before it are ready"
+        return f"its {kind} has not created a replacement yet"
+
+
+def is_terminating(pod: Obj) -> bool:
+    """Check whether a pod is being deleted."""
+    return bool(pod["metadata"].get("deletionTimestamp"))
+
+
+def _is_complete(owner: Obj) -> bool:
+    return is_true(owner.get("status"), "Complete")
+
+
+def _is_finished(pod: Obj) -> bool:
+    return get(pod, "status", "phase") in TERMINAL_PHASES
+
+
+def _get_node_name(pod: Obj) -> str:
+    return str(get(pod, "spec", "nodeName", default=""))

@@ -1,0 +1,73 @@
+"""The terminal's `kubectl` and `k` commands."""
+
+from __future__ import annotations
+
+from kubelab.api.clusterlike import ClusterLike
+from kubelab.node.programs.shell.language import control
+from kubelab.node.programs.shell.language.script import Script
+from kubelab.tools.kubectl import commands, filesystem, remote
+from kubelab.tools.kubectl.errors import CommandError
+from kubelab.tools.nodetools.kubectl_host import KubectlCall, run_kubectl
+from kubelab.tools.nodetools.requests import ProgramRun
+from kubelab.tools.terminal import network
+from kubelab.tools.terminal.computer import Wait, get_computer
+from kubelab.tools.terminal.console import TerminalConsole
+from kubelab.tools.terminal.kubeconfig import Kubeconfig, User
+
+# The time that the program takes to start. It also keeps a loop of commands from freezing the
+# clock.
+START_SECONDS = 0.05
+PROXY_PORT = "8001"
+# The exit status after SIGPIPE.
+BROKEN_PIPE = 141
+
+
+def kubectl(script: Script, args: list[str]) -> object:
+    """Run `kubectl COMMAND …`."""
+    status = run_kubectl(script, args, _run, streams_input=True)
+    if status is control.AGAIN and script.has_broken_pipe:
+        status = BROKEN_PIPE
+    if isinstance(status, int):
+        script.outlives_reader = False
+        get_computer(script).release(script.key)
+    return status
+
+
+def _run(run: ProgramRun, call: KubectlCall) -> int:
+    script, words = run.script, call.words
+    is_local = call.verb in remote.LOCAL or bool({"-h", "--help", "--client"} & set(words))
+    # `kubectl run --rm … | head -1` still deletes its pod.
+    script.outlives_reader = bool({"--rm", "--rm=true"} & set(words))
+    config, computer = Kubeconfig(script, words), get_computer(script)
+    cluster = run.call_once(lambda: computer.cluster if is_local else config.select_cluster())
+    if not script.again:
+        script.process.after(START_SECONDS, script.key)
+        raise run.suspend()
+    user = User() if is_local else config.select_user()
+    if call.verb == "proxy" and not is_local:
+        run.call_once(_start_proxy, script, cluster, user, words)
+        computer.add_wait(script, Wait(cluster, is_endless=True))
+        raise run.suspend()
+    console = TerminalConsole(run, cluster, config, user)
+    try:
+        with filesystem.on_machine(console.files):
+            status, out, err = commands.execute(console, call.args, call.stdin)
+        if console.session is None:
+            script.write(out)
+            script.write_error(err)
+        console.flush()
+    finally:
+        console.files.close()
+    return status
+
+
+def _start_proxy(script: Script, cluster: ClusterLike, user: User, words: list[str]) -> None:
+    """Start `kubectl proxy`, which passes requests for a local port to the API server."""
+    computer = get_computer(script)
+    port = remote.get_flag_value(words, "--port", "-p") or PROXY_PORT
+    if not port.isdecimal() or not 0 < int(port) < 65536:
+        raise CommandError(f'error: invalid argument "{port}" for "-p, --port" flag')
+    if network.is_port_taken(computer, int(port)):
+        raise CommandError(f"error: listen tcp 127.0.0.1:{port}: bind: address already in use")
+    computer.forwarded_ports[int(port)] = network.ForwardedPort(script.key, cluster, user=user)
+    script.write(f"Starting to serve on 127.0.0.1:{port}\n")

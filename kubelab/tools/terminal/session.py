@@ -1,0 +1,617 @@
+"""A terminal session: typed lines go in, and output comes out.
+
+A front end calls `feed` for each line, `advance` to let time pass, and `poll` to collect what it
+has to show. `run` types a whole script instead. Every input is logged with its time, so a session
+can be replayed exactly.
+"""
+
+from __future__ import annotations
+
+import re
+import textwrap
+from collections import deque
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
+from contextlib import contextmanager
+from pathlib import Path
+from typing import NamedTuple
+
+from kubelab.api.clusterlike import ClusterLike
+from kubelab.node.programs.shell.language import jobs
+from kubelab.node.programs.shell.language.parser import CommandBuffer
+from kubelab.node.runtime.filesystem.files import DiskFull
+from kubelab.sim import arguments, fork
+from kubelab.sim.kernel import SECOND
+from kubelab.sim.tables import Printer
+from kubelab.tools.terminal import commands, completion, kubeconfig, preview
+from kubelab.tools.terminal.completion import Completion
+from kubelab.tools.terminal.computer import (
+    HOME,
+    HOSTNAME,
+    USER,
+    Computer,
+    EditorRequest,
+    ExtraCommand,
+)
+from kubelab.tools.terminal.files import TerminalFiles, read_host_files
+from kubelab.tools.terminal.preview import Page
+from kubelab.tools.terminal.state import describe_state
+
+INTERRUPT, END_OF_INPUT = "\x03", "\x04"
+INTERRUPTED = 130
+MAX_INPUT_LENGTH = 1_000_000
+MAX_OUTPUT_LENGTH = 1_000_000
+MAX_HISTORY = 1_000
+MAX_REPLAY_INPUTS, MAX_REPLAY_SECONDS = 10_000, 7 * 86_400
+# The longest time that a typed line waits for a remote program to react to the previous one.
+REMOTE_REPLY_NS = SECOND // 4
+# The limits of one command in a script, besides its timeout: how long it may run if it never ends
+# by itself, and how often it may wait.
+FOLLOW_SECONDS = 30
+MAX_WAITS = 5_000
+# The time that a background job on a script's last line gets to print its first output.
+JOB_START_NS = SECOND // 5
+_COLOR = re.compile(r"\x1b\[[0-9;]*m")
+_UNPRINTABLE = re.compile("[\x00-\x08\x0b-\x1f\x7f-\x9f\ud800-\udfff]")
+
+
+class Update(NamedTuple):
+    """What a front end has to show since it last polled.
+
+    Attributes:
+        output: The new output, including the echo of each typed line.
+        prompt: The prompt, or None while a command is running.
+        status: The exit status of the last command.
+        clear: Whether to clear the screen before showing the output.
+        editor: The file to edit, until `close_editor` is called.
+        page: A page to show in the preview.
+        cluster_replaced: Whether the session now uses another cluster.
+    """
+
+    output: str
+    prompt: str | None
+    status: int
+    clear: bool
+    editor: EditorRequest | None
+    page: Page | None
+    cluster_replaced: bool
+
+
+class TerminalOutput(str):
+    """The stdout and stderr of a script. `status` is the exit status of its last command."""
+
+    status = 0
+    page: Page | None = None
+
+    def _repr_pretty_(self, printer: Printer, cycle: bool) -> None:
+        printer.text(self.rstrip("\n"))
+
+
+def make_printable(text: str) -> str:
+    """Remove colors, and make the other control characters visible."""
+
+    def replace(match: re.Match[str]) -> str:
+        return f"^{chr(ord(match[0]) ^ 64)}" if match[0] < "\x80" else "\ufffd"
+
+    return _UNPRINTABLE.sub(replace, _COLOR.sub("", text).replace("\r\n", "\n"))
+
+
+def _split_lines(text: str) -> list[str]:
+    if len(text) > MAX_INPUT_LENGTH:
+        raise ValueError(f"the input is longer than the limit of {MAX_INPUT_LENGTH:,} characters")
+    return re.split(r"\r\n|\r|\n", re.sub(r"\r?\n\Z", "", text.removeprefix("\ufeff")))
+
+
+class TerminalSession:
+    """A shell on the learner's computer, with its files, variables and background jobs.
+
+    Args:
+        cluster: The cluster that kubectl talks to.
+    """
+
+    def __init__(self, cluster: ClusterLike) -> None:
+        self._computer = Computer(cluster)
+        self._computer.process.commands = commands.CommandTable(self._computer)
+        self._buffer = CommandBuffer()
+        # The lines that have been typed but not read yet.
+        self._typed: deque[str] = deque()
+        self._echoes = True
+        self._ends_line = True
+        self._shown_cluster = cluster
+        # The size of the cluster's trace and the elapsed time when the session was last used.
+        self._last_seen = (len(cluster.trace), 0)
+        self.inputs: list[tuple[int, str, str | None]] = []
+        self._initial_state = describe_state(self._computer)
+
+    def copy_for(self, original: ClusterLike, twin: ClusterLike) -> TerminalSession:
+        """Return an independent copy of the session for a fork of its cluster."""
+        memo = fork.make_memo((original, twin), (self.commands, dict(self.commands)))
+        copy: TerminalSession = fork.copy(self, memo)
+        return copy
+
+    def restore(self, twin: TerminalSession) -> None:
+        """Take over the state of a copy, which must not be used afterward."""
+        vars(self).update(vars(twin))
+
+    def get_state(self) -> object:
+        """Return a value to compare the files, variables and jobs by, or None if they are new."""
+        state = describe_state(self._computer)
+        return None if state == self._initial_state else state
+
+    @property
+    def cluster(self) -> ClusterLike:
+        """The cluster that kubectl currently uses. Commands such as `minikube start` change it."""
+        return self._computer.cluster
+
+    @property
+    def commands(self) -> dict[str, ExtraCommand]:
+        """Extra commands by name. Each takes its arguments and stdin, and returns output and
+        status.
+        """
+        return self._computer.extra_commands
+
+    @property
+    def history(self) -> list[str]:
+        """The commands that have been typed, oldest first."""
+        return self._computer.history
+
+    @property
+    def elapsed_ns(self) -> int:
+        """The simulated time since the session began."""
+        return self._computer.elapsed_ns
+
+    @property
+    def prompt(self) -> str | None:
+        """The prompt, or None while a command is running."""
+        computer = self._computer
+        if not computer.shell.paused:
+            return computer.remote.prompt if computer.remote else None
+        if self._buffer.lines:
+            return "> "
+        return f"{USER}@{HOSTNAME}:{re.sub(f'^{HOME}(?=/|$)', '~', computer.shell.directory)}$ "
+
+    @property
+    def is_idle(self) -> bool:
+        """Whether the next line starts a command in the terminal's own shell."""
+        return self._computer.shell.paused and not self._buffer.lines
+
+    @property
+    def acts_like_script(self) -> bool:
+        """Whether `run` would leave the shell as it is now. It waits for jobs and ends `set -e`."""
+        computer = self._computer
+        return self.is_idle and not (computer.process.jobs or "errexit" in computer.shell.options)
+
+    def disable_commands(self, names: Iterable[str], reason: str) -> None:
+        """Make commands fail with a reason, unless they are among the extra `commands`."""
+        self._computer.disabled_commands.update(dict.fromkeys(names, reason))
+
+    # The keyboard.
+
+    def feed(self, text: str) -> None:
+        """Type one or more lines. Raises ValueError if the text is too long."""
+        _split_lines(text)
+        self._await_remote_reply()
+        self._handle_input("line", text)
+
+    def _await_remote_reply(self) -> None:
+        """Give a remote program a moment to react to the last line before the next is typed.
+
+        Two lines can arrive with no simulated time between them. If the first one is `exit`, the
+        second would be sent to a shell that no longer exists.
+        """
+        computer = self._computer
+
+        def has_replied() -> bool:
+            self._read_typed_lines()
+            remote = computer.remote
+            return remote is None or not remote.accepts_typeahead or remote.prompt is not None
+
+        with self._use_cluster():
+            if not has_replied():
+                computer.run_to(self.elapsed_ns + REMOTE_REPLY_NS, has_replied)
+
+    def interrupt(self) -> None:
+        """Press Ctrl-C."""
+        self._handle_input("interrupt", "")
+
+    def end_input(self) -> None:
+        """Press Ctrl-D."""
+        self._handle_input("end", "")
+
+    def close_editor(self, text: str | None) -> None:
+        """Close the editor, saving `text` unless it is None."""
+        _split_lines(text or "")
+        self._handle_input("edit", text)
+
+    def complete(self, line: str) -> Completion:
+        """Return the completions for the last word of a line."""
+        with self._use_cluster():
+            return completion.complete(self._computer, line)
+
+    def resize(self, columns: int) -> None:
+        """Set the width of the terminal."""
+        self._computer.shell.variables["COLUMNS"] = str(
+            arguments.check_integer(columns, "columns", 1)
+        )
+
+    def _handle_input(self, kind: str, text: str | None, elapsed_ns: int | None = None) -> None:
+        """Log an input and apply it, after everything that is due at that time."""
+        with self._use_cluster():
+            elapsed_ns = self.elapsed_ns if elapsed_ns is None else elapsed_ns
+            self._computer.run_to(elapsed_ns, self._read_typed_lines)
+            self.inputs.append((elapsed_ns, kind, text))
+            if kind == "line":
+                self._type_lines(_split_lines(text or ""))
+            elif kind == "interrupt":
+                self._typed.clear()
+                self._interrupt()
+            elif kind == "end":
+                self._end_input()
+            elif kind == "edit":
+                self._close_editor(text)
+            elif kind == "file":
+                path, _, content = (text or "").partition("\0")
+                try:
+                    TerminalFiles(self._computer.shell).create_file(path, content)
+                except DiskFull as error:
+                    self.inputs.pop()
+                    raise OSError(str(error)) from None
+            else:
+                self._computer.page = preview.load_page(self._computer, text or "")
+            self._read_typed_lines()
+
+    def _type_lines(self, lines: list[str]) -> None:
+        remote = self._computer.remote
+        if remote and remote.accepts_typeahead and len(lines) == 1 and not self._typed:
+            self._submit(lines[0])
+        else:
+            self._typed += lines
+
+    def _is_reading(self) -> bool:
+        """Check whether the shell or its current command is waiting for a line."""
+        if self.prompt is not None:
+            return True
+        waits = self._computer.waits
+        return self._computer.remote is None and any(
+            (script.reading or (script.key in waits and waits[script.key].reads_input))
+            and script.reads_terminal
+            for script in jobs.list_foreground(self._computer.shell)
+        )
+
+    def _read_typed_lines(self) -> bool:
+        while self._typed and self._is_reading():
+            self._submit(self._typed.popleft())
+        return False
+
+    def _echo(self, text: str) -> None:
+        if self._echoes:
+            prompt = self.prompt
+            if prompt:
+                self._finish_line()
+            self._computer.output.append(f"{prompt or ''}{text}\n")
+
+    def _finish_line(self) -> None:
+        """End the last line of output, so that a prompt does not overwrite it."""
+        last = next((text for text in reversed(self._computer.output) if text), "")
+        if not (last.endswith("\n") if last else self._ends_line):
+            self._computer.output.append("\n")
+
+    def _submit(self, line: str) -> None:
+        """Pass a line to the shell, or to the command that is running."""
+        computer, shell = self._computer, self._computer.shell
+        self._echo(line)
+        if not shell.paused:
+            self._send_keys(f"{line}\n")
+            return
+        # Lab sheets often show a prompt before each command.
+        command = self._buffer.add_line(line if self._buffer.lines else line.removeprefix("$ "))
+        if command is not None:
+            if command.strip() and computer.history[-1:] != [command]:
+                computer.history[:] = [*computer.history[1 - MAX_HISTORY :], command]
+            self._run_command(command)
+
+    def _run_command(self, command: str) -> None:
+        shell = self._computer.shell
+        shell.inputs[0], shell.live, shell.has_exited = "", True, False
+        kubeconfig.update_file(self._computer)
+        shell.run_typed(command)
+
+    def _send_keys(self, keys: str) -> None:
+        computer = self._computer
+        if computer.remote is not None:
+            computer.remote.prompt = None
+        computer.shell.inputs[0] += keys
+        computer.shell.supplied()
+
+    def _interrupt(self) -> None:
+        if self._computer.remote is not None:
+            self._echo("^C")
+            self._send_keys(INTERRUPT)
+            return
+        self._echo("^C")
+        self._buffer.take()
+        self._abort_command()
+
+    def _abort_command(self) -> None:
+        jobs.abort_foreground(self._computer.shell, INTERRUPTED)
+
+    def _end_input(self) -> None:
+        computer, shell = self._computer, self._computer.shell
+        if computer.remote is not None:
+            self._echo("")
+            self._send_keys(END_OF_INPUT)
+        elif self._buffer.lines:
+            self._run_command(self._buffer.take())
+        elif not shell.paused:
+            shell.live = False
+            shell.supplied()
+        elif shell.shells:
+            shell.end_input()
+
+    def _close_editor(self, text: str | None) -> None:
+        computer = self._computer
+        if computer.editor is not None:
+            computer.editor, computer.results[computer.editor_key] = None, text
+            computer.wake(computer.editor_key)
+
+    # Time.
+
+    @contextmanager
+    def _use_cluster(self) -> Iterator[None]:
+        """Lock the cluster, and stop all commands if it has been rewound since the last use."""
+        computer = self._computer
+        with computer.cluster.lock, computer.cluster.history.batch_run():
+            events, elapsed_ns = self._last_seen
+            if len(computer.cluster.trace) < events or computer.elapsed_ns < elapsed_ns:
+                self._handle_rewind(elapsed_ns)
+            try:
+                yield
+            except KeyboardInterrupt:
+                if not computer.shell.paused:
+                    self._abort_command()
+                raise
+            finally:
+                self._last_seen = (len(computer.cluster.trace), computer.elapsed_ns)
+
+    @contextmanager
+    def expect_rewind(self) -> Iterator[None]:
+        """Stop the commands if the block moves the cluster in time, and keep the elapsed time."""
+        before = len(self.cluster.trace), self.elapsed_ns
+        yield
+        if (len(self.cluster.trace), self.elapsed_ns) != before:
+            self._handle_rewind(before[1])
+        self._last_seen = len(self.cluster.trace), self.elapsed_ns
+
+    def _handle_rewind(self, elapsed_ns: int) -> None:
+        self._computer.set_elapsed(elapsed_ns)
+        self._computer.open_streams = {}
+        self._stop_commands("the cluster was rewound")
+
+    def _stop_commands(self, reason: str) -> None:
+        process = self._computer.process
+        if process.jobs or not self._computer.shell.paused:
+            self._report(f"stopped the running commands, because {reason}")
+            self._abort_command()
+        for key in list(process.jobs):
+            jobs.stop_pipeline_stage(process, key)
+        self._typed.clear()
+
+    def _report(self, message: str) -> None:
+        self._finish_line()
+        self._computer.output.append(f"kubelab: {message}\n")
+
+    def advance(self, seconds: float) -> None:
+        """Let simulated time pass for the cluster and for the running commands."""
+        duration_ns = round(arguments.validate_number(seconds, "seconds") * SECOND)
+        with self._use_cluster():
+            self._computer.run_to(self.elapsed_ns + duration_ns, self._read_typed_lines)
+
+    def advance_to(self, elapsed_ns: int) -> None:
+        """Let simulated time pass until the session's clock shows the given time."""
+        with self._use_cluster():
+            self._computer.run_to(elapsed_ns, self._read_typed_lines)
+
+    def set_cluster(self, cluster: ClusterLike) -> None:
+        """Continue with another cluster. Files and variables are kept."""
+        computer = self._computer
+        # An extra command, such as `next` in a practice session, can be the one that switches.
+        if computer.shell.waiting:
+            self._abort_command()
+        for job in jobs.list_background_jobs(computer.shell):
+            jobs.stop_pipeline_stage(computer.process, job.key)
+        computer.replace_home(cluster)
+        self._last_seen = (len(cluster.trace), computer.elapsed_ns)
+
+    def replay(self, inputs: Sequence[Sequence[object]], until_ns: int = 0) -> None:
+        """Repeat the `inputs` of an earlier session. Raises ValueError if they are damaged."""
+        kinds = ("line", "interrupt", "end", "edit", "file", "page")
+        if not isinstance(inputs, (list, tuple)) or len(inputs) > MAX_REPLAY_INPUTS:
+            raise ValueError(f"inputs must be a list of at most {MAX_REPLAY_INPUTS:,} entries")
+        entries: list[tuple[str, str | None, int]] = []
+        for entry in (*inputs, (until_ns, "end", "")):
+            match entry:
+                case [int(time), str(kind), str() | None as text] if kind in kinds:
+                    entries.append((kind, text, time))
+                case _:
+                    raise ValueError(f"an input must be [time, kind, text], got {entry!r:.80}")
+            if not 0 <= time <= MAX_REPLAY_SECONDS * SECOND:
+                raise ValueError("a session can only be replayed for up to a week")
+        for kind, text, time in entries[:-1]:
+            self._handle_input(kind, text, time)
+        self.advance_to(until_ns)
+
+    # The screen.
+
+    def poll(self) -> Update:
+        """Return what has happened since the last call."""
+        computer, prompt = self._computer, self.prompt
+        if prompt:
+            self._finish_line()
+        update = Update(
+            self._take_output(),
+            None if prompt is None else make_printable(prompt),
+            computer.shell.status,
+            computer.clears_screen,
+            computer.editor,
+            computer.page,
+            self._shown_cluster is not computer.cluster,
+        )
+        computer.clears_screen, computer.page, self._shown_cluster = False, None, computer.cluster
+        return update
+
+    def _take_output(self) -> str:
+        computer = self._computer
+        text = "".join(computer.output)
+        computer.output.clear()
+        computer.shell.errors.clear()
+        if len(text) > MAX_OUTPUT_LENGTH:
+            notice = (
+                f"kubelab: only the last {MAX_OUTPUT_LENGTH:,} characters of output are shown\n"
+            )
+            text = notice + text[-MAX_OUTPUT_LENGTH:]
+        self._ends_line = text.endswith("\n") if text else self._ends_line
+        return make_printable(text)
+
+    def open_page(self, url: str) -> Page:
+        """Request a page as a browser on the learner's computer would."""
+        self._handle_input("page", url)
+        page, self._computer.page = self._computer.page, None
+        assert page is not None
+        return page
+
+    def list_urls(self) -> list[str]:
+        """Return the URLs at which the learner's computer can reach an app."""
+        with self._use_cluster():
+            return preview.list_urls(self._computer)
+
+    # Files.
+
+    def read_file(self, path: str) -> str:
+        """Return the contents of a file. Raises FileNotFoundError."""
+        return TerminalFiles(self._computer.shell).read_text(path)
+
+    def write_file(self, path: str, text: str) -> None:
+        """Write a file, creating its directory if necessary. Raises OSError."""
+        self._handle_input("file", f"{path}\0{text}")
+
+    def copy_files(self, files: str | Path | Mapping[str, str]) -> None:
+        """Copy a real file or directory, or a dictionary of texts, into the working directory."""
+        texts = read_host_files(files) if isinstance(files, (str, Path)) else files
+        if not isinstance(texts, Mapping) or not all(
+            isinstance(text, str) for pair in texts.items() for text in pair
+        ):
+            raise arguments.WrongType(
+                f"files must be a path or a dictionary of paths and texts, got {files!r:.80}"
+            )
+        for path, text in texts.items():
+            self.write_file(path, text)
+
+    def list_files(self) -> list[str]:
+        """Return the paths of the files in the home directory, relative to it."""
+        return TerminalFiles(self._computer.shell).list_files(HOME)
+
+    # Scripts.
+
+    def run(
+        self, script: str, *, pause: float = 1, timeout: float = 900, echo: bool = False
+    ) -> TerminalOutput:
+        """Type a script line by line, and return its output. See `Cluster.terminal`."""
+        lines = deque(_split_lines(textwrap.dedent("\n".join(_split_lines(script))).strip("\n")))
+        computer, shell = self._computer, self._computer.shell
+        with self._use_cluster():
+            if not shell.paused:
+                self._abort_command()
+            self._buffer.take()
+            self._typed.clear()
+            self._echoes, self._ends_line, computer.is_interactive = echo, True, False
+            shell.has_exited, had_errexit = False, "errexit" in shell.options
+            try:
+                self._type_script(lines, round(pause * SECOND), timeout)
+            finally:
+                # The Stop button of a notebook acts as Ctrl-C.
+                if not shell.paused:
+                    self._abort_command()
+                self._echoes = computer.is_interactive = True
+                if not had_errexit:
+                    shell.options.pop("errexit", None)
+        output = TerminalOutput(self._take_output())
+        output.status, output.page, computer.page = shell.status, computer.page, None
+        self._ends_line = True
+        return output
+
+    def type_and_wait(self, text: str) -> None:
+        """Type lines for a front end without a clock, letting time pass until each has run."""
+        for line in _split_lines(text):
+            self.feed(line)
+            self.wait_for_input()
+
+    def wait_for_input(self, timeout: float = 900) -> None:
+        """Let time pass until a line or the editor is needed, within the limits of a script."""
+        with self._use_cluster():
+            self._wait_for_command(timeout)
+            while self._typed and self._is_reading():
+                self._submit(self._typed.popleft())
+                self._wait_for_command(timeout)
+
+    def _type_script(self, lines: deque[str], pause_ns: int, timeout: float) -> None:
+        computer = self._computer
+        while lines and not computer.shell.has_exited:
+            line = lines.popleft()
+            if self.prompt not in (None, "", "> "):
+                if not line.strip() or line.lstrip().startswith("#"):
+                    continue
+                computer.run_to(self.elapsed_ns + pause_ns, bool)
+            self._submit(line)
+            self._wait_for_command(timeout)
+        # Close an unfinished command, and any shells in pods or on nodes that are still open.
+        for _ in range(5):
+            if self._buffer.lines or not computer.shell.paused:
+                self._end_input()
+                self._wait_for_command(timeout)
+        if computer.process.jobs:
+            computer.run_to(self.elapsed_ns + JOB_START_NS, bool)
+
+    def _wait_for_command(self, timeout: float) -> None:
+        """Advance until the terminal wants another line, interrupting a command at its limit."""
+        computer = self._computer
+        started_ns, last_wake = self.elapsed_ns, computer.wake_count + MAX_WAITS
+
+        def run_for(seconds: float, is_done: Callable[[], bool]) -> None:
+            # Handle the keys that have just been sent before looking at the prompt.
+            computer.run_to(self.elapsed_ns, bool)
+            if not is_done():
+                computer.run_to(started_ns + round(seconds * SECOND), is_done)
+
+        def needs_user() -> bool:
+            return computer.editor is not None or self._is_reading()
+
+        def must_stop() -> bool:
+            return needs_user() or computer.wake_count > last_wake
+
+        run_for(min(timeout, FOLLOW_SECONDS), must_stop)
+        run_for(timeout, lambda: must_stop() or self._is_following())
+        if needs_user():
+            return
+        seconds = round((self.elapsed_ns - started_ns) / SECOND)
+        if self._is_following():
+            self._report(f"pressed Ctrl-C after {seconds} s, because the command does not end")
+        elif computer.wake_count > last_wake:
+            self._report(f"pressed Ctrl-C, because the command exceeded {MAX_WAITS:,} steps")
+        else:
+            self._report(
+                f"pressed Ctrl-C, because the command exceeded its timeout of {timeout:g} s"
+            )
+        if computer.remote is not None:
+            self._send_keys(INTERRUPT)
+            started_ns = self.elapsed_ns
+            run_for(FOLLOW_SECONDS, self._is_reading)
+        if not self._is_reading():
+            self._abort_command()
+
+    def _is_following(self) -> bool:
+        """Check whether the current command would run until it is interrupted."""
+        waits = self._computer.waits
+        return any(
+            (script.key in waits and waits[script.key].is_endless) or script.runs_forever
+            for script in jobs.list_foreground(self._computer.shell)
+            if script.deadline is None
+        )

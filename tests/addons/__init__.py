@@ -1,0 +1,1 @@
+"""Tests for the optional components that run on top of a cluster."""

@@ -1,0 +1,1 @@
+"""Tests for the `Cluster` class, and for saving and opening a cluster."""

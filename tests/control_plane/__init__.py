@@ -1,0 +1,1 @@
+"""Tests for etcd, the API server, the controllers and the scheduler."""

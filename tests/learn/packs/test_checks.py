@@ -1,0 +1,99 @@
+"""Check types and script commands whose edge cases the built-in packs do not cover."""
+
+import pytest
+
+from kubelab import Cluster
+from kubelab.learn.packs import parser, scripts
+from kubelab.learn.packs.source import PackError
+from kubelab.learn.packs.stage import Stage
+
+
+def load_task(folder, check):
+    path = folder / "task.yaml"
+    path.write_text(f"kind: Task\ntitle: t\ntext: t\nstart: {{nodes: 1}}\nchecks:\n- {check}\n")
+    return parser.parse_item(path, "test/task")
+
+
+def run_check(folder, check, script):
+    """Run a script in a new task, and return the check's failure or None."""
+    stage = Stage(load_task(folder, check))
+    stage.runner.run(scripts.parse(script))
+    return stage.run_checks()[0].failed
+
+
+@pytest.mark.parametrize(
+    ("namespace", "rule", "extra"),
+    [
+        ("default", "--verb=get --resource=pods", None),
+        ("default", "--verb=get --resource=pods/exec", "get pods/exec in namespace default"),
+        ("default", "--verb=* --resource=pods", "* pods in namespace default"),
+        ("default", "--verb=get --resource=secrets --resource-name=a", "get secrets in"),
+        ("kube-system", "--verb=get --resource=pods", "get pods in namespace kube-system"),
+    ],
+)
+def test_an_access_limit_reports_extra_permissions(tmp_path, namespace, rule, extra):
+    failure = run_check(
+        tmp_path,
+        "{that: t, access: --as=ann, limit: get pods}",
+        f"kubectl create role r -n {namespace} {rule}\n"
+        f"kubectl create rolebinding r -n {namespace} --role=r --user=ann",
+    )
+    assert failure is None if extra is None else extra in failure.saw
+
+
+def test_cannot_fails_when_the_permission_is_granted(tmp_path):
+    check = "{that: t, access: --as=ann, cannot: get pods/log}"
+    assert run_check(tmp_path, check, "settle") is None
+    grant = "kubectl create rolebinding r --clusterrole=view --user=ann"
+    assert run_check(tmp_path, check, grant).saw == "yes"
+
+
+def test_an_ssh_check_fails_when_the_command_fails_with_output(tmp_path):
+    check = "{that: t, ssh: node-1 'cat /root/notes'}"
+    assert "No such file" in run_check(tmp_path, check, "settle").saw
+    assert run_check(tmp_path, check, "ssh node-1 'touch /root/notes'") is None
+
+
+@pytest.mark.parametrize(
+    ("fields", "message"),
+    [
+        ("access: ann, can: get pods", "must be impersonation flags"),
+        ("access: --as=ann", "needs at least one of"),
+        ("access: --as=ann, can: pods", "must be verbs, resources"),
+        ("ssh: node-1", "ssh"),
+        ('kubectl: "get pods\\nkubectl get nodes"', "a check runs one command"),
+        ("kubectl: get pods, most: many", "must be a number or a quantity"),
+        ("kubectl: get pods, most: 9e999Ei", "must be a number or a quantity"),
+        ("always_ready: web", "must be a label selector"),
+        ("not_forced: service/web", "must name a pod"),
+    ],
+)
+def test_an_invalid_check_is_rejected(tmp_path, fields, message):
+    with pytest.raises(PackError, match=message):
+        load_task(tmp_path, f"{{that: t, {fields}}}")
+
+
+def test_a_manifest_written_in_a_nodes_shell_starts_and_stops_a_static_pod():
+    c = Cluster(nodes=1, dns=False)
+    c.settle()
+    assert "/etc/kubernetes/manifests" in c.shell("node-1", "cat /var/lib/kubelet/config.yaml")
+    manifest = c.kubectl("run web --image=nginx --dry-run=client -o yaml")
+    c.shell("node-1", f"cat > /etc/kubernetes/manifests/web.yaml <<EOF\n{manifest}\nEOF")
+    c.run(20)
+    assert c.get("Pod", "web-node-1")["status"]["phase"] == "Running"
+    c.shell("node-1", "rm /etc/kubernetes/manifests/web.yaml")
+    c.run(40)
+    assert not c.list("Pod", "default")
+
+
+@pytest.mark.parametrize(("image", "passes"), [("nginx", True), ("nginx:missing", False)])
+def test_a_command_without_expectations_must_succeed(tmp_path, image, passes):
+    check = "{that: t, kubectl: rollout status deployment/web --timeout=5s}"
+    failure = run_check(tmp_path, check, f"kubectl create deployment web --image={image}")
+    assert (failure is None) == passes
+
+
+def test_a_denied_permission_passes_only_if_that_is_expected(tmp_path):
+    check = "that: t\n  kubectl: auth can-i get pods --as=ann"
+    assert run_check(tmp_path, check, "settle").saw == "no"
+    assert run_check(tmp_path, f"{check}\n  says: 'no'", "settle") is None

@@ -1,0 +1,253 @@
+"""Practice sessions: scoring, feedback and review, in a notebook and with a time limit."""
+
+from __future__ import annotations
+
+import json
+from datetime import datetime, timedelta, timezone
+
+import pytest
+
+from kubelab.learn import check, hint, incident, practice, predict, report
+from kubelab.learn.packs import packs
+from kubelab.learn.packs.parser import substitute_variables
+from kubelab.learn.packs.selection import select_items
+from kubelab.learn.packs.session import PracticeSession
+from kubelab.learn.packs.stage import Stage
+from kubelab.learn.packs.task_terminal import TaskTerminal
+
+HEAD = """\
+domains:
+  workloads: {weight: 30, notebooks: [16]}
+  storage: {weight: 10, notebooks: ["04"]}
+"""
+TASK = """\
+kind: Task
+title: One more
+domain: week3/workloads
+text: Let there be two pods.
+start: {nodes: 1, do: "kubectl create deployment web --image=nginx"}
+checks:
+- {that: two pods run, kubectl: get pods --no-headers, count: 2, points: 3}
+- {that: the answer is given, answer: {kubectl: get nodes -o name}}
+hints: [Read about kubectl scale.]
+solution: |
+  kubectl scale deployment web --replicas=2
+  answer node/node-1
+"""
+INCIDENT = """\
+kind: Incident
+title: It is gone
+domain: week3/storage
+text: The settings are gone.
+start: {nodes: 1, do: kubectl create configmap settings --from-literal=a=b}
+break: kubectl delete configmap settings
+checks: [{that: they are there, kubectl: get configmap settings}]
+solution: kubectl create configmap settings
+"""
+QUESTION = """\
+kind: Question
+title: Who comes back?
+domain: week3/workloads
+ask: A bare pod is deleted. What happens?
+start: {nodes: 1, do: "kubectl run solo --image=nginx\\nsettle"}
+then: kubectl delete pod solo
+options:
+- {say: It comes back., when: {kubectl: get pods -o name, says: pod/solo}, because: Nobody owns it.}
+- {say: It is gone., when: {kubectl: get pods -o name, says: ""}}
+"""
+
+
+@pytest.fixture
+def week3(tmp_path, monkeypatch):
+    """A teacher's pack folder next to the notebook, with a separate progress file for the test."""
+    folder = tmp_path / "week3"
+    folder.mkdir()
+    for name, text in {"pack": HEAD, "more": TASK, "gone": INCIDENT, "solo": QUESTION}.items():
+        (folder / f"{name}.yaml").write_text(text)
+    monkeypatch.setenv("KUBELAB_PROGRESS", str(tmp_path / "kubelab-progress.json"))
+    monkeypatch.delenv("KUBELAB_STILL", raising=False)
+    monkeypatch.chdir(tmp_path)
+    return folder
+
+
+def test_partial_credit_keeps_the_best_result(week3):
+    sitting = PracticeSession([packs.resolve_location("week3/more")])
+    assert not sitting.check()
+    assert sitting.entry.share == 0
+    sitting.act("settle")
+    sitting.stage.runner.run(sitting.item.solution)
+    assert sitting.check()
+    assert sitting.entry.share == 1
+    sitting.again()
+    sitting.answer("node-1")
+    assert "✓ the answer is given" in sitting.check().plain()
+    assert sitting.entry.share == 1
+    assert "workloads 6 of 6" in sitting.finish().plain()
+
+
+def test_doing_nothing_earns_nothing(week3):
+    """A check that passes from the start earns points only alongside real progress."""
+    kept = "- {that: the nodes are there, kubectl: get nodes, points: 4}\nhints:"
+    (week3 / "more.yaml").write_text(TASK.replace("hints:", kept))
+    sitting = PracticeSession([packs.resolve_location("week3/more")])
+    assert "✓ the nodes are there" in sitting.check().plain()
+    assert sitting.entry.share == 0
+    sitting.answer("node/node-1")
+    assert not sitting.check()
+    assert sitting.entry.share == 5 / 8
+    assert (
+        "networking 0 of 6"
+        in PracticeSession([packs.resolve_location("cka/refused")]).finish().plain()
+    )
+
+
+def test_terminal_prints_whether_the_cause_is_right(week3):
+    terminal = TaskTerminal(PracticeSession([packs.resolve_location("week3/gone")]))
+    terminal.enter("cause configmap/settings")
+    assert terminal.screen.endswith("\n✓ configmap/settings is the root cause.\n")
+
+
+def test_naming_the_cause_earns_the_last_twenty_points(week3):
+    sitting = PracticeSession([packs.resolve_location("week3/gone")])
+    assert not sitting.cause("deployment/web")
+    sitting.stage.runner.run(sitting.item.solution)
+    assert "cause service/web" in sitting.check().plain()
+    assert round(sitting.entry.share, 2) == 0.8
+    said = sitting.finish().plain()
+    assert "4.8 of 6" in said and "repaired, but the root cause was not identified" in said
+    assert sitting.cause("configmap/settings")
+    assert sitting.entry.share == 1
+
+
+@pytest.mark.parametrize(
+    ("item", "right", "wrong"),
+    [
+        (
+            "cka/all-pending",
+            [
+                "kube-scheduler",
+                "pod/kube-scheduler-control-plane",
+                "/etc/kubernetes/manifests/kube-scheduler.yaml",
+            ],
+            "deployment/$app",
+        ),
+        ("cka/node-not-ready", ["kubelet", "kubelet/$node"], "node/$node"),
+        ("cka/one-node-hangs", ["node/$node"], "deployment/$app"),
+        ("cka/release-stuck", ["quota/budget", "resourcequota/$team/budget"], "deployment/$app"),
+        ("cka/dead-node", ["node-3", "kubelet/node-3"], "kubelet/node-1"),
+    ],
+)
+def test_root_cause_can_be_named_in_several_ways(item, right, wrong):
+    stage = Stage(packs.load_item(*packs.resolve_location(item)))
+    names = stage.item.names
+    assert all(stage.is_root_cause(substitute_variables(one, names)) for one in right)
+    assert not stage.is_root_cause(substitute_variables(wrong, names))
+
+
+def test_exam_withholds_feedback_until_the_end(week3):
+    now = [datetime(2026, 1, 1, 12, tzinfo=timezone.utc)]
+    chosen = [
+        packs.resolve_location("week3/solo"),
+        packs.resolve_location("week3/more"),
+        packs.resolve_location("week3/gone"),
+    ]
+    sitting = PracticeSession(chosen, exam=True, minutes=10, clock=lambda: now[0])
+    assert abs((sitting.stage.cluster.now - now[0]).total_seconds()) < 1
+    assert "10:00 left" in sitting.format_header()
+    assert "✓" not in sitting.answer("b").plain()
+    sitting.next()
+    for shown in (sitting.check(), sitting.hint(), sitting.solution(), sitting.score()):
+        assert "scale" not in shown.plain() and "✓" not in shown.plain()
+    sitting.stage.runner.run(sitting.item.solution)
+    now[0] += timedelta(minutes=11)
+    ended = sitting.next().plain()
+    assert sitting.over
+    assert "workloads 8 of 8 · storage not started" in ended
+
+
+def test_unsolved_items_point_to_their_notebooks(week3):
+    sitting = PracticeSession([packs.resolve_location("week3/more")])
+    assert "16 rolling updates" in sitting.finish().plain()
+
+
+def test_items_are_drawn_by_weight(week3):
+    """A domain with triple the weight gets triple the time, and solved items are drawn last."""
+    for number in range(12):
+        (week3 / f"more{number}.yaml").write_text(TASK)
+        (week3 / f"gone{number}.yaml").write_text(INCIDENT)
+    pack = packs.load_pack("week3")
+    areas = [packs.load_item(pack, name).area for _, name in select_items(pack, 5, minutes=48)]
+    assert areas.count("storage") == 2
+    assert sum(packs.load_item(pack, n).minutes for _, n in select_items(pack, 5, minutes=48)) <= 48
+    first = select_items(pack, 5)[0][1]
+    assert select_items(pack, 5) == select_items(pack, 5) != select_items(pack, 6)
+    (week3.parent / "kubelab-progress.json").write_text(
+        json.dumps({"version": 1, "entries": {f"week3/{first}": {"passed": True}}})
+    )
+    with pytest.MonkeyPatch.context() as patch:
+        patch.setattr("kubelab.learn.packs.progress._OPEN", {})
+        assert select_items(pack, 5)[0][1] != first
+    with pytest.raises(packs.NotFoundError, match="its domains are: storage, workloads"):
+        select_items(pack, 5, domain="networking")
+
+
+def test_notebook_controls_share_one_cluster(week3):
+    mine = practice("week3/more")
+    mine.received({"do": "type", "line": "kubectl get deployments"})
+    assert "web" in mine.state()["lines"][-1]
+    mine.received({"do": "type", "line": "stop scheduler"})
+    assert "only for pack authors" in mine.state()["lines"][-1]
+    found = check("week3/more", mine.cluster)
+    assert found.state == "failed" and found.wanted == "2"
+    assert "kubectl scale" in hint("week3/more").plain()
+    mine.received({"do": "type", "line": mine.sitting.item.solution.text})
+    assert check("week3/more").passed
+    mine.received({"do": "check"})
+    assert "Solved." in mine.state()["said"]
+    assert "You" in mine.sitting.story().plain()
+    assert "1 of 1" in report().plain()
+
+
+def test_predict_and_incident_accept_pack_ids(week3):
+    assert "A bare pod is deleted" in predict("week3/solo").plain()
+    predict("week3/solo", "a", 3)
+    assert "It is gone" in check("week3/solo").plain()
+    assert "The settings are gone." in incident("week3/gone").plain()
+    assert "did you mean 'week3/solo'" in predict("week3/sollo").plain()
+
+
+def test_an_exam_can_return_to_an_earlier_task(week3):
+    now = [datetime(2026, 1, 1, 12, tzinfo=timezone.utc)]
+    chosen = [packs.resolve_location(f"week3/{name}") for name in ("more", "solo", "gone")]
+    sitting = PracticeSession(chosen, exam=True, minutes=30, clock=lambda: now[0])
+    assert not sitting.back()
+    sitting.stage.runner.kubectl("scale deployment web --replicas=2")
+    sitting.next()
+    sitting.answer("b")
+    sitting.answer("a")
+    assert not sitting.back("3")
+    now[0] += timedelta(minutes=5)
+    assert "1 of 3" in sitting.back().plain()
+    assert abs((sitting.stage.cluster.now - now[0]).total_seconds()) < 1
+    assert len(sitting.stage.cluster.list("Pod", "default")) == 2
+    sitting.answer("node-1")
+    sitting.next()
+    assert sitting.stage.runner.answer == "a"
+    sitting.finish()
+    assert [entry.share for entry in sitting.entries] == [1, 0, 0]
+
+
+def test_hands_on_exams_have_no_multiple_choice_questions(week3):
+    for exam in ("cka", "ckad", "kcna"):
+        (week3 / f"{exam}.yaml").write_text(QUESTION.replace("week3/", f"{exam}/"))
+    names = {name for _, name in select_items(packs.load_pack("week3"), 1, exam=True)}
+    assert names == {"more", "gone", "solo", "kcna"}
+
+
+def test_pack_text_cannot_control_a_terminal_or_a_spreadsheet(week3):
+    folder = week3.rename(week3.with_name("=1+1"))
+    (folder / "more.yaml").write_text(TASK.replace("One more", '"x \\e]52;c;aGk=\\a \\x9b2J"'))
+    sitting = PracticeSession([packs.resolve_location(folder / "more")])
+    for shown in (sitting.task(), sitting.finish()):
+        assert r"x \x1b]52;c;aGk=\x07 \x9b2J" in shown.plain()
+    assert report().csv().splitlines()[1].startswith("'=1+1/more,")

@@ -1,0 +1,1 @@
+"""Tests for a node's components, and for the programs in its containers."""

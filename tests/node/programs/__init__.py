@@ -1,0 +1,1 @@
+"""Tests for the programs that run inside containers, including the shell."""

@@ -1,0 +1,83 @@
+"""Compare a slider's preview with an ordinary step, in the scheduler and DNS views.
+
+`python -m tests.project.bench.bench_previews` prints the ratios, which should not exceed 3.
+"""
+
+from __future__ import annotations
+
+from kubelab import Cluster, views
+from kubelab.views.core.widget import LiveView
+from tests.project.bench.bench_views import Page
+from tests.project.bench.harness import Result, sizes, stopwatch
+
+COUNT = 20
+STEPS = [{"command": "step"}] * COUNT
+
+
+def drag(name, values):
+    return [
+        {"command": "control", "phase": "drag", "name": name, "value": str(value)}
+        for value in values
+    ]
+
+
+def send(view, messages) -> Result:
+    page = Page()
+    view.live = LiveView(view, page)
+    with stopwatch() as watch:
+        for message in messages:
+            page.handler(page, message, [])
+    assert not view.alert, view.alert
+    return Result(len(messages), "updates", watch.seconds, page.drawn.hexdigest()[:12])
+
+
+def open_scheduler(nodes):
+    return views.scheduler(Cluster(nodes=nodes)).use("scene-uneven")
+
+
+def open_dns(nodes):
+    return views.dns(Cluster(nodes=nodes)).use("scene-outside")
+
+
+@sizes("nodes", small=3, usual=(3, 50))
+def bench_scheduler_step(nodes: int) -> Result:
+    """Step through the decisions about new pods."""
+    view = open_scheduler(nodes)
+    view.cluster.kubectl("create deployment web --image=nginx --replicas=3")
+    return send(view, STEPS)
+
+
+@sizes("nodes", small=3, usual=(3, 50))
+def bench_scheduler_preview(nodes: int) -> Result:
+    """Drag the CPU request until nothing fits. No value repeats."""
+    view = open_scheduler(nodes)
+    result = send(view, drag("cpu", range(200, 200 * COUNT + 1, 200)))
+    assert view.frame["cpu"] == 200 * COUNT
+    return result
+
+
+@sizes("nodes", small=3, usual=(3, 50))
+def bench_dns_step(nodes: int) -> Result:
+    """Step through the lookup of an outside name."""
+    return send(open_dns(nodes).act(), STEPS)
+
+
+@sizes("nodes", small=3, usual=(3, 50))
+def bench_dns_preview(nodes: int) -> Result:
+    """Drag ndots, which repeats the whole lookup on a new fork."""
+    view = open_dns(nodes)
+    result = send(view, drag("ndots", (index % 9 for index in range(COUNT))))
+    assert view.inner.frame["ndots"] == (COUNT - 1) % 9
+    return result
+
+
+if __name__ == "__main__":
+    for name, *pair in (
+        ("scheduler", bench_scheduler_step, bench_scheduler_preview),
+        ("dns", bench_dns_step, bench_dns_preview),
+    ):
+        for count in (3, 50):
+            # The two alternate, so that a change in the machine's load affects both.
+            rounds = [[one.run(count).seconds for one in pair] for _ in range(3)]
+            step, preview = map(min, zip(*rounds, strict=True))
+            print(f"{name}, {count} nodes: a preview costs {preview / step:.1f} steps")

@@ -1,0 +1,33 @@
+"""The test suite passes in Pyodide, so that kubelab can run in a browser kernel.
+
+Pyodide is twice as slow, and every test already runs on native Python. A fixed third of the test
+files therefore runs in Pyodide, and a twelfth of the files that run long cluster simulations. A
+cluster behaves the same on every Python, which `test_trace_hash.py` verifies. `.ci/sweep` runs
+all files.
+"""
+
+from __future__ import annotations
+
+import os
+import re
+import shlex
+import subprocess
+
+import pytest
+
+from tests.project.pyodide import prepare
+from tests.support.tidy import ROOT
+
+EVERY = int(os.environ.get("KUBELAB_EVERY", "3"))
+
+
+@pytest.mark.pyodide
+@pytest.mark.slow
+def test_the_suite_passes_in_pyodide(node, npm, fetched):
+    """Tests that need sockets, processes, front ends or external tools are excluded."""
+    args = f"--share 0/{EVERY} -q -m not\\ slow -p no:cacheprovider -p no:faulthandler"
+    command = fetched(prepare.command, node, npm, "pytest", *shlex.split(args))
+    result = subprocess.run(command, cwd=ROOT, capture_output=True, text=True, check=False)
+    said = f"{args}\n{result.stdout[-6000:]}{result.stderr[-2000:]}"
+    assert result.returncode == 0, said
+    assert re.search(r"\d+ passed", result.stdout), said

@@ -1,0 +1,169 @@
+"""The course in JupyterLite: notebooks run, save progress and work offline after one visit."""
+
+from __future__ import annotations
+
+from typing import Any
+
+import pytest
+
+from kubelab.learn import work_file
+from tests.project.site.conftest import built
+from tests.support.tidy import ROOT
+from tests.views.browser.bench import Bench
+from tests.views.browser.lab import POLL_MS
+
+pytestmark = [pytest.mark.browser, pytest.mark.native, pytest.mark.slow]
+
+READY = """name => {
+  const open = globalThis.jupyterapp?.shell.currentWidget?.context;
+  const kernel = open?.sessionContext.session?.kernel;
+  return open?.path === name && open.isReady && kernel?.status === 'idle';
+}"""
+ASK = """async code => {
+  const kernel = jupyterapp.shell.currentWidget.context.sessionContext.session.kernel;
+  const future = kernel.requestExecute({code});
+  let said = '';
+  future.onIOPub = message => { said += message.content.text ?? message.content.evalue ?? ''; };
+  await future.done;
+  return said;
+}"""
+OPEN = """async path => {
+  const options = {path, kernelPreference: {shouldStart: false}};
+  const {context} = await jupyterapp.commands.execute('docmanager:open', options);
+  await Promise.race([context.ready, new Promise(done => setTimeout(done, 60_000))]);
+  return context.model.toString();
+}"""
+CELL_STATE = """() => {
+  const {content, context} = jupyterapp.shell.currentWidget, {model} = content.activeCell;
+  const outputs = model.toJSON().outputs?.map(one => one.evalue ?? Object.keys(one.data ?? one));
+  const kernel = context.sessionContext.session?.kernel?.status;
+  return {cell: content.activeCellIndex, count: model.executionCount, kernel, outputs};
+}"""
+# Matches a live view, but not a stored image.
+VIEW = ".jp-OutputArea-output .kl[data-focus]"
+GUESS = "from kubelab.learn import predict, report; predict('00.b', 'b'); print(report().plain())"
+
+
+@pytest.fixture(scope="module", autouse=True)
+def course(site, fetched):
+    if not (site / "some/where/course").exists():
+        fetched(built, site / "some/where", "course")
+
+
+def run_first_cell(page):
+    """Run the first code cell and wait for its view. If none appears, report how far it got."""
+    from playwright.sync_api import TimeoutError as BrowserTimeout
+
+    problems = []
+    page.on("console", lambda line: line.type == "error" and problems.append(line.text))
+    page.click(".jp-Notebook .jp-CodeCell .cm-content")
+    page.keyboard.press("Control+Enter")
+    try:
+        page.wait_for_selector(VIEW)
+    except BrowserTimeout:
+        pytest.fail(f"no view appeared: {page.evaluate(CELL_STATE)}; console: {problems}")
+
+
+def test_the_site_links_to_a_working_sandbox(visit):
+    visitor = visit(reduced_motion="reduce")
+    page = visitor.page
+    front = visit(java_script_enabled=False).page
+    front.goto(visitor.served)
+    address = front.get_by_role("link", name="Sandbox", exact=True).get_attribute("href")
+    page.goto(visitor.served + address, wait_until="commit")
+    page.wait_for_function(READY, arg="sandbox.ipynb", polling=POLL_MS)
+    run_first_cell(page)
+    Bench(page.locator(VIEW)).wait().use("add-node")
+    assert "node-4" in page.evaluate(ASK, "print(c.machines)")
+
+
+def test_a_notebook_runs_and_keeps_what_was_done(visit: Any, site: Any) -> None:
+    """The first view steps, and the prediction and still images survive an offline reload."""
+    for path in (ROOT / "notebooks").glob("**/[0-9a-z]*.ipynb"):
+        name = path.relative_to(ROOT / "notebooks")
+        assert (
+            ".ipynb_checkpoints" in name.parts or (site / "some/where/course/files" / name).exists()
+        )
+    visitor = visit(reduced_motion="reduce")
+    page = visitor.page
+    page.goto(visitor.served + "course/lab/index.html?path=00-tour.ipynb", wait_until="commit")
+    page.wait_for_function(READY, arg="00-tour.ipynb", polling=POLL_MS)
+    assert page.get_by_role("link", name="kubelab home").evaluate("a => a.href") == visitor.served
+    page.click("#kubelab-home", trial=True)
+    run_first_cell(page)
+    before = page.get_attribute(VIEW, "data-focus")
+    page.click(f'{VIEW} [aria-label="Step"]')
+    page.wait_for_function(f"document.querySelector('{VIEW}').dataset.focus !== {before!r}")
+    assert "1 of 2" in page.evaluate(ASK, GUESS)
+    page.keyboard.press("Control+s")
+    page.wait_for_function("!jupyterapp.shell.currentWidget.context.model.dirty")
+    visitor.context.set_offline(True)
+    page.reload(wait_until="commit")
+    page.wait_for_function(READY, arg="00-tour.ipynb", polling=POLL_MS)
+    assert "1 of 2" in page.evaluate(
+        ASK, "from kubelab.learn import report; print(report().plain())"
+    )
+    page.wait_for_selector(".jp-OutputArea-output img[alt]")
+    assert page.locator("text=Loading widget").count() == 0
+
+
+def test_a_lesson_with_a_graph_and_a_challenge_runs_to_its_end(visit):
+    visitor, name = visit(reduced_motion="reduce"), "13-services-and-endpoints.ipynb"
+    page = visitor.page
+    page.goto(f"{visitor.served}course/lab/index.html?path={name}", wait_until="commit")
+    page.wait_for_function(READY, arg=name, polling=POLL_MS)
+    page.evaluate("jupyterapp.commands.execute('notebook:clear-all-cell-outputs')")
+    page.evaluate("jupyterapp.commands.execute('notebook:run-all-cells')")
+    cells = page.evaluate("jupyterapp.shell.currentWidget.context.model.toJSON().cells")
+    outputs = [output for cell in cells for output in cell.get("outputs", ())]
+    assert not [one for one in outputs if one["output_type"] == "error"]
+    for text in ("Owners and selectors", "Make a prediction first", "Repair a Service"):
+        assert text in str(outputs)
+    solve = """
+from kubelab.learn import challenge
+task = challenge("07/pending")
+task.cluster.terminal("kubectl uncordon node-2; kubectl taint node node-2 maintenance-")
+print(task.check().plain(), predict("07.a").plain())
+"""
+    result = page.evaluate(ASK, solve)
+    assert "Solved" in result and "3 CPUs" in result
+
+
+def test_work_moves_to_another_browser(visit: Any) -> None:
+    def show_buttons(code: str) -> Any:
+        visitor = visit(reduced_motion="reduce")
+        page = visitor.page
+        page.goto(visitor.served + "course/lab/index.html?path=00-tour.ipynb", wait_until="commit")
+        page.wait_for_function(READY, arg="00-tour.ipynb", polling=POLL_MS)
+        cell = page.locator(".jp-Notebook .jp-CodeCell .cm-content").first
+        cell.click()
+        cell.fill(f"from kubelab import learn; import pathlib; {code}; learn.save_work()")
+        page.keyboard.press("Control+Enter")
+        return page
+
+    notes = "pathlib.Path('README.md')"
+    page = show_buttons(f"learn.hint('01.1'); learn.hint('01.1'); {notes}.write_text('mine')")
+    with page.expect_download() as download:
+        page.get_by_role("button", name="Save my work").click()
+    work = work_file.read_work(download.value.path().read_bytes(), "the download")
+    assert set(work.files) == {"00-tour.ipynb", "README.md"}
+    page = show_buttons("pass")
+    page.set_input_files("[data-work] input", download.value.path())
+    page.locator("[data-work]", has_text="Restored 2 files").wait_for()
+    restored = page.evaluate(ASK, f"print({notes}.read_text(), learn.report().entries)")
+    assert restored.strip() == "mine {'01.1': {'hints': 2}}"
+    assert page.evaluate(ASK, "print(bool(learn.restore_work()))").strip() == "True"
+    assert "write_text('mine')" in page.evaluate(OPEN, "00-tour.restored.ipynb")
+
+
+def test_an_old_address_opens_the_renamed_lesson(visit: Any) -> None:
+    """Its figures load, and a cell from an old copy still finds its manifest."""
+    visitor = visit(reduced_motion="reduce")
+    page = visitor.page
+    address = "course/lab/index.html?path=07-which-nodes-can-take-it.ipynb"
+    page.goto(visitor.served + address, wait_until="commit")
+    page.wait_for_url("**path=07-scheduler-filtering.ipynb", wait_until="commit")
+    page.wait_for_function(READY, arg="07-scheduler-filtering.ipynb", polling=POLL_MS)
+    page.wait_for_function("document.querySelector('.jp-MarkdownOutput img')?.naturalWidth > 0")
+    old_cell = '%load_ext kubelab\nprint(open("fill.yaml").read())'
+    assert "kind: DaemonSet" in page.evaluate(ASK, old_cell)

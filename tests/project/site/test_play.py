@@ -1,0 +1,278 @@
+"""The playground: its terminal, editor and preview, practice tasks and shared links."""
+
+from __future__ import annotations
+
+import functools
+import http.server
+import io
+import textwrap
+import threading
+import zipfile
+
+import pytest
+
+from tests.project.site.conftest import BELOW, LAPTOP, Files, find_outside_window
+from tests.project.site.test_lab import OLD_LINKS
+
+pytestmark = [pytest.mark.browser, pytest.mark.native, pytest.mark.slow]
+
+TASK = """\
+kind: Task
+title: One pod is not enough
+text: Let there be three.
+start: {do: kubectl create deployment web --image=nginx}
+checks:
+- that: three pods are ready
+  wait: deployment/web jsonpath={.status.readyReplicas}=3
+- that: a note is left
+  kubectl: get configmap note
+solution: |
+  kubectl scale deployment web --replicas=3
+  kubectl apply -f - <<EOF
+  apiVersion: v1
+  kind: ConfigMap
+  metadata: {name: note}
+  EOF
+"""
+FLASK_APP = """\
+cat > app.py <<EOF
+from flask import Flask
+app = Flask(__name__)
+@app.route("/")
+def index():
+    return f"<h1>{6 * 7}</h1>"
+app.run(host="0.0.0.0", port=5000)
+EOF
+cat > Dockerfile <<EOF
+FROM python:3.12-slim
+RUN pip install flask
+COPY app.py .
+CMD ["python", "app.py"]
+EOF
+docker build -t answer:1 .
+k create deployment answer --image=answer:1
+k expose deployment answer --port=5000 --type=NodePort
+k rollout status deployment/answer && sleep 1 && minikube service answer
+"""
+PASTE = """text => {
+  const clipboardData = new DataTransfer();
+  clipboardData.setData("text/plain", text);
+  const at = document.querySelector("#terminal textarea");
+  at.dispatchEvent(new ClipboardEvent("paste", {clipboardData, bubbles: true}));
+}"""
+DROP = """([name, text]) => {
+  const dataTransfer = new DataTransfer();
+  dataTransfer.items.add(new File([text], name));
+  document.body.dispatchEvent(new DragEvent("drop", {dataTransfer, bubbles: true}));
+}"""
+EVIL = "<img src=x onerror=\"document.title='ran'\">"
+
+
+SCREEN = (
+    "[...document.querySelectorAll('#terminal :is(.kt-output, .kt-line > .kt-prompt)')]"
+    ".map(part => part.textContent).join('')"
+)
+PROMPT = "learner@kubelab:~$"
+VIEW = "#view .kl"
+
+
+def wait_for_text(page, text):
+    page.wait_for_function(f"text => {SCREEN}.includes(text)", arg=text)
+
+
+def enter(page, command, expected=None):
+    # A click on the line that is being edited would move the caret.
+    page.click("#terminal", position={"x": 5, "y": 5})
+    page.keyboard.type(f"{command}\n")
+    if expected:
+        wait_for_text(page, expected)
+
+
+def paste(page, text):
+    page.evaluate(PASTE, text)
+    enter(page, "")
+
+
+def replace_in_editor(page, text):
+    page.click("#editor .cm-content")
+    page.keyboard.press("Control+a")
+    page.keyboard.insert_text(text)
+
+
+def copy_link(page):
+    page.click("#share")
+    page.wait_for_function("location.hash.length > 9")
+    return page.evaluate("location.search + location.hash")
+
+
+def test_an_image_is_built_deployed_and_shown_without_a_server(visit):
+    visitor = visit(viewport=LAPTOP, reduced_motion="reduce")
+    page = visitor.live("play/")
+    page.wait_for_function("async () => await caches.match('../front.mjs')")
+    visitor.context.set_offline(True)
+    assert int(page.get_attribute("#terminal", "data-columns")) >= 100
+    assert find_outside_window(page, f"#terminal, {VIEW}, .step, .bar > *") == []
+    terminal, view = (page.locator(name).bounding_box() for name in ("#terminal", VIEW))
+    assert terminal["x"] + terminal["width"] <= view["x"]
+
+    enter(page, "mkdir app && cd app && vi index.html")
+    page.wait_for_selector("#save")
+    script = "<script>document.querySelector('h1').textContent = 'ran'</script>"
+    replace_in_editor(page, f"<h1>My own page</h1>{script}")
+    page.click("#save")
+    paste(page, "cat > Dockerfile <<EOF\nFROM nginx\nCOPY . /usr/share/nginx/html\nEOF\n")
+    enter(page, "docker build -t mine:1 .")
+    enter(page, "k create deployment mine --image=mine:1")
+    enter(page, "k expose deployment mine --port=80 --type=NodePort")
+    # Time runs by itself, so the pod starts.
+    enter(page, "k rollout status deployment/mine", "successfully rolled out")
+    page.wait_for_selector(f"{VIEW} [data-name^='default/mine-']")
+    # The rollout can finish before kube-proxy has written the Service's rules. The preview sends
+    # only one request, so wait until the NodePort works.
+    retry = "until curl -sf $(minikube service mine --url); do sleep 1; done; echo up-$((6 * 7))"
+    enter(page, retry, "up-42")
+    page.click("[data-pane=preview]")
+    assert page.frame_locator("#page").locator("h1").inner_text() == "My own page"
+    assert page.get_attribute("#page", "sandbox") == ""
+
+
+def test_a_flask_app_runs_and_a_link_to_it_asks_first(visit):
+    page = visit(reduced_motion="reduce").live("play/")
+    paste(page, FLASK_APP)
+    assert page.frame_locator("#page").locator("h1").inner_text() == "42"
+    page.evaluate(
+        "hash => { history.replaceState(null, '', '#'); location.hash = hash; }", copy_link(page)
+    )
+    page.wait_for_selector("#no-page")
+    page.click("#allow")
+    page.wait_for_selector("#consent", state="hidden")
+    assert page.frame_locator("#page").locator("h1").inner_text() == "42"
+
+
+def test_the_terminal_the_editor_and_a_link_to_a_past_step(visit):
+    page = visit(viewport=LAPTOP, reduced_motion="reduce").live("play/")
+    enter(page, "k get nodes -o jsonpath='{.items[*].metadata.name}'", f"node-3\n{PROMPT}")
+    page.click("[data-pane=editor]")
+    page.click("#apply")
+    wait_for_text(page, "service/web created")
+    page.click("#terminal")
+    page.keyboard.type("kubectl get dep")
+    page.keyboard.press("Tab")
+    page.keyboard.press("Enter")
+    wait_for_text(page, "UP-TO-DATE")
+    # A line that wraps is edited in place, and recalled from the history.
+    page.keyboard.type("cho " + "x" * 130 + " | wc -c")
+    page.keyboard.press("Home")
+    enter(page, "e", "\n131\n")
+    page.keyboard.press("ArrowUp")
+    page.keyboard.press("Control+w")
+    enter(page, "-l", "\n1\n")
+    assert page.evaluate(SCREEN).count("echo xxx") == 2
+    enter(page, "clear; k get pods -w", "Running")
+    page.keyboard.press("Control+c")
+    enter(page, "k exec -it deploy/web -- sh")
+    enter(page, "echo in $HOSTNAME", "in web-")
+    enter(page, "exit")
+    enter(page, "k edit deployment web")
+    page.click("#cancel")
+    wait_for_text(page, "Edit cancelled")
+
+    page.click("[data-pane=editor]")
+    page.wait_for_selector("#editor >> text=Deployment")
+    replace_in_editor(page, f"kind: Pod\nname: {EVIL}\n")
+    page.wait_for_selector(".cm-lint-marker-error")
+    page.click("[data-pane=view]")
+    for _ in range(3):
+        page.click('[aria-label="Back"]')
+        page.wait_for_selector(f"{VIEW}:not([aria-busy])[data-mode=past]")
+    step = page.get_attribute(VIEW, "data-focus"), page.inner_text(".kl-sentence")
+
+    other = visit(viewport=LAPTOP, reduced_motion="reduce").live("play/" + copy_link(page))
+    assert (other.get_attribute(VIEW, "data-focus"), other.inner_text(".kl-sentence")) == step
+    wait_for_text(other, "Edit cancelled")
+    other.click("[data-pane=editor]")
+    other.wait_for_selector("#editor >> text=onerror")
+    assert other.title() == "Playground · kubelab"
+    assert other.locator("#editor img").count() == 0
+
+
+def test_links_from_b8b38ae_open(visit):
+    page = visit(reduced_motion="reduce").live("play/" + OLD_LINKS["deployment"])
+    assert page.inner_text(".kl-tabs [aria-pressed=true]") == "Scheduler"
+    enter(page, "k get deployment web; grep -c web manifest.yaml", "5/5")
+    wait_for_text(page, "\n4\n")
+    page.evaluate("hash => { location.hash = hash; }", OLD_LINKS["task"])
+    page.wait_for_selector("#solved")
+    page.evaluate("hash => { location.hash = hash; }", OLD_LINKS["task"][:60])
+    page.wait_for_selector("text=This link cannot be read: it is truncated or damaged.")
+
+
+def test_checks_tick_off_and_progress_is_kept(visit, site):
+    with zipfile.ZipFile(site / BELOW / "week3.zip", "w") as archive:
+        archive.writestr("week3/more.yaml", TASK)
+    page = visit(viewport=LAPTOP, reduced_motion="reduce").live("play/?pack=../week3.zip")
+    assert "Let there be three." in page.inner_text("#task")
+    wait_for_text(page, PROMPT)
+    assert page.inner_text("#count") == "0 of 2 pass"
+    enter(page, "k scale deployment web --replicas=3")
+    page.wait_for_selector("text=1 of 2 pass")
+    page.click("#check")
+    assert "not found" in page.inner_text("#checks .failed")
+    paste(page, textwrap.dedent(TASK.partition("replicas=3\n")[2]))
+    page.wait_for_selector("#solved")
+    assert find_outside_window(page, f"#task, #terminal, {VIEW}") == []
+
+    link = copy_link(page)
+    page.goto(page.url.partition("?")[0] + "#practice")
+    page.wait_for_selector("#catalog >> text=1 of 1 solved")
+    visit(reduced_motion="reduce").live("play/" + link).wait_for_selector("#solved")
+
+
+def test_an_exam_ends_when_its_time_is_up(visit):
+    visitor = visit(viewport=LAPTOP, reduced_motion="reduce")
+    with zipfile.ZipFile(archive := io.BytesIO(), "w") as files:
+        files.writestr("quiz/first.yaml", TASK)
+        files.writestr("quiz/second.yaml", TASK.replace("One pod", "A single pod"))
+    page = visitor.live("play/#practice")
+    page.set_input_files(
+        "#chosen", {"name": "quiz.zip", "mimeType": "application/zip", "buffer": archive.getvalue()}
+    )
+    page.wait_for_selector("text=quiz: 2 items")
+    page.select_option("#minutes", "15")
+    page.click("#start-exam")
+    page.wait_for_selector("#timer >> text=/^1[45]:\\d\\d left$/")
+    assert page.locator("#checks li, #hint:visible, #solution:visible").count() == 0
+    enter(page, "k scale deployment web --replicas=3; k create configmap note", "note created")
+    page.click("#next")
+    page.wait_for_selector("[aria-label='Task 2'][aria-current=true]")
+    enter(page, "k get configmap note", "NotFound")
+    page.evaluate("() => { const now = Date.now; Date.now = () => now() + 15 * 60_000; }")
+    page.wait_for_selector("text=Your score: 50%")
+    assert page.inner_text("#total").startswith("1/")
+
+
+def test_a_pack_stays_in_the_browser(visit, site):
+    visitor = visit(reduced_motion="reduce")
+    page = visitor.live("play/")
+    page.evaluate(DROP, ["wrong.yaml", TASK.replace("wait:", "wiat:")])
+    page.wait_for_selector("text=wrong.yaml:7: `wiat` is not a field of a check")
+    page.evaluate(DROP, ["more.yaml", TASK])
+    page.wait_for_selector("text=mine: 1 item")
+    page.reload(wait_until="commit")
+    page.wait_for_selector('html[data-kubelab="live"]')
+    page.click("#open-catalog")
+    page.click(".pack >> text=mine")
+    page.click("[data-item='packs/mine/more']")
+    page.wait_for_selector("text=Let there be three.")
+    # This is another origin, and it sends no CORS headers.
+    handler = functools.partial(Files, directory=str(site))
+    with http.server.ThreadingHTTPServer(("127.0.0.1", 0), handler) as server:
+        threading.Thread(target=server.serve_forever, args=(0.05,), daemon=True).start()
+        far = f"http://127.0.0.1:{server.server_port}/"
+        visitor.allowed.append(far)
+        page.click("#open-catalog")
+        page.click("#own summary")
+        page.fill("[name=link]", f"{far}{BELOW}/index.yaml")
+        page.press("[name=link]", "Enter")
+        page.wait_for_selector("text=does not allow cross-origin requests (CORS)")
+        server.shutdown()

@@ -1,0 +1,62 @@
+"""One experiment for each main view in the playground. Typed commands check the results."""
+
+import pytest
+
+from kubelab import Cluster
+from tests.project.site.conftest import LAPTOP, find_outside_window
+from tests.project.site.test_play import SCREEN, VIEW, copy_link, enter
+from tests.views.browser.bench import Bench
+
+pytestmark = [pytest.mark.browser, pytest.mark.native, pytest.mark.slow]
+
+
+@pytest.fixture
+def bench(visit):
+    visitor = visit(viewport=LAPTOP, reduced_motion="reduce")
+    page = visitor.live("play/")
+    # The archive of rarely used modules must not be needed.
+    yield Bench(page.locator(VIEW))
+    assert not [url for url in visitor.asked if url.endswith("libraries.zip")]
+
+
+def read(page, command):
+    enter(page, f"echo got-$((6 * 7)) $({command})", "got-42")
+    return page.evaluate(SCREEN).partition("got-42")[2].partition("\n")[0].strip()
+
+
+def test_scale_an_app_undo_and_share_it(bench, visit):
+    bench.use("add-deployment", name="shop", replicas=2).press("Increase Replicas")
+    assert bench.press("Expose").finish().command.startswith("kubectl expose")
+    assert find_outside_window(bench.page, VIEW) == []
+    bench.press("Undo")
+    phone = visit(viewport={"width": 360, "height": 640}, reduced_motion="reduce")
+    page = phone.live("play/" + copy_link(bench.page))
+    assert page.inner_text("#state") == "Paused at the link's step."
+    assert page.evaluate("document.documentElement.scrollWidth") == 360
+    with page.expect_download() as download:
+        Bench(page.locator(VIEW)).use("save")
+    cluster = Cluster.open(download.value.path())
+    assert cluster.get("deployment/shop")["spec"]["replicas"] == 3
+    assert len(cluster.list("Service", "default")) == 1
+
+
+def test_drag_a_request_until_another_node_wins(bench):
+    bench.tab("Scheduler").use("scene-uneven").drag("cpu", 1000, 2000, 3000)
+    assert "would go to node-2 instead of node-1" in bench.sentence
+    assert find_outside_window(bench.page, f"{VIEW} .kl-below") == []
+    bench.use("apply")
+    assert read(bench.page, "k get pod report -o jsonpath={.spec.nodeName}") == "node-2"
+
+
+def test_race_two_writers(bench):
+    bench.tab("etcd").use("scene-history").use("race")
+    assert "else write nothing" in bench.drawn
+    bench.press("Undo").use("race", compares=False)
+    assert read(bench.page, "etcdctl get /demo/color") == "/demo/color bob"
+
+
+def test_drag_ndots_and_count_the_queries(bench):
+    assert "4 queries sent" in bench.tab("DNS").use("scene-outside").drag("ndots", 3).drawn
+    assert "1 query sent" in bench.drag("ndots", 2).drawn
+    bench.use("apply")
+    assert read(bench.page, "k exec client -- grep ndots /etc/resolv.conf") == "options ndots:2"

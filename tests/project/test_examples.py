@@ -1,0 +1,98 @@
+"""Run the code examples in the README and the manual.
+
+A page's blocks run in order, in one namespace and an empty folder:
+
+- `python` blocks are executed. Test functions that they define are run with pytest.
+- A `text` block that directly follows one must match what it prints (see `--update-golden`).
+- `yaml` blocks are applied to the page's cluster, `c`. After `<!-- fragment -->`, they are parsed.
+- In `sh` blocks, `kubectl` commands go to `c` and `kubelab` commands to the real command line.
+  After `<!-- node: NAME -->`, the commands run on that node.
+- `<!-- not run: REASON -->` exempts a block that cannot run inside a test.
+"""
+
+from __future__ import annotations
+
+import re
+import shlex
+import subprocess
+import sys
+
+import pytest
+import yaml
+
+from kubelab.cli.main import main
+from tests.support.tidy import ROOT
+
+pytestmark = pytest.mark.native
+
+BLOCK = re.compile(
+    r"^(?:<!-- (?P<directive>[^\n]*) -->\n)?```(?P<language>\w*)\n(?P<code>.*?)^```\n"
+    r"(?:\n```text\n(?P<output>.*?)^```\n)?",
+    re.MULTILINE | re.DOTALL,
+)
+# These pages need a server, a kubeconfig or a teacher's files. See
+# tests/project/test_served_examples.py, tests/tools/oncall/test_page.py and
+# tests/learn/packs/test_page.py.
+TESTED_ELSEWHERE = ("docs/serving.md", "docs/own-cluster.md", "docs/on-call.md", "docs/teaching/")
+PAGES = [
+    name
+    for path in [*sorted(ROOT.glob("*.md")), *sorted((ROOT / "docs").rglob("*.md"))]
+    if not (name := path.relative_to(ROOT).as_posix()).startswith(TESTED_ELSEWHERE)
+    and BLOCK.search(path.read_text("utf-8"))
+]
+
+
+def run_shell(code, directive, namespace):
+    for line in code.splitlines():
+        if directive.startswith("node: "):
+            output = namespace["c"].shell(directive.removeprefix("node: "), f"{line} && echo OK")
+            assert output.endswith("OK\n"), output
+            continue
+        program, *arguments = shlex.split(line, comments=True)
+        if program == "kubectl":
+            namespace["c"].kubectl(arguments)
+        else:
+            assert program == "kubelab", f"cannot run {line!r}"
+            assert main(arguments) == 0
+
+
+def run_pytest(code, folder):
+    (folder / "test_example.py").write_text(code, "utf-8")
+    command = [sys.executable, "-m", "pytest", "--disable-plugin-autoload", "test_example.py"]
+    result = subprocess.run(command, cwd=folder, capture_output=True, text=True, check=False)
+    assert result.returncode == 0, result.stdout + result.stderr
+
+
+@pytest.mark.parametrize("page", PAGES)
+def test_the_examples_on_a_page_work(page, tmp_path, monkeypatch, capsys, update_golden):
+    monkeypatch.chdir(tmp_path)
+    monkeypatch.setenv("KUBELAB_STILL", "1")
+    namespace = {"__name__": "example"}
+
+    def run(block):
+        language, code, directive = block["language"], block["code"], block["directive"] or ""
+        capsys.readouterr()
+        if directive.startswith("not run: ") or language == "text":
+            return block[0]
+        if language == "python" and "\ndef test_" in code:
+            run_pytest(code, tmp_path)
+        elif language == "python":
+            exec(compile(code, page, "exec"), namespace)
+        elif language == "yaml" and directive == "fragment":
+            assert yaml.safe_load(code)
+        elif language == "yaml":
+            namespace["c"].apply(code)
+        else:
+            assert language == "sh", f"a code block needs a known language:\n{block[0]}"
+            run_shell(code, directive, namespace)
+        if block["output"] is None:
+            return block[0]
+        printed = "".join(f"{line.rstrip()}\n" for line in capsys.readouterr().out.splitlines())
+        return f"{block[0][: block.start('output') - block.start()]}{printed.rstrip()}\n```\n"
+
+    text = (ROOT / page).read_text("utf-8")
+    actual = BLOCK.sub(run, text)
+    if update_golden:
+        (ROOT / page).write_text(actual, "utf-8")
+    else:
+        assert actual == text

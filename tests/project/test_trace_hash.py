@@ -1,0 +1,70 @@
+"""The same seed and calls produce the same trace in every process and Python version."""
+
+from __future__ import annotations
+
+import os
+import re
+import subprocess
+import sys
+from pathlib import Path
+
+import pytest
+
+from tests.project.pyodide import prepare
+from tests.support.tidy import ROOT
+
+OTHERS = ["3.10", "3.11", "3.12", "3.13", "3.14"]
+
+
+def run(command: list[str], **env: str) -> str:
+    """Run a command, check that it succeeds and return its output."""
+    result = subprocess.run(
+        command, cwd=ROOT, capture_output=True, text=True, check=False, env={**os.environ, **env}
+    )
+    assert result.returncode == 0, result.stderr[-4000:] or result.stdout[-4000:]
+    said = result.stdout.strip()
+    assert re.fullmatch(r"[0-9a-f]{64} [1-9]\d* events", said), said
+    return said
+
+
+@pytest.fixture(scope="module")
+def reference() -> str:
+    """The trace hash on this Python version with PYTHONHASHSEED=0."""
+    return run([sys.executable, "-m", "tests.support.trace_hash"], PYTHONHASHSEED="0")
+
+
+@pytest.mark.parametrize("seed", ["1", "2"])
+def test_trace_is_independent_of_the_hash_seed(reference, seed):
+    assert run([sys.executable, "-m", "tests.support.trace_hash"], PYTHONHASHSEED=seed) == reference
+
+
+def interpreter(version: str) -> str | None:
+    """Find a working Python of the given version on PATH or in pyenv."""
+    root = Path(os.environ.get("PYENV_ROOT", Path.home() / ".pyenv"))
+    installed = sorted(root.glob(f"versions/{version}.*/bin/python"))
+    for candidate in [f"python{version}", *map(str, installed)]:
+        try:
+            result = subprocess.run([candidate, "-V"], capture_output=True, text=True, check=False)
+        except OSError:
+            continue
+        if result.returncode == 0 and result.stdout.startswith(f"Python {version}."):
+            return candidate
+    return None
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("version", OTHERS)
+def test_trace_is_the_same_on_other_python_versions(reference, version, fetched):
+    if sys.version_info[:2] == tuple(map(int, version.split("."))):
+        pytest.skip(f"Python {version} is the one that runs the tests")
+    other = interpreter(version)
+    if other is None:
+        pytest.skip(f"no Python {version} on this machine")
+    path = os.pathsep.join([str(ROOT), str(fetched(prepare.site))])
+    assert run([other, "-B", "-m", "tests.support.trace_hash"], PYTHONPATH=path) == reference
+
+
+@pytest.mark.slow
+@pytest.mark.pyodide
+def test_trace_is_the_same_in_pyodide(reference, node, npm, fetched):
+    assert run(fetched(prepare.command, node, npm, "tests.support.trace_hash")) == reference

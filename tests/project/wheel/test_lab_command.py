@@ -1,0 +1,220 @@
+"""`kubelab lab` starts every time, and an upgrade or a crash loses nothing."""
+
+import json
+import re
+import signal
+import sys
+import tarfile
+from importlib import metadata
+
+import nbformat
+import pytest
+
+from kubelab.cli import lab
+from kubelab.learn import course_files
+from kubelab.learn.course_copy import update_copy
+from tests.support.tidy import ROOT
+
+pytestmark = pytest.mark.slow
+
+OLD_LESSON, LESSON = "04-where-it-remembers.ipynb", "04-etcd.ipynb"
+# The system kills the process in the middle of the first file that exceeds the size.
+KILL_AT_SIZE = """
+import resource, signal, sys
+sys.dont_write_bytecode = True
+signal.signal(signal.SIGXFSZ, signal.SIG_DFL)
+resource.setrlimit(resource.RLIMIT_CORE, (0, 0))
+resource.setrlimit(resource.RLIMIT_FSIZE, ({0}, {0}))
+"""
+needs_limits = pytest.mark.skipif(sys.platform == "win32", reason="needs resource limits")
+
+
+@pytest.fixture(scope="module")
+def course(installation):
+    return course_files.read_course(next(installation.parent.glob("**/site-packages/kubelab")))
+
+
+@pytest.fixture
+def folder(user):
+    return user.home / "kubelab-notebooks"
+
+
+def launch(user, *arguments, **options):
+    return user.run("kubelab", "lab", *arguments, "--version", **options)
+
+
+def read_files(folder):
+    paths = {path.relative_to(folder).as_posix(): path for path in folder.rglob("[!.]*")}
+    return {name: p.read_bytes() for name, p in paths.items() if p.is_file() and name[0] != "."}
+
+
+def unpack_release(release, folder):
+    """Create a few of the files that a release shipped."""
+    with tarfile.open(ROOT / "tests/compat/course_copies.tar.gz") as archive:
+        for member in archive:
+            if member.name.startswith(release):
+                path = folder / member.name.partition("/")[2]
+                path.parent.mkdir(parents=True, exist_ok=True)
+                path.write_bytes(archive.extractfile(member).read())
+
+
+def add_cell(path, source):
+    notebook = nbformat.read(path, 4)
+    notebook.cells.append(nbformat.v4.new_code_cell(source))
+    nbformat.write(notebook, path)
+    return path.read_bytes()
+
+
+def test_later_launches_open_the_same_work(user, folder, course):
+    assert "Added" in launch(user).stdout
+    mine = add_cell(folder / LESSON, "mine = 1")
+    assert "Nothing needed" in launch(user, "--port", "8889").stdout
+    assert "Nothing needed" in launch(user, cwd=folder / "build").stdout
+    assert read_files(folder) == course | {LESSON: mine}
+
+
+def test_every_link_leads_to_a_file_in_the_copy(folder, course):
+    update_copy(folder, course)
+    targets = []
+    for path in (*folder.rglob("*.md"), *folder.rglob("*.ipynb")):
+        text = path.read_text("utf-8")
+        if path.suffix == ".ipynb":
+            cells = json.loads(text)["cells"]
+            text = "\n".join("".join(c["source"]) for c in cells if c["cell_type"] == "markdown")
+        text = re.sub(r"```.*?```", "", text, flags=re.S)
+        links = re.findall(r'(?:\]\(|src="|href=")([^\s:#)"]+)[#)"]', text)
+        targets += [(path.parent / link).resolve() for link in links]
+    assert len(targets) > 500 and folder / "docs/on-call.md" in targets
+    assert [path for path in targets if not (path.exists() and path.is_relative_to(folder))] == []
+
+
+@pytest.mark.parametrize("release", ["94d5b90", "b8b38ae", "9db6b6d"])
+def test_an_unedited_copy_of_a_release_becomes_the_current_course(user, folder, course, release):
+    unpack_release(release, folder)
+    report = launch(user).stdout
+    assert "Updated" in report and "Kept" not in report
+    assert read_files(folder) == course
+
+
+@pytest.mark.parametrize("new_lesson", ["missing", "unedited", "edited"])
+def test_an_edited_lesson_follows_its_new_name(folder, course, new_lesson):
+    unpack_release("b8b38ae", folder)
+    mine = add_cell(folder / OLD_LESSON, "%kubectl apply -f fill.yaml")
+    expected = {LESSON: mine, "fill.yaml": (folder / "fill.yaml").read_bytes()}
+    if new_lesson != "missing":
+        (folder / LESSON).write_bytes(course[LESSON])
+    if new_lesson == "edited":
+        expected |= {OLD_LESSON: mine, LESSON: add_cell(folder / LESSON, "also_mine = 1")}
+    assert OLD_LESSON in "".join(update_copy(folder, course).describe())
+    update_copy(folder, course)
+    assert read_files(folder) == course | expected
+
+
+def test_a_later_upgrade_uses_the_record(tmp_path):
+    update_copy(tmp_path, dict.fromkeys("abcd", b"old"))
+    for name in "bd":
+        (tmp_path / name).write_text("mine")
+    changes = update_copy(tmp_path, dict.fromkeys("abe", b"new"))
+    assert changes.updated + changes.kept + changes.removed + changes.added == list("abce")
+    assert read_files(tmp_path) == {"a": b"new", "b": b"mine", "d": b"mine", "e": b"new"}
+
+
+@pytest.mark.parametrize("record", ["", "[]", '{"version": 1, "files": 3}'])
+def test_a_damaged_record_loses_nothing(tmp_path, record):
+    (tmp_path / course_files.RECORD_NAME).write_text(record)
+    (tmp_path / "a.ipynb").write_text("{mine")
+    assert update_copy(tmp_path, {"a.ipynb": b"{}", "b": b""}).kept == ["a.ipynb"]
+    assert course_files.find_unedited(tmp_path) == {"b"}
+
+
+def test_a_folder_that_cannot_be_updated(user, folder):
+    folder.mkdir()
+    (folder / lab.TOUR).write_text("newer")
+    (folder / course_files.RECORD_NAME).write_text('{"version": 2}')
+    assert "upgrade kubelab" in launch(user).stderr
+    result = launch(user, folder / lab.TOUR, check=False)
+    assert result.returncode == 1 and "is not a folder" in result.stderr
+    assert read_files(folder) == {lab.TOUR: b"newer"}
+
+
+@needs_limits
+def test_an_upgrade_that_was_killed_is_completed(user, folder, course):
+    unpack_release("b8b38ae", folder)
+    mine = add_cell(folder / OLD_LESSON, "mine = 1")
+    for size in (20, max(map(len, course.values())) - 1):
+        code = "from kubelab.cli.main import main; main(['lab', '--version'])"
+        killed = user.python(KILL_AT_SIZE.format(size) + code, check=False)
+        assert killed.returncode == -signal.SIGXFSZ
+    launch(user)
+    assert read_files(folder) == course | {LESSON: mine}
+
+
+VIEW = "from kubelab import Cluster, views; view = views.etcd(Cluster(nodes=1))"
+NOTEBOOK = "from kubelab.learn.course_files import *; lesson = SOURCE / 'notebooks/04-etcd.ipynb'"
+WRITERS = {
+    "store.py": ("from kubelab import diy", "diy.save(diy.get_lab('store').solution, '.')"),
+    "web.yaml": ("from kubelab import magics", "magics.manifest({}, name, 'kind: Pod' * 9)"),
+    "view.html": (VIEW, "views.export(view, name)"),
+    "view.svg": (VIEW, "views.save_frame(view, name)"),
+    "view.gif": (VIEW, "views.save_animation(view, name, steps=1)"),
+    # The lesson has no code, because the limit on the size of files would also stop its kernel.
+    "own.html": (
+        "from pathlib import Path; lesson = Path('own.ipynb')\n"
+        """lesson.write_text('{"cells": [{"cell_type": "markdown", "source": "# Own"}]}')""",
+        "from kubelab.learn import slides; slides.write_decks(lesson, Path())",
+    ),
+    "class.ipynb": (
+        NOTEBOOK,
+        "from kubelab.learn import teaching; teaching.write_assignment(lesson, Path(name))",
+    ),
+    "dump.json": (
+        "from kubelab.tools.imported import files, writer\n"
+        """open('ns', 'w').write('apiVersion: v1\\nkind: Node\\nmetadata: {name: a}')""",
+        "writer.save(files.load('ns'), name)",
+    ),
+}
+
+
+@needs_limits
+@pytest.mark.parametrize("name", WRITERS)
+def test_a_killed_write_leaves_the_previous_file(user, name):
+    setup, write = WRITERS[name]
+    (user.home / name).write_text("previous")
+    killed = user.python(f"name = {name!r}\n{setup}{KILL_AT_SIZE.format(20)}{write}", check=False)
+    assert killed.returncode == -signal.SIGXFSZ, killed.stderr
+    assert (user.home / name).read_text() == "previous"
+    assert [draft.stat().st_size for draft in user.home.glob(f".{name}.*")] == [20]
+
+
+@pytest.mark.parametrize(
+    ("marker", "command"),
+    [
+        ("tools/kubelab/uv-receipt.toml", "uv tool install"),
+        ("archive-v0/x/pyvenv.cfg", "uvx --from"),
+        ("venvs/kubelab/pipx_metadata.json", "pipx install"),
+        ("cache/x/pipx_metadata.json", "pipx run --spec"),
+        ("venv/pyvenv.cfg", "-m pip install"),
+    ],
+)
+def test_the_advice_without_jupyterlab_fits_the_tool(
+    tmp_path, monkeypatch, capsys, marker, command
+):
+    (tmp_path / marker).parent.mkdir(parents=True)
+    (tmp_path / marker).touch()
+    monkeypatch.setattr(sys, "prefix", str((tmp_path / marker).parent))
+    monkeypatch.setitem(sys.modules, "jupyterlab", None)
+    assert lab.run_lab(None, []) == 1
+    assert re.search(rf"{command} .*\[lab\]", capsys.readouterr().err)
+
+
+def test_without_a_known_source_the_advice_names_the_missing_packages(monkeypatch):
+    monkeypatch.setattr(course_files, "SOURCE", course_files.PACKAGE)
+    read = metadata.PathDistribution.read_text
+    monkeypatch.setattr(
+        metadata.PathDistribution,
+        "read_text",
+        lambda self, name: None if name == "direct_url.json" else read(self, name),
+    )
+    packages = lab.format_install_command().partition(" install ")[2]
+    assert "jupyterlab>=" in packages and "anywidget>=" in packages
+    assert "kubelab[" not in packages and "pytest" not in packages

@@ -1,1 +1,0 @@
-"""Tests of the container runtime, the fake images and their shell."""

@@ -1,0 +1,1 @@
+"""Code and data that several test folders share."""

@@ -1,0 +1,42 @@
+"""The output shown in `docs/on-call.md` matches what the commands print."""
+
+from __future__ import annotations
+
+import re
+import shlex
+from pathlib import Path
+
+import pytest
+
+from kubelab import Cluster
+from kubelab.cli.main import main
+from tests.support.tidy import ROOT
+from tests.tools.oncall import shift
+
+PAGE = ROOT / "docs/on-call.md"
+BLOCK = re.compile(r"```console\n\$ kubelab (.+)\n((?:(?!```).*\n)*)```")
+
+
+def test_documented_output_is_up_to_date(
+    tmp_path: Path,
+    capsys: pytest.CaptureFixture[str],
+    monkeypatch: pytest.MonkeyPatch,
+    update_golden: bool,
+) -> None:
+    """Run every command on the page against one dump. `--update-golden` rewrites the output."""
+    file = tmp_path / "shift.json"
+    shift.save(file)
+    cluster = Cluster.from_dump(file)
+    monkeypatch.setattr(Cluster, "from_dump", lambda _: cluster.fork())
+    page = PAGE.read_text("utf-8")
+    assert len(BLOCK.findall(page)) >= 10
+
+    def answer(found: re.Match[str]) -> str:
+        assert main([*shlex.split(found[1]), "--from", str(file)]) == 0, found[1]
+        return f"```console\n$ kubelab {found[1]}\n{capsys.readouterr().out}```"
+
+    now = BLOCK.sub(answer, page)
+    if update_golden:
+        PAGE.write_text(now, "utf-8")
+        return
+    assert now == page

@@ -1,0 +1,74 @@
+"""The cluster, controllers, dashboard, kubelet, owners, Raft and timeline views fit a cell."""
+
+import pytest
+
+from kubelab import Cluster, views
+from tests.views.browser.cast import deployment, pod, service
+
+OPENERS = {
+    "cluster": views.cluster,
+    "controllers": views.controllers,
+    "dashboard": views.dashboard,
+    "kubelet": lambda cluster: views.kubelet(cluster, "sick"),
+    "owners": views.owners,
+    "raft": views.raft,
+    "timeline": views.timeline,
+}
+
+
+@pytest.fixture(scope="module")
+def busy_cluster():
+    cluster = Cluster(nodes=4)
+    sick = pod("sick", "100m")
+    sick["spec"]["containers"][0]["readinessProbe"] = {"tcpSocket": {"port": 9}, "periodSeconds": 2}
+    cluster.apply([sick, deployment("web", 18), service("web"), deployment("db", 2)])
+    cluster.run(20)
+    return cluster
+
+
+@pytest.mark.parametrize("name", OPENERS)
+def test_the_view_fits(stage, busy_cluster, name):
+    view = OPENERS[name](busy_cluster.fork())
+    assert stage.show(view.back(), "cell").layout_problems() == []
+
+
+@pytest.mark.parametrize("name", ["architecture", "cluster", "dashboard", "owners"])
+def test_a_quiz_fits_before_and_after_the_answer(stage, busy_cluster, name):
+    cluster = busy_cluster.fork()
+    cluster.kubectl("scale deployment db --replicas=3")
+    stage.show(getattr(views, name)(cluster, play=True))
+    assert stage.layout_problems() == []
+    answer = stage.root.get_by_label("Your answer")
+    if answer.count():
+        answer.select_option(index=1)
+    else:
+        stage.root.get_by_role("radio").first.check()
+    stage.press("Submit")
+    stage.press("Step")
+    assert stage.root.locator(".kl-verdict").is_visible()
+    assert stage.layout_problems() == []
+    stage.press("Next question")
+    assert stage.root.get_by_role("button", name="Submit").is_visible()
+    assert stage.layout_problems() == []
+
+
+@pytest.mark.parametrize("name", ["cluster", "dashboard"])
+def test_details_the_legend_and_a_comparison_stay_inside_the_cell(stage, busy_cluster, name):
+    view = OPENERS[name](busy_cluster.fork()).compare(100)
+    stage.show(view).click("node-1")
+    if name == "dashboard":
+        stage.press("Node node-1")
+    stage.press("Keys")
+    assert stage.layout_problems() == []
+    for panel in (".kl-side", ".kl-help-box"):
+        box = stage.root.locator(panel).bounding_box()
+        assert box["y"] + box["height"] <= 520
+
+
+def test_a_projector_in_a_small_cell_fits_and_offers_full_screen(stage, busy_cluster):
+    view = views.architecture(busy_cluster.fork())
+    stage.show(view)
+    view.projector = True
+    stage.press("Back")
+    assert stage.layout_problems() == []
+    assert stage.root.get_by_role("button", name="Full screen").is_visible()

@@ -1,0 +1,24 @@
+"""The load view in a browser: its layout, its slider and its clickable errors."""
+
+import pytest
+
+from kubelab import views
+from tests.addons.load.apps import URL, web
+
+pytestmark = [pytest.mark.browser, pytest.mark.slow]
+
+
+def test_the_view_fits_and_responds(stage):
+    c = web(cost="20ms", limit="500m")
+    assert stage.show(views.load(c)).layout_problems() == []
+    c.load.start(URL, 10, timeout=1)
+    c.run(30)
+    stage.show(views.load(c))
+    stage.root.locator("[data-input=rps]").fill("60")
+    stage.wait()
+    assert c.load.stats(last=5).errors > 0
+    for screen in ("phone", "projector", "wide", "cell"):
+        assert stage.show(views.load(c), screen).layout_problems() == []
+    stage.root.locator("[data-key^='errors/']").first.click()
+    stage.wait()
+    assert "Why the request failed" in stage.root.inner_text()

@@ -1,0 +1,55 @@
+"""A practice task in a real notebook, with its command line, buttons and cluster."""
+
+from __future__ import annotations
+
+import pytest
+
+from tests.views.browser.notebook import Notebook
+
+pytestmark = [pytest.mark.browser, pytest.mark.slow]
+
+
+def test_a_task_is_solved_on_the_page(notebook: Notebook) -> None:
+    """Typed commands reach the cluster that the views show, and Check reports what is missing."""
+    from playwright.sync_api import expect
+
+    cell = notebook.cell('from kubelab.learn import practice\np = practice("cka/refused")\np')
+    task = cell.locator("[data-task]")
+    task.wait_for()
+    app = notebook.python("p.sitting.item.names['app']")
+    assert f"http://{app}/" in task.inner_text()
+
+    def press(button: str) -> str:
+        said = cell.locator(".klq-said")
+        before = said.inner_text()
+        cell.get_by_role("button", name=button, exact=True).click()
+        expect(said).not_to_have_text(before)
+        return str(said.inner_text())
+
+    assert "✗" in press("Check")
+    assert press("Hint").startswith("Hint 1 of ")
+    line = cell.get_by_label("Command line")
+    line.fill(f"kubectl describe service {app}")
+    line.press("Enter")
+    expect(cell.get_by_role("log")).to_contain_text("TargetPort")
+    line.fill("vi notes.txt")
+    line.press("Enter")
+    cell.get_by_label("File contents").fill("wrong port")
+    cell.get_by_role("button", name="Save and close").click()
+    line.fill("tr a-z A-Z < not")
+    line.press("Tab")
+    line.press("Enter")
+    expect(cell.get_by_role("log")).to_contain_text("WRONG PORT")
+    warning = cell.get_by_role("button", name="Solution", exact=True).get_attribute("title")
+    assert "earns no points" in warning
+    solution = press("Solution")
+    cell.get_by_label("Command line").fill(solution)
+    cell.get_by_label("Command line").press("Enter")
+    notebook.lab.idle(notebook.page)
+    said = press("Check")
+    assert "✗" not in said and "Repaired." in said
+    assert app in press("What you did")
+    view = notebook.play("p.watch()")
+    assert notebook.said(view)
+    # A view's style sheet must not cut off the output, which would then cover the command line.
+    assert cell.get_by_role("log").evaluate("log => log.scrollHeight <= log.clientHeight")

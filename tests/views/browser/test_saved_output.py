@@ -1,0 +1,94 @@
+"""A saved notebook shows the last frame of its views and terminals."""
+
+import nbformat
+import pytest
+from nbconvert import HTMLExporter
+
+from tests.views.browser.lab import READY
+
+pytestmark = [pytest.mark.browser, pytest.mark.slow]
+
+CELLS = [
+    """from kubelab import Cluster, views
+c = Cluster(nodes=2)
+c.kubectl("create deployment web --image=nginx")
+views.etcd(c)""",
+    "views.terminal(Cluster(nodes=1), rows=6)",
+]
+TYPED = "echo '<b>bold</b>' $((6 * 7))"
+PRINTED = "<b>bold</b> 42"
+
+
+def step(lab, page):
+    """Step the view, wait until its hidden still has followed, and return the still's position."""
+    view = page.locator(".kl[data-view]")
+    view.wait_for()
+    lab.idle(page)
+    before = view.get_attribute("data-event")
+    while view.get_attribute("data-event") == before:
+        lab.press(page, view, "Step")
+    position = f"event {view.get_attribute('data-event')} of"
+    page.locator(".kubelab-still", has_text=position).wait_for(state="attached")
+    return position
+
+
+@pytest.fixture(scope="module")
+def position(lab):
+    """Work in saved.ipynb before and after a reload, save it, and shut down its kernel."""
+    notebook = nbformat.v4.new_notebook(cells=[nbformat.v4.new_code_cell(cell) for cell in CELLS])
+    notebook.metadata.kernelspec = {"name": "python3", "display_name": "Python 3"}
+    nbformat.write(notebook, lab.folder / "saved.ipynb")
+    with lab.visit():
+        page = lab.open("saved.ipynb")
+        step(lab, page)
+        lab.save(page)
+        page.reload()
+        page.wait_for_function(READY)
+        last = step(lab, page)
+        page.locator(".jp-Cell").nth(1).get_by_label("Command line").fill(TYPED)
+        page.keyboard.press("Enter")
+        page.locator(".kubelab-still", has_text=PRINTED).wait_for(state="attached")
+        assert page.locator(".kubelab-still:visible").count() == 0
+        # Each kind of widget keeps its own style sheet.
+        for bar in (".kl-bar", ".kt-bar"):
+            assert page.locator(bar).first.evaluate("e => getComputedStyle(e).display") == "flex"
+        lab.save(page)
+        assert lab.failures(page) == []
+    return last
+
+
+def check_stills(page, position):
+    page.locator(".kubelab-still img").wait_for()
+    page.locator(".kubelab-still pre", has_text=PRINTED).wait_for()
+    text = page.inner_text("body")
+    assert (text.count(position), text.count(PRINTED), text.count("To continue, run")) == (1, 1, 2)
+    assert "widget" not in text
+    assert "display: none" not in text
+
+
+@pytest.mark.parametrize("is_trusted", [True, False])
+def test_reopened_notebook(lab, position, is_trusted):
+    notebook = nbformat.read(lab.folder / "saved.ipynb", 4)
+    if not is_trusted:
+        notebook.metadata.title = "Any change outside Jupyter invalidates the signature"
+    nbformat.write(notebook, lab.folder / "reopened.ipynb")
+    with lab.visit():
+        page = lab.open("reopened.ipynb", run=False)
+        first_cell = "jupyterapp.shell.currentWidget.model.cells.get(0)"
+        assert page.evaluate(f"{first_cell}.trusted") == is_trusted
+        if is_trusted:
+            page.get_by_text("model not found").nth(1).wait_for(state="attached")
+        check_stills(page, position)
+        lab.trouble.clear()
+        lab.run_all(page)
+        page.locator(".jp-Cell").nth(1).get_by_label("Command line").wait_for()
+        step(lab, page)
+        assert page.locator(".kubelab-still:visible").count() == 0
+
+
+def test_nbconvert(lab, position):
+    html, _ = HTMLExporter().from_filename(str(lab.folder / "saved.ipynb"))
+    with lab.browser.new_context(java_script_enabled=False, offline=True) as context:
+        page = context.new_page()
+        page.set_content(html)
+        check_stills(page, position)

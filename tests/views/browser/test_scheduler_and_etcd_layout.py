@@ -1,0 +1,43 @@
+"""The scheduler and etcd views fit into a notebook cell and a phone, in unscripted stories."""
+
+import pytest
+
+from kubelab import Cluster, views
+from tests.views.browser.cast import pod
+from tests.views.truth import frames
+from tests.views.worlds import (
+    compaction,
+    lease_expiry,
+    preemption,
+    random_world,
+    unschedulable,
+    volume,
+)
+
+pytestmark = [pytest.mark.browser, pytest.mark.slow]
+SAMPLES = 8
+
+
+@pytest.mark.parametrize("screen", ["cell", "phone"])
+@pytest.mark.parametrize("show", [views.scheduler, views.etcd])
+def test_no_text_is_clipped_or_overlaps(stage, show, screen):
+    world = random_world(1, [volume, preemption, unschedulable, lease_expiry, compaction])
+    view = show(world.cluster, by="decision")
+    stops = [cursor.focus for cursor in frames(view, world.start)]
+    for stop in stops[:: max(len(stops) // SAMPLES, 1)]:
+        stage.show(view.scrub(stop), screen)
+        assert stage.layout_problems() == [], view.told
+
+
+def test_a_group_of_nodes_opens_on_click(stage):
+    cluster = Cluster(nodes=20, dns=False)
+    cluster.settle()
+    cluster.kubectl("cordon node-1 node-2")
+    cluster.apply(pod("web", "1"))
+    cluster.settle()
+    view = views.scheduler(cluster, "web")
+    stage.show(view)
+    assert stage.layout_problems() == []
+    stage.click(next(row["group"] for row in view.frame["rows"] if row["plugin"]))
+    assert [row["name"] for row in view.frame["rows"]] == ["", "node-1", "node-2"]
+    assert stage.layout_problems() == []

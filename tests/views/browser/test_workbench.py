@@ -1,0 +1,176 @@
+"""Experiments on the map in JupyterLab, without Python or typed commands, and embedded views."""
+
+from __future__ import annotations
+
+import re
+
+import pytest
+
+from kubelab import Cluster, views
+from tests.support.tidy import ROOT
+from tests.views.browser.bench import Bench
+from tests.views.browser.stage import find_layout_problems
+
+pytestmark = [pytest.mark.browser, pytest.mark.slow]
+
+SANDBOX = "c = Cluster(nodes=3)\nc.show()"
+WEB = ("Deployment", "default/web")
+
+
+@pytest.fixture
+def bench(open_bench):
+    return open_bench(SANDBOX).press("A web app")
+
+
+def read(bench, kind):
+    objects = bench.python(f"c.moment().list({kind!r}, None if {kind == 'Node'} else 'default')")
+    return {one["metadata"]["name"]: one for one in objects}
+
+
+def list_endpoints(bench):
+    rows = [row for one in read(bench, "EndpointSlice").values() for row in one["endpoints"]]
+    ready = [row for row in rows if "targetRef" in row and row["conditions"]["ready"]]
+    return {row["targetRef"]["name"]: row["nodeName"] for row in ready}
+
+
+@pytest.mark.parametrize("keyboard", [False, True])
+def test_add_an_app_scale_it_and_expose_it(open_bench, keyboard):
+    bench = open_bench(SANDBOX, keyboard=keyboard)
+    height = bench.root.bounding_box()["height"]
+    bench.use("add-deployment", name="shop", replicas=2).press("Increase Replicas")
+    assert bench.command.startswith("kubectl scale deployment shop --replicas=")
+    bench.press("Expose").finish()
+    assert len(list_endpoints(bench)) == 3
+    pane = bench.page.locator(".jp-WindowedPanel-outer").bounding_box()
+    assert find_layout_problems(bench.root, min(height, pane["height"])) == []
+    assert bench.root.get_attribute("data-short") is None
+    bench.press("Undo")
+    assert list(read(bench, "Service")) == ["kubernetes"]
+    bench.press("Redo")
+    assert len(list_endpoints(bench)) == 3
+    assert bench.root.get_by_role("button", name="Redo").count() == 0
+    bench.press("Undo")
+    bench.select("Node", "node-2").press("Cordon")
+    assert read(bench, "Node")["node-2"]["spec"]["unschedulable"]
+
+
+def test_delete_a_pod(bench):
+    victim = min(read(bench, "Pod"))
+    bench.select("Pod", f"default/{victim}").press("Delete").finish()
+    assert len(list_endpoints(bench)) == 3 and victim not in read(bench, "Pod")
+
+
+def test_roll_out_a_missing_image_and_undo_the_rollout(bench):
+    before = read(bench, "Pod").keys()
+    bench.select(*WEB).press("An image that does not exist").finish()
+    assert "cannot be pulled" in bench.sentence
+    assert len(read(bench, "Pod")) == 4 and list_endpoints(bench).keys() == before
+    bench.press("Undo the rollout").finish()
+    assert read(bench, "Pod").keys() == before
+
+
+def test_drain_a_node_and_add_another(bench):
+    assert "node-2" in list_endpoints(bench).values()
+    bench.select("Node", "node-2").press("Drain").finish().use("add-node").finish()
+    nodes = list(list_endpoints(bench).values())
+    assert len(nodes) == 3 and "node-2" not in nodes
+    assert "node-4" in read(bench, "Node") and "4 of 4 nodes" in bench.sentence
+
+
+def test_cut_the_power_under_traffic(bench):
+    bench.select(*WEB).press("Send traffic")
+    assert bench.python("c.load.stats().errors") == 0
+    bench.use("power-node-2", False).finish()
+    assert bench.python("[c.load.stats().errors > 0, c.load.stats(last=5).errors]") == [True, 0]
+    nodes = list(list_endpoints(bench).values())
+    assert len(nodes) == 3 and "node-2" not in nodes
+
+
+def test_scale_up_while_the_scheduler_is_stopped(bench):
+    bench.select("component", "scheduler").press("Stop")
+    bench.select(*WEB).use("selected-replicas", 5).finish()
+    assert sum("nodeName" not in pod["spec"] for pod in read(bench, "Pod").values()) == 2
+    bench.select("component", "scheduler").press("Start").finish()
+    assert len(list_endpoints(bench)) == 5
+
+
+def test_relabel_a_pod_after_a_refused_attempt(bench):
+    stray, size = min(read(bench, "Pod")), bench.python("len(c.trace)")
+    bench.select("Pod", f"default/{stray}").use("selected-labels", labels="app=<b>")
+    assert "a valid label must" in bench.error and bench.python("len(c.trace)") == size
+    bench.press("Cancel").use("selected-labels", labels="app=debug").finish()
+    endpoints = list_endpoints(bench)
+    assert len(endpoints) == 3 and stray not in endpoints
+    assert not read(bench, "Pod")[stray]["metadata"].get("ownerReferences")
+
+
+def test_the_controls_stay_in_view_in_a_narrow_window(bench):
+    size = bench.page.viewport_size
+    bench.page.set_viewport_size({"width": 560, "height": 720})
+    try:
+        bench.page.wait_for_function(
+            "root => root.offsetHeight > innerHeight", arg=bench.root.element_handle()
+        )
+        bench.select("component", "scheduler").root.evaluate("root => root.scrollIntoView()")
+        assert 0 < bench.find("selected-stop").bounding_box()["y"] < 680
+    finally:
+        bench.page.set_viewport_size(size)
+
+
+def test_the_panel_in_the_manual(open_bench, notebook):
+    manual = (ROOT / "docs/workbench.md").read_text("utf-8")
+    bench = open_bench(re.findall(r"```python\n(.*?)```", manual, re.S)[-1])
+    bench.select("Node", "node-1")
+    notebook.page.get_by_text("('Node', 'node-1')").wait_for()
+    notebook.page.locator(".noUi-handle").press("ArrowRight")
+    bench.root.locator("g[data-key^='pod/default/web']").nth(1).wait_for()
+
+
+@pytest.mark.parametrize(
+    "source",
+    [
+        "w.HBox([w.Label('Map'), c.show().widget])",
+        "w.Tab([c.show().widget, views.etcd(c).widget])",
+        "_ = w.interact(lambda number=1: c.show())",
+    ],
+)
+def test_a_view_works_inside_other_widgets(open_bench, source):
+    bench = open_bench(f"import ipywidgets as w\nc = Cluster(nodes=1)\n{source}").use("add-node")
+    assert bench.python("c.machines") == ["node-1", "node-2"]
+    assert bench.root.bounding_box()["width"] > 700
+
+
+SLOW_DRAG = """async slider => {
+  const kernel = window.kernel, sent = [];
+  window.kernel = async (id, message) => {
+    sent.push(message.value);
+    await new Promise(resolve => setTimeout(resolve, 150));
+    return kernel(id, message);
+  };
+  for (let value = 21; value <= 60; value++) {
+    slider.value = value;
+    slider.dispatchEvent(new Event("input"));
+    await new Promise(resolve => setTimeout(resolve, 10));
+  }
+  const count = sent.length;
+  while (slider.closest("[aria-busy]")) await new Promise(resolve => setTimeout(resolve, 10));
+  return {backlog: sent.length - count, last: sent.at(-1)};
+}"""
+
+
+def test_dragging_over_a_slow_link_builds_no_backlog(stage):
+    c = Cluster()
+    c.show().use("scene-web").select(*WEB).use("selected-traffic").select("", "")
+    bench, size = Bench(stage.show(views.load(c), "bench").root), len(c.trace)
+    result = bench.find("rps").evaluate(SLOW_DRAG)
+    assert result["backlog"] <= 1 and result["last"] == "60"
+    assert bench.command == "set_rate 60 web" and len(c.trace) == size
+    bench.drag("rps")
+    assert "60 requests per second" in repr(c.load)
+
+
+def test_look_up_uses_a_name_that_was_typed_without_enter(stage):
+    view = views.dns(Cluster()).use("scene-namespaces")
+    bench = Bench(stage.show(view, "bench").root)
+    bench.find("name").fill("example.com")
+    assert "example.com" in bench.wait().press("Look up").sentence

@@ -165,7 +165,6 @@ class Practice(Renderable):
     def again(self) -> Practice:
         """Restart the current item."""
         self.sitting.again()
-        self._task.terminal.journal.on_change = lambda: None
         self.said = ""
         self._save_work(self._begin_task(self._task.attempt))
         return self
@@ -332,8 +331,10 @@ class Practice(Renderable):
         self._tasks[attempt.item] = task
 
         def on_view_action() -> None:
-            self._save_work(task)
-            self._redraw()
+            # After Start over, a view may still show the old cluster.
+            if self._tasks[attempt.item] is task:
+                self._save_work(task)
+                self._redraw()
 
         task.terminal.journal.on_change = on_view_action
         return task

@@ -72,14 +72,10 @@ def make_cell_runner(namespace: dict[str, object]) -> Callable[[str], object]:
     """Return a function that runs one cell, with magics if IPython is installed."""
     try:
         from IPython.core.interactiveshell import InteractiveShell
-        from traitlets.config import Config
     except ImportError:
         return lambda source: exec(compile(source, "<cell>", "exec"), namespace)
     # The output is discarded, so the value of a cell's last line is not rendered.
-    config = Config(HistoryManager={"enabled": False})
-    shell = InteractiveShell.instance(
-        config=config, user_ns=namespace, ast_node_interactivity="none"
-    )
+    shell = InteractiveShell.instance(user_ns=namespace, ast_node_interactivity="none")
     vars(shell)["showtraceback"] = lambda *_, **__: None
     # `%matplotlib inline` asks for an event loop, which only a kernel has.
     vars(shell)["enable_gui"] = lambda *_, **__: None

@@ -5,15 +5,18 @@ from __future__ import annotations
 import builtins
 import sys
 from contextlib import nullcontext
+from functools import partial
 from types import SimpleNamespace
 
 import pytest
 
 
 @pytest.fixture
-def magics():
-    """Let `in_process` run cells with IPython."""
-    pytest.importorskip("IPython")
+def magics(monkeypatch):
+    """Let `in_process` run cells with IPython, which must not keep a history file open."""
+    shell = pytest.importorskip("IPython").InteractiveShell
+    config = pytest.importorskip("traitlets.config").Config(HistoryManager={"enabled": False})
+    monkeypatch.setattr(shell, "instance", partial(shell.instance, config=config))
 
 
 @pytest.fixture
@@ -35,7 +38,6 @@ def in_process(monkeypatch, tmp_path, request):
                 patch.setattr("IPython.core.interactiveshell.InteractiveShell._instance", None)
                 patch.setitem(sys.modules, "__main__", sys.modules["__main__"])
                 patch.setattr(builtins, "display", None, raising=False)
-                patch.setenv("IPYTHONDIR", str(home))
             else:
                 patch.setitem(sys.modules, "IPython.core.interactiveshell", None)
                 patch.delitem(sys.modules, "IPython", raising=False)

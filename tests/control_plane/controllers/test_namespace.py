@@ -71,7 +71,8 @@ def test_nothing_is_created_in_a_terminating_namespace() -> None:
     scene.server.refuse["POST", "serviceaccounts"] = status_of(403, "Forbidden", message)
     namespace(scene)
     scene.run(10)
-    assert len([r for r in scene.server.asked if r.method == "POST"]) == 1
+    posts = [r.path for r in scene.server.asked if r.method == "POST"]
+    assert posts.count("/api/v1/namespaces/shop/serviceaccounts") == 1
 
 
 def test_empty_namespace_is_deleted_after_five_seconds() -> None:

@@ -64,6 +64,16 @@ def run_first_cell(page):
         pytest.fail(f"no view appeared: {page.evaluate(CELL_STATE)}; console: {problems}")
 
 
+def save_by_keyboard(page):
+    """Save until nothing is left, because a view stores its picture a moment after each step."""
+    for _ in range(30):
+        page.keyboard.press("Control+s")
+        page.wait_for_timeout(2000)
+        if not page.evaluate("jupyterapp.shell.currentWidget.context.model.dirty"):
+            return
+    pytest.fail("Ctrl+S did not save the notebook")
+
+
 def test_the_site_links_to_a_working_sandbox(visit):
     visitor = visit(reduced_motion="reduce")
     page = visitor.page
@@ -95,8 +105,7 @@ def test_a_notebook_runs_and_keeps_what_was_done(visit: Any, site: Any) -> None:
     page.click(f'{VIEW} [aria-label="Step"]')
     page.wait_for_function(f"document.querySelector('{VIEW}').dataset.focus !== {before!r}")
     assert "1 of 2" in page.evaluate(ASK, GUESS)
-    page.keyboard.press("Control+s")
-    page.wait_for_function("!jupyterapp.shell.currentWidget.context.model.dirty")
+    save_by_keyboard(page)
     visitor.context.set_offline(True)
     page.reload(wait_until="commit")
     page.wait_for_function(READY, arg="00-tour.ipynb", polling=POLL_MS)

@@ -50,5 +50,7 @@ def test_unmodified_manifest_becomes_ready_and_reachable(
             exchange = c.connect("default/client", name_of(service), port["port"])
             assert exchange.error == ""
             assert exchange.pod is not None and exchange.pod.startswith("default/")
-    assert capsys.readouterr().err == "", "nothing in these manifests is left out"
+    notices = capsys.readouterr().err.splitlines()
+    images = [line for line in notices if "does not simulate the image" in line]
+    assert images and notices == images, "only the programs in their images are left out"
     assert [e.detail["panic"] for e in c.trace if "panic" in e.detail] == []

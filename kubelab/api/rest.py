@@ -45,8 +45,12 @@ class Request(NamedTuple):
     groups: tuple[str, ...] = ()
     uid: str = ""
     extra: Obj = EMPTY
-    # The time at which a deferred request was meant to be sent. External clients cannot set it.
+    # External clients cannot set the remaining fields.
+    # The time at which a deferred request was meant to be sent.
     meant_ns: int = 0
+    # The component that the sender stands in for, and the record of the decision behind a write.
+    author: str = ""
+    decision: Obj | None = None
 
 
 class Response(NamedTuple):

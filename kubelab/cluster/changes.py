@@ -10,7 +10,7 @@ from kubelab.api.objects import Obj, name_of, namespace_of
 from kubelab.api.origins import find_write_event
 from kubelab.control_plane.apiserver.storage import etcd_keys
 from kubelab.control_plane.etcd.records import KeyValue
-from kubelab.explain.writers import find_writer
+from kubelab.explain.writers import get_author
 from kubelab.sim.tables import Table, Tabular
 from kubelab.sim.trace import format_time_of_day
 
@@ -155,7 +155,7 @@ def _build_change(cluster: InspectionMixin, old: KeyValue | None, new: KeyValue)
         key=key,
         what=f"{str(obj['kind']).lower()}/{name_of(obj)}" if obj and "kind" in obj else key,
         namespace=namespace_of(obj) if obj else "",
-        writer=find_writer(cluster.trace, event) if event else "",
+        writer=get_author(event) if event else "",
         fields=tuple(iter_changed_fields(before, after)) if before and after else (),
         event=event_id,
         before=before,

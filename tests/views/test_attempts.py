@@ -1,7 +1,7 @@
 """Under faults, the etcd, Raft, DNS, traffic and scheduler views claim only what happened."""
 
 from kubelab import Cluster, views
-from kubelab.explain.writers import trace_request
+from kubelab.explain.writers import list_messages
 from tests.views import request_stories as stories
 from tests.views.test_raft import led
 from tests.views.test_request_truth import read
@@ -19,7 +19,7 @@ def test_a_write_is_traced_to_its_own_call_when_another_write_commits_it():
     applies = [event for event in etcd.trace if event.detail.get("change")]
     calls = {}
     for event in applies:
-        (call,) = trace_request(etcd.trace, event)
+        (call,) = list_messages(etcd.trace, event)
         assert calls.setdefault(call.id, event.detail["key"]) == event.detail["key"]
     assert len(calls) == 12
     declined = [event for event in etcd.trace if event.detail.get("declined")]

@@ -3,7 +3,7 @@
 import pytest
 
 from kubelab import Cluster, views
-from kubelab.explain.writers import find_writer
+from kubelab.explain.writers import get_author
 from kubelab.views.core.causes import split_sentence
 from tests.addons.load.apps import URL, web
 from tests.views.truth import frames
@@ -91,7 +91,7 @@ def test_no_node_is_called_checked_before_a_filter_has_run(alpine):
 def test_a_write_that_a_later_message_commits_keeps_its_writer(alpine):
     detail = {"method": "put", "client": "you/etcd"}
     event = alpine.trace[0]._replace(verb="apply", target="etcd-3", cause=None, detail=detail)
-    assert find_writer(alpine.trace, event) == "you"
+    assert get_author(event) == "you"
 
 
 def test_a_retry_does_not_take_the_server_for_the_name(alpine):

@@ -8,7 +8,7 @@ import pytest
 
 from kubelab import Cluster, views
 from kubelab.control_plane.etcd import EtcdCluster
-from kubelab.explain.writers import find_writer
+from kubelab.explain.writers import get_author
 from tests.views.browser import cast
 from tests.views.stand_in import node, story
 from tests.views.test_scheduler import drawn_text, settled
@@ -41,7 +41,7 @@ def test_the_writer_is_who_asked_not_the_api_server() -> None:
     data = views.etcd(cluster, by="decision").frame
     assert data["current"]["who"] == "scheduler"
     assert data["ribbon"][-2]["who"] == "you"
-    assert find_writer(cluster.trace, cluster.trace[data["current"]["event"] - 1]) == "scheduler"
+    assert get_author(cluster.trace[data["current"]["event"] - 1]) == "scheduler"
 
 
 def test_a_changed_field_is_shown_old_and_new() -> None:

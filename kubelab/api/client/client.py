@@ -17,6 +17,7 @@ from typing import Any, NamedTuple
 from kubelab.api import kinds
 from kubelab.api.client import narration
 from kubelab.api.client.informer import Informer
+from kubelab.api.client.reasons import REASONS
 from kubelab.api.objects import EMPTY, Obj, freeze, get, namespace_of
 from kubelab.api.rest import MERGE_PATCH, SHARED, STRATEGIC_PATCH, Request, Response, build_url
 from kubelab.api.users import (
@@ -31,6 +32,7 @@ from kubelab.sim.kernel import Component, Event
 from kubelab.sim.links import get_role
 from kubelab.sim.logbook import format_klog
 from kubelab.sim.metrics import Family, counter
+from kubelab.sim.reasons import Subject
 
 
 class InFlightRequest(NamedTuple):
@@ -132,8 +134,8 @@ class Client(Component):
         # The number of responses by status code and method. The code 0 is a connection error.
         self.response_counts: dict[tuple[int, str], int] = {}
         self.amending: dict[str, Obj] = {}
-        # The event that caused the latest pending patch of each object.
-        self.amended_for: dict[str, int | None] = {}
+        # The event and the decision that caused the latest pending patch of each object.
+        self.amended_for: dict[str, tuple[int | None, Obj | None]] = {}
 
     def stop(self) -> None:
         """Notify the servers that all of this client's connections are closed."""
@@ -157,6 +159,12 @@ class Client(Component):
     def log_watch_error(self, error: str) -> None:
         self.log(format_klog(self.now, "E", "reflector.go:205", error))
 
+    def decide(self, subject: Subject, reason: str, actor: str = "", /, **values: object) -> None:
+        """Record a decision, and derive the event's `act` from it."""
+        super().decide(subject, reason, actor, **values)
+        if act := REASONS[reason].act:
+            self.note(act=act.format_map(values))
+
     def request(
         self,
         method: str,
@@ -170,13 +178,16 @@ class Client(Component):
         watch: str = "",
         user: str = "",
         meant_ns: int = 0,
+        author: str = "",
+        decision: Obj | None = None,
     ) -> int:
         """Send a request, and call `reply(response, *context)` when the response arrives.
 
         `reply` is the name of a method, or a dotted path to one through attributes and dicts
         (`informers.pods.listed`). If it is empty, the response is ignored. `user` sends the request
         as a different service account. For a deferred request, `meant_ns` is the time when it would
-        originally have been sent.
+        originally have been sent. `author` names the component that this one stands in for. The
+        request carries `decision`, or else the latest decision in the current event.
         """
         sent = headers or self.headers
         identity = (
@@ -186,7 +197,10 @@ class Client(Component):
         if self.login_expired:
             time_skip.resume_heartbeats(self.world)
             identity = (EXPIRED_CERTIFICATE_USER, (), "")
-        request = Request(method, path, query, sent, body, *identity, meant_ns=meant_ns)
+        decision = decision or self.world.decision
+        request = Request(
+            method, path, query, sent, body, *identity, EMPTY, meant_ns, author, decision
+        )
         return self._dispatch(InFlightRequest(request, reply, context, 0, watch))
 
     def _dispatch(self, call: InFlightRequest) -> int:
@@ -316,7 +330,7 @@ class Client(Component):
         key = f"{kind} {namespace}/{name}"
         if key in self.amending:
             self.amending[key] = freeze({**self.amending[key], **patch})
-            self.amended_for[key] = self.world.current
+            self.amended_for[key] = self.world.current, self.world.decision
             return
         self.amending[key] = EMPTY
         context = (key, kind, namespace, name, user)
@@ -326,8 +340,9 @@ class Client(Component):
         self, response: Response, key: str, kind: str, namespace: str, name: str, user: str
     ) -> None:
         """Send the patch that accumulated while the previous one was in flight."""
-        waiting, cause = self.amending.pop(key, EMPTY), self.amended_for.pop(key, None)
+        waiting = self.amending.pop(key, EMPTY)
         if waiting:
+            cause, self.world.decision = self.amended_for.pop(key)
             before = self.because(cause)
             self.amend(kind, namespace, name, waiting, user)
             self.because(before)

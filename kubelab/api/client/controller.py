@@ -22,12 +22,15 @@ from kubelab.api.client.client import Client, get_service_account_username
 from kubelab.api.client.events import EventRecorder
 from kubelab.api.client.informer import HandlerFilter, Informer
 from kubelab.api.client.pending_writes import PendingWrites, Waiter
+from kubelab.api.client.reasons import IDLE, REASONS
 from kubelab.api.client.workqueue import RetryPolicy, WorkQueue
 from kubelab.api.kinds import Kind
-from kubelab.api.objects import Obj, get, key_of
+from kubelab.api.objects import EMPTY, Obj, get, key_of
 from kubelab.api.rest import Response
 from kubelab.sim.kernel import RoutineTimer
 from kubelab.sim.metrics import Family, counter, gauge
+from kubelab.sim.reasons import DECISION_KEY, Decision, Subject
+from kubelab.sim.templates import get_placeholders
 
 
 def adds_only_zero_values(new: Any, old: Any) -> bool:
@@ -166,6 +169,8 @@ class Controller:
 
     name = ""
     account = ""
+    # The kind of object that the keys refer to.
+    subject_kind = ""
     retries = RetryPolicy()
 
     def __init__(self, process: ControllerManager) -> None:
@@ -232,6 +237,24 @@ class Controller:
         if "controller" not in self.process.world.detail:
             self.process.note(controller=self.name, key=self.key)
         self.process.note(**detail)
+        if detail.get("act") == IDLE:
+            self.process.world.decision = None
+            self.process.world.detail.pop(DECISION_KEY, None)
+        elif "act" in detail:
+            self.decide("noted", act=str(detail["act"]))
+
+    def get_subject(self) -> Subject:
+        """Return the object that the current key refers to."""
+        return Subject(self.subject_kind, self.key)
+
+    def decide(self, reason: str, /, **values: object) -> None:
+        """Record why the controller acts. The decision includes the notes that its row mentions."""
+        self.note()
+        noted = self.process.world.detail
+        for name in get_placeholders(REASONS[reason].sentence):
+            if name in noted and name != "key":
+                values.setdefault(name, noted[name])
+        self.process.decide(self.get_subject(), reason, self.name, **values)
 
     # Requests that keep the current key in progress until they complete.
 
@@ -259,8 +282,15 @@ class Controller:
             kind_info = kinds.get_by_kind(obj["apiVersion"], obj["kind"])
             cached = self.process.informers[kind_info.plural].get(key_of(obj))
             if adds_only_zero_values(obj.get("status"), get(cached, "status")):
-                self.note(act="—")
+                self.note(act=IDLE)
                 return
+        world = self.process.world
+        if DECISION_KEY not in world.detail:
+            # An earlier decision explains the requests that it led to, but not this report on them.
+            report = Decision(
+                self.name, self.get_subject(), "report-status", EMPTY, world.trace.size + 1
+            )
+            options["decision"] = report.to_record()
         self.update(obj, reply, *context, subresource="status", **options)
 
     def patch(
@@ -308,7 +338,7 @@ class Controller:
             self.queue.hold(self.key)
         return {
             "reply": f"controllers.{self.name}.answered",
-            "context": (self.key, reply, context, informer, doomed),
+            "context": (self.key, reply, context, informer, doomed, self.process.world.decision),
             "user": self.user,
         }
 
@@ -320,13 +350,14 @@ class Controller:
         context: tuple[Any, ...],
         informer: str = "",
         doomed: str = "",
+        decision: Obj | None = None,
     ) -> None:
-        """Pass a response to its callback, then release the key.
+        """Pass a response to its callback, which continues the decision, then release the key.
 
         A failed request causes a retry, unless the callback returns True to indicate that it
         handled the failure.
         """
-        self.key = key
+        self.key, self.process.world.decision = key, decision
         handled = getattr(self, reply)(response, *context) if reply else None
         gone = response.status == 404
         if key:

@@ -32,11 +32,12 @@ OBJECT_NAME_SELECTORS = ("involvedObject.name", "regarding.name")
 
 
 class BufferedEvent(NamedTuple):
-    """A buffered occurrence, with the user and headers to write it with."""
+    """A buffered occurrence, with the author, user and headers to write it with."""
 
     told: Occurrence
     user: str
     headers: Obj
+    author: str
 
 
 class PendingRequest(NamedTuple):
@@ -70,7 +71,7 @@ class DeferredEvents:
         self.waiting: dict[int, PendingRequest] = {}
         self.last = 0
 
-    def keep(self, client: Any, told: Occurrence, user: str) -> bool:
+    def keep(self, client: Any, told: Occurrence, user: str, author: str = "") -> bool:
         """Buffer an occurrence, or return False if it must be written immediately."""
         name, repeated = told.seen.name, told.seen.times > 1
         if self.watched or (repeated and self._is_written(name)):
@@ -81,7 +82,7 @@ class DeferredEvents:
             return False
         obj = self.trim_object(told.obj)
         told = told if told.obj is obj else told._replace(obj=obj)
-        self.kept.append(BufferedEvent(told, user, client.headers))
+        self.kept.append(BufferedEvent(told, user, client.headers, author or client.name))
         return True
 
     def trim_object(self, obj: Obj) -> Obj:
@@ -114,6 +115,7 @@ class DeferredEvents:
                 reply="deferred.on_event_written",
                 context=(self.last,),
                 meant_ns=first.told.now_ns,
+                author=first.author,
             )
         if not entries:
             self._forward_request(self.last)

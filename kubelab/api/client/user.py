@@ -17,6 +17,7 @@ from kubelab.api.objects import EMPTY, Obj, freeze, get
 from kubelab.api.rest import ADMIN, Request, Response
 from kubelab.sim import arguments
 from kubelab.sim.kernel import Component, World
+from kubelab.sim.reasons import Subject
 
 # Default headers for `Cluster.request`.
 DEFAULT_HEADERS = {"User-Agent": "kubelab", "Accept": "application/json"}
@@ -36,6 +37,8 @@ class UserClient(Client):
         # The user's image classes and private registries, for the nodes that are added later.
         self.programs: dict[str, type] = {}
         self.private: dict[str, str] = {}
+        # The record of the user's latest action.
+        self.action: Obj | None = None
 
     def ask(self, token: int, request: Request, watch: bool) -> None:
         """Send a request on behalf of the user."""
@@ -54,6 +57,9 @@ class UserClient(Client):
             reply="answered",
             context=(token,),
             watch="streams" if watch else "",
+            decision=self.action
+            if self.action and self.action["event"] == self.world.cause
+            else None,
         )
 
     def answered(self, response: Response, token: int) -> None:
@@ -114,7 +120,9 @@ class UserClient(Client):
 
     def act(self, text: str, detail: Obj) -> None:
         """Record the start of a user action, which becomes the cause of all its requests."""
-        self.note(act=text, **detail)
+        self.decide(Subject("", ""), "user-action", act=text)
+        self.action = self.world.decision
+        self.note(**detail)
 
     def reseed(self, seed: int | str) -> None:
         """Change the random choices from now on, for one run of a sweep."""

@@ -42,6 +42,7 @@ from kubelab.control_plane.etcd import records
 from kubelab.sim.kernel import Event, World, to_datetime
 from kubelab.sim.links import is_user_client
 from kubelab.sim.metrics import Family, Histogram
+from kubelab.sim.reasons import Origin
 from kubelab.sim.tree import intern_array, intern_object
 
 logger = logging.getLogger(__name__)
@@ -173,6 +174,8 @@ class APIServer(CacherMixin, WebhookMixin):
             rbac.authorize(self, client, request, route)
         except errors.ApiError as error:
             self.note(code=error.code, reason=error.reason, message=error.status["message"])
+            origin = Origin(request.author or client, request.decision, self.world.current or 0)
+            self.note(**origin.to_detail())
             refusal = response_forms.encode_response(
                 request, Response(error.code, EMPTY, error.status)
             )
@@ -290,7 +293,9 @@ class APIServer(CacherMixin, WebhookMixin):
         labels = metrics.request_label_values(pending.route, response.status, dry=pending.dry)
         self.request_durations.observe(self.now - (pending.received_ns or self.now), labels)
         if not response.ok and isinstance(response.body, dict):
-            self.note(reason=response.reason, message=response.message)
+            self.note(
+                reason=response.reason, message=response.message, **pending.origin.to_detail()
+            )
             if pending.gates:
                 self.note(gates=Arr(pending.gates), compared=Obj(pending.compared))
         if not pending.shared:

@@ -19,6 +19,7 @@ from kubelab.control_plane.etcd.sizes import (
     compute_size_bound,
     request_size,
 )
+from kubelab.sim.reasons import Origin
 
 
 class Entry(NamedTuple):
@@ -28,6 +29,7 @@ class Entry(NamedTuple):
     request: Any
     client: str
     call_id: int
+    origin: Origin | None = None
 
 
 def validate_entry(entry: Entry) -> tuple[Failure | None, int]:

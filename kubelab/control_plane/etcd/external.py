@@ -278,7 +278,7 @@ class ExternalEtcdProxy(Member):
 
     def _send_next(self, entry: Entry, until: int, sent: int | None) -> None:
         """Send the call at the head of the queue."""
-        method, request, client, call_id = entry
+        method, request, client, call_id, origin = entry
         before, result = self.store.revision, None
         if sent is not None:
             result = lost_writes.recover_response(self.store, method, request, sent)
@@ -301,6 +301,8 @@ class ExternalEtcdProxy(Member):
         if not isinstance(result, Failure):
             self.sync_mirror(result.header)
         self.answer(client, call_id, request, result)
+        if origin:
+            self.note(**origin.to_detail())
         if self.store.revision != before:
             self.note(**explain.describe_changes(self.store.get_changes_at(self.store.revision)))
 
@@ -314,7 +316,7 @@ class ExternalEtcdProxy(Member):
             if pending_call.sent is None and pending_call.until <= self.now
         ]
         self.held = [pending_call for pending_call in self.held if pending_call not in late]
-        for _, _, client, call_id in (pending_call.entry for pending_call in late):
+        for _, _, client, call_id, _ in (pending_call.entry for pending_call in late):
             self.untrack_call(client, call_id)
             if client:
                 self.send(client, "answered", call_id, TIMED_OUT)

@@ -29,6 +29,7 @@ from kubelab.control_plane.etcd.watch_server import WatchServer
 from kubelab.sim.kernel import SECOND, Event
 from kubelab.sim.log import AppendOnlyLog
 from kubelab.sim.metrics import Family
+from kubelab.sim.reasons import Origin
 from kubelab.sim.tree import Obj
 
 EXPIRY_SECONDS = 0.5
@@ -201,9 +202,11 @@ class Member(WatchServer):
     def delete_range(self, client: str, call_id: int, request: records.DeleteRangeRequest) -> None:
         self._write(Entry("delete_range", request, client, call_id))
 
-    def txn(self, client: str, call_id: int, request: records.TxnRequest) -> None:
+    def txn(
+        self, client: str, call_id: int, request: records.TxnRequest, origin: Origin | None = None
+    ) -> None:
         """Evaluate the comparisons, and then apply one of the two branches atomically."""
-        self._write(Entry("txn", request, client, call_id))
+        self._write(Entry("txn", request, client, call_id, origin))
 
     def compact(self, client: str, call_id: int, request: records.CompactionRequest) -> None:
         """Discard the history before a revision."""
@@ -239,12 +242,15 @@ class Member(WatchServer):
             else:
                 self._read(read, validation.is_serializable(request))
         else:
-            self.propose(entry)
+            origin = Origin(*(entry.origin or Origin(client))[:3], self.world.current or 0)
+            self.propose(Entry(entry.method, request, client, call_id, origin))
 
     def apply_write(self, entry: Entry) -> None:
         """Apply a committed entry, notify the watchers, and then respond to the client."""
-        store, (method, request, client, call_id) = self.store, entry
+        store, (method, request, client, call_id, origin) = self.store, entry
         before = store.revision
+        if origin:
+            self.note(**origin.to_detail())
         if method == "txn":
             self.note(**explain.found(store, request))
         full = self.alarms and self.is_out_of_space(entry)

@@ -5,7 +5,7 @@ from __future__ import annotations
 from typing import NamedTuple
 
 from kubelab.api.clusterlike import ClusterLike
-from kubelab.explain.writers import find_writer
+from kubelab.explain.writers import get_author
 from kubelab.sim.templates import describe_component
 from kubelab.views.core.changes import BOOKKEEPING, diff_fields, read_key_at
 from kubelab.views.core.etcd_journal import get_journal
@@ -34,7 +34,7 @@ def list_authors(cluster: ClusterLike, event: int, key: str) -> list[Authorship]
         rest = Authorship(OTHER_FIELDS, f"unchanged since revision {revision}", 0)
         if (entry := journal.by_revision.get(revision)) is None:
             break
-        writer = describe_component(find_writer(cluster.trace, cluster.trace[entry.event - 1]))
+        writer = describe_component(get_author(cluster.trace[entry.event - 1]))
         text = f"by {writer} at revision {revision}"
         if kv.version == 1:
             rest = Authorship(OTHER_FIELDS, f"created {text}", entry.event)

@@ -5,7 +5,7 @@ from __future__ import annotations
 from typing import Any
 
 from kubelab.api.clusterlike import ClusterLike
-from kubelab.explain.writers import name_writer, trace_request
+from kubelab.explain.writers import get_author, list_messages
 from kubelab.views.core.changes import diff_fields, read_key_at
 from kubelab.views.core.etcd_journal import Entry, is_visible
 from kubelab.views.core.evidence import Fact, cite, cite_key, compute, constant
@@ -20,11 +20,8 @@ MAX_FIELDS = 9
 def describe_entry(cluster: ClusterLike, entry: Entry, options: dict[str, Any]) -> dict[str, Any]:
     """Describe a journal entry as a column of the grid."""
     event = cluster.trace[entry.event - 1]
-    messages = trace_request(cluster.trace, event)
-    if entry.type == "conflict":
-        # The API server rejected the request, so only the first message carried the write.
-        messages = messages[:1]
-    writer = name_writer(messages, event)
+    messages = list_messages(cluster.trace, event)
+    writer = get_author(event)
     column: dict[str, Any] = {
         "event": entry.event,
         "verb": entry.type,

@@ -13,6 +13,7 @@ from typing import Any, NamedTuple
 from kubelab.api.objects import Obj
 from kubelab.api.rest import SHARED, Request
 from kubelab.control_plane.apiserver.routes import Route
+from kubelab.sim.reasons import Origin
 
 
 class ConditionalWrite(NamedTuple):
@@ -103,6 +104,11 @@ class PendingRequest:
         self.node_object: Obj | None = None
         # The messages sent to other components on behalf of this request.
         self.peers: dict[str, tuple[str, tuple[Any, ...]]] = {}
+
+    @property
+    def origin(self) -> Origin:
+        """Who wants the request, and why."""
+        return Origin(self.request.author or self.client, self.request.decision, self.asked or 0)
 
     def record_stage(self, gate: str, compared: str = "") -> None:
         """Record that the request passed a stage, and what that stage checked."""

@@ -283,6 +283,7 @@ def delete_collection(server: APIServer, pending: PendingRequest) -> Response:
     for obj in selected:
         path = build_url(route.kind, get(obj, "metadata", "namespace", default=""), name_of(obj))
         request = Request("DELETE", path, query, EMPTY, pending.request.body, pending.request.user)
+        request = request._replace(author=pending.origin.author, decision=pending.request.decision)
         server.send(server.name, "request", server.name, 0, request)
     items = [get_list_watch.to_list_item(route.kind, obj) for obj in selected]
     return Response(200, EMPTY, get_list_watch.build_list(route.kind, items, cache.revision))

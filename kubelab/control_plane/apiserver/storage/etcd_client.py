@@ -71,7 +71,9 @@ class EtcdClientMixin(Component):
         """Call etcd and return the call ID. The result is passed to `then(result, token)`."""
         self.last_call += 1
         self.calls[self.last_call] = EtcdCall(then, token, method, request, self.now)
-        self.send(self.members[self.member], method, self.name, self.last_call, request)
+        pending = self.pending.get(token) if method == "txn" else None
+        origin = (pending.origin,) if pending else ()
+        self.send(self.members[self.member], method, self.name, self.last_call, request, *origin)
         return self.last_call
 
     def answered(self, call_id: int, result: Any) -> None:

@@ -136,7 +136,8 @@ class HollowNodes(OnDemandNodes):
         self, obj: Obj, node: str, rows: Iterable[tuple[int, str, str]], field_path: str = ""
     ) -> None:
         """Record Events as a node's kubelet would. Each row is a time, a reason and a message."""
-        source, metadata = EventSource("kubelet", node, False, f"kubelet/{node}"), obj["metadata"]
+        author, metadata = f"kubelet/{node}", obj["metadata"]
+        source = EventSource("kubelet", node, False, author)
         namespace, name = metadata.get("namespace") or "default", metadata["name"]
         obj, offset = self.deferred.trim_object(obj), crc32(node.encode()) % 50_000
         for ns, reason, message in rows:
@@ -145,12 +146,13 @@ class HollowNodes(OnDemandNodes):
             )
             fields = (source, obj, seen, "Normal", reason, message, field_path, "", ns, False)
             event: Occurrence = new_tuple(Occurrence, fields)
-            if not self.deferred.keep(self, event, ""):
+            if not self.deferred.keep(self, event, "", author):
                 self.request(
                     "POST",
                     build_url(get_by_qualified_name("v1/Event"), namespace),
                     body=build_event(event),
                     meant_ns=ns,
+                    author=author,
                 )
 
     # Heartbeats.
@@ -163,7 +165,13 @@ class HollowNodes(OnDemandNodes):
         self.failing = False
         for name in self.played:
             lease = (node_status.LEASE, node_status.LEASE_NAMESPACE, name)
-            self.patch(*lease, renewed, style=MERGE_PATCH, reply="on_lease_renewed")
+            self.patch(
+                *lease,
+                renewed,
+                style=MERGE_PATCH,
+                reply="on_lease_renewed",
+                author=f"kubelet/{name}",
+            )
 
     def on_lease_renewed(self, response: Response) -> None:
         if response.status >= 500:
@@ -227,7 +235,11 @@ class HollowNodes(OnDemandNodes):
             get(node, "status", "conditions", default=()), seen, now
         )
         status = {"conditions": rows, "images": node_status.build_image_list(images) or None}
-        reply: dict[str, Any] = {"reply": "on_node_reported", "context": (name,)}
+        reply: dict[str, Any] = {
+            "reply": "on_node_reported",
+            "context": (name,),
+            "author": f"kubelet/{name}",
+        }
         self.patch("v1/Node", "", name, {"status": status}, "status", style=MERGE_PATCH, **reply)
 
     def on_node_reported(self, response: Response, name: str) -> None:
@@ -272,7 +284,14 @@ class HollowNodes(OnDemandNodes):
         ):
             body = {"status": {"allocatable": extended}}
             self.patch(
-                "v1/Node", "", name, body, "status", reply="on_node_reported", context=(name,)
+                "v1/Node",
+                "",
+                name,
+                body,
+                "status",
+                reply="on_node_reported",
+                context=(name,),
+                author=f"kubelet/{name}",
             )
 
     # Pods.
@@ -413,7 +432,13 @@ class HollowNodes(OnDemandNodes):
             return
         if not self._abandon_if_stopped(key, pod["spec"]["nodeName"]):
             body = merge_fields(pod, status=status)
-            self.update(body, "status", reply="on_status_written", context=(key, uid, status))
+            self.update(
+                body,
+                "status",
+                reply="on_status_written",
+                context=(key, uid, status),
+                author=f"kubelet/{pod['spec']['nodeName']}",
+            )
 
     def on_status_written(self, response: Response, key: str, uid: str, status: Obj) -> None:
         """Retry a failed status write. After a conflict, retry soon against the newer pod."""
@@ -452,7 +477,13 @@ class HollowNodes(OnDemandNodes):
         if gone:
             options = {"gracePeriodSeconds": 0, "preconditions": {"uid": uid}}
             place = ("v1/Pod", namespace_of(pod), name_of(pod))
-            self.delete(*place, body=options, reply="on_pod_deleted", context=(key, uid))
+            self.delete(
+                *place,
+                body=options,
+                reply="on_pod_deleted",
+                context=(key, uid),
+                author=f"kubelet/{pod['spec']['nodeName']}",
+            )
         else:
             self.unwritten[key] = simple_pods.build_terminated_status(pod, self.timestamp)
             self.write(key, uid, self.unwritten[key])

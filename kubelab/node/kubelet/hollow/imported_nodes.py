@@ -111,7 +111,9 @@ class ImportedNodes(OnDemandNodes):
         """Renew a node's Lease."""
         renewed = {"spec": {"renewTime": format_micro_timestamp(ns)}}
         kind = "coordination.k8s.io/v1/Lease"
-        self.patch(kind, "kube-node-lease", name, renewed, style=MERGE_PATCH)
+        self.patch(
+            kind, "kube-node-lease", name, renewed, style=MERGE_PATCH, author=f"kubelet/{name}"
+        )
 
     def _report_status(self, name: str) -> None:
         """Refresh the heartbeat time of a node's conditions, and reset any that are Unknown."""
@@ -130,7 +132,14 @@ class ImportedNodes(OnDemandNodes):
             if row.get("lastHeartbeatTime")
         ]
         if rows:
-            self.patch("v1/Node", "", name, {"status": {"conditions": rows}}, "status")
+            self.patch(
+                "v1/Node",
+                "",
+                name,
+                {"status": {"conditions": rows}},
+                "status",
+                author=f"kubelet/{name}",
+            )
 
     def routine(self, verb: str, args: tuple[Any, ...]) -> RoutineTimer | None:
         return RoutineTimer(TICK_SECONDS * SECOND, free=True) if verb == "beat" else None
@@ -242,9 +251,15 @@ class ImportedNodes(OnDemandNodes):
 
     def end(self, key: str) -> None:
         """Remove a deleted pod."""
-        if self._take_scheduled(key, "end") is not None:
+        if (pod := self._take_scheduled(key, "end")) is not None:
             namespace, _, name = key.partition("/")
-            self.delete("v1/Pod", namespace, name, body={"gracePeriodSeconds": 0})
+            self.delete(
+                "v1/Pod",
+                namespace,
+                name,
+                body={"gracePeriodSeconds": 0},
+                author=f"kubelet/{pod['spec']['nodeName']}",
+            )
 
     def _write_status(self, pod: Obj, fate: PodOutcome, *, is_new: bool = False) -> None:
         """Write a pod's status."""
@@ -252,7 +267,14 @@ class ImportedNodes(OnDemandNodes):
         node = self.informers["nodes"].get(pod["spec"]["nodeName"]) or EMPTY
         status = self._build_status(pod, node, fate, is_new)
         body = {"metadata": {"uid": uid_of(pod)}, "status": status}
-        self.patch("v1/Pod", namespace_of(pod), name_of(pod), body, "status")
+        self.patch(
+            "v1/Pod",
+            namespace_of(pod),
+            name_of(pod),
+            body,
+            "status",
+            author=f"kubelet/{pod['spec']['nodeName']}",
+        )
 
     def _build_status(self, pod: Obj, node: Obj, fate: PodOutcome, is_new: bool) -> dict[str, Any]:
         now, previous = self.timestamp, get(pod, "status", default=EMPTY)

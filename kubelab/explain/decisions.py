@@ -1,0 +1,39 @@
+"""Put a recorded decision into words."""
+
+from __future__ import annotations
+
+from typing import NamedTuple
+
+from kubelab.api.client.reasons import REASONS
+from kubelab.control_plane.controllers.narration import ACTORS
+from kubelab.control_plane.controllers.narrator import format_controller_subject
+from kubelab.sim.reasons import Decision
+from kubelab.sim.templates import fill_template, format_subject
+
+
+class DecisionText(NamedTuple):
+    """The parts of a decision, without final periods.
+
+    Attributes:
+        actor: The start of a sentence, such as `The ReplicaSet controller`.
+        action: The rest of that sentence, such as `creates 3 pods`.
+        reason: A clause such as `ReplicaSet web wants 3 and has 0`. It can be empty.
+    """
+
+    actor: str
+    action: str
+    reason: str
+
+
+def describe_actor(actor: str) -> str:
+    """Name a controller or a component to start a sentence."""
+    return format_controller_subject(actor) if actor in ACTORS else format_subject(actor)
+
+
+def describe_decision(decision: Decision) -> DecisionText:
+    """Return who decided, what it does and why."""
+    row, (kind, key) = REASONS[decision.reason], decision.subject
+    name = key.removeprefix("default/")
+    values = {"key": name, "resource": f"{kind} {name}".strip(), **decision.values}
+    action, reason = (fill_template(text, values) for text in (row.action, row.because))
+    return DecisionText(describe_actor(decision.actor), action, reason)

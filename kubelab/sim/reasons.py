@@ -1,0 +1,69 @@
+"""The records in which components say why they act.
+
+A component calls `Component.decide` at the line where it decides. The requests that it then sends
+carry the decision, and the event that stores each write records it together with its author. The
+events' details are JSON data, so a decision is stored and sent as a record (`Decision.to_record`).
+"""
+
+from __future__ import annotations
+
+from typing import NamedTuple
+
+from kubelab.sim.tree import Obj
+
+# The key of a decision's record in an event's detail.
+DECISION_KEY = "decision_record"
+
+
+class Subject(NamedTuple):
+    """The object that a record is about, such as `Subject("Pod", "default/web")`."""
+
+    kind: str
+    key: str
+
+
+class Decision(NamedTuple):
+    """Why a component acts.
+
+    Attributes:
+        actor: The name of a component, or of a controller such as `replicaset`.
+        subject: The object that the actor was looking at.
+        reason: The name of a row in `kubelab/api/client/reasons.py`.
+        values: The names and numbers that the row refers to.
+        event: The ID of the event in which the actor decided.
+    """
+
+    actor: str
+    subject: Subject
+    reason: str
+    values: Obj
+    event: int
+
+    def to_record(self) -> Obj:
+        actor, (kind, key), reason, values, event = self
+        return Obj(actor=actor, kind=kind, key=key, reason=reason, values=values, event=event)
+
+    @classmethod
+    def from_record(cls, record: Obj) -> Decision:
+        subject = Subject(record["kind"], record["key"])
+        return cls(record["actor"], subject, record["reason"], record["values"], record["event"])
+
+
+class Origin(NamedTuple):
+    """Where a write comes from. The event that stores or rejects the write records these fields.
+
+    Attributes:
+        author: The component that wants the write.
+        decision: The record of its decision, if it made one.
+        request_event: The event in which the API server received the request, or 0.
+        call_event: The event in which etcd received the call, or 0.
+    """
+
+    author: str
+    decision: Obj | None = None
+    request_event: int = 0
+    call_event: int = 0
+
+    def to_detail(self) -> dict[str, object]:
+        names = ("author", DECISION_KEY, "request_event", "call_event")
+        return {name: value for name, value in zip(names, self, strict=True) if value}

@@ -17,10 +17,10 @@ from kubelab.control_plane.controllers.nodelifecycle.node_lifecycle_controller i
     GRACE_SECONDS,
     MONITOR_PERIOD_SECONDS,
 )
+from kubelab.explain.outages import list_stopped_components
 from kubelab.learn.playground import worker
 from kubelab.sim.plurals import join_names
 from kubelab.views.core.controls.journal import get_journal
-from kubelab.views.outages import list_stopped_components
 
 REQUESTS_PER_SECOND = 20
 # How long the shop has been serving requests when the page opens.

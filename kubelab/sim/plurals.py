@@ -25,3 +25,9 @@ def join_names(names: Iterable[str], most: int = 3, *, empty: str = "none") -> s
     if len(shown) > 1:
         return f"{', '.join(shown[:-1])} and {shown[-1]}"
     return shown[0] if shown else empty
+
+
+def get_natural_sort_key(name: str) -> tuple[str, int, str]:
+    """Return a sort key that puts `node-2` before `node-10`."""
+    head = name.rstrip("0123456789")
+    return head, int(name[len(head) :] or 0), name

@@ -9,9 +9,10 @@ from __future__ import annotations
 from typing import Any
 
 from kubelab.api.clusterlike import ClusterLike
+from kubelab.explain.actions import is_user_action
 from kubelab.sim.kernel import SECOND
 from kubelab.views.core.causes import format_elapsed
-from kubelab.views.core.decisions import is_decision, is_user_action
+from kubelab.views.core.decisions import is_decision
 from kubelab.views.core.words import plural
 
 # Pauses between decisions are mentioned if they are longer than this.

@@ -16,10 +16,10 @@ import yaml
 
 from kubelab.api.clusterlike import ClusterLike
 from kubelab.api.objects import get
+from kubelab.explain.index import index_of
+from kubelab.explain.past import read_key_at
 from kubelab.sim.kernel import Event
 from kubelab.views.core.authors import list_authors
-from kubelab.views.core.changes import read_key_at
-from kubelab.views.core.desk import index_of
 from kubelab.views.core.palette import get_label
 from kubelab.views.etcd_view.leases import describe_remaining_ttl
 from kubelab.views.request_view import rules

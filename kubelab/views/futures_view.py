@@ -13,14 +13,16 @@ from typing import Any, TypedDict
 from kubelab.api.clusterlike import ClusterLike
 from kubelab.api.objects import Obj
 from kubelab.api.status_conditions import get_condition
+from kubelab.explain.outages import list_stopped_components
+from kubelab.explain.transitions import PRESSURES
 from kubelab.sim.kernel import SECOND, Event
+from kubelab.sim.plurals import get_natural_sort_key
 from kubelab.views.architecture_view import steps, store
 from kubelab.views.architecture_view.layout import fit_grid
 from kubelab.views.architecture_view.nodes import get_pod_style
 from kubelab.views.cluster_view.frame import build_pod_row
 from kubelab.views.core import causes, diagram
 from kubelab.views.core.arguments import Misuse, require_cluster
-from kubelab.views.core.chapters.transitions import PRESSURES
 from kubelab.views.core.cursor import Cursor
 from kubelab.views.core.diagram import draw_label, get_deep_shade, get_tint
 from kubelab.views.core.evidence import (
@@ -36,9 +38,8 @@ from kubelab.views.core.fonts import measure_text, shorten_names
 from kubelab.views.core.palette import get_actor
 from kubelab.views.core.picture import HEIGHT, STACK_BELOW, Picture, draw_rect, translate_markup
 from kubelab.views.core.view import Kind, View
-from kubelab.views.core.words import Table, Words, get_natural_sort_key, plural
+from kubelab.views.core.words import Table, Words, plural
 from kubelab.views.core.workload_colors import get_workload_colors
-from kubelab.views.outages import list_stopped_components
 
 KINDS = ("Deployment", "StatefulSet", "DaemonSet", "CronJob", "Job", "Service")
 UNSCHEDULED = "without a node"

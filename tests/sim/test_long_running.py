@@ -11,12 +11,12 @@ import pytest
 from kubelab import Cluster, views
 from kubelab.addons.load import statistics
 from kubelab.api import cron
+from kubelab.explain.outages import list_stopped_components
 from kubelab.node.runtime import process
 from kubelab.sim import memory
 from kubelab.sim.cache import clear_memos
 from kubelab.sim.history import History
 from kubelab.sim.kernel import Component, World
-from kubelab.views.outages import list_stopped_components
 
 KEEP = 1000
 NIGHT = 16 * 3600

@@ -4,7 +4,7 @@ import pytest
 
 from kubelab import Cluster, views
 from kubelab.api.podstatus import PodSummary
-from kubelab.views.core.chapters.titles import join_clauses
+from kubelab.explain.titles import join_clauses
 from kubelab.views.core.headline import MEANWHILE
 from tests.views.browser.cast import deployment
 from tests.views.test_chapters import assert_tells

@@ -1,7 +1,7 @@
 """What the controllers, kubelet, scheduler and etcd views claim about the moment that they show."""
 
 from kubelab import Cluster, views
-from kubelab.views.core.chapters.summary import summarize
+from kubelab.explain.summary import summarize
 from tests.views.browser.cast import deployment
 
 

@@ -9,7 +9,7 @@ from base64 import b64decode
 import pytest
 
 from kubelab import Cluster, views
-from kubelab.views.core.chapters.story import get_story
+from kubelab.explain.story import get_story
 from kubelab.views.core.controls import dispatch
 from kubelab.views.core.controls.control import iter_controls
 from kubelab.views.core.controls.journal import get_journal

@@ -3,10 +3,10 @@
 import pytest
 
 from kubelab import views
+from kubelab.explain.summary import summarize
 from kubelab.views.architecture_view.steps import get_api_stages
 from kubelab.views.cluster_view.story import list_fault_targets
 from kubelab.views.core.causes import summarize_event
-from kubelab.views.core.chapters.summary import summarize
 from kubelab.views.load_view.markers import get_marker_text, get_marker_tone
 from kubelab.views.scheduler_view.requirements import read_requirements
 from tests.views.stories import STORIES

@@ -11,11 +11,11 @@ import pytest
 
 from kubelab import Cluster, views
 from kubelab.cluster.faults import Faults
+from kubelab.explain.outages import Outages
 from kubelab.node.runtime.cri.api import RUNNING
 from kubelab.sim.kernel import SECOND
 from kubelab.sim.links import get_role
 from kubelab.tools.kubectl.errors import KubectlError
-from kubelab.views.outages import Outages
 from tests.views.truth import find_problems
 
 EVERY = bool(os.environ.get("KUBELAB_EVERY"))

@@ -8,8 +8,8 @@ import pytest
 
 from kubelab import Cluster, views
 from kubelab.api.objects import freeze
+from kubelab.explain.transitions import summarize_update
 from kubelab.views.cluster_view.story import summarize_objects
-from kubelab.views.core.chapters.transitions import summarize_update
 from tests.views.test_chapters import assert_tells
 
 

@@ -3,10 +3,10 @@
 import pytest
 
 from kubelab import Cluster, views
+from kubelab.explain.milestones import Milestone
+from kubelab.explain.outline import Outline, Wave
+from kubelab.explain.transitions import Transition
 from kubelab.views.architecture_view.frame import build_frame
-from kubelab.views.core.chapters.milestones import Milestone
-from kubelab.views.core.chapters.outline import Outline, Wave
-from kubelab.views.core.chapters.transitions import Transition
 from kubelab.views.core.fonts import clip_text
 from tests.views.test_chapters import assert_tells, begin, get_sentence, step_until
 from tests.views.test_fault_claims import break_cluster, find_last, list_faults

@@ -4,11 +4,11 @@ from __future__ import annotations
 
 from kubelab import views
 from kubelab.cluster.cluster import Cluster
+from kubelab.explain.chapter import ACTION, ENDING
+from kubelab.explain.index import get_readings
+from kubelab.explain.story import get_story
 from kubelab.learn.decks.records import Frame
 from kubelab.views.core import by_chapter
-from kubelab.views.core.chapters.chapter import ACTION, ENDING
-from kubelab.views.core.chapters.story import get_story
-from kubelab.views.core.desk import get_desk
 from kubelab.views.core.kind import BY_CHAPTER, SWEEP
 from kubelab.views.core.view import View
 
@@ -41,7 +41,7 @@ def record_actions(cluster: Cluster, after: int) -> list[Frame]:
     """Return the map's chapters for the actions that were taken after an event."""
     fork = cluster.fork()
     # Begin a story here even if no time has passed since the previous action.
-    get_desk(fork).action_starts.append(after)
+    get_readings(fork).action_starts.append(after)
     view = views.architecture(fork, by=BY_CHAPTER).pin()
     frames: list[Frame] = []
     story = get_story(view.cluster, len(view.cluster.trace))

@@ -8,10 +8,11 @@ from __future__ import annotations
 from collections.abc import Callable
 from typing import TYPE_CHECKING, Any
 
+from kubelab.explain.actions import is_user_action
 from kubelab.sim.kernel import Event
 from kubelab.views.core import diagram
 from kubelab.views.core.cursor import Cursor
-from kubelab.views.core.decisions import is_decision, is_user_action
+from kubelab.views.core.decisions import is_decision
 from kubelab.views.core.diagram import get_deep_shade, get_tint
 from kubelab.views.core.kind import Kind
 from kubelab.views.core.picture import HEIGHT, STACK_BELOW, Picture, draw_rect

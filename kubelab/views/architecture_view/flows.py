@@ -8,11 +8,11 @@ from __future__ import annotations
 from itertools import islice, takewhile
 from typing import TypedDict
 
+from kubelab.explain.index import Index
 from kubelab.sim.kernel import SECOND, Event
 from kubelab.sim.trace import Trace
 from kubelab.views.architecture_view.layout import Layout
 from kubelab.views.core import diagram
-from kubelab.views.core.cursor import Index
 from kubelab.views.core.evidence import Fact, cite
 from kubelab.views.core.picture import LINES, Picture, draw_path
 

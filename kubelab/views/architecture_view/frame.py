@@ -9,25 +9,26 @@ from kubelab.api.objects import Obj, get
 from kubelab.api.podresources import parse_amounts, to_node_units
 from kubelab.api.status_conditions import get_condition
 from kubelab.control_plane.controllers.narration import ACTORS
+from kubelab.explain.index import Index, index_of
+from kubelab.explain.outages import Outages
+from kubelab.explain.past import find_object, split_name
+from kubelab.explain.transitions import PRESSURES
 from kubelab.network.load_balancer import is_manual
 from kubelab.sim.kernel import Event, World
 from kubelab.sim.links import get_role
+from kubelab.sim.plurals import get_natural_sort_key
 from kubelab.views.architecture_view import steps, store
 from kubelab.views.architecture_view.flows import find_flows, is_finished_request
 from kubelab.views.architecture_view.layout import MAX_DETAILED_NODES
 from kubelab.views.capacity import get_requests
 from kubelab.views.cluster_view.frame import get_pod_state
 from kubelab.views.cluster_view.nodes import UNLISTED
-from kubelab.views.core.chapters.transitions import PRESSURES
-from kubelab.views.core.cursor import Cursor, Index
-from kubelab.views.core.desk import get_desk, index_of
+from kubelab.views.core.cursor import Cursor
+from kubelab.views.core.desk import get_desk
 from kubelab.views.core.evidence import Fact, cite, cite_object, compute
-from kubelab.views.core.facts import find_object, split_name
 from kubelab.views.core.fonts import get_workload_name
 from kubelab.views.core.stand_ins import get_stand_in_names
-from kubelab.views.core.words import get_natural_sort_key
 from kubelab.views.core.workload_colors import WorkloadColors, get_workload_colors
-from kubelab.views.outages import Outages
 
 Frame = dict[str, Any]
 

@@ -13,9 +13,9 @@ from dataclasses import dataclass, field, replace
 from math import ceil
 from typing import Any
 
+from kubelab.sim.plurals import get_natural_sort_key
 from kubelab.views.core.diagram import Point
 from kubelab.views.core.picture import HEIGHT, STACK_BELOW
-from kubelab.views.core.words import get_natural_sort_key
 
 # A larger cluster shows one node in detail, and all nodes as tiles.
 MAX_DETAILED_NODES = 8

@@ -8,6 +8,7 @@ from math import ceil
 from typing import Any
 
 from kubelab.sim.links import get_role
+from kubelab.sim.plurals import get_natural_sort_key
 from kubelab.views.architecture_view.frame import Frame
 from kubelab.views.architecture_view.layout import (
     NODE_PARTS,
@@ -31,7 +32,7 @@ from kubelab.views.core.fonts import (
 from kubelab.views.core.palette import get_actor
 from kubelab.views.core.picture import GROUND, Picture, draw_path, draw_rect, format_number
 from kubelab.views.core.shapes import draw_cross
-from kubelab.views.core.words import get_natural_sort_key, plural
+from kubelab.views.core.words import plural
 
 # Beyond this many nodes, a zone is a single piece, so that the page stays small.
 MAX_TILE_PIECES = 120

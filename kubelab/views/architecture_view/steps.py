@@ -11,18 +11,13 @@ from collections.abc import Callable, Iterator
 from typing import TypedDict
 
 from kubelab.api.clusterlike import ClusterLike
+from kubelab.explain.actions import REJECTION_CODES, is_user_action
+from kubelab.explain.milestones import read_object
+from kubelab.explain.transitions import summarize_update
 from kubelab.sim.kernel import SECOND, Event
 from kubelab.sim.links import get_role
 from kubelab.sim.trace import Trace
-from kubelab.views.core.chapters.milestones import read_object
-from kubelab.views.core.chapters.transitions import summarize_update
-from kubelab.views.core.decisions import (
-    REJECTION_CODES,
-    find_collection_request,
-    is_decision,
-    is_refusal,
-    is_user_action,
-)
+from kubelab.views.core.decisions import find_collection_request, is_decision, is_refusal
 from kubelab.views.core.evidence import Fact, cite
 from kubelab.views.core.landing import find_decision_for_write
 

@@ -9,15 +9,17 @@ from typing import TypedDict
 from kubelab.api.clusterlike import ClusterLike, SnapshotLike
 from kubelab.api.objects import Obj, get
 from kubelab.api.status_conditions import get_condition
+from kubelab.explain.past import find_object
 from kubelab.sim.kernel import Event
+from kubelab.sim.plurals import get_natural_sort_key
 from kubelab.sim.trace import Trace
 from kubelab.sim.tree import VIEW_CACHE_LIMIT, memoize_by_identity
 from kubelab.views.architecture_view.steps import get_step_messages, is_write, iter_causes
 from kubelab.views.cluster_view.frame import get_pod_state
 from kubelab.views.core.evidence import Fact, cite, cite_object, compute
-from kubelab.views.core.facts import find_object, list_other_owners
+from kubelab.views.core.facts import list_other_owners
 from kubelab.views.core.palette import SYSTEM_TONE
-from kubelab.views.core.words import get_natural_sort_key, plural
+from kubelab.views.core.words import plural
 from kubelab.views.core.workload_colors import WorkloadColors
 
 # An owner lists this many of its objects and counts the rest, so that other owners stay in reach.

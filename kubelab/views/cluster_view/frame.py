@@ -13,22 +13,23 @@ from kubelab.api.clusterlike import ClusterLike
 from kubelab.api.objects import get
 from kubelab.api.podstatus import PodSummary, is_true
 from kubelab.api.status_conditions import get_condition
+from kubelab.explain.actions import is_user_action
+from kubelab.explain.outages import Outages, list_stopped_components
+from kubelab.explain.past import find_object
 from kubelab.sim.kernel import Event
 from kubelab.sim.links import get_role
+from kubelab.sim.plurals import get_natural_sort_key
 from kubelab.sim.tree import VIEW_CACHE_LIMIT, memoize_by_identity
 from kubelab.views.capacity import Allocation, format_amount, get_node_allocations, get_node_usage
 from kubelab.views.cluster_view import board, mosaic, search, shown, sources, story
 from kubelab.views.cluster_view.nodes import UNLISTED
 from kubelab.views.core.cursor import Cursor
-from kubelab.views.core.decisions import describe_action, is_decision, is_refusal, is_user_action
+from kubelab.views.core.decisions import describe_action, is_decision, is_refusal
 from kubelab.views.core.evidence import Fact, cite, cite_fields, cite_revision, cite_state
-from kubelab.views.core.facts import find_object
 from kubelab.views.core.landing import NODE_GROUPING_WINDOW_NS, are_alike
 from kubelab.views.core.palette import get_actor, get_label
 from kubelab.views.core.stand_ins import get_stand_in_names
-from kubelab.views.core.words import get_natural_sort_key
 from kubelab.views.core.workload_colors import get_workload_colors
-from kubelab.views.outages import Outages, list_stopped_components
 
 # The view never stops at heartbeats, Events or reads.
 NOISE = ("/registry/leases/", "/registry/events/", "compact_rev_key", "/registry/masterleases/")

@@ -11,9 +11,9 @@ from collections.abc import Callable
 from typing import Any
 
 from kubelab.api.clusterlike import ClusterLike
+from kubelab.explain.past import find_object
 from kubelab.views.cluster_view import story
 from kubelab.views.core.cursor import Cursor
-from kubelab.views.core.facts import find_object
 from kubelab.views.core.landing import (
     DecisionEffects,
     are_alike,

@@ -10,9 +10,9 @@ from collections.abc import Iterable, Mapping
 from typing import Any
 
 from kubelab.api.objects import get
+from kubelab.explain.past import find_object
 from kubelab.views.cluster_view.story import FIELDS, get_full_name
 from kubelab.views.core.evidence import Fact, cite_name, cite_object, compute
-from kubelab.views.core.facts import find_object
 
 ReadAt = Mapping[str, int]
 

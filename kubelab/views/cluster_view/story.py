@@ -18,6 +18,7 @@ from kubelab.api.objects import Obj, get
 from kubelab.api.podstatus import PodSummary, is_true
 from kubelab.api.status_conditions import get_condition
 from kubelab.control_plane.controllers.narration import ACTORS
+from kubelab.explain.past import find_object
 from kubelab.sim.kernel import Event
 from kubelab.sim.trace import Trace
 from kubelab.sim.tree import VIEW_CACHE_LIMIT, memoize_by_identity
@@ -28,7 +29,6 @@ from kubelab.views.core.decisions import (
     is_refusal,
 )
 from kubelab.views.core.evidence import Fact, cite, cite_name, compute
-from kubelab.views.core.facts import find_object
 from kubelab.views.core.palette import get_actor, get_label
 
 # The maximum number of events to search, and the maximum number of object cards.

@@ -16,10 +16,10 @@ from typing import Any
 from kubelab.api.clusterlike import ClusterLike
 from kubelab.api.objects import get
 from kubelab.control_plane.controllers.narration import IDLE
+from kubelab.explain.index import index_of
+from kubelab.explain.past import find_object
 from kubelab.sim.kernel import Event
 from kubelab.views.core.causes import format_elapsed
-from kubelab.views.core.desk import index_of
-from kubelab.views.core.facts import find_object
 
 MANAGER = "controller-manager"
 # Each controller that is created with `c.operator` runs as a separate component.

@@ -13,6 +13,12 @@ from typing import Any
 from kubelab.api.clusterlike import ClusterLike
 from kubelab.api.objects import get
 from kubelab.control_plane.controllers.narration import ACTORS, IDLE
+from kubelab.explain.actions import REJECTION_CODES
+from kubelab.explain.chapter import CHAPTER, STEP
+from kubelab.explain.index import index_of
+from kubelab.explain.outages import list_stopped_components
+from kubelab.explain.story import get_story
+from kubelab.explain.transitions import get_replica_failure
 from kubelab.sim.kernel import SECOND, Event
 from kubelab.views.controllers_view import lanes, loops
 from kubelab.views.controllers_view.loops import (
@@ -23,10 +29,8 @@ from kubelab.views.controllers_view.loops import (
     runs_controllers,
 )
 from kubelab.views.core.arguments import Misuse, require_cluster
-from kubelab.views.core.chapters.story import get_story
-from kubelab.views.core.cursor import CHAPTER, STEP, Cursor
-from kubelab.views.core.decisions import REJECTION_CODES, describe_action
-from kubelab.views.core.desk import index_of
+from kubelab.views.core.cursor import Cursor
+from kubelab.views.core.decisions import describe_action
 from kubelab.views.core.evidence import (
     Fact,
     cite,
@@ -36,11 +40,9 @@ from kubelab.views.core.evidence import (
     compute,
     count_events,
 )
-from kubelab.views.core.facts import get_replica_failure
 from kubelab.views.core.view import Kind, View
 from kubelab.views.core.words import Table, Words, plural
 from kubelab.views.core.workload_colors import get_workload_tone
-from kubelab.views.outages import list_stopped_components
 
 # The maximum number of controllers in a frame.
 MAX_CONTROLLERS = 9

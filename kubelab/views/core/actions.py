@@ -9,8 +9,8 @@ from __future__ import annotations
 from typing import Any
 
 from kubelab.api.clusterlike import ClusterLike
+from kubelab.explain.past import split_name
 from kubelab.views.core.arguments import Misuse
-from kubelab.views.core.facts import split_name
 from kubelab.views.core.view import View
 
 PAST = "The past cannot be changed, so this action ran in a fork of the cluster."

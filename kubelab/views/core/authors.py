@@ -5,9 +5,10 @@ from __future__ import annotations
 from typing import NamedTuple
 
 from kubelab.api.clusterlike import ClusterLike
+from kubelab.explain.past import read_key_at
 from kubelab.explain.writers import get_author
 from kubelab.sim.templates import describe_component
-from kubelab.views.core.changes import BOOKKEEPING, diff_fields, read_key_at
+from kubelab.views.core.changes import BOOKKEEPING, diff_fields
 from kubelab.views.core.etcd_journal import get_journal
 
 MAX_VERSIONS = 100

@@ -8,14 +8,14 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
+from kubelab.explain.chapter import CHAPTER, ENDING, STATE, STEP, WAIT, Chapter, Position
+from kubelab.explain.outline import MAX_CHAPTERS
+from kubelab.explain.story import Story, get_story
 from kubelab.views.core import search
 from kubelab.views.core.arguments import Misuse
-from kubelab.views.core.chapters.chapter import ENDING, WAIT, Chapter, Position, get_position
-from kubelab.views.core.chapters.outline import MAX_CHAPTERS
-from kubelab.views.core.chapters.stages import MAX_STOPS, list_stage_chapters
-from kubelab.views.core.chapters.story import Story, get_story
-from kubelab.views.core.cursor import CHAPTER, STATE, STEP, Cursor, get_time_ns
+from kubelab.views.core.cursor import Cursor, get_position, get_time_ns
 from kubelab.views.core.kind import BY_CHAPTER
+from kubelab.views.core.stages import MAX_STOPS, list_stage_chapters
 
 if TYPE_CHECKING:
     from kubelab.views.core.navigation import Navigation

@@ -12,15 +12,17 @@ from typing import Any
 from kubelab.api.clusterlike import ClusterLike
 from kubelab.control_plane.controllers.narration import ACTORS
 from kubelab.control_plane.controllers.narrator import format_controller_subject
+from kubelab.explain.actions import is_user_action
+from kubelab.explain.outages import Outages
+from kubelab.explain.past import find_object
+from kubelab.explain.transitions import get_replica_failure
 from kubelab.sim import templates
 from kubelab.sim.kernel import Event
 from kubelab.views.core.cursor import Cursor, get_time_ns
-from kubelab.views.core.decisions import describe_action, is_decision, is_refusal, is_user_action
+from kubelab.views.core.decisions import describe_action, is_decision, is_refusal
 from kubelab.views.core.desk import get_desk
-from kubelab.views.core.facts import find_object, get_replica_failure
 from kubelab.views.core.fonts import clip_text
 from kubelab.views.core.palette import get_actor, get_label
-from kubelab.views.outages import Outages
 
 # The middle of a longer chain is collapsed. The text version always includes every link.
 MAX_CHAIN_LINKS = 14

@@ -8,7 +8,6 @@ from __future__ import annotations
 import json
 from typing import Any, NamedTuple
 
-from kubelab.api.clusterlike import ClusterLike
 from kubelab.api.objects import Obj
 
 # These fields are omitted for a new object, because they add nothing to its key.
@@ -24,12 +23,6 @@ class Change(NamedTuple):
     path: str
     old: str
     new: str
-
-
-def read_key_at(cluster: ClusterLike, revision: int, key: str) -> Any:
-    """Return a key's value and metadata at a revision, or None if the key did not exist."""
-    entries = cluster.at(revision=revision).keys(key)
-    return next((kv for kv in entries if kv.key.decode("utf-8", "replace") == key), None)
 
 
 def diff_fields(before: Any, after: Any) -> list[Change]:

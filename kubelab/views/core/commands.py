@@ -9,12 +9,11 @@ from __future__ import annotations
 from collections.abc import Callable
 from typing import TYPE_CHECKING, Any
 
+from kubelab.explain.chapter import ENDING, STATE
 from kubelab.views.core import actions, by_chapter, images
 from kubelab.views.core.arguments import Misuse
-from kubelab.views.core.chapters.chapter import ENDING
 from kubelab.views.core.controls import messages
 from kubelab.views.core.controls.control import Control, join_command
-from kubelab.views.core.cursor import STATE
 from kubelab.views.core.kind import BY_CHAPTER
 
 if TYPE_CHECKING:

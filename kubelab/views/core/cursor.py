@@ -8,23 +8,21 @@ A view's stops are found incrementally as the trace grows, and again after a rew
 from __future__ import annotations
 
 from bisect import bisect_left, bisect_right, insort
-from collections.abc import Callable, Iterator
+from collections.abc import Callable
 from contextlib import nullcontext
 from typing import TYPE_CHECKING, Any, NamedTuple
 
+from kubelab.explain.chapter import STEP, Position
+from kubelab.explain.index import MAX_SCANNED_EVENTS
 from kubelab.sim.gc_pause import pause_gc
 from kubelab.sim.kernel import Event
 from kubelab.sim.trace import Trace
 
 if TYPE_CHECKING:
-    from kubelab.views.core.chapters.stages import Stages
+    from kubelab.views.core.stages import Stages
 
-# The maximum number of past events that a view scans. A longer history would take too long.
-MAX_SCANNED_EVENTS = 200_000
 # The garbage collector is paused while scanning more than this many events.
 GC_PAUSE_THRESHOLD = 10_000
-# What a frame presents: one step, the end of a chapter, or the state without any step.
-STEP, CHAPTER, STATE = range(3)
 
 
 class Cursor(NamedTuple):
@@ -126,46 +124,5 @@ class Stops:
         return bisect_right(self.ids, event)
 
 
-class Index:
-    """An index of event IDs by subject, updated incrementally as the trace grows.
-
-    `about` returns the subject of an event, or an empty string if it has none. The cost of a lookup
-    depends only on the events about that subject, not on unrelated ones such as node heartbeats.
-    """
-
-    def __init__(self, about: Callable[[Event], str]) -> None:
-        self.about = about
-        self.ids: dict[str, list[int]] = {}
-        self.begins = 0
-        self.seen = 0
-        self.newest: Event | None = None
-
-    def update(self, trace: Any) -> Index:
-        """Index the events that were added since the last call, or start over after a rewind."""
-        size, about = len(trace), self.about
-        if self.begins != trace.begins:
-            self.ids, self.seen, self.begins = {}, 0, trace.begins
-        if self.seen > size or (self.seen and trace[self.seen - 1] != self.newest):
-            self.ids, self.seen = {}, 0
-        for event in trace.iter_from(max(self.seen, size - MAX_SCANNED_EVENTS)):
-            name = about(event)
-            if name:
-                self.ids.setdefault(name, []).append(event.id)
-        self.seen, self.newest = size, trace[size - 1] if size else None
-        return self
-
-    def find_last(self, name: str, event: int) -> int:
-        """Return the last event about a subject at or before `event`, or 0 if there is none."""
-        ids = self.ids.get(name, ())
-        at = bisect_right(ids, event)
-        return ids[at - 1] if at else 0
-
-    def iter_backward(self, name: str, event: int) -> Iterator[int]:
-        """Iterate over the events about a subject up to `event`, newest first."""
-        ids = self.ids.get(name, ())
-        return (ids[at] for at in range(bisect_right(ids, event) - 1, -1, -1))
-
-    def list_until(self, name: str, event: int) -> list[int]:
-        """Return the events about a subject up to `event`, oldest first."""
-        ids = self.ids.get(name, [])
-        return ids[: bisect_right(ids, event)]
+def get_position(cursor: Cursor) -> Position:
+    return cursor.event, cursor.part, cursor.shows

@@ -7,6 +7,7 @@ a component compares states and acts. Views stop at these events when `by="decis
 from __future__ import annotations
 
 from kubelab.control_plane.controllers.narration import IDLE
+from kubelab.explain.actions import REJECTION_CODES
 from kubelab.sim.kernel import Event
 from kubelab.sim.links import get_role
 from kubelab.sim.trace import Trace
@@ -33,11 +34,6 @@ COUNTED_NOUNS = {
     "root-ca-certificate-publisher": "ConfigMap",
     "serviceaccount": "account",
 }
-
-
-# The status codes of requests that the API server rejects by policy. Other failures, such as 404
-# Not Found and 409 Conflict, are part of normal operation.
-REJECTION_CODES = (400, 403, 422, 429)
 
 
 def is_refusal(event: Event) -> bool:
@@ -88,22 +84,6 @@ def is_decision(event: Event) -> bool:
     if role == "tools":
         return verb in PROGRAM_VERBS or bool(detail.get("answered_by") or detail.get("error"))
     return False
-
-
-def is_user_action(event: Event) -> bool:
-    """Check whether an event is an action that the user started."""
-    if event.target == "faults":
-        return event.verb != "start"
-    if event.actor != "you" or event.cause is not None:
-        return False
-    changes = event.verb == "ask" and event.detail.get("method") != "GET"
-    return changes or event.verb == "act" or event.target.startswith("tools/")
-
-
-def is_direct_etcd_write(event: Event) -> bool:
-    """Check whether the user sends a write to etcd, without going through the API server."""
-    is_call = event.target == "you/etcd" and event.verb in ("call", "relay")
-    return is_call and event.detail.get("method") in ("put", "txn", "delete_range")
 
 
 def describe_action(event: Event) -> tuple[str, str]:

@@ -7,18 +7,17 @@ views weakly, so that a view that is no longer displayed can be garbage collecte
 from __future__ import annotations
 
 import weakref
-from collections.abc import Callable, Iterator
+from collections.abc import Iterator
 from contextlib import AbstractContextManager, nullcontext
 from contextvars import ContextVar
 from typing import TYPE_CHECKING, Any
 
 from kubelab.api.clusterlike import ClusterLike
+from kubelab.explain.index import Readings, get_readings
 from kubelab.sim.kernel import Event
-from kubelab.views.core.cursor import Index
 
 if TYPE_CHECKING:
-    from kubelab.views.core.chapters.chapter import Position
-    from kubelab.views.core.chapters.story import Story
+    from kubelab.explain.chapter import Position
     from kubelab.views.core.view import View
 
 _DESKS: weakref.WeakKeyDictionary[Any, Desk] = weakref.WeakKeyDictionary()
@@ -29,7 +28,8 @@ PRIVATE_DESKS: ContextVar[weakref.WeakKeyDictionary[Any, Desk]] = ContextVar("de
 class Desk:
     """The shared state of one cluster's views. `event` is None when they show the present."""
 
-    def __init__(self, number: int = 1) -> None:
+    def __init__(self, number: int, readings: Readings) -> None:
+        self.readings = readings
         # The page uses this number to recognize the views of the same cluster.
         self.number = number
         self.event: int | None = None
@@ -38,14 +38,8 @@ class Desk:
         self.selection: tuple[str, str] | None = None
         # The event that all views use as the baseline for a comparison.
         self.since: int | None = None
-        # Event indexes by name. Each is built by the first view that needs it.
-        self.indexes: dict[str, Index] = {}
         # The last chain of causes with its descriptions, most of which the next step shares.
         self.causes: dict[int, tuple[Event, dict[str, object]]] = {}
-        # The stories that were shown most recently, by their first event.
-        self.stories: dict[int, Story] = {}
-        # The length of the trace before each action in a view, which begins a story of its own.
-        self.action_starts: list[int] = []
         # The length of the trace when Step last found a chapter, and the furthest position shown.
         self.frontier: tuple[int, Position] = -1, (0, 0, 0)
         # Views in panels next to the notebook. This list is what keeps them alive.
@@ -82,8 +76,8 @@ class Desk:
     def forget_trace(self) -> None:
         """Drop what was derived from the trace, after the cluster has gone back."""
         self.event, self.since, self.frontier = None, None, (-1, (0, 0, 0))
-        self.indexes.clear()
-        self.stories.clear()
+        self.readings.indexes.clear()
+        self.readings.stories.clear()
         for view in self.iter_views():
             view.forget_trace()
 
@@ -106,16 +100,8 @@ def get_desk(cluster: ClusterLike) -> Desk:
     desk = desks.get(cluster)
     if desk is None:
         taken = [other.number for other in desks.values()]
-        desk = desks[cluster] = Desk(max(taken, default=0) + 1)
+        desk = desks[cluster] = Desk(max(taken, default=0) + 1, get_readings(cluster))
     return desk
-
-
-def index_of(cluster: ClusterLike, name: str, about: Callable[[Event], str]) -> Index:
-    """Return an up-to-date index of a cluster's trace. All of the cluster's views share it by
-    name.
-    """
-    index = get_desk(cluster).indexes.setdefault(name, Index(about))
-    return index.update(cluster.trace)
 
 
 def list_desks() -> list[Desk]:

@@ -18,9 +18,9 @@ from typing import Any, NamedTuple
 
 from kubelab.api import kinds
 from kubelab.api.clusterlike import ClusterLike
+from kubelab.explain.index import MAX_SCANNED_EVENTS
 from kubelab.sim.kernel import Event
 from kubelab.views.core.changes import Change
-from kubelab.views.core.cursor import MAX_SCANNED_EVENTS
 
 # The keys of heartbeats and Events, which are hidden by default.
 NOISE = ("/registry/leases/", "/registry/masterleases/", "/registry/events/", "compact_rev_key")

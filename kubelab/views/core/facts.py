@@ -13,9 +13,11 @@ import yaml
 
 from kubelab.api.clusterlike import ClusterLike, SnapshotLike
 from kubelab.api.objects import Obj, get
+from kubelab.explain.past import find_object, read_key_at, split_name
+from kubelab.explain.transitions import get_replica_failure
 from kubelab.views.capacity import format_amount, measure_cpu
 from kubelab.views.core.authors import list_authors
-from kubelab.views.core.changes import BOOKKEEPING, diff_fields, read_key_at
+from kubelab.views.core.changes import BOOKKEEPING, diff_fields
 from kubelab.views.core.controls.control import Control
 from kubelab.views.core.descriptions import describe_component
 from kubelab.views.core.palette import get_label
@@ -74,22 +76,6 @@ def _describe_link(cluster: ClusterLike, name: str) -> dict[str, Any]:
         "event": 0,
         "rows": [["from", get_label(start)], ["to", get_label(end)]],
     }
-
-
-def split_name(name: str) -> tuple[str, str]:
-    """Split `namespace/name` into its two parts."""
-    namespace, _, short = name.rpartition("/")
-    return namespace, short
-
-
-def find_object(moment: Any, kind: str, name: str) -> Obj | None:
-    """Return an object from a snapshot, or None if it cannot be read."""
-    namespace, short = split_name(name)
-    try:
-        obj = moment.get(kind, short, namespace or "default")
-    except Exception:
-        return None
-    return obj if isinstance(obj, dict) else None  # type: ignore[return-value]
 
 
 def list_other_owners(moment: SnapshotLike, objects: list[Obj]) -> list[Obj]:
@@ -261,14 +247,6 @@ def _describe_container(status: Any) -> tuple[str, str]:
     if status.get("restartCount"):
         parts.append(f"restarts: {status['restartCount']}")
     return f"container {status.get('name')}", "; ".join(parts)
-
-
-def get_replica_failure(obj: Obj) -> str:
-    """Return the reason why the API server rejects a workload's pods, or an empty string."""
-    for item in get(obj, "status", "conditions") or ():
-        if item.get("type") == "ReplicaFailure" and item.get("status") == "True":
-            return str(item.get("message", "")).rpartition(" is forbidden: ")[2]
-    return ""
 
 
 def format_taint(taint: Any) -> str:

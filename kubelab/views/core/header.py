@@ -4,10 +4,10 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING, Any
 
+from kubelab.explain.chapter import CHAPTER, STATE, STEP
+from kubelab.explain.story import get_story
 from kubelab.views.core import causes, headline
-from kubelab.views.core.chapters.story import get_story
 from kubelab.views.core.controls.traffic import describe_traffic
-from kubelab.views.core.cursor import CHAPTER, STATE, STEP
 from kubelab.views.core.facts import describe_selection
 from kubelab.views.core.kind import SWEEP, get_detail_levels
 from kubelab.views.core.palette import get_actor

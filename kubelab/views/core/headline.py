@@ -4,18 +4,19 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
+from kubelab.explain.chapter import ACTION, CHAPTER, ENDING, STEP, WAIT, Chapter
+from kubelab.explain.outages import find_last_link_change, list_faults_until
+from kubelab.explain.story import get_story
+from kubelab.explain.summary import summarize
+from kubelab.explain.titles import join_clauses, to_lower
+from kubelab.explain.waits import Wait, format_duration
 from kubelab.sim.kernel import SECOND
 from kubelab.views.core import by_chapter
-from kubelab.views.core.chapters.chapter import ACTION, ENDING, WAIT, Chapter, is_part_of
-from kubelab.views.core.chapters.story import get_story
-from kubelab.views.core.chapters.summary import summarize
-from kubelab.views.core.chapters.titles import join_clauses, to_lower
-from kubelab.views.core.chapters.waits import Wait, format_duration
 from kubelab.views.core.controls.outcome import describe_outcome
-from kubelab.views.core.cursor import CHAPTER, STEP, get_time_ns
+from kubelab.views.core.cursor import get_time_ns
+from kubelab.views.core.landing import is_part_of
 from kubelab.views.core.palette import get_actor
 from kubelab.views.core.words import plural
-from kubelab.views.outages import find_last_link_change, list_faults_until
 
 if TYPE_CHECKING:
     from kubelab.views.core.view import View

@@ -13,11 +13,11 @@ from itertools import groupby
 from pathlib import Path
 from typing import Any
 
+from kubelab.explain.actions import is_user_action
+from kubelab.explain.story import SAME_STORY_NS
 from kubelab.sim import optional, storage
 from kubelab.views.core import diagram
 from kubelab.views.core.arguments import Misuse, require_one_of
-from kubelab.views.core.chapters.story import SAME_STORY_NS
-from kubelab.views.core.decisions import is_user_action
 from kubelab.views.core.desk import lock_of
 from kubelab.views.core.export import iter_states
 from kubelab.views.core.fonts import wrap_text

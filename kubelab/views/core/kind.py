@@ -21,11 +21,11 @@ from kubelab.views.core.words import Words
 
 if TYPE_CHECKING:
     from kubelab.api.clusterlike import ClusterLike
-    from kubelab.views.core.chapters.chapter import Chapter
-    from kubelab.views.core.chapters.stages import Stages
-    from kubelab.views.core.chapters.story import Story
+    from kubelab.explain.chapter import Chapter
+    from kubelab.explain.story import Story
     from kubelab.views.core.controls.control import Control
     from kubelab.views.core.quiz import Quiz
+    from kubelab.views.core.stages import Stages
     from kubelab.views.core.sweep import Sweep
     from kubelab.views.core.view import View
 

@@ -10,6 +10,7 @@ from __future__ import annotations
 from collections.abc import Callable
 from typing import Any
 
+from kubelab.explain.chapter import Chapter
 from kubelab.sim.kernel import Event
 from kubelab.sim.trace import Trace
 from kubelab.views.core.decisions import is_decision
@@ -179,3 +180,14 @@ def _is_write(event: Event) -> bool:
     """Check whether an event changes the store, ignoring Leases and Events."""
     key = str(event.detail.get("key", ""))
     return bool(event.detail.get("change")) and not key.startswith(IGNORED_PREFIXES)
+
+
+def is_part_of(trace: Trace, step: int, chapter: Chapter) -> bool:
+    """Check whether a step, or the decision behind its write, leads to what a chapter tells."""
+    sources = {step, find_decision_for_write(trace, trace[step - 1]) or step}
+    visited: set[int] = set()
+    for number in chapter.events:
+        while number >= min(sources) and number not in visited:
+            visited.add(number)
+            number = trace[number - 1].cause or 0
+    return not visited.isdisjoint(sources)

@@ -9,15 +9,18 @@ from __future__ import annotations
 from collections.abc import Callable
 from typing import Any, TypeVar
 
+from kubelab.explain import idle
+from kubelab.explain.actions import is_direct_etcd_write, is_user_action
+from kubelab.explain.chapter import STATE, STEP
+from kubelab.explain.idle import QUIET_NS
+from kubelab.explain.index import MAX_SCANNED_EVENTS
+from kubelab.explain.summary import has_restarting_pods
+from kubelab.explain.waits import list_pending_waits
 from kubelab.sim.kernel import SECOND
-from kubelab.views.core import by_chapter, idle, search
+from kubelab.views.core import by_chapter, search
 from kubelab.views.core.arguments import Misuse, require_integer
-from kubelab.views.core.chapters.summary import has_restarting_pods
-from kubelab.views.core.chapters.waits import list_pending_waits
-from kubelab.views.core.cursor import MAX_SCANNED_EVENTS, STATE, STEP, Cursor, Stops
-from kubelab.views.core.decisions import is_direct_etcd_write, is_user_action
+from kubelab.views.core.cursor import Cursor, Stops
 from kubelab.views.core.desk import Desk, lock_of
-from kubelab.views.core.idle import QUIET_NS
 from kubelab.views.core.kind import BY_CHAPTER, SWEEP, Kind
 from kubelab.views.core.landing import DecisionEffects
 from kubelab.views.core.quiz import CHOOSE, QuizSession

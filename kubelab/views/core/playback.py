@@ -8,11 +8,11 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
+from kubelab.explain.chapter import ENDING, STATE, STEP, WAIT
+from kubelab.explain.story import find_event_at, get_story
 from kubelab.sim.kernel import SECOND
 from kubelab.views.core import by_chapter, search
-from kubelab.views.core.chapters.chapter import ENDING, WAIT
-from kubelab.views.core.chapters.story import find_event_at, get_story
-from kubelab.views.core.cursor import STATE, STEP, get_time_ns
+from kubelab.views.core.cursor import get_time_ns
 from kubelab.views.core.kind import BY_CHAPTER
 
 if TYPE_CHECKING:

@@ -9,12 +9,12 @@ from __future__ import annotations
 from collections.abc import Callable, Iterator
 
 from kubelab.api.clusterlike import ClusterLike
+from kubelab.explain import idle
+from kubelab.explain.chapter import ENDING, REPEAT, WAIT, Position
+from kubelab.explain.story import Story, get_story
+from kubelab.explain.waits import DEADLINE, EVICTION, MIN_WAIT_NS, list_pending_waits
 from kubelab.sim import time_skip
 from kubelab.sim.kernel import SECOND
-from kubelab.views.core import idle
-from kubelab.views.core.chapters.chapter import ENDING, REPEAT, WAIT, Position
-from kubelab.views.core.chapters.story import Story, get_story
-from kubelab.views.core.chapters.waits import DEADLINE, EVICTION, MIN_WAIT_NS, list_pending_waits
 
 Search = Iterator[None]
 

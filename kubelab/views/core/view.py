@@ -11,17 +11,17 @@ from collections.abc import Sequence
 from typing import Any
 
 from kubelab.api.clusterlike import ClusterLike
+from kubelab.explain.chapter import CHAPTER, STATE, STEP, Chapters
+from kubelab.explain.past import find_object
 from kubelab.sim.plurals import join_names
 from kubelab.sim.public import PublicApi
 from kubelab.views.core import by_chapter, causes, header, headline, playback, still
 from kubelab.views.core.arguments import Misuse, require_cluster, require_integer
-from kubelab.views.core.chapters.chapter import Chapters, is_part_of
 from kubelab.views.core.controls import dispatch
 from kubelab.views.core.controls.control import Control, Refused, Value
 from kubelab.views.core.controls.journal import get_journal, get_terminal, run_command
-from kubelab.views.core.cursor import CHAPTER, STATE, STEP, Cursor, get_time_ns
+from kubelab.views.core.cursor import Cursor, get_time_ns
 from kubelab.views.core.desk import get_desk, lock_of
-from kubelab.views.core.facts import find_object
 from kubelab.views.core.kind import (
     BY_CHAPTER,
     DETAIL_LEVELS,
@@ -30,6 +30,7 @@ from kubelab.views.core.kind import (
     draw_frame,
     get_detail_levels,
 )
+from kubelab.views.core.landing import is_part_of
 from kubelab.views.core.navigation import Navigation
 from kubelab.views.core.nesting import Nesting
 from kubelab.views.core.picture import WIDTH, Picture, find_changed_keys, find_removed_labels

@@ -76,9 +76,3 @@ class Words:
 
 
 plural = format_count
-
-
-def get_natural_sort_key(name: str) -> tuple[str, int, str]:
-    """Return a sort key that puts `node-2` before `node-10`."""
-    head = name.rstrip("0123456789")
-    return head, int(name[len(head) :] or 0), name

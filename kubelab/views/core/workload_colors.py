@@ -14,10 +14,10 @@ from functools import lru_cache, partial
 
 from kubelab.api.clusterlike import ClusterLike
 from kubelab.api.objects import get
+from kubelab.explain.index import MAX_SCANNED_EVENTS
 from kubelab.explain.writers import iter_causes
 from kubelab.sim.kernel import Event
 from kubelab.sim.trace import Trace
-from kubelab.views.core.cursor import MAX_SCANNED_EVENTS
 from kubelab.views.core.palette import SYSTEM_TONE, WORKLOAD_TONES
 
 TOP_LEVEL_KEYS = tuple(

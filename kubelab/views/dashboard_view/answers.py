@@ -11,18 +11,19 @@ from __future__ import annotations
 from typing import Any
 
 from kubelab.api import kinds
+from kubelab.explain.index import index_of
+from kubelab.explain.outages import list_stopped_components
+from kubelab.explain.past import find_object, split_name
 from kubelab.sim.kernel import Event
 from kubelab.views.controllers_view.view import KIND as CONTROLLERS
 from kubelab.views.core.cursor import Cursor
-from kubelab.views.core.desk import get_desk, index_of
-from kubelab.views.core.facts import find_object, split_name
+from kubelab.views.core.desk import get_desk
 from kubelab.views.core.kind import Kind
 from kubelab.views.dashboard_view import attention
 from kubelab.views.dashboard_view.reasons import KIND as REASONS
 from kubelab.views.etcd_view.view import KIND as ETCD
 from kubelab.views.kubelet_view.life import get_pod
 from kubelab.views.kubelet_view.view import KIND as KUBELET
-from kubelab.views.outages import list_stopped_components
 from kubelab.views.owners_view.view import KIND as OWNERS
 from kubelab.views.owners_view.view import OWNER_KINDS
 from kubelab.views.raft_view.view import KIND as RAFT

@@ -11,13 +11,13 @@ from typing import Any
 from kubelab.api.clusterlike import ClusterLike
 from kubelab.api.objects import get
 from kubelab.api.status_conditions import get_condition
+from kubelab.explain.idle import is_settled
+from kubelab.explain.milestones import is_well_formed
+from kubelab.explain.outages import Outages
+from kubelab.explain.summary import PARTITIONED, Trouble, summarize
 from kubelab.sim.kernel import SECOND, parse_timestamp
 from kubelab.views.cluster_view.frame import get_pod_state
-from kubelab.views.core.chapters.milestones import is_well_formed
-from kubelab.views.core.chapters.summary import PARTITIONED, Trouble, summarize
-from kubelab.views.core.idle import is_settled
 from kubelab.views.core.words import plural
-from kubelab.views.outages import Outages
 
 # Statuses that a healthy pod passes through.
 TRANSITIONAL_STATUSES = ("ContainerCreating", "PodInitializing", "Pending", "Running", "Completed")

@@ -12,6 +12,7 @@ from itertools import islice
 from typing import Any
 
 from kubelab.api.clusterlike import ClusterLike
+from kubelab.explain.outages import list_faults_until
 from kubelab.sim.kernel import Event
 from kubelab.views.cluster_view.frame import is_stop
 from kubelab.views.core.causes import format_elapsed
@@ -22,7 +23,6 @@ from kubelab.views.core.picture import Picture, draw_text
 from kubelab.views.core.shapes import draw_disc
 from kubelab.views.core.view import Kind
 from kubelab.views.core.words import Table, Words
-from kubelab.views.outages import list_faults_until
 
 MAX_EVENTS, NARROW = 5, 700
 

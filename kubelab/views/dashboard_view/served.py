@@ -14,11 +14,11 @@ from typing import TypeVar
 from weakref import WeakKeyDictionary
 
 from kubelab.api.clusterlike import ClusterLike, TerminalLike
+from kubelab.explain.story import get_story
 from kubelab.sim.interrupts import cancel_when
 from kubelab.sim.kernel import SECOND
 from kubelab.views.core import page
 from kubelab.views.core.bundling import bundle_module
-from kubelab.views.core.chapters.story import get_story
 from kubelab.views.core.controls.journal import OPEN_REMOTE_TERMINAL
 from kubelab.views.core.desk import PRIVATE_DESKS
 from kubelab.views.core.palette import DARK, LIGHT

@@ -10,16 +10,16 @@ from dataclasses import replace
 from typing import Any
 
 from kubelab.api.clusterlike import ClusterLike
+from kubelab.explain.chapter import ENDING, STEP
 from kubelab.views.architecture_view.drawing import draw
 from kubelab.views.architecture_view.view import KIND as ARCHITECTURE
 from kubelab.views.cluster_view import frame as board
 from kubelab.views.cluster_view.shown import LANDS_NS
 from kubelab.views.core import by_chapter
 from kubelab.views.core.arguments import require_one_of
-from kubelab.views.core.chapters.chapter import ENDING
 from kubelab.views.core.controls import additions, workloads
 from kubelab.views.core.controls.control import Control, Value
-from kubelab.views.core.cursor import STEP, Cursor
+from kubelab.views.core.cursor import Cursor
 from kubelab.views.core.desk import lock_of
 from kubelab.views.core.kind import BY_CHAPTER
 from kubelab.views.core.landing import are_alike

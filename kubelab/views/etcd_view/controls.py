@@ -10,7 +10,7 @@ from functools import partial
 from typing import Any
 
 from kubelab.api.etcdctl_lines import NEW_LEASE, STOP_WATCHES
-from kubelab.views.core.changes import read_key_at
+from kubelab.explain.past import read_key_at
 from kubelab.views.core.controls.control import (
     Control,
     join_command,

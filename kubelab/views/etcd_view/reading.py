@@ -5,7 +5,8 @@ from __future__ import annotations
 from typing import NamedTuple, TypedDict
 
 from kubelab.api.clusterlike import ClusterLike
-from kubelab.views.core.changes import diff_fields, read_key_at
+from kubelab.explain.past import read_key_at
+from kubelab.views.core.changes import diff_fields
 from kubelab.views.core.cursor import Cursor
 from kubelab.views.core.evidence import Fact, cite_key, constant
 

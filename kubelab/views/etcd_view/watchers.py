@@ -22,8 +22,9 @@ from kubelab.api.selectors import (
     parse_fields,
     parse_labels,
 )
+from kubelab.explain.outages import list_stopped_components
+from kubelab.explain.past import find_object, read_key_at
 from kubelab.sim.plurals import join_names
-from kubelab.views.core.changes import read_key_at
 from kubelab.views.core.etcd_journal import (
     TOO_OLD,
     USER_CLIENT,
@@ -33,9 +34,7 @@ from kubelab.views.core.etcd_journal import (
     is_expired_watch,
 )
 from kubelab.views.core.evidence import Fact, cite, compute
-from kubelab.views.core.facts import find_object
 from kubelab.views.core.palette import get_actor, get_label
-from kubelab.views.outages import list_stopped_components
 
 MAX_ROWS = 5
 REPLICA = re.compile(r"(apiserver|scheduler|controller-manager)(?:-(\d+))?")

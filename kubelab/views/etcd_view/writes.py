@@ -5,8 +5,9 @@ from __future__ import annotations
 from typing import Any
 
 from kubelab.api.clusterlike import ClusterLike
+from kubelab.explain.past import read_key_at
 from kubelab.explain.writers import get_author, list_messages
-from kubelab.views.core.changes import diff_fields, read_key_at
+from kubelab.views.core.changes import diff_fields
 from kubelab.views.core.etcd_journal import Entry, is_visible
 from kubelab.views.core.evidence import Fact, cite, cite_key, compute, constant
 from kubelab.views.core.palette import get_actor

@@ -5,16 +5,16 @@ from __future__ import annotations
 from kubelab.api.clusterlike import ClusterLike
 from kubelab.api.objects import get
 from kubelab.api.status_conditions import is_ready
+from kubelab.explain.chapter import ENDING, Chapter
+from kubelab.explain.index import index_of
+from kubelab.explain.milestones import Milestone, describe_action, is_action
+from kubelab.explain.outline import Outline, Wave
+from kubelab.explain.past import find_object
+from kubelab.explain.story import Story
+from kubelab.explain.transitions import NETWORK, USER
 from kubelab.explain.writers import iter_causes
 from kubelab.sim.kernel import Event
 from kubelab.sim.trace import Trace
-from kubelab.views.core.chapters.chapter import ENDING, Chapter
-from kubelab.views.core.chapters.milestones import Milestone, describe_action, is_action
-from kubelab.views.core.chapters.outline import Outline, Wave
-from kubelab.views.core.chapters.story import Story
-from kubelab.views.core.chapters.transitions import NETWORK, USER
-from kubelab.views.core.desk import index_of
-from kubelab.views.core.facts import find_object
 from kubelab.views.kubelet_view.life import get_pod
 
 

@@ -12,18 +12,19 @@ from typing import Any
 
 from kubelab.api.clusterlike import ClusterLike
 from kubelab.api.objects import Obj, get
+from kubelab.explain.chapter import STATE, STEP, Chapter
+from kubelab.explain.index import index_of
+from kubelab.explain.outages import Outages
+from kubelab.explain.past import find_object
+from kubelab.explain.story import Story
+from kubelab.explain.transitions import explain_unschedulable
 from kubelab.sim.kernel import Event
 from kubelab.sim.trace import Trace
 from kubelab.views.cluster_view.frame import get_pod_state
 from kubelab.views.core.arguments import find_similar_pods, parse_pod_name
-from kubelab.views.core.chapters.chapter import Chapter
-from kubelab.views.core.chapters.story import Story
-from kubelab.views.core.chapters.transitions import explain_unschedulable
-from kubelab.views.core.cursor import STATE, STEP, Cursor
+from kubelab.views.core.cursor import Cursor
 from kubelab.views.core.decisions import is_decision
-from kubelab.views.core.desk import index_of
 from kubelab.views.core.evidence import cite, cite_fields
-from kubelab.views.core.facts import find_object
 from kubelab.views.core.fonts import clip_text
 from kubelab.views.core.picture import Picture
 from kubelab.views.core.stand_ins import get_stand_in_name
@@ -40,7 +41,6 @@ from kubelab.views.kubelet_view.life import (
     get_pod,
     to_cri_name,
 )
-from kubelab.views.outages import Outages
 from kubelab.views.scheduler_view.queue import find_obstacle
 
 # CRI calls that only query state.

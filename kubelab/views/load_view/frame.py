@@ -13,9 +13,10 @@ from kubelab.addons.load.client import DEFAULT, get_loads
 from kubelab.addons.load.state import Load
 from kubelab.addons.load.statistics import SecondStats, compute_percentiles, get_merged_histogram
 from kubelab.api.clusterlike import ClusterLike
+from kubelab.explain.index import Index, index_of
 from kubelab.sim.kernel import SECOND, Event
-from kubelab.views.core.cursor import Cursor, Index
-from kubelab.views.core.desk import get_desk, index_of
+from kubelab.views.core.cursor import Cursor
+from kubelab.views.core.desk import get_desk
 from kubelab.views.core.evidence import cite
 from kubelab.views.load_view import markers
 

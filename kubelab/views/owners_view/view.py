@@ -14,7 +14,11 @@ from typing import Any, NamedTuple
 
 from kubelab.api.clusterlike import ClusterLike, SnapshotLike
 from kubelab.api.objects import Obj, get
+from kubelab.explain.actions import is_user_action
+from kubelab.explain.outages import Outages
+from kubelab.explain.past import find_object, split_name
 from kubelab.sim.kernel import Event
+from kubelab.sim.plurals import get_natural_sort_key
 from kubelab.sim.templates import format_subject
 from kubelab.sim.tree import EMPTY, memoize_by_identity
 from kubelab.views.cluster_view import story
@@ -22,14 +26,12 @@ from kubelab.views.cluster_view.frame import get_pod_state
 from kubelab.views.cluster_view.sources import cite_summary
 from kubelab.views.core.arguments import require_string
 from kubelab.views.core.cursor import Cursor
-from kubelab.views.core.decisions import is_user_action
 from kubelab.views.core.evidence import Fact, cite_object, compute
-from kubelab.views.core.facts import find_object, list_other_owners, split_name
+from kubelab.views.core.facts import list_other_owners
 from kubelab.views.core.stand_ins import get_stand_in_names
 from kubelab.views.core.view import Kind, View
-from kubelab.views.core.words import Table, Words, get_natural_sort_key, plural
+from kubelab.views.core.words import Table, Words, plural
 from kubelab.views.core.workload_colors import WorkloadColors, get_workload_colors
-from kubelab.views.outages import Outages
 from kubelab.views.owners_view import tree, trial
 
 OWNER_KINDS = (

@@ -12,18 +12,19 @@ from dataclasses import replace
 from typing import Any
 
 from kubelab.api.clusterlike import ClusterLike
+from kubelab.explain.chapter import STEP
+from kubelab.explain.past import inspect_at
 from kubelab.sim.kernel import Event
 from kubelab.sim.plurals import join_names
 from kubelab.views import sweeps
 from kubelab.views.core import by_chapter
 from kubelab.views.core.arguments import Misuse
 from kubelab.views.core.controls.control import Control
-from kubelab.views.core.cursor import STEP, Cursor
+from kubelab.views.core.cursor import Cursor
 from kubelab.views.core.evidence import Fact, cite, cite_fields, cite_state, compute, constant
 from kubelab.views.core.facts import HEAL
 from kubelab.views.core.kind import Side
 from kubelab.views.core.palette import get_actor
-from kubelab.views.core.past import inspect_at
 from kubelab.views.core.picture import Picture
 from kubelab.views.core.stand_ins import get_stand_in_name
 from kubelab.views.core.view import Kind, View

@@ -6,7 +6,7 @@ from typing import Any
 
 from kubelab.api.clusterlike import ClusterLike
 from kubelab.sim.kernel import Event
-from kubelab.views.core.chapters.stages import Stages
+from kubelab.views.core.stages import Stages
 
 
 def _list_causes_since(cluster: ClusterLike, event: Event, verbs: tuple[str, ...]) -> list[Event]:

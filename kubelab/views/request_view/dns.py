@@ -15,6 +15,8 @@ from typing import Any
 from kubelab.api.clusterlike import ClusterLike
 from kubelab.api.objects import EMPTY, Obj, get, labels_of, name_of
 from kubelab.api.status_conditions import is_ready
+from kubelab.explain.outages import list_stopped_components
+from kubelab.explain.past import find_object
 from kubelab.network import resolvconf
 from kubelab.network.addresses import is_address
 from kubelab.network.payloads import describe_reply
@@ -23,13 +25,11 @@ from kubelab.sim.plurals import join_names
 from kubelab.views.core.arguments import Misuse, parse_pod_name, require_one_of, require_string
 from kubelab.views.core.cursor import Cursor
 from kubelab.views.core.evidence import cite, cite_object
-from kubelab.views.core.facts import find_object
 from kubelab.views.core.palette import get_label
 from kubelab.views.core.view import Kind, View
 from kubelab.views.core.words import Table, Words, plural
 from kubelab.views.core.workload_colors import get_workload_tone
 from kubelab.views.entries import describe_hop
-from kubelab.views.outages import list_stopped_components
 from kubelab.views.request_view import play
 from kubelab.views.request_view.chapters import get_lookup_stages
 from kubelab.views.request_view.coredns_drawing import CoreDnsPod

@@ -25,10 +25,10 @@ from kubelab.api.objects import (
     namespace_of,
 )
 from kubelab.api.status_conditions import is_ready
+from kubelab.explain.past import find_object
 from kubelab.network.addresses import is_address
 from kubelab.views.core.arguments import Misuse, parse_pod_name, require_one_of
 from kubelab.views.core.controls.control import Control, join_command, make_field
-from kubelab.views.core.facts import find_object
 from kubelab.views.core.fonts import get_workload_name
 from kubelab.views.core.view import View
 from kubelab.views.pod_edits import (

@@ -6,8 +6,8 @@ from functools import lru_cache
 
 from kubelab.api.clusterlike import SnapshotLike
 from kubelab.api.objects import freeze, key_of
+from kubelab.explain.past import find_object
 from kubelab.views.core.controls.control import apply_manifest
-from kubelab.views.core.facts import find_object
 
 Manifest = dict[str, object]
 CLIENT_IMAGE = "registry.k8s.io/e2e-test-images/jessie-dnsutils:1.3"

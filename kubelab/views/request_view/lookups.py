@@ -12,10 +12,10 @@ from typing import Any, TypedDict
 
 from kubelab.api.clusterlike import ClusterLike
 from kubelab.api.objects import EMPTY, get
+from kubelab.explain.index import index_of
 from kubelab.network.payloads import describe_reply
 from kubelab.sim.kernel import Event
 from kubelab.views.core.arguments import Misuse
-from kubelab.views.core.desk import index_of
 from kubelab.views.core.evidence import Fact, cite, compute
 from kubelab.views.core.words import plural
 

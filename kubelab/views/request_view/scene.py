@@ -11,11 +11,11 @@ from typing import Any, TypedDict
 
 from kubelab.api.clusterlike import ClusterLike
 from kubelab.api.objects import Obj, get, key_of, labels_of
+from kubelab.explain.outages import Outages
+from kubelab.explain.past import find_object
 from kubelab.sim.kernel import Event
 from kubelab.views.core.evidence import Fact, cite, cite_object, compute
-from kubelab.views.core.facts import find_object
 from kubelab.views.core.workload_colors import get_workload_tone
-from kubelab.views.outages import Outages
 from kubelab.views.request_view.hops import (
     OUTSIDE,
     Arrow,

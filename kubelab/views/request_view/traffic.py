@@ -16,6 +16,9 @@ from urllib.parse import urlsplit
 
 from kubelab.api.clusterlike import ClusterLike
 from kubelab.api.objects import EMPTY, get, key_of
+from kubelab.explain.index import index_of
+from kubelab.explain.outages import list_stopped_components
+from kubelab.explain.past import find_object
 from kubelab.explain.writers import iter_causes
 from kubelab.sim.kernel import Event
 from kubelab.views import sweeps
@@ -23,15 +26,12 @@ from kubelab.views.core.arguments import Misuse, parse_pod_name, require_one_of,
 from kubelab.views.core.causes import format_elapsed
 from kubelab.views.core.controls.control import Control, join_command
 from kubelab.views.core.cursor import Cursor
-from kubelab.views.core.desk import index_of
 from kubelab.views.core.evidence import Fact, cite, compute
-from kubelab.views.core.facts import find_object
 from kubelab.views.core.palette import get_label
 from kubelab.views.core.picture import Picture
 from kubelab.views.core.view import Kind, View
 from kubelab.views.core.words import Table, Words, plural
 from kubelab.views.entries import describe_hop, get_last_rule_change
-from kubelab.views.outages import list_stopped_components
 from kubelab.views.request_view import play
 from kubelab.views.request_view.chapters import get_request_stages
 from kubelab.views.request_view.hops import OUTSIDE, describe_refusal, read_gates

@@ -6,7 +6,7 @@ from typing import Any
 
 from kubelab.api.clusterlike import ClusterLike
 from kubelab.sim.kernel import Event
-from kubelab.views.core.chapters.stages import Stages
+from kubelab.views.core.stages import Stages
 from kubelab.views.scheduler_view.model import count_steps
 from kubelab.views.scheduler_view.record import get_event_pod
 

@@ -10,10 +10,10 @@ from typing import Any
 from kubelab.api.objects import Obj, get, key_of, labels_of, name_of, namespace_of
 from kubelab.control_plane.scheduler.config.configuration import SCORING_STRATEGIES
 from kubelab.control_plane.scheduler.scheduler import Scheduler
+from kubelab.explain.past import find_object
 from kubelab.views import pod_edits, sweeps
 from kubelab.views.core.arguments import Misuse, parse_pod_name, require_one_of
 from kubelab.views.core.controls.control import Control, apply_manifest, make_choice
-from kubelab.views.core.facts import find_object
 from kubelab.views.core.fonts import get_workload_name
 from kubelab.views.core.view import View
 from kubelab.views.scheduler_view import draft, rules, scenes

@@ -15,15 +15,15 @@ from kubelab.api.clusterlike import ClusterLike
 from kubelab.api.objects import EMPTY, Obj, get, key_of
 from kubelab.api.origins import was_bound_before_history
 from kubelab.control_plane.scheduler.framework.pod_info import PodInfo, parse_pod
+from kubelab.explain.index import MAX_SCANNED_EVENTS, index_of
+from kubelab.explain.past import find_object
 from kubelab.sim.kernel import Event
+from kubelab.sim.plurals import get_natural_sort_key
 from kubelab.sim.templates import format_subject
 from kubelab.views.core.arguments import find_similar_pods
-from kubelab.views.core.cursor import MAX_SCANNED_EVENTS, Cursor
-from kubelab.views.core.desk import index_of
+from kubelab.views.core.cursor import Cursor
 from kubelab.views.core.evidence import Fact, compute
-from kubelab.views.core.facts import find_object
 from kubelab.views.core.stand_ins import get_stand_in_name
-from kubelab.views.core.words import get_natural_sort_key
 from kubelab.views.core.workload_colors import get_workload_tone
 from kubelab.views.scheduler_view import draft, needs, queue
 from kubelab.views.scheduler_view.nodes import (

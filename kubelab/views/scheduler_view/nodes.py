@@ -14,9 +14,10 @@ from kubelab.control_plane.scheduler.backend.cache import ZONE_LABELS
 from kubelab.control_plane.scheduler.config.configuration import load_settings
 from kubelab.control_plane.scheduler.framework.interface import CycleState
 from kubelab.control_plane.scheduler.whatif.rejections import build_snapshot_cycle
+from kubelab.explain.past import find_object
+from kubelab.sim.plurals import get_natural_sort_key
 from kubelab.views.core.evidence import Fact, cite_object, compute, constant
-from kubelab.views.core.facts import find_object
-from kubelab.views.core.words import get_natural_sort_key, plural
+from kubelab.views.core.words import plural
 from kubelab.views.scheduler_view.record import DecisionRecord, find_attempt
 from kubelab.views.scheduler_view.requirements import (
     Requirements,

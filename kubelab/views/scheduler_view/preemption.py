@@ -12,9 +12,9 @@ from kubelab.control_plane.scheduler.preemption.select_victims import (
     DisruptionBudget,
 )
 from kubelab.sim.kernel import Event
-from kubelab.sim.plurals import join_names
+from kubelab.sim.plurals import get_natural_sort_key, join_names
 from kubelab.views.core.evidence import cite, compute, constant
-from kubelab.views.core.words import get_natural_sort_key, plural
+from kubelab.views.core.words import plural
 from kubelab.views.scheduler_view.nodes import (
     Scene,
     describe_node,

@@ -15,11 +15,11 @@ from kubelab.api import devices
 from kubelab.api.clusterlike import ClusterLike, SnapshotLike
 from kubelab.api.objects import Obj, get, key_of, name_of, namespace_of
 from kubelab.control_plane.scheduler.scheduler import Scheduler
+from kubelab.explain.index import index_of
+from kubelab.explain.outages import Outages
+from kubelab.explain.past import find_object
 from kubelab.sim.kernel import Event
 from kubelab.views.core.arguments import format_missing_pod
-from kubelab.views.core.desk import index_of
-from kubelab.views.core.facts import find_object
-from kubelab.views.outages import Outages
 
 # The number of events to search for pods that were requeued.
 LOOK_BACK = 5_000

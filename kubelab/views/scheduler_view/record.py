@@ -20,10 +20,10 @@ from kubelab.control_plane.scheduler.framework.pod_info import parse_pod
 from kubelab.control_plane.scheduler.narration import build_event_detail, describe_requests
 from kubelab.control_plane.scheduler.scheduler import Scheduler
 from kubelab.control_plane.scheduler.whatif.decide import is_running, preview_pod
+from kubelab.explain.index import index_of
+from kubelab.explain.past import find_object
 from kubelab.sim.kernel import SECOND, Event
-from kubelab.views.core.desk import index_of
 from kubelab.views.core.evidence import Fact, read_field
-from kubelab.views.core.facts import find_object
 from kubelab.views.scheduler_view.draft import edit_pod
 
 if TYPE_CHECKING:

@@ -11,8 +11,8 @@ from kubelab.api.selectors import Requirement, parse_requirements
 from kubelab.control_plane.scheduler.backend.cache import ZONE_LABELS
 from kubelab.control_plane.scheduler.framework.pod_info import PodInfo, parse_pod
 from kubelab.control_plane.scheduler.framework.selectors import Selector, selector_matches
+from kubelab.explain.past import find_object
 from kubelab.views.core.evidence import Fact, cite_object
-from kubelab.views.core.facts import find_object
 
 HOSTNAME = "kubernetes.io/hostname"
 OPERATORS = {"In": "=", "NotIn": "≠", "Gt": ">", "Lt": "<"}

@@ -5,8 +5,8 @@ from __future__ import annotations
 from dataclasses import dataclass, field
 
 from kubelab.control_plane.scheduler.decision import NOMINATED
+from kubelab.sim.plurals import get_natural_sort_key
 from kubelab.views.core.evidence import Fact, cite_object, compute
-from kubelab.views.core.words import get_natural_sort_key
 from kubelab.views.scheduler_view.nodes import Scene, format_reasons
 from kubelab.views.scheduler_view.record import DecisionRecord
 

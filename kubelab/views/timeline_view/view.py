@@ -14,6 +14,7 @@ from itertools import pairwise
 from typing import Any
 
 from kubelab.api.clusterlike import ClusterLike
+from kubelab.explain.index import index_of
 from kubelab.sim.kernel import Event
 from kubelab.views import sweeps
 from kubelab.views.cluster_view.frame import is_stop as cluster_stop
@@ -21,7 +22,7 @@ from kubelab.views.core.arguments import Misuse, require_cluster, require_string
 from kubelab.views.core.causes import EFFECT_SEARCH_WINDOW, format_elapsed, narrate, summarize_event
 from kubelab.views.core.controls.control import Control
 from kubelab.views.core.cursor import Cursor
-from kubelab.views.core.desk import get_desk, index_of
+from kubelab.views.core.desk import get_desk
 from kubelab.views.core.evidence import cite, cite_fields
 from kubelab.views.core.palette import get_actor
 from kubelab.views.core.view import Kind, View

@@ -9,6 +9,7 @@ from itertools import count
 from typing import TYPE_CHECKING
 
 from kubelab.api.objects import name_of, namespace_of
+from kubelab.explain.chapter import STATE
 from kubelab.views.core.controls.control import (
     Commands,
     Control,
@@ -24,7 +25,6 @@ from kubelab.views.core.controls.control import (
 from kubelab.views.core.controls.dispatch import show_action
 from kubelab.views.core.controls.objects import get_snapshot
 from kubelab.views.core.controls.workloads import run_pod
-from kubelab.views.core.cursor import STATE
 
 if TYPE_CHECKING:
     from kubelab.views.core.view import View

@@ -8,9 +8,9 @@ from dataclasses import replace
 from typing import TYPE_CHECKING, Any
 from weakref import ref
 
+from kubelab.explain.chapter import ACTION
 from kubelab.views.core import by_chapter
 from kubelab.views.core.arguments import Misuse
-from kubelab.views.core.chapters.chapter import ACTION
 from kubelab.views.core.controls.control import (
     Control,
     Refused,

@@ -19,6 +19,7 @@ from weakref import ref
 from kubelab.api import etcdctl_lines
 from kubelab.api.client import verbs
 from kubelab.api.clusterlike import ClusterLike, TerminalLike
+from kubelab.explain.index import get_readings
 from kubelab.sim import time_skip
 from kubelab.sim.history import ExternalInput
 from kubelab.sim.kernel import Event
@@ -252,7 +253,7 @@ class Journal:
             self.undo_refusal = f"Undo is not available, because {error}."
             self.forget_actions()
         self._forget_later_starts()
-        get_desk(self.cluster).action_starts.append(len(self.cluster.trace))
+        get_readings(self.cluster).action_starts.append(len(self.cluster.trace))
         try:
             yield
         except BaseException as error:
@@ -282,12 +283,12 @@ class Journal:
     def _take_checkpoint(self, label: str, restore_view: RestoreView) -> Checkpoint:
         cluster, session = self.cluster, self.get_session()
         copies = cluster.fork(), session and session.copy_for(cluster, cluster)
-        records = tuple(self.entries), tuple(get_desk(cluster).action_starts)
+        records = tuple(self.entries), tuple(get_readings(cluster).action_starts)
         checkpoint = Checkpoint(label, *copies, *records, self.prompt, self.editor, restore_view)
         return checkpoint._replace(observed=tuple(self.observed))
 
     def _forget_later_starts(self) -> None:
-        starts = get_desk(self.cluster).action_starts
+        starts = get_readings(self.cluster).action_starts
         del starts[bisect_left(starts, len(self.cluster.trace)) :]
 
     def _get_refusal(self) -> str:
@@ -381,7 +382,7 @@ class Journal:
         self.entries[:], self.observed[:] = checkpoint.entries, checkpoint.observed
         self.prompt, self.editor = checkpoint.prompt, checkpoint.editor
         desk = get_desk(self.cluster)
-        desk.action_starts[:] = checkpoint.action_starts
+        desk.readings.action_starts[:] = checkpoint.action_starts
         desk.forget_trace()
         if checkpoint.restore_view is not None:
             checkpoint.restore_view()

@@ -9,7 +9,8 @@ from typing import TYPE_CHECKING
 from kubelab.api.clusterlike import ClusterLike, SnapshotLike
 from kubelab.api.objects import get, thaw
 from kubelab.api.quantity import to_whole_units
-from kubelab.views.core.chapters.milestones import get_workload, is_well_formed
+from kubelab.explain.milestones import get_workload, is_well_formed
+from kubelab.explain.past import find_object
 from kubelab.views.core.controls import workloads
 from kubelab.views.core.controls.control import (
     Control,
@@ -25,7 +26,7 @@ from kubelab.views.core.controls.control import (
 )
 from kubelab.views.core.controls.target import Target
 from kubelab.views.core.controls.traffic import list_traffic_controls
-from kubelab.views.core.facts import HEAL, find_object, format_taint, format_yaml
+from kubelab.views.core.facts import HEAL, format_taint, format_yaml
 
 if TYPE_CHECKING:
     from kubelab.views.core.view import View

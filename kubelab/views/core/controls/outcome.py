@@ -7,10 +7,10 @@ from collections.abc import Iterator
 
 from kubelab.api.clusterlike import ClusterLike, SnapshotLike
 from kubelab.api.objects import Obj, get, key_of, name_of, namespace_of
-from kubelab.sim.plurals import join_names
-from kubelab.views.core.chapters.milestones import get_workload, is_well_formed
-from kubelab.views.core.chapters.transitions import list_container_statuses
-from kubelab.views.core.words import get_natural_sort_key, plural
+from kubelab.explain.milestones import get_workload, is_well_formed
+from kubelab.explain.transitions import list_container_statuses
+from kubelab.sim.plurals import get_natural_sort_key, join_names
+from kubelab.views.core.words import plural
 
 # The kinds that a component creates again after they have been deleted.
 RECREATED_KINDS = ("Node", "ReplicaSet", "Service", "EndpointSlice", "PersistentVolumeClaim")

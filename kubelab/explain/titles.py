@@ -4,10 +4,9 @@ from __future__ import annotations
 
 from collections.abc import Container, Iterable, Sequence
 
-from kubelab.sim.plurals import join_names
-from kubelab.views.core.chapters.milestones import Milestone
-from kubelab.views.core.chapters.transitions import NETWORK, USER
-from kubelab.views.core.words import get_natural_sort_key, plural
+from kubelab.explain.milestones import Milestone
+from kubelab.explain.transitions import NETWORK, USER
+from kubelab.sim.plurals import format_count, get_natural_sort_key, join_names
 
 MAX_NOTE_LENGTH = 130
 COMMON_NOUNS = {
@@ -134,13 +133,13 @@ def _name_subjects(group: list[Milestone], more: str = "") -> str:
     is_ordinal = names[0].removeprefix(f"{group[0].group}-").isdigit()
     if len(names) == 1 and (not group[0].group or is_ordinal):
         return f"{noun.split()[-1]} {names[0]}"
-    counted = plural(len(names), more + noun)
+    counted = format_count(len(names), more + noun)
     if group[0].transition.label == "Blocked":
         # One failed read can hold up several pods on a node, but the trace names only one.
         counted = f"at least {counted}"
     if owned:
         owners = list(dict.fromkeys(one.group for one in group))
-        whose = join_names(owners) if len(owners) <= 3 else plural(len(owners), "workload")
+        whose = join_names(owners) if len(owners) <= 3 else format_count(len(owners), "workload")
         # "2 pods of a and b" would read as if a had both.
         return f"{counted} (of {whose})" if 1 < len(owners) <= 3 else f"{counted} of {whose}"
     return (
@@ -165,7 +164,9 @@ def _write_clause(group: list[Milestone], who: str) -> str:
         "s": "" if is_plural else "s",
         "note": shorten_note(" or ".join(list(latest)[:3])),
         "notes": join_names(distinct, 3 if len(distinct[0]) < 30 else 1 if who else 2),
-        "total": plural(sum(int(note) for note in notes if note.isdecimal()), "ready endpoint"),
+        "total": format_count(
+            sum(int(note) for note in notes if note.isdecimal()), "ready endpoint"
+        ),
     }
     text = group[0].transition.text
     if is_plural:

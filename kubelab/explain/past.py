@@ -12,6 +12,7 @@ from collections.abc import Callable
 from typing import Any, NamedTuple
 
 from kubelab.api.clusterlike import ClusterLike
+from kubelab.api.objects import Obj
 from kubelab.sim.kernel import Event
 
 # The number of results to cache before and after the requested event.
@@ -76,3 +77,25 @@ def inspect_at(cluster: ClusterLike, event: int, look: Callable[[Any], Any]) -> 
 def _is_valid(kept: ReplayCache, trace: Any) -> bool:
     """Check whether the trace still matches the replay. After a rewind, it may not."""
     return kept.last.id <= len(trace) and trace[kept.last.id - 1] == kept.last
+
+
+def read_key_at(cluster: ClusterLike, revision: int, key: str) -> Any:
+    """Return a key's value and metadata at a revision, or None if the key did not exist."""
+    entries = cluster.at(revision=revision).keys(key)
+    return next((kv for kv in entries if kv.key.decode("utf-8", "replace") == key), None)
+
+
+def split_name(name: str) -> tuple[str, str]:
+    """Split `namespace/name` into its two parts."""
+    namespace, _, short = name.rpartition("/")
+    return namespace, short
+
+
+def find_object(moment: Any, kind: str, name: str) -> Obj | None:
+    """Return an object from a snapshot, or None if it cannot be read."""
+    namespace, short = split_name(name)
+    try:
+        obj = moment.get(kind, short, namespace or "default")
+    except Exception:
+        return None
+    return obj if isinstance(obj, dict) else None  # type: ignore[return-value]

@@ -4,15 +4,15 @@ from __future__ import annotations
 
 from typing import NamedTuple
 
+from kubelab.explain.waits import Wait
 from kubelab.sim.tables import Table, Tabular
 from kubelab.sim.times import to_datetime
-from kubelab.sim.trace import Trace, format_time_of_day
-from kubelab.views.core.chapters.waits import Wait
-from kubelab.views.core.cursor import CHAPTER, STATE, Cursor
-from kubelab.views.core.landing import find_decision_for_write
+from kubelab.sim.trace import format_time_of_day
 
 ACTION, CHANGE, REPEAT, WAIT, ENDING = "action", "change", "repeat", "wait", "ending"
 
+# What a frame presents: one step, the end of a chapter, or the state without any step.
+STEP, CHAPTER, STATE = range(3)
 # An event, a part of it and what the frame shows. Positions sort in the order of the story.
 Position = tuple[int, int, int]
 
@@ -47,21 +47,6 @@ class Chapter(NamedTuple):
     @property
     def position(self) -> Position:
         return self.end, self.part, STATE if self.kind in (WAIT, ENDING) else CHAPTER
-
-
-def is_part_of(trace: Trace, step: int, chapter: Chapter) -> bool:
-    """Check whether a step, or the decision behind its write, leads to what a chapter tells."""
-    sources = {step, find_decision_for_write(trace, trace[step - 1]) or step}
-    visited: set[int] = set()
-    for number in chapter.events:
-        while number >= min(sources) and number not in visited:
-            visited.add(number)
-            number = trace[number - 1].cause or 0
-    return not visited.isdisjoint(sources)
-
-
-def get_position(cursor: Cursor) -> Position:
-    return cursor.event, cursor.part, cursor.shows
 
 
 class Chapters(Tabular, list[Chapter]):

@@ -11,15 +11,15 @@ from kubelab.api.clusterlike import ClusterLike
 from kubelab.api.objects import Obj, freeze, get, namespace_of
 from kubelab.control_plane.controllers.deployment.rolling import REVISION
 from kubelab.control_plane.controllers.podautoscaler.horizontal import HorizontalController
+from kubelab.explain import transitions
+from kubelab.explain.actions import REJECTION_CODES, is_direct_etcd_write, is_user_action
+from kubelab.explain.idle import RAFT_TIMERS
+from kubelab.explain.past import read_key_at
+from kubelab.explain.transitions import NETWORK, USER, Transition
 from kubelab.explain.writers import iter_causes
 from kubelab.sim.kernel import SECOND, Event
 from kubelab.sim.templates import format_subject
 from kubelab.sim.trace import Trace
-from kubelab.views.core.changes import read_key_at
-from kubelab.views.core.chapters import transitions
-from kubelab.views.core.chapters.transitions import NETWORK, USER, Transition
-from kubelab.views.core.decisions import REJECTION_CODES, is_direct_etcd_write, is_user_action
-from kubelab.views.core.idle import RAFT_TIMERS
 
 HEARTBEAT_KEYS = ("/registry/leases/", "/registry/events/", "/registry/masterleases/", "compact_")
 # These only accompany other objects, unless the user writes them.

@@ -7,11 +7,11 @@ from collections.abc import Iterable
 
 from kubelab.api.clusterlike import ClusterLike
 from kubelab.api.objects import Obj, get, key_of
+from kubelab.explain.index import index_of
+from kubelab.explain.past import inspect_at
 from kubelab.node.runtime.cri.api import RUNNING
 from kubelab.sim.kernel import Event, World
 from kubelab.sim.links import Links
-from kubelab.views.core.desk import index_of
-from kubelab.views.core.past import inspect_at
 
 # Components that should always run. Others also stop routinely, when their pods are deleted.
 PERMANENT = ("etcd-", "apiserver-", "controller-manager", "scheduler", "kubelet/", "runtime/")

@@ -5,32 +5,30 @@ from __future__ import annotations
 from bisect import bisect_left, bisect_right
 
 from kubelab.api.clusterlike import ClusterLike
-from kubelab.sim.kernel import SECOND, Event
-from kubelab.sim.trace import Trace
-from kubelab.views.core import idle
-from kubelab.views.core.chapters import waits
-from kubelab.views.core.chapters.chapter import ENDING, Chapter
-from kubelab.views.core.chapters.invocations import is_same_invocation
-from kubelab.views.core.chapters.milestones import (
+from kubelab.explain import idle, waits
+from kubelab.explain.chapter import ENDING, Chapter
+from kubelab.explain.index import MAX_SCANNED_EVENTS, get_readings, index_of
+from kubelab.explain.invocations import is_same_invocation
+from kubelab.explain.milestones import (
     BOOT_NS,
     Milestone,
     MilestoneReader,
     describe_action,
     is_action,
 )
-from kubelab.views.core.chapters.outline import (
+from kubelab.explain.outages import Outages
+from kubelab.explain.outline import (
     MAX_WAVE_NS,
     WAVE_GAP_NS,
     Outline,
     Wave,
     build_wait_chapter,
 )
-from kubelab.views.core.chapters.summary import summarize
-from kubelab.views.core.chapters.transitions import NODE, USER
-from kubelab.views.core.chapters.waits import MIN_WAIT_NS, Wait
-from kubelab.views.core.cursor import MAX_SCANNED_EVENTS
-from kubelab.views.core.desk import get_desk, index_of
-from kubelab.views.outages import Outages
+from kubelab.explain.summary import summarize
+from kubelab.explain.transitions import NODE, USER
+from kubelab.explain.waits import MIN_WAIT_NS, Wait
+from kubelab.sim.kernel import SECOND, Event
+from kubelab.sim.trace import Trace
 
 # A chain of the user's actions within this time, such as several kubectl commands, is one story.
 SAME_STORY_NS = 100_000_000
@@ -251,7 +249,7 @@ def find_event_at(trace: Trace, ns: int, earliest: int) -> int:
 
 
 def _list_starts(cluster: ClusterLike) -> list[int]:
-    start_filter = _StartFilter(get_desk(cluster).action_starts)
+    start_filter = _StartFilter(get_readings(cluster).action_starts)
     return index_of(cluster, "stories", start_filter).ids.get("start", [])
 
 
@@ -268,7 +266,7 @@ def _has_recent_fault(cluster: ClusterLike) -> bool:
 
 def get_story(cluster: ClusterLike, event: int) -> Story:
     """Return the up-to-date story that an event belongs to."""
-    trace, stories = cluster.trace, get_desk(cluster).stories
+    trace, stories = cluster.trace, get_readings(cluster).stories
     starts = _list_starts(cluster)
     at = bisect_right(starts, event)
     start = starts[at - 1] if at else trace.begins + 1

@@ -12,19 +12,18 @@ from kubelab.api.clusterlike import ClusterLike, SnapshotLike
 from kubelab.api.objects import Obj, get, key_of, name_of, namespace_of
 from kubelab.api.podstatus import PodSummary, is_true
 from kubelab.api.status_conditions import get_condition
+from kubelab.explain import transitions
+from kubelab.explain.index import index_of
+from kubelab.explain.milestones import get_workload, is_well_formed
+from kubelab.explain.outages import Outages, list_stopped_components, list_unstarted_components
+from kubelab.explain.past import inspect_at
+from kubelab.explain.titles import shorten_note, to_lower
+from kubelab.explain.transitions import get_replica_failure
 from kubelab.sim.kernel import SECOND, Event, World, to_datetime
 from kubelab.sim.links import Links, get_role
-from kubelab.sim.plurals import join_names
+from kubelab.sim.plurals import format_count, join_names
 from kubelab.sim.templates import format_subject
 from kubelab.sim.times import format_timestamp
-from kubelab.views.core.chapters import transitions
-from kubelab.views.core.chapters.milestones import get_workload, is_well_formed
-from kubelab.views.core.chapters.titles import shorten_note, to_lower
-from kubelab.views.core.desk import index_of
-from kubelab.views.core.facts import get_replica_failure
-from kubelab.views.core.past import inspect_at
-from kubelab.views.core.words import plural
-from kubelab.views.outages import Outages, list_stopped_components, list_unstarted_components
 
 MAX_PROBLEMS = 2
 # An Event about creating a pod. The group is the pod's name without its suffix.
@@ -55,7 +54,7 @@ class Summary(NamedTuple):
     def describe_troubles(self, most: int = MAX_PROBLEMS) -> str:
         troubles = [*self.problems[:most], *self.faults[:most]]
         rest = len(self.problems) + len(self.faults) - len(troubles)
-        return "; ".join(troubles) + (f"; and {plural(rest, 'more problem')}" if rest else "")
+        return "; ".join(troubles) + (f"; and {format_count(rest, 'more problem')}" if rest else "")
 
 
 def summarize(cluster: ClusterLike, event: int) -> Summary:
@@ -115,9 +114,9 @@ def summarize(cluster: ClusterLike, event: int) -> Summary:
     own = [pod for pod in pods if namespace_of(pod) != "kube-system"]
     completed = sum(get(pod, "status", "phase") == "Succeeded" for pod in own)
     ready = sum(is_true(pod.get("status"), "Ready") for pod in own)
-    counts = f"{len(nodes) - len(unready):,} of {plural(len(nodes), 'node')}"
+    counts = f"{len(nodes) - len(unready):,} of {format_count(len(nodes), 'node')}"
     if len(own) > completed:
-        counts += f" and {ready:,} of {plural(len(own) - completed, 'application pod')}"
+        counts += f" and {ready:,} of {format_count(len(own) - completed, 'application pod')}"
     counts += " is" if len(nodes) == 1 and len(own) == completed else " are"
     counts += " reported Ready" if faults else " Ready"
     deployments = _list(snapshot, "Deployment")
@@ -132,12 +131,12 @@ def summarize(cluster: ClusterLike, event: int) -> Summary:
         if is_true(job.get("status"), "Suspended")
     ]
     if completed:
-        counts += f", and {plural(completed, 'pod')} completed"
+        counts += f", and {format_count(completed, 'pod')} completed"
     elif not own and not leftovers:
         counts += ", and there are no application pods"
     if leftovers:
         has_failed = any(get(pod, "status", "phase") == "Failed" for pod in pods)
-        listed = plural(leftovers, "other failed pod" if has_failed else "failed pod")
+        listed = format_count(leftovers, "other failed pod" if has_failed else "failed pod")
         counts += f"; {listed} {'are' if leftovers > 1 else 'is'} still listed"
     problems: list[str] = [
         _attach(f"Job {name_of(job)} has failed", "Job", job)
@@ -158,7 +157,7 @@ def summarize(cluster: ClusterLike, event: int) -> Summary:
             _is_in_liveness_loop(world, pod) or _was_just_killed_again(snapshot, pod, world.now)
             for pod in own
         ):
-            problems.append(f"the liveness probe keeps failing in {plural(failing, 'pod')}")
+            problems.append(f"the liveness probe keeps failing in {format_count(failing, 'pod')}")
     for scaler in _list(snapshot, "HorizontalPodAutoscaler"):
         active = get_condition(scaler, "ScalingActive")
         if active.get("status") == "False":
@@ -317,7 +316,7 @@ def _iter_failing_loads(cluster: ClusterLike, event: int) -> Iterator[str]:
         failed = sum(number for _, number in last.failures)
         if failed and last.event > trace.begins:
             if trace[event - 1].ns - trace[last.event - 1].ns <= SECOND:
-                total = plural(last.requests, "request")
+                total = format_count(last.requests, "request")
                 yield f"{failed:,} of {total} to {load.spec.url} failed in the last second"
 
 
@@ -340,7 +339,7 @@ def _iter_pod_problems(
         sorted(groups.items())
     ):
         who = (
-            f"{plural(len(group), 'pod')} of {workload}"
+            f"{format_count(len(group), 'pod')} of {workload}"
             if get_workload(group[0])
             else f"pod {workload}"
         )
@@ -445,7 +444,9 @@ def _iter_missing_pods(
                 reason = shorten_note(refusal.rpartition(" is forbidden: ")[2])
                 yield _describe_refusal(snapshot, kind, obj, reason)
             elif has_faults:
-                amount = "no pods" if kind == "Job" else f"{count} of its {plural(wanted, 'pod')}"
+                amount = (
+                    "no pods" if kind == "Job" else f"{count} of its {format_count(wanted, 'pod')}"
+                )
                 is_stale = get(obj, "status", "replicas") == wanted
                 note = ", and its status is out of date" if is_stale else ""
                 yield f"{kind} {name_of(obj)} has {amount}{note}"

@@ -12,8 +12,7 @@ from typing import NamedTuple, TypeGuard
 from kubelab.api.objects import Obj, get
 from kubelab.api.podstatus import PodSummary, is_true
 from kubelab.api.status_conditions import get_condition
-from kubelab.sim.plurals import join_names
-from kubelab.views.core.words import plural
+from kubelab.sim.plurals import format_count, join_names
 
 USER, NETWORK, NODE, SCALING, STORAGE = "user", "network", "node", "scaling", "storage"
 STORAGE_KINDS = ("PersistentVolumeClaim", "PersistentVolume", "VolumeAttachment")
@@ -116,7 +115,7 @@ def describe_edit(old: Obj, new: Obj) -> Transition:
 def summarize_update(old: Obj, new: Obj) -> str:
     """Say what an update changes, in a clause that follows the object's name."""
     if new["kind"] == "EndpointSlice":
-        total = plural(len(new.get("endpoints") or ()), "endpoint")
+        total = format_count(len(new.get("endpoints") or ()), "endpoint")
         return f"it now has {len(_list_ready_endpoints(new))} of {total} ready"
     if fields := _list_changed_fields(old, new):
         return f"the change is {join_names(fields, 2).replace(' is removed', ' (removed)')}"
@@ -382,3 +381,11 @@ def _iter_differences(old: object, new: object, path: str) -> Iterator[str]:
         yield f"{path}={str(new).lower() if isinstance(new, bool) else new}"
     else:
         yield path
+
+
+def get_replica_failure(obj: Obj) -> str:
+    """Return the reason why the API server rejects a workload's pods, or an empty string."""
+    for item in get(obj, "status", "conditions") or ():
+        if item.get("type") == "ReplicaFailure" and item.get("status") == "True":
+            return str(item.get("message", "")).rpartition(" is forbidden: ")[2]
+    return ""

@@ -25,14 +25,14 @@ from kubelab.control_plane.controllers.nodelifecycle.node_lifecycle_controller i
     MONITOR_PERIOD_SECONDS,
 )
 from kubelab.control_plane.controllers.podautoscaler import horizontal
+from kubelab.explain.outages import list_stopped_components
+from kubelab.explain.past import find_object
+from kubelab.explain.transitions import PRESSURES
 from kubelab.explain.writers import iter_causes
 from kubelab.node.kubelet.node import runtime_state
 from kubelab.sim.kernel import SECOND, Event, World
 from kubelab.sim.templates import format_subject
 from kubelab.sim.trace import Trace
-from kubelab.views.core.chapters.transitions import PRESSURES
-from kubelab.views.core.facts import find_object
-from kubelab.views.outages import list_stopped_components
 
 # A shorter pause is not worth a chapter.
 MIN_WAIT_NS = 7 * SECOND

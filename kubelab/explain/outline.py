@@ -10,17 +10,17 @@ from __future__ import annotations
 from collections.abc import Sequence
 from dataclasses import dataclass
 
-from kubelab.sim.kernel import SECOND
-from kubelab.views.core.chapters.chapter import ACTION, CHANGE, REPEAT, WAIT, Chapter
-from kubelab.views.core.chapters.milestones import Milestone
-from kubelab.views.core.chapters.titles import (
+from kubelab.explain.chapter import ACTION, CHANGE, REPEAT, WAIT, Chapter
+from kubelab.explain.milestones import Milestone
+from kubelab.explain.titles import (
     join_clauses,
     write_outcomes,
     write_repeat_title,
     write_title,
 )
-from kubelab.views.core.chapters.transitions import NETWORK, USER
-from kubelab.views.core.chapters.waits import UNNAMED, Timer, Wait, format_duration
+from kubelab.explain.transitions import NETWORK, USER
+from kubelab.explain.waits import UNNAMED, Timer, Wait, format_duration
+from kubelab.sim.kernel import SECOND
 
 WAVE_GAP_NS = SECOND // 4
 # A cluster that never pauses still has to finish its waves.

@@ -9,10 +9,10 @@ from collections.abc import Callable, Hashable
 from itertools import takewhile
 from typing import NamedTuple
 
+from kubelab.explain.chapter import CHANGE, Chapter
+from kubelab.explain.outline import MAX_CHAPTERS
 from kubelab.sim.kernel import Event
 from kubelab.sim.trace import Trace
-from kubelab.views.core.chapters.chapter import CHANGE, Chapter
-from kubelab.views.core.chapters.outline import MAX_CHAPTERS
 from kubelab.views.core.cursor import Stops
 
 # The number of stops to read on either side of the current one.

@@ -1,4 +1,4 @@
-"""The records in which components say why they act.
+"""The records in which components say why they act, and why something waits.
 
 A component calls `Component.decide` at the line where it decides. The requests that it then sends
 carry the decision, and the event that stores each write records it together with its author. The
@@ -67,3 +67,33 @@ class Origin(NamedTuple):
     def to_detail(self) -> dict[str, object]:
         names = ("author", DECISION_KEY, "request_event", "call_event")
         return {name: value for name, value in zip(names, self, strict=True) if value}
+
+
+class Hold(NamedTuple):
+    """Why a subject is waiting, as recorded by the component that makes it wait.
+
+    Attributes:
+        subject: What waits.
+        holder: The name of the component.
+        reason: A key of the table in `explain/hold_reasons.py`.
+        values: The values that the reason's sentences refer to.
+        until_ns: When the holder will next act on its own, or 0 if it has no such time.
+        since_ns: When the subject began to wait for this reason.
+        event: The event that recorded these values.
+        on: The object that the hold waits on in turn, such as a claim. It may not exist.
+        controller: The controller within the holder, if any.
+        slot: A holder has one hold for each subject and slot, so a new one replaces the old.
+        uid: The subject's UID, where a later object may get the same name.
+    """
+
+    subject: Subject
+    holder: str
+    reason: str
+    values: Obj
+    until_ns: int
+    since_ns: int
+    event: int
+    on: Subject | None = None
+    controller: str = ""
+    slot: str = ""
+    uid: str = ""

@@ -262,12 +262,14 @@ class Clock(Component):
         """
         world, before = self.world, self.now
         world.now += gap_ns
+
+        def move(due: int) -> int:
+            return max(due, world.now + min(due - before, SHORT_TIMER_NS))
+
         for heap in (world.work, world.periodic):
-            heap[:] = [
-                (max(due, world.now + min(due - before, SHORT_TIMER_NS)), *rest)
-                for due, *rest in heap
-            ]
+            heap[:] = [(move(due), *rest) for due, *rest in heap]
             heapify(heap)
+        world.holds.postpone(world, move)
         for component in self._list_started_components():
             component.on_wake(gap_ns)
         world.background = True
@@ -278,6 +280,7 @@ class Clock(Component):
         world = self.world
         world.logbook.update(world.trace)
         world.logbook.retain(world.components)
+        world.holds.discard(event)
         world.trace.horizon, world.trace.firsts = event, {}
         # A canceled timer stays queued until it is due, and is never forgotten if it had fired.
         for heap in (world.work, world.periodic):

@@ -34,7 +34,7 @@ class HousekeepingMixin(Component):
     """The `APIServer` mixin that runs background maintenance."""
 
     service_cidrs: tuple[str, ...]
-    release: str
+    image_tag: str
     restored: bool
     watched: bool
 
@@ -92,7 +92,7 @@ class HousekeepingMixin(Component):
         chance = self.world.get_rng(f"{self.name}/roles")
         # A control plane without static pods starts as a whole, so it gets its accounts at once.
         for request in bootstrap.iter_bootstrap_transactions(
-            chance, self.timestamp, self.service_cidrs, with_accounts=not self.release
+            chance, self.timestamp, self.service_cidrs, with_accounts=not self.image_tag
         ):
             self.etcd("txn", request, "on_roles_seeded")
 

@@ -57,7 +57,7 @@ class APIServer(CacherMixin, WebhookMixin):
 
     # Settings from the static pod manifest, if there is one: bootstrap token authentication, the
     # release, and the serving certificate with its expiry time.
-    bootstrap_tokens, release, certificate, certificate_ends = False, "", "", 0
+    bootstrap_tokens, image_tag, certificate, certificate_ends = False, "", "", 0
     # More settings from the manifest: anonymous access, authorizers, admission plugins, the node
     # port range and default tolerations (see `node/kubeadm/flag_effects.py`).
     anonymous_auth, authorizers = True, rbac.AUTHORIZERS

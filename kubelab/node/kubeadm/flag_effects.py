@@ -122,7 +122,7 @@ def parse_seconds(text: str) -> float:
 def configure_api_server(server: Any, given: Mapping[str, str], process: Process) -> list[str]:
     """Apply the API server's flags, and return the requested plugins that are not simulated."""
     server.allow_privileged = given.get("allow-privileged") in TRUE_VALUES
-    server.release = process.config.image.rpartition(":")[2]
+    server.image_tag = process.config.image.rpartition(":")[2]
     server.bootstrap_tokens = given.get("enable-bootstrap-token-auth") in TRUE_VALUES
     server.anonymous_auth = given.get("anonymous-auth", "true") in TRUE_VALUES
     modes = tuple(mode for mode in given.get("authorization-mode", "").split(",") if mode)

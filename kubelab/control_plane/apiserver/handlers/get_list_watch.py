@@ -61,7 +61,7 @@ def serve_non_resource(server: APIServer, request: Request) -> Response:
         server.now,
         absent,
         stores=server.stores,
-        release=server.release,
+        release=server.image_tag,
     )
     if response is not None:
         server.note(code=response.status)

@@ -1,0 +1,456 @@
+"""Every reason for which a component holds something up, with the words that explain it.
+
+The texts are templates (see `sim/templates.py`) for a hold's values. They can also use `{subject}`
+and `{on}`, which name an object with its kind, and `{who}`, which names the holder. The comment
+above a row lists the values that its texts leave out, and what the hold waits on.
+
+`tests/explain/hold_checker.py` has a predicate for each reason, which must be true while it lasts.
+"""
+
+from __future__ import annotations
+
+from typing import NamedTuple
+
+
+class HoldReason(NamedTuple):
+    """How to explain one reason.
+
+    Attributes:
+        label: The short name, for the chapter strip and a countdown.
+        sentence: A clause about the subject, without a final period.
+        purpose: What follows "The kubelet waits 20 s". It fits several subjects at once.
+        rule: The rule of Kubernetes behind the hold, as a sentence.
+        remedy: What ends the hold, if that is certain.
+        blocks: Whether the subject falls short of its desired state. A schedule does not block.
+        recurs: Whether its time can be set again forever, so that a story can end on it.
+        is_retry: Whether it is a back-off after a failure.
+    """
+
+    label: str
+    sentence: str
+    purpose: str
+    rule: str = ""
+    remedy: str = ""
+    blocks: bool = True
+    recurs: bool = False
+    is_retry: bool = False
+
+
+def _retry(sentence: str, rule: str = "", remedy: str = "") -> HoldReason:
+    rule = rule or "Repeated failures are retried slowly."
+    purpose = "before it tries again"
+    return HoldReason("Back-off", sentence, purpose, rule, remedy, recurs=True, is_retry=True)
+
+
+def _timer(
+    label: str, sentence: str, purpose: str, rule: str = "", *, recurs: bool = False
+) -> HoldReason:
+    return HoldReason(label, sentence, purpose, rule, blocks=False, recurs=recurs)
+
+
+HOLD_REASONS = {
+    # Any controller. The subject is the object that it reconciles.
+    # `code` is the HTTP status.
+    "refused": _retry("a request for {subject} is refused: {message:…}"),
+    # `message` and `code` describe the failed request, if there was one.
+    "retry": _retry("{who} keeps failing to reconcile {subject}"),
+    "requeue": _timer(
+        "Requeue", "{who} will reconcile {subject} again", "before it reconciles again", recurs=True
+    ),
+    # Workloads.
+    # `surge`, `unavailable`. A Deployment waits on its new ReplicaSet.
+    "maxUnavailable": HoldReason(
+        "maxUnavailable",
+        "{subject} keeps its old pods, because {least} must stay available (maxUnavailable is "
+        "{unavailable})",
+        "for new pods to become available",
+        "maxSurge limits the extra pods, and maxUnavailable limits the missing ones.",
+    ),
+    # On an old pod.
+    "Recreate": HoldReason(
+        "Recreate",
+        "{subject} starts no new pod until all the old ones have stopped (Recreate)",
+        "for the old pods to stop",
+        "With the Recreate strategy, old and new pods never run together.",
+    ),
+    "paused": HoldReason(
+        "Paused",
+        "the rollout of {subject} is paused",
+        "for the rollout to be resumed",
+        remedy="Resume it with kubectl rollout resume.",
+    ),
+    "progress deadline": _timer(
+        "Deadline",
+        "{subject} has {seconds} s to make progress (progressDeadlineSeconds)",
+        "for the rollout's progress deadline",
+        recurs=True,
+    ),
+    "minReadySeconds": HoldReason(
+        "minReadySeconds",
+        "a pod of {subject} is available only after it has been Ready for {seconds} s",
+        "for new pods to stay Ready (minReadySeconds)",
+    ),
+    "ordered": HoldReason(
+        "In order",
+        "{subject} goes no further until {on} is Ready",
+        "for the previous pod to be Ready",
+        "A StatefulSet handles its pods in order, one at a time.",
+    ),
+    "ordered removal": HoldReason(
+        "In order",
+        "{subject} goes no further until {on} is gone",
+        "for the previous pod to be gone",
+        "A StatefulSet removes its pods one at a time, starting with the last.",
+    ),
+    "name taken": HoldReason(
+        "Name taken",
+        "{subject} cannot replace {on} until the old pod of that name is gone",
+        "for the old pod to give up its name",
+        "A StatefulSet never has two pods with the same name.",
+    ),
+    "old claim": HoldReason(
+        "Old claim",
+        "{subject} cannot start pod {pod} until the old {on} is gone",
+        "for an old claim to be deleted",
+    ),
+    "failed daemon": _retry("the pods of {subject} keep failing on {node}"),
+    "job back-off": HoldReason(
+        "Back-off",
+        "{subject} delays its next pod after {failed:failure}",
+        "for the Job's back-off to end",
+        "The delay starts at 10 s and doubles with each failure.",
+    ),
+    "job deadline": _timer(
+        "Job deadline",
+        "{subject} may run for {seconds} s (activeDeadlineSeconds)",
+        "for the Job's deadline",
+    ),
+    # A Job or a CronJob.
+    "suspended": _timer("Suspended", "{subject} is suspended", "to be resumed"),
+    "schedule": _timer(
+        "Schedule",
+        "{subject} runs on the schedule {schedule}",
+        "for the next scheduled time",
+        recurs=True,
+    ),
+    "Forbid": HoldReason(
+        "Forbid",
+        "{subject} starts no Job while {on} is running (concurrencyPolicy is Forbid)",
+        "for the previous Job to finish",
+    ),
+    "TTL": _timer(
+        "TTL",
+        "{subject} is kept for {seconds} s after it finished (ttlSecondsAfterFinished)",
+        "for the finished Job's TTL to expire",
+    ),
+    # On a pod that is not Ready, if there is one. It blocks only a client that wants to evict.
+    "budget": _timer(
+        "Budget",
+        "{subject} allows no eviction, because it requires {least:healthy pod} and has {healthy}",
+        "for more healthy pods",
+        "An eviction is refused if it would leave too few healthy pods.",
+    ),
+    # Services.
+    "no matching pods": HoldReason(
+        "No pods",
+        "{subject} has no endpoints, because no pod matches {selector}",
+        "for a pod that matches the selector",
+    ),
+    "load balancer": HoldReason(
+        "Cloud",
+        "the cloud is creating a load balancer for {subject}",
+        "for the cloud's load balancer",
+    ),
+    "no free address": _retry("the cloud has no free address for {subject}"),
+    # Claims and volumes.
+    # On the StorageClass.
+    "no class": HoldReason(
+        "No class",
+        "{subject} gets no volume, because {on} does not exist",
+        "for the StorageClass",
+        remedy="Create {on}, or recreate the claim with a class that exists.",
+    ),
+    "no volume": HoldReason(
+        "No volume",
+        "no volume matches {subject}, and it has no StorageClass that could create one",
+        "for a matching volume",
+        remedy="Create a PersistentVolume that matches the claim.",
+    ),
+    # On the PersistentVolume.
+    "named volume": HoldReason(
+        "No volume", "{subject} cannot be bound to {on}: {message}", "for the requested volume"
+    ),
+    "first consumer": _timer(
+        "No consumer",
+        "{subject} is bound only when a pod that uses it is scheduled (WaitForFirstConsumer)",
+        "for a pod that uses the claim",
+    ),
+    "provisioner": HoldReason(
+        "Provisioner",
+        "{subject} has no volume, because the provisioner {provisioner} has not created one",
+        "for the provisioner",
+    ),
+    # A pod, on the pod that uses the volume or else on that node.
+    "attached elsewhere": HoldReason(
+        "Multi-Attach",
+        "{subject} cannot use volume {volume}, which is still attached to {node}",
+        "for the volume to be detached",
+        "A ReadWriteOnce volume is attached to one node at a time.",
+    ),
+    # A PersistentVolume, on the node.
+    "unmount": HoldReason(
+        "Unmount",
+        "{subject} stays attached until {on} has unmounted it",
+        "for the node to unmount the volume",
+        "A volume is detached by force after 6 minutes if its node is not Ready.",
+    ),
+    # Deletions.
+    # A claim on a pod, or a volume on its claim.
+    "in use": HoldReason(
+        "In use",
+        "{subject} is not removed while {on} uses it",
+        "until the storage is no longer in use",
+    ),
+    "dependents": HoldReason(
+        "Dependents",
+        "{subject} is not removed until {on} is gone (foreground deletion)",
+        "for the dependents to be deleted",
+    ),
+    "finalizers": HoldReason(
+        "Finalizer",
+        "{subject} is not removed while it has the finalizer {finalizers}",
+        "for a finalizer to be removed",
+        "The controller that added a finalizer must remove it.",
+        "If that controller is gone for good, remove the finalizer from metadata.finalizers.",
+    ),
+    # On one of the objects.
+    "namespace content": HoldReason(
+        "Cleanup",
+        "{subject} is not removed while it contains {on}",
+        "before it checks the namespace again",
+        recurs=True,
+    ),
+    # On the APIService.
+    "discovery": HoldReason(
+        "Discovery",
+        "{subject} is not removed, because {on} is unavailable",
+        "for an aggregated API",
+        "A namespace is removed only when every API has confirmed that it is empty.",
+        "Repair or delete {on}.",
+    ),
+    # Nodes.
+    "heartbeat": HoldReason(
+        "No heartbeat",
+        "{subject} sends no heartbeats, and has a grace period of {seconds} s",
+        "for a heartbeat from the silent node",
+        "Until its grace period ends, the node still counts as Ready.",
+    ),
+    "all nodes down": HoldReason(
+        "No evictions",
+        "no pods are evicted from {subject}, because no node is Ready",
+        "for any node to be Ready",
+        "When all nodes fail at once, the fault is more likely in the control plane's network.",
+    ),
+    "zone down": HoldReason(
+        "No evictions",
+        "no pods are evicted from {subject}, because most nodes of its small zone are not Ready",
+        "for more nodes to be Ready",
+    ),
+    "eviction rate": HoldReason(
+        "Taint",
+        "{subject} waits for its turn to be tainted NoExecute",
+        "before it updates a node's taints",
+        "Failed nodes are emptied one at a time.",
+    ),
+    "untaint": HoldReason(
+        "Node check",
+        "{subject} is Ready again, but keeps its taint until the next check",
+        "before it removes the taint from a node that is Ready again",
+    ),
+    # A pod, on its node. `taints`.
+    "toleration": HoldReason(
+        "Toleration",
+        "{subject} is not evicted yet, because it tolerates the taint of {on} for a while",
+        "for the pods' toleration of the taint to expire",
+        "Until then, a replica is replaced only if it is reported as ended or is deleted.",
+    ),
+    # A pod, on its node.
+    "node deleted": HoldReason(
+        "Pod GC",
+        "{subject} is kept in case the deleted {on} comes back",
+        "before it deletes the pods that a node has left behind",
+    ),
+    "next eviction": HoldReason(
+        "Eviction",
+        "{subject} is short of {resource}, and has more pods to evict",
+        "for its next eviction check",
+        "It evicts at most one pod in each check.",
+        recurs=True,
+    ),
+    "pressure": HoldReason(
+        "Pressure",
+        "{subject} keeps {condition} for a while after the shortage has ended",
+        "before it clears the pressure condition",
+        "The evictionPressureTransitionPeriod keeps the condition from flapping.",
+    ),
+    "runtime": HoldReason(
+        "No runtime",
+        "the container runtime of {subject} does not respond",
+        "for the container runtime to respond",
+        "After 30 s without a response, its next status report says that the node is NotReady.",
+    ),
+    "status report": HoldReason(
+        "Status report",
+        "{subject} is reachable again, but has not reported its status yet",
+        "for its next report of the node's status",
+    ),
+    "shutdown": HoldReason(
+        "Shutdown",
+        "{subject} is shutting down, and stops its regular pods first",
+        "before it terminates any critical pods",
+        "The first part of a graceful shutdown is reserved for regular pods.",
+    ),
+    "power-off": HoldReason(
+        "Power-off", "{subject} is about to power off", "for the shutdown's grace period to end"
+    ),
+    # Pods without a node.
+    "scheduling gates": HoldReason(
+        "Gated",
+        "{subject} is not scheduled while it has the scheduling gate {gates}",
+        "for the scheduling gates to be removed",
+        remedy="Remove the gate from spec.schedulingGates.",
+    ),
+    # `plugins` rejected it. On a claim, if that is what it lacks.
+    "unschedulable": HoldReason(
+        "No node", "no node fits {subject}: {message:…}", "for a node that fits"
+    ),
+    "volume binding": HoldReason(
+        "Binding",
+        "{subject} is not bound to {node} until {on} has a volume",
+        "for the pod's claims to be bound",
+    ),
+    "permit": HoldReason(
+        "Permit", "the plugin {plugin} has not permitted {subject} yet", "for a Permit plugin"
+    ),
+    # Pods on a node. A hold about one container has the value `container`.
+    # On the node.
+    "network": HoldReason(
+        "No network",
+        "{subject} cannot start, because the network of {on} is not ready",
+        "for the pod network",
+    ),
+    # `volume`. On the claim, or on the ConfigMap or Secret that is missing.
+    "mount": _retry("{subject} cannot mount volume {volume}: {message:…}"),
+    "sandbox": _retry("{subject} gets no sandbox: {message:…}"),
+    "devices": _retry("the devices of {subject} cannot be prepared: {message:…}"),
+    "pulling": HoldReason(
+        "Download", "{subject} waits for {image} to be pulled", "for an image to download"
+    ),
+    # `state` is the waiting reason in the pod's status.
+    "pull failed": _retry("{subject} cannot start, because {image} cannot be pulled: {message:…}"),
+    # `state` as above. On the ConfigMap or Secret, if one is missing.
+    "cannot start": _retry("container {container} of {subject} cannot start: {message:…}"),
+    # `exit_reason` is Error, Completed or OOMKilled. `seconds` is the whole delay.
+    "crash back-off": _retry(
+        "container {container} of {subject} keeps exiting, most recently with code {exit_code}",
+        "The delay before a restart doubles each time, up to 5 minutes.",
+    ),
+    "init container": HoldReason(
+        "Init",
+        "{subject} starts no other container until its init container {container} has {goal}",
+        "for an init container",
+        "Init containers run one at a time, before the others.",
+    ),
+    "hook": HoldReason(
+        "Hook",
+        "the {hook} hook of container {container} in {subject} is running",
+        "for a lifecycle hook to finish",
+    ),
+    "probe delay": HoldReason(
+        "Probe delay",
+        "{subject} gets no {probe} probe in its first {seconds} s (initialDelaySeconds)",
+        "before the first {probe} probe (initialDelaySeconds is {seconds})",
+    ),
+    # The container is not ready or has not started, and stays so until a probe succeeds.
+    "probe fails": HoldReason(
+        "Probe",
+        "{subject} fails its {probe} probe: {message:…}",
+        "before it repeats the failing {probe} probe",
+        "A pod is not Ready until its probes succeed.",
+    ),
+    # The failures so far have had no effect.
+    "failure threshold": HoldReason(
+        "Probe",
+        "{subject} has begun to fail its {probe} probe: {message:…}",
+        "for {threshold:failure} of the {probe} probe in a row (failureThreshold)",
+    ),
+    "next probe": _timer(
+        "Probe",
+        "{subject} gets a {probe} probe every {seconds} s",
+        "for the next {probe} probe",
+        "Probes run at fixed intervals.",
+    ),
+    "readiness gates": HoldReason(
+        "Readiness gate", "{subject} is not Ready: {message:…}", "for a readiness gate"
+    ),
+    "program": _timer(
+        "Program", "the program in {subject} is still running", "for the container's program"
+    ),
+    "pod deadline": _timer(
+        "Pod deadline",
+        "{subject} may run for {seconds} s (activeDeadlineSeconds)",
+        "for the pod's activeDeadlineSeconds",
+    ),
+    "grace period": HoldReason(
+        "Grace period",
+        "container {container} of {subject} has not exited since it was told to stop",
+        "for the grace period to end",
+        "A container that still runs is then killed.",
+    ),
+    # Autoscalers.
+    "first check": _timer(
+        "Autoscaler",
+        "{subject} has not checked its metrics yet",
+        "before it first checks the metrics",
+    ),
+    "next check": _timer(
+        "Autoscaler",
+        "{subject} checks its metrics every 15 s",
+        "before it checks the metrics",
+        recurs=True,
+    ),
+    "stabilization": HoldReason(
+        "Autoscaler",
+        "{subject} keeps {current:replica} for now, although its metrics call for {proposed}",
+        "before it scales",
+        "It checks every 15 s, and scales down only after a stable period.",
+    ),
+    "no metrics": HoldReason(
+        "No metrics", "{subject} cannot scale: {message:…}", "for usable metrics"
+    ),
+    "provisioning": HoldReason(
+        "Provisioning", "the cloud is starting {subject}", "for the cloud to start a node"
+    ),
+    "unneeded": _timer(
+        "Autoscaler",
+        "{subject} is removed once it has been unneeded for long enough",
+        "before it resizes the cluster",
+    ),
+    # The control plane. The subject is the Lease.
+    "lease": HoldReason(
+        "Lease",
+        "{who} cannot take over until {subject} expires",
+        "for the previous leader's Lease to expire",
+        "Only the leader may act.",
+    ),
+    "renewal": HoldReason(
+        "Renewal",
+        "{who} cannot renew {subject}",
+        "for a renewal of its Lease to succeed",
+        "Without a renewal, it must stop.",
+    ),
+    # Only in a standalone etcd. The subject has no kind.
+    "etcd lease": _timer(
+        "Lease TTL", "a lease in etcd is about to expire", "for a lease to expire"
+    ),
+}

@@ -89,7 +89,7 @@ def fill_hold_text(template: str, hold: Hold) -> str:
     names = {
         "subject": name_subject(hold.subject),
         "on": name_subject(hold.on) if hold.on else "",
-        "who": who[0].lower() + who[1:],
+        "who": who[:1].lower() + who[1:],
     }
     return fill_template(template, {**hold.values, **names})
 

@@ -1,0 +1,473 @@
+"""Say what is wrong with an object or with the control plane at any moment, down to the root cause.
+
+A problem comes from a fault that is in force, from a hold that a component has recorded or, where
+there is neither, from the stored state (`inference.py`). The endings of stories, the workbench's
+list and `diagnose` all read this module, so they cannot disagree.
+
+    problem = Problems(cluster).find(Subject("Deployment", "default/album"))
+    problem.text        # Deployment album has 0 of 1 pod Ready
+    problem.root.brief  # StorageClass fast does not exist
+"""
+
+from __future__ import annotations
+
+from collections import defaultdict
+from collections.abc import Iterator, Mapping
+from functools import cached_property
+from typing import NamedTuple
+
+from kubelab.api.clusterlike import ClusterLike
+from kubelab.api.objects import Obj, controller_of, get, labels_of, name_of, uid_of
+from kubelab.api.podstatus import is_true
+from kubelab.api.selectors import compile_selector
+from kubelab.api.status_conditions import get_condition
+from kubelab.explain import faults, inference, transitions
+from kubelab.explain.faults import COMPONENT, Fault
+from kubelab.explain.hold_reasons import HOLD_REASONS
+from kubelab.explain.holds import fill_hold_text, find_subject, get_hold_log, get_reason
+from kubelab.explain.inference import Inference, Stored, get_subject, is_active, is_ready
+from kubelab.explain.milestones import is_well_formed
+from kubelab.explain.outages import Outages
+from kubelab.sim.links import get_role
+from kubelab.sim.reasons import Hold, Subject
+
+WORKLOADS = ("Deployment", "StatefulSet", "DaemonSet", "ReplicaSet", "ReplicationController", "Job")
+# The states that are no component's hold. The texts are templates, as in `hold_reasons.py`.
+STATES = {
+    "missing": "{subject} does not exist",
+    "degraded": "{subject} has {ready} of {wanted:pod} Ready",
+    "rollout": "the rollout of {subject} is incomplete",
+    "unobserved": "no controller has acted on the latest change to {subject}",
+    "not created": "{subject} has {count} of its {wanted:pod}, and no reason was recorded",
+    "retry due": "{subject} has yet to retry creating pods",
+    "job failed": "{subject} has failed: {message:…}",
+    "own pod": "{on} is in the way, and is kept until the new pod is Ready",
+    "failed": "{subject} has failed ({state}): {message:…}",
+    "undecided": "the scheduler has not placed {subject} yet",
+    "other scheduler": "{subject} waits for {scheduler}, which has made no decision",
+    "starting": "{subject} is not Ready yet",
+    "no setup": "{subject} cannot be set up: {message:…}",
+    "probe kills": "the kubelet keeps killing container {container} of {subject}, because its "
+    "{probe} probe fails: {message:…}",
+    "restarts": "container {container} of {subject} has restarted repeatedly, most recently after "
+    "exit code {exit_code}",
+    "terminating": "{subject} is terminating",
+    "unconfirmed": "{subject} stays Terminating until its kubelet confirms that it has stopped",
+    "node lost": "{subject} is on a node that cannot run it or report on it",
+    "not emptied": "{subject} is not removed: {message:…}",
+    "no endpoints": "{subject} has no ready endpoints",
+    "unavailable": "{subject} is unavailable: {message:…}",
+    "lost": "{subject} has lost its volume {volume}",
+    "NotReady": "{subject} is NotReady: {message:…}",
+    "under pressure": "{subject} is under {condition}",
+    "cordoned": "{subject} is cordoned",
+}
+# Shorter sentences, to follow "because" where the subject has been named.
+BRIEFS = {
+    "pull failed": "{image} cannot be pulled",
+    "cannot start": "container {container} cannot start: {message:…}",
+    "crash back-off": "container {container} keeps exiting with code {exit_code}",
+    "out of memory": "container {container} keeps running out of memory (OOMKilled)",
+    "probe fails": "the {probe} probe fails: {message:…}",
+    "probe kills": "the {probe} probe keeps failing ({message:…}), so the kubelet keeps killing "
+    "container {container}",
+    "init container": "the init container {container} has not {goal}",
+    "unschedulable": "no node fits: {message:…}",
+    "mount": "volume {volume} cannot be mounted: {message:…}",
+    "refused": "the API server refuses: {message:…}",
+    "no matching pods": "no pod matches {selector}",
+    "failed": "{message:…}",
+    "NotReady": "{subject} is NotReady",
+}
+REMEDIES = {
+    "own pod": "Set maxUnavailable to 1, or use the Recreate strategy.",
+    "cordoned": "Uncordon {subject}.",
+}
+# The reasons that end by themselves although they have no time, and those that do not despite one.
+PASSING = {"pulling", "hook", "load balancer", "volume binding", "provisioning", "retry due"}
+PASSING |= {"undecided", "starting", "terminating", "restarts", "unobserved", "not created"}
+LASTING = ("probe fails", "probe kills")
+# The holds on a pod that only delay the remedy for its node's problem.
+NODE_HOLDS = ("toleration", "node deleted")
+
+
+class Problem(NamedTuple):
+    """One link in the chain from a symptom to its root cause.
+
+    Attributes:
+        subject: What has the problem. A process has the kind `component`.
+        reason: A key of `HOLD_REASONS` or of `STATES`, or the reason of a `Fault`.
+        text: A clause that names the subject, without a final period.
+        brief: The same in fewer words, to follow "because".
+        cause: The problem that this one waits on, if any.
+        values: The names and numbers that the text refers to.
+        own_remedy: What ends this problem, if that is certain.
+        is_inferred: Whether the reason was worked out from the stored state, and not recorded.
+        ends_by_itself: Whether it is a normal stage, such as the download of an image.
+        hold: The record that it comes from, if there is one.
+    """
+
+    subject: Subject
+    reason: str
+    text: str
+    brief: str
+    cause: Problem | None = None
+    values: Mapping[str, object] = {}
+    own_remedy: str = ""
+    is_inferred: bool = False
+    ends_by_itself: bool = False
+    hold: Hold | None = None
+
+    @property
+    def chain(self) -> list[Problem]:
+        """This problem and its causes, ending with the root cause."""
+        return [self, *(self.cause.chain if self.cause else ())]
+
+    @property
+    def root(self) -> Problem:
+        return self.chain[-1]
+
+    @property
+    def remedy(self) -> str:
+        """The certain remedy that is closest to the root cause, or an empty string."""
+        return next((one.own_remedy for one in self.chain[::-1] if one.own_remedy), "")
+
+    @property
+    def is_passing(self) -> bool:
+        return self.root.ends_by_itself
+
+
+def _from_fault(fault: Fault, cause: Problem | None = None) -> Problem:
+    subject, reason, text, remedy = fault
+    return Problem(subject, reason, text, text, cause, own_remedy="" if cause else remedy)
+
+
+def _from_hold(hold: Hold, cause: Problem | None = None) -> Problem:
+    """Put a hold into words. One without a holder is an inference."""
+    row, reason = get_reason(hold), hold.reason
+    sentence = row.sentence if reason in HOLD_REASONS else STATES.get(reason, row.sentence)
+    is_oom = hold.values.get("exit_reason") == "OOMKilled" and reason == "crash back-off"
+    brief = BRIEFS.get("out of memory" if is_oom else reason, sentence)
+    remedy = REMEDIES.get(reason, row.remedy)
+    is_timed = bool(hold.until_ns) and not row.recurs and reason not in LASTING
+    return Problem(
+        hold.subject,
+        reason,
+        fill_hold_text(sentence, hold),
+        fill_hold_text(brief, hold),
+        cause,
+        hold.values,
+        fill_hold_text(remedy, hold),
+        not hold.holder,
+        is_timed or reason in PASSING,
+        hold if hold.holder else None,
+    )
+
+
+def _from_state(subject: Subject, state: Inference, cause: Problem | None = None) -> Problem:
+    problem = _from_hold(
+        Hold(subject, "", state.reason, Obj(state.values), 0, 0, 0, state.on), cause
+    )
+    # That an object is missing or has failed is a stored fact, which no component could add to.
+    is_fact = cause is not None or state.reason in ("missing", "failed", "job failed", "cordoned")
+    return problem._replace(is_inferred=not is_fact)
+
+
+class Problems:
+    """What is wrong with a cluster now, or was wrong just after an event."""
+
+    def __init__(self, cluster: ClusterLike, event: int | None = None) -> None:
+        size = len(cluster.trace)
+        self.cluster, self.event = cluster, size if event is None else event
+        now_ns = cluster.trace[self.event - 1].ns if 0 < self.event < size else cluster.world.now
+        self.stored = Stored(cluster.at(event=self.event), now_ns)
+        self.has_api = "apiserver-1" in cluster.world.components
+        self._problems: dict[Subject, Problem | None] = {}
+
+    @cached_property
+    def outages(self) -> Outages:
+        return Outages(self.cluster, self.event)
+
+    @cached_property
+    def holds(self) -> dict[Subject, list[Hold]]:
+        """The open holds by subject, including those that block nothing."""
+        holds = defaultdict(list)
+        is_present = self.event >= len(self.cluster.trace)
+        for hold in get_hold_log(self.cluster).list_open(None if is_present else self.event):
+            holds[hold.subject].append(hold)
+        return dict(holds)
+
+    @cached_property
+    def faults(self) -> list[Problem]:
+        """The faults in force, such as stopped components, and the nodes that are not healthy."""
+        found = list(faults.iter_faults(self.outages, self.stored if self.has_api else None))
+        states: dict[str, list[str]] = defaultdict(list)
+        for node in self.stored.list_kind("Node") if self.has_api else ():
+            name = name_of(node)
+            if not is_ready(node) and f"kernel/{name}" not in self.outages.stopped:
+                states["NotReady"].append(name)
+            if get(node, "spec", "unschedulable"):
+                states["cordoned"].append(name)
+            for condition in transitions.PRESSURES:
+                if is_true(node.get("status"), condition):
+                    states[f"under {condition}"].append(name)
+        found += [faults.describe_nodes(names, state) for state, names in states.items()]
+        found += faults.iter_failing_loads(self.cluster, self.event)
+        return list(map(_from_fault, found))
+
+    def find_outage(self, role: str = "apiserver") -> Problem | None:
+        """Say why the API server cannot store anything, or why a role cannot do its work.
+
+        Args:
+            role: `apiserver`, `scheduler`, `controller-manager` or a name such as `kubelet/node-1`.
+        """
+        outages, names = self.outages, self.cluster.world.components
+        own = [role] if "/" in role else [one for one in names if get_role(one) == role]
+        for group in (own, outages.members, outages.servers):
+            stopped = [name for name in group if name in outages.stopped]
+            is_etcd = group is outages.members
+            if stopped and (faults.lacks_majority(outages) if is_etcd else stopped == group):
+                cause = self._find_static_pod_problem(get_role(stopped[0]))
+                return _from_fault(faults.describe_stopped(stopped, outages), cause)
+        running = [name for name in own if name not in outages.stopped]
+        if outages.groups and outages.members and running:
+            if not any(map(outages.can_write, running)):
+                node = role.partition("/")[2]
+                text = "a network partition keeps the control plane from storing changes"
+                if node and outages.is_cut_off(node):
+                    text = f"a network partition cuts {node} off from the API server"
+                return _from_fault(faults.describe_partition(outages, text))
+        for fault in self.faults:
+            if fault.reason == "expired" and " apiserver certificate" in fault.text:
+                return fault
+        leases = (one for holds in self.holds.values() for one in holds if one.reason == "lease")
+        return next((_from_hold(one) for one in leases if one.holder in running), None)
+
+    def _find_static_pod_problem(self, role: str) -> Problem | None:
+        for pod in self.stored.list_kind("Pod"):
+            if labels_of(pod).get("component") in (role, f"kube-{role}"):
+                if hold := self._choose_hold(pod):
+                    return _from_hold(hold) if get_reason(hold).is_retry else None
+        return None
+
+    def find(self, subject: Subject) -> Problem | None:
+        """Return what is wrong with an object or a component, or None if nothing is known to be."""
+        if subject not in self._problems:
+            # Two objects can wait on each other.
+            self._problems[subject] = None
+            self._problems[subject] = self._classify(subject)
+        return self._problems[subject]
+
+    def find_for(self, obj: Obj) -> Problem | None:
+        """Like `find`, for an object of this moment."""
+        subject = get_subject(obj)
+        if subject not in self._problems:
+            self._problems[subject] = None
+            self._problems[subject] = self._classify_object(obj)
+        return self._problems[subject]
+
+    def list_all(self) -> list[Problem]:
+        """Return the problem of every object that has one, except for nodes (see `faults`)."""
+        kinds = (*WORKLOADS, "Pod", "PersistentVolumeClaim", "Service", "Namespace", "ConfigMap")
+        objects = [
+            obj
+            for kind in ((*kinds, "HorizontalPodAutoscaler") if self.has_api else ())
+            for obj in self.stored.list_kind(kind)
+            if get(controller_of(obj), "kind") != "Deployment"
+        ]
+        problems = [problem for obj in objects if (problem := self.find_for(obj))]
+        # Objects of other kinds, such as custom resources, are known only by their holds.
+        for subject, holds in self.holds.items() if self.has_api else ():
+            is_failing = any(get_reason(hold).is_retry for hold in holds)
+            if subject.kind not in (*kinds, "Node", "Lease", "") and subject not in self._problems:
+                if is_failing or any(hold.reason == "finalizers" for hold in holds):
+                    problem = self.find(subject)
+                    problems += [problem] if problem and problem.reason != "missing" else []
+        return problems
+
+    def _classify(self, subject: Subject) -> Problem | None:
+        if subject.kind == COMPONENT:
+            if subject.key in self.outages.stopped:
+                return _from_fault(faults.describe_stopped([subject.key], self.outages))
+            return self.find_outage(get_role(subject.key))
+        obj = find_subject(self.stored.moment, subject)
+        if obj is None:
+            return _from_state(subject, Inference("missing"))
+        return self._classify_object(obj) if is_well_formed(obj) else None
+
+    def _classify_object(self, obj: Obj) -> Problem | None:
+        kind, subject = obj["kind"], get_subject(obj)
+        if kind in WORKLOADS and not inference.is_deleted(obj):
+            return self._classify_workload(obj)
+        if kind == "CronJob":
+            jobs = self.stored.list_owned(obj)
+            return self.find_for(jobs[-1]) if jobs else None
+        if kind == "Node":
+            return self._classify_node(obj)
+        if kind == "Pod" and (lost := self._find_lost_pod(obj)):
+            return lost
+        state, hold = inference.infer(self.stored, obj), self._choose_hold(obj)
+        if kind == "Pod" and hold and (kill := self._find_probe_kill(obj, hold, state)):
+            return kill
+        # A hold can outlast the state that it explains by the time that a watch event takes.
+        if hold and (state or kind not in ("Pod", "PersistentVolumeClaim")):
+            if state is None or state.reason != "failed":
+                return self._follow(hold)
+        if state is None:
+            return None
+        cause = self.find(state.on) if state.on else None
+        if state.reason == "undecided":
+            cause = self.find_outage("scheduler")
+        elif kind != "Pod" and cause is None:
+            cause = self.find_outage("controller-manager")
+        return _from_state(subject, state, cause)
+
+    def _choose_hold(self, obj: Obj) -> Hold | None:
+        """Return the hold that explains most: a failure, or else one that will not end soon."""
+        holds = [
+            hold
+            for hold in self.holds.get(get_subject(obj), ())
+            if hold.uid in ("", uid_of(obj))
+            and get_reason(hold).blocks
+            and hold.reason not in NODE_HOLDS
+        ]
+        return min(
+            holds,
+            key=lambda one: (not get_reason(one).is_retry, not one.on, one.reason not in LASTING),
+            default=None,
+        )
+
+    def _follow(self, hold: Hold) -> Problem:
+        quota = str(hold.values.get("message")).partition(" quota: ")[2].partition(" ")[0]
+        if hold.reason == "refused" and quota:
+            key = f"{hold.subject.key.partition('/')[0]}/{quota.rstrip(',:')}"
+            if find_subject(self.stored.moment, Subject("ResourceQuota", key)) is None:
+                return _from_hold(hold._replace(reason="retry due"))
+        if hold.reason == "unschedulable":
+            message = str(hold.values.get("message")).split(". ")[0].split("available: ")[-1]
+            hold = hold._replace(values=Obj({**hold.values, "message": message}))
+        return _from_hold(hold, self.find(hold.on) if hold.on else None)
+
+    def _find_probe_kill(self, pod: Obj, hold: Hold, state: Inference | None) -> Problem | None:
+        """Recognize a container that exits, or is about to again, because a probe kills it."""
+        statuses = transitions.list_container_statuses(pod)
+        if hold.values.get("probe") == "liveness" and hold.reason == "failure threshold":
+            if any(status.get("restartCount") for status in statuses):
+                return _from_hold(hold._replace(reason="probe kills"))
+        if state and state.reason == "probe kills":
+            return _from_state(hold.subject, state)._replace(is_inferred=False, hold=hold)
+        return None
+
+    def _find_node_outage(self, name: str) -> Problem | None:
+        if f"kernel/{name}" in self.outages.stopped:
+            return _from_fault(faults.describe_nodes([name], "powered off", f"Power on {name}."))
+        if f"runtime/{name}" in self.outages.stopped:
+            return _from_fault(faults.describe_stopped([f"runtime/{name}"], self.outages))
+        return self.find_outage(f"kubelet/{name}")
+
+    def _classify_node(self, node: Obj) -> Problem | None:
+        state, hold = inference.infer(self.stored, node), self._choose_hold(node)
+        cause = self._find_node_outage(name_of(node))
+        if state is None or state.reason != "NotReady":
+            return cause or (_from_state(get_subject(node), state) if state else None)
+        if hold and hold.reason in ("all nodes down", "zone down"):
+            return _from_hold(hold, cause or _from_state(hold.subject, state))
+        return _from_state(get_subject(node), state, cause or (_from_hold(hold) if hold else None))
+
+    def _find_lost_pod(self, pod: Obj) -> Problem | None:
+        """Recognize a pod whose stored status says nothing, because of its node."""
+        name, is_deleted = get(pod, "spec", "nodeName"), inference.is_deleted(pod)
+        if not name or not (is_active(pod) or is_deleted):
+            return None
+        if is_ready(pod) and not is_deleted and f"kernel/{name}" not in self.outages.stopped:
+            return None
+        node = self.find(Subject("Node", name))
+        if node is None or node.reason in ("cordoned", "under pressure", "terminating"):
+            return None
+        if any(one.reason == "network" for one in self.holds.get(get_subject(pod), ())):
+            return None
+        state = Inference("unconfirmed" if is_deleted else "node lost")
+        return _from_state(get_subject(pod), state, node)
+
+    def _classify_workload(self, obj: Obj) -> Problem | None:
+        subject, pods = get_subject(obj), self.stored.list_pods(obj)
+        if is_true(obj.get("status"), "Failed"):
+            failed = get_condition(obj, "Failed")
+            message = f"{inference.get_message(failed)} ({failed.get('reason')})"
+            is_retried = failed.get("reason") != "DeadlineExceeded" and pods
+            cause = self.find_for(pods[-1]) if is_retried else None
+            return _from_state(subject, Inference("job failed", {"message": message}), cause)
+        active, wanted = list(filter(is_active, pods)), inference.count_wanted_pods(obj)
+        problems = [problem for pod in active if (problem := self.find_for(pod))]
+        ready = len(active) - len(problems)
+        if inference.is_unobserved(obj):
+            cause = self.find_outage("controller-manager")
+            return _from_state(subject, Inference("unobserved"), cause)
+        if inference.is_rolling_out(obj):
+            state = Inference("rollout")
+        elif ready < wanted:
+            state = Inference("degraded", {"ready": ready, "wanted": wanted})
+        else:
+            return None
+        causes = [*self._iter_workload_causes(obj, pods), *problems]
+        if len(active) < wanted or not causes:
+            values = {"count": len(active), "wanted": wanted}
+            unknown = _from_state(subject, Inference("not created", values))
+            causes.append(self.find_outage("controller-manager") or unknown)
+        return _from_state(subject, state, min(causes, key=lambda one: one.is_passing))
+
+    def _iter_workload_causes(self, obj: Obj, pods: list[Obj]) -> Iterator[Problem]:
+        """Name what keeps a workload's controller from giving it the pods that it should have."""
+        sets = self.stored.list_owned(obj) if obj["kind"] == "Deployment" else []
+        for owner in (obj, *sets):
+            if hold := self._choose_hold(owner):
+                problem = self._follow(hold)
+                if own := self._find_own_pod_in_the_way(problem.root, pods):
+                    problem = problem._replace(cause=problem.root._replace(cause=own))
+                # A hold whose cause has gone ends with its controller's next sync.
+                yield problem._replace(ends_by_itself=problem.ends_by_itself or bool(hold.on))
+        for owner in sets or [obj]:
+            owned = self.stored.list_owned(owner)
+            if sum(map(is_ready, owned)) >= inference.count_wanted_pods(owner):
+                continue
+            if obj["kind"] == "StatefulSet":
+                for old in map(get_subject, filter(inference.is_deleted, owned)):
+                    yield _from_state(
+                        get_subject(obj), Inference("name taken", on=old), self.find(old)
+                    )
+            failed = [pod for pod in owned if get(pod, "status", "phase") == "Failed"]
+            if failed[1:] and get(owner, "spec", "template", "spec", "nodeName"):
+                # No scheduler checks these pods, so the kubelet rejects one after another.
+                yield from filter(None, [self.find_for(failed[-1])])
+            elif sum(map(is_active, owned)) < inference.count_wanted_pods(owner):
+                if not self._choose_hold(owner) and not self.find_outage("controller-manager"):
+                    if refusal := inference.infer_refusal(self.stored, owner):
+                        yield _from_state(get_subject(owner), refusal)
+
+    def _find_own_pod_in_the_way(self, root: Problem, pods: list[Obj]) -> Problem | None:
+        """Recognize a rollout whose new pod cannot share a node with the old pod that it awaits."""
+        new = next((pod for pod in pods if get_subject(pod) == root.subject), None)
+        if root.reason != "unschedulable" or new is None:
+            return None
+        message = str(root.values["message"])
+        rules = get(new, "spec", "affinity", "podAntiAffinity") or {}
+        terms = rules.get("requiredDuringSchedulingIgnoredDuringExecution") or ()
+        for old in pods:
+            if controller_of(old) == controller_of(new) or not is_ready(old):
+                continue
+            shares_port = "free ports" in message and _get_host_ports(old) & _get_host_ports(new)
+            is_shunned = "anti-affinity" in message and any(
+                compile_selector(term.get("labelSelector")).matches(labels_of(old))
+                for term in terms
+            )
+            if shares_port or is_shunned:
+                what = "holds the host port" if shares_port else "matches its anti-affinity rule"
+                problem = _from_state(root.subject, Inference("own pod", on=get_subject(old)))
+                brief = f"an old pod {what}, and is kept until the new pod is Ready"
+                return problem._replace(brief=brief, is_inferred=False)
+        return None
+
+
+def _get_host_ports(pod: Obj) -> set[int]:
+    ports = [port for one in get(pod, "spec", "containers") for port in one.get("ports") or ()]
+    return {port["hostPort"] for port in ports if port.get("hostPort")}

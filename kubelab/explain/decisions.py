@@ -4,11 +4,11 @@ from __future__ import annotations
 
 from typing import NamedTuple
 
-from kubelab.api.client.reasons import REASONS
+from kubelab.api.client.reasons import REASONS, fill_decision
 from kubelab.control_plane.controllers.narration import ACTORS
 from kubelab.control_plane.controllers.narrator import format_controller_subject
 from kubelab.sim.reasons import Decision
-from kubelab.sim.templates import fill_template, format_subject
+from kubelab.sim.templates import format_subject
 
 
 class DecisionText(NamedTuple):
@@ -32,8 +32,6 @@ def describe_actor(actor: str) -> str:
 
 def describe_decision(decision: Decision) -> DecisionText:
     """Return who decided, what it does and why."""
-    row, (kind, key) = REASONS[decision.reason], decision.subject
-    name = key.removeprefix("default/")
-    values = {"key": name, "resource": f"{kind} {name}".strip(), **decision.values}
-    action, reason = (fill_template(text, values) for text in (row.action, row.because))
+    row = REASONS[decision.reason]
+    action, reason = (fill_decision(text, decision) for text in (row.action, row.because))
     return DecisionText(describe_actor(decision.actor), action, reason)

@@ -49,6 +49,12 @@ class Decision(NamedTuple):
         return cls(record["actor"], subject, record["reason"], record["values"], record["event"])
 
 
+def get_reason(detail: Obj) -> str:
+    """Return the name of the reason in an event's detail, or "" if there is no decision."""
+    record = detail.get(DECISION_KEY)
+    return str(record["reason"]) if record else ""
+
+
 class Origin(NamedTuple):
     """Where a write comes from. The event that stores or rejects the write records these fields.
 

@@ -25,11 +25,11 @@ from kubelab.api.client.pending_writes import PendingWrites, Waiter
 from kubelab.api.client.reasons import IDLE, REASONS
 from kubelab.api.client.workqueue import RetryPolicy, WorkQueue
 from kubelab.api.kinds import Kind
-from kubelab.api.objects import EMPTY, Obj, get, key_of
+from kubelab.api.objects import Obj, get, key_of
 from kubelab.api.rest import Response
 from kubelab.sim.kernel import RoutineTimer
 from kubelab.sim.metrics import Family, counter, gauge
-from kubelab.sim.reasons import DECISION_KEY, Decision, Subject
+from kubelab.sim.reasons import DECISION_KEY, Subject
 from kubelab.sim.templates import get_placeholders
 
 
@@ -241,7 +241,12 @@ class Controller:
             self.process.world.decision = None
             self.process.world.detail.pop(DECISION_KEY, None)
         elif "act" in detail:
-            self.decide("noted", act=str(detail["act"]))
+            has_states = {"desired", "current"} <= self.process.world.detail.keys()
+            self.decide("noted-difference" if has_states else "noted", act=str(detail["act"]))
+
+    def get_actor(self) -> str:
+        """Return the name under which this controller's decisions are recorded."""
+        return self.name
 
     def get_subject(self) -> Subject:
         """Return the object that the current key refers to."""
@@ -254,7 +259,19 @@ class Controller:
         for name in get_placeholders(REASONS[reason].sentence):
             if name in noted and name != "key":
                 values.setdefault(name, noted[name])
-        self.process.decide(self.get_subject(), reason, self.name, **values)
+        self.process.decide(self.get_subject(), reason, self.get_actor(), **values)
+
+    def decide_also(self, reason: str, /, **values: object) -> None:
+        """Record one of several decisions in a sync. The event's `act` lists them all."""
+        noted = self.process.world.detail
+        earlier = noted.get("act", IDLE)
+        self.decide(reason, **values)
+        if earlier != IDLE:
+            noted["act"] = f"{earlier}, {noted['act']}"
+
+    def build_decision(self, reason: str, /, **values: object) -> Obj:
+        """Return the `decision` for a routine request, which is not the point of the sync."""
+        return self.process.build_decision(self.get_subject(), reason, self.get_actor(), **values)
 
     # Requests that keep the current key in progress until they complete.
 
@@ -284,14 +301,11 @@ class Controller:
             if adds_only_zero_values(obj.get("status"), get(cached, "status")):
                 self.note(act=IDLE)
                 return
-        world = self.process.world
-        if DECISION_KEY not in world.detail:
-            # An earlier decision explains the requests that it led to, but not this report on them.
-            report = Decision(
-                self.name, self.get_subject(), "report-status", EMPTY, world.trace.size + 1
-            )
-            options["decision"] = report.to_record()
         self.update(obj, reply, *context, subresource="status", **options)
+
+    def report_status(self, obj: Obj, reply: str = "") -> None:
+        """Write a status that only reports on other objects, whatever the sync has decided."""
+        self.update_status(obj, reply, decision=self.build_decision("report-status"))
 
     def patch(
         self,

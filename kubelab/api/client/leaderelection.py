@@ -23,6 +23,7 @@ from kubelab.api.rest import Response
 from kubelab.sim.kernel import SECOND, RoutineTimer, format_micro_timestamp
 from kubelab.sim.logbook import format_klog
 from kubelab.sim.metrics import Family, gauge
+from kubelab.sim.reasons import Subject
 
 LEASE, NAMESPACE = "coordination.k8s.io/v1/Lease", "kube-system"
 LEASE_SECONDS, RENEW_DEADLINE_SECONDS, RETRY_SECONDS = 15, 10, 2
@@ -126,7 +127,8 @@ class Candidate(Client):
         holder = get(lease, "spec", "holderIdentity", default="")
         expiry_ns = self.changed_ns + get(lease, "spec", "leaseDurationSeconds") * SECOND
         if holder and holder != self.identity and expiry_ns > self.now:
-            self.note(holder=holder, act="wait")
+            self.note(holder=holder)
+            self._decide_on_lease("wait-for-lease", holder=holder)
             if self.leading:
                 self._stop_leading()
             else:
@@ -134,7 +136,8 @@ class Candidate(Client):
             return
         spec = lease["spec"]
         if holder != self.identity:
-            self.note(holder=holder, act="take over")
+            self.note(holder=holder)
+            self._decide_on_lease("take-over-lease")
             self.follows(self._find_holder_fault(holder))
             spec = {
                 **spec,
@@ -153,6 +156,9 @@ class Candidate(Client):
                 if component.lease_name == self.lease_name and component._get_hostname() == host:
                     return find_silencing_fault(self.world, name, self.servers)
         return None
+
+    def _decide_on_lease(self, reason: str, **values: str) -> None:
+        self.decide(Subject("Lease", f"{self.lease_namespace}/{self.lease_name}"), reason, **values)
 
     def _create_lease(self) -> None:
         moment = format_micro_timestamp(self.now)
@@ -190,7 +196,8 @@ class Candidate(Client):
         if self.leading:
             return
         self.leading = True
-        self.note(leader=self.identity, act="lead")
+        self.note(leader=self.identity)
+        self._decide_on_lease("lead")
         self.promote()
         self._record_event("became leader")
         self.lead()
@@ -206,7 +213,8 @@ class Candidate(Client):
         return self.agent
 
     def _stop_leading(self) -> None:
-        self.note(leader=self.identity, act="stop leading")
+        self.note(leader=self.identity)
+        self._decide_on_lease("stop-leading")
         self.promote()
         self._record_event("stopped leading")
         self.on_stopped_leading()

@@ -9,6 +9,7 @@ from __future__ import annotations
 from typing import Any
 
 from kubelab.sim.kernel import Event
+from kubelab.sim.reasons import get_reason
 from kubelab.sim.templates import Table, default_sentence
 from kubelab.sim.templates import tell as from_table
 
@@ -129,8 +130,8 @@ def derive_values(detail: Any) -> dict[str, Any]:
         "object": f"{detail.get('kind')} {prefix}{name}" if name else None,
         "unlisted": detail.get("listed") == 0,
         "refused_watch": "message" in detail,
-        "elected": detail.get("act") == "lead",
-        "deposed": detail.get("act") == "stop leading",
+        "elected": get_reason(detail) == "lead",
+        "deposed": get_reason(detail) == "stop-leading",
         "afterward": "stands by" if detail.get("keeps_running") else "restarts",
         "timeout": detail.get("why") == "timeout",
         "request": describe_request(detail) if "path" in detail else None,

@@ -56,14 +56,18 @@ class OperatorController(Controller):
         self.name = process.agent
         super().__init__(process)
 
+    def get_actor(self) -> str:
+        return self.process.name
+
     def begin(self) -> None:
         """Create a fresh instance of the class, and start informers for its kinds."""
         program = self.process.program
         is_guarded = self.process.is_simulated and not is_built_in(program)
         self.program = Extension(self.process, program) if is_guarded else program()
+        self.subject_kind = program.kinds[0]
         self.rows: dict[str, Kind] = {}
-        # The writes that have not been sent yet, by key.
-        self.unsent: dict[str, list[QueuedWrite]] = {}
+        # The writes that have not been sent yet, each with its decision, by key.
+        self.unsent: dict[str, list[tuple[QueuedWrite, Obj | None]]] = {}
         for kind in self.process.program.kinds:
             if (kind_info := find_builtin_kind(kind)) is not None:
                 self._register_informer(
@@ -146,7 +150,7 @@ class OperatorController(Controller):
         if api.writes:
             self.note(act=summarize_writes(api.writes))
             waiting = self.unsent.setdefault(self.key, [])
-            waiting += api.writes
+            waiting += [(write, self.process.world.decision) for write in api.writes]
             if len(waiting) == len(api.writes):
                 self._send_next()
         return True
@@ -159,17 +163,17 @@ class OperatorController(Controller):
                 self.queue.hold(self.key)
             self.process.after(wait / SECOND, "send_on", self.name, self.key)
         else:
-            self._send_write(self.unsent[self.key][0])
+            self._send_write(*self.unsent[self.key][0])
 
     def send_on(self, key: str) -> None:
         """Send a write that the rate limit delayed."""
         self.key = key
-        self._send_write(self.unsent[key][0])
+        self._send_write(*self.unsent[key][0])
         if key:
             self.queue.release(key)
         self.key = ""
 
-    def _send_write(self, write: QueuedWrite) -> None:
+    def _send_write(self, write: QueuedWrite, decision: Obj | None) -> None:
         kind_info = self.rows.get(write.kind) or resolve_kind(write.kind)
         namespace = write.namespace if kind_info.namespaced else ""
         object_key = f"{namespace}/{write.name}" if namespace else write.name
@@ -182,6 +186,7 @@ class OperatorController(Controller):
             build_url(kind_info, namespace, write.name, write.subresource),
             body=write.body,
             headers=headers,
+            decision=decision,
             **opened,
         )
 

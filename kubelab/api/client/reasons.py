@@ -7,6 +7,9 @@ from __future__ import annotations
 
 from typing import NamedTuple
 
+from kubelab.sim.reasons import Decision
+from kubelab.sim.templates import fill_template
+
 # The `act` of a sync in which a controller finds nothing to do.
 IDLE = "—"
 
@@ -32,9 +35,568 @@ class Reason(NamedTuple):
 
 
 REASONS = {
-    # The user, and controllers that describe their actions with `note(act=…)`.
+    # The user, and controllers that describe their own actions with `note(act=…)`.
     "user-action": Reason("{act}", "{act}"),
-    "noted": Reason("", "reconciles {key}", "{act:…}", ": "),
+    "noted": Reason("", "reconciles {key}: {act:…}"),
+    "noted-difference": Reason(
+        "", "reconciles {key}: {act:…}", "it wants {desired} and has {current}"
+    ),
     # Any controller.
+    "adopt": Reason(
+        "adopt {name}", "adopts {name}", "it matches the selector of {resource} and has no owner"
+    ),
+    "release": Reason(
+        "release {name}", "releases {name}", "it no longer matches the selector of {resource}"
+    ),
+    "count-collision": Reason(
+        "count collision {count}",
+        "increments the collision count of {resource}",
+        "a generated name is already taken",
+    ),
     "report-status": Reason("", "updates the status of {resource}"),
+    # Controllers that maintain a number of pods.
+    "create-pods": Reason(
+        "create {count}", "creates {count:pod}", "{resource} wants {desired} and has {current}"
+    ),
+    "create-remaining-pods": Reason(
+        "create {count}",
+        "continues creating pods for {resource}, with {count} to go,",
+        "the previous batch succeeded",
+    ),
+    "delete-pods": Reason(
+        "delete {count}", "deletes {count:pod}", "{resource} wants {desired} and has {current}"
+    ),
+    "save-revision": Reason(
+        "save template as revision {number}",
+        "saves the pod template of {resource} as revision {number}",
+    ),
+    "delete-old-daemon-pods": Reason(
+        "delete {count}", "deletes {count:old pod} of {resource}", "the pod template changed"
+    ),
+    "delete-terminated-daemon-pods": Reason(
+        "delete {count}", "deletes {count:pod} of {resource}", "a pod has terminated"
+    ),
+    "move-daemon-pods": Reason(
+        "create {new}, delete {old}",
+        "creates {new:pod} and deletes {old:pod} to keep one pod of {resource} on each eligible"
+        " node",
+    ),
+    "renumber-revision": Reason(
+        "", "makes revision {name} the newest again", "{resource} has returned to its pod template"
+    ),
+    "delete-old-revision": Reason(
+        "", "deletes old revision {name} to stay within revisionHistoryLimit"
+    ),
+    # Jobs and CronJobs.
+    "create-job-pods": Reason(
+        "create {count}",
+        "creates {count:pod}",
+        "{resource} wants {desired} and has {current} active",
+    ),
+    "delete-job-pods": Reason(
+        "delete {count}",
+        "deletes {count:pod}",
+        "{resource} wants {desired} and has {current} active",
+    ),
+    "delete-pods-of-ending-job": Reason(
+        "delete {count}", "deletes {count:pod}", "Job {key} is ending ({why})"
+    ),
+    "back-off-job": Reason(
+        "wait {seconds} s after a failure",
+        "backs off for another {seconds} s before creating a new pod for Job {key}",
+        "the last one failed",
+    ),
+    "complete-job": Reason("complete", "marks Job {key} as Complete", "{succeeded:pod} succeeded"),
+    "complete-empty-job": Reason("complete", "marks Job {key} as Complete"),
+    "fail-job": Reason("failed", "marks Job {key} as Failed", "{why:…}", ": "),
+    "ignore-job": Reason(
+        "leave it to {manager}", "ignores Job {key}", "it is managed by {manager}"
+    ),
+    "release-job-pod": Reason(
+        "", "removes its finalizer from pod {pod}", "Job {key} no longer needs to track it"
+    ),
+    "start-job": Reason("create {job}", "creates Job {job}", "CronJob {key} is due to run"),
+    "skip-job": Reason(
+        "skip: the previous Job is still running",
+        "skips a run of CronJob {key}",
+        "the previous Job is still running and concurrencyPolicy is Forbid",
+    ),
+    "replace-job": Reason(
+        "", "deletes Job {job}", "the next run is due and concurrencyPolicy is Replace"
+    ),
+    "delete-old-job": Reason(
+        "", "deletes Job {job}", "CronJob {key} keeps only a few finished Jobs"
+    ),
+    "wait-for-job-ttl": Reason(
+        "wait {seconds} s",
+        "will delete Job {key} in {seconds} s",
+        "its ttlSecondsAfterFinished expires",
+        ", when ",
+    ),
+    "delete-expired-job": Reason(
+        "delete 1", "deletes Job {key}", "its ttlSecondsAfterFinished has expired"
+    ),
+    # StatefulSets.
+    "create-stateful-claims": Reason(
+        "create {count} claims for {pod}",
+        "creates {count:PersistentVolumeClaim} for pod {pod} from the StatefulSet's "
+        "volumeClaimTemplates",
+    ),
+    "create-stateful-pod": Reason(
+        "create {pod}", "creates pod {pod}", "{resource} wants {desired:pod} and has {current}"
+    ),
+    "delete-old-stateful-pod": Reason(
+        "delete {pod}", "deletes pod {pod}", "the pod template changed"
+    ),
+    "delete-terminated-stateful-pod": Reason(
+        "delete {pod}",
+        "deletes pod {pod}",
+        "it has terminated and must be recreated under the same name",
+    ),
+    "delete-surplus-stateful-pod": Reason(
+        "delete {pod}", "deletes pod {pod}", "{resource} wants {desired:pod} and has {current}"
+    ),
+    "wait-for-claim-deletion": Reason(
+        "wait for claim {claim} to terminate",
+        "waits for PersistentVolumeClaim {claim} to be deleted",
+    ),
+    "wait-for-pod-deletion": Reason(
+        "wait for {pod} to terminate", "waits for pod {pod} to terminate"
+    ),
+    "wait-for-pod-in-order": Reason(
+        "wait for {pod} to be ready",
+        "waits for pod {pod} to become ready",
+        "a StatefulSet handles its pods in order",
+    ),
+    "wait-for-old-claims": Reason(
+        "wait for the old claims of {pod} to be deleted",
+        "waits for the PersistentVolumeClaims of the previous {pod} to be deleted",
+    ),
+    "fix-pod-labels": Reason("fix the labels of {pod}", "corrects the labels on pod {pod}"),
+    "change-claim-owners": Reason(
+        "change the owners of claim {claim}",
+        "updates the owner references of PersistentVolumeClaim {claim} to match the retention "
+        "policy",
+    ),
+    "wait-for-parallel-pod": Reason(
+        "wait for {pod} to be ready", "waits for pod {pod} to become ready"
+    ),
+    # Deployments.
+    "create-replica-set": Reason(
+        "create {name} of {size}",
+        "creates ReplicaSet {name} with {size:replica}",
+        "Deployment {key} has a new pod template",
+    ),
+    "scale-up-by-surge": Reason(
+        "{name} {before} → {after}",
+        "scales ReplicaSet {name} from {before} to {after}",
+        "maxSurge allows up to {most:pod} in total",
+    ),
+    "scale-down-unavailable": Reason(
+        "{name} {before} → {after}",
+        "scales old ReplicaSet {name} from {before} to {after}",
+        "its pods are unavailable",
+    ),
+    "scale-down-to-recreate": Reason(
+        "{name} {before} → {after}",
+        "scales old ReplicaSet {name} from {before} to {after}",
+        "the strategy is Recreate",
+    ),
+    "scale-down-old": Reason(
+        "{name} {before} → {after}",
+        "scales old ReplicaSet {name} from {before} to {after}",
+        "{available:pod} {available:is|are} available and the minimum is {least}",
+    ),
+    "scale-replica-set": Reason(
+        "{name} {before} → {after}",
+        "scales ReplicaSet {name} from {before} to {after}",
+        "Deployment {key} wants {desired:replica}",
+    ),
+    "mark-revision": Reason(
+        "mark {name} as revision {number}", "marks ReplicaSet {name} as revision {number}"
+    ),
+    "record-revision": Reason(
+        "record revision {number}", "records that Deployment {key} is at revision {number}"
+    ),
+    "find-replica-set": Reason(
+        "found {name}",
+        "finds that ReplicaSet {name} already matches the pod template of Deployment {key}",
+    ),
+    "wait-to-recreate": Reason(
+        "wait for old pods to terminate",
+        "waits for the old pods of Deployment {key} to terminate",
+        "its strategy is Recreate",
+    ),
+    "delete-old-replica-set": Reason(
+        "delete {name}", "deletes old ReplicaSet {name} to stay within revisionHistoryLimit"
+    ),
+    "pause-rollout": Reason("pause", "records that the rollout of Deployment {key} is paused"),
+    "resume-rollout": Reason("resume", "records that the rollout of Deployment {key} has resumed"),
+    "scale-several": Reason("{steps}", "scales several ReplicaSets at once: {steps}"),
+    # Endpoints and load balancers.
+    "create-empty-endpoints": Reason(
+        "create 1",
+        "creates an empty list of endpoints for Service {key}",
+        "no matching pod has an IP address",
+    ),
+    "create-endpoints": Reason(
+        "create 1",
+        "publishes the endpoints of Service {key}, which selects {desired:pod} with an IP address",
+    ),
+    "update-endpoint-states": Reason(
+        "update 1", "updates the endpoints of Service {key}", "the state of its pods changed"
+    ),
+    "update-endpoints": Reason(
+        "update 1",
+        "updates the endpoints of Service {key}",
+        "it now selects {desired:pod} with an IP address instead of {current}",
+    ),
+    "delete-endpoints": Reason(
+        "delete 1", "deletes the endpoints of Service {key}", "they are no longer needed"
+    ),
+    "mirror-endpoints": Reason("{verb} 1", "mirrors Endpoints {key} to EndpointSlices"),
+    "request-load-balancer": Reason(
+        "request a load balancer", "asks the cloud provider for a load balancer for Service {key}"
+    ),
+    "wait-for-cloud": Reason(
+        "wait for the cloud",
+        "waits for the cloud provider to create the load balancer for Service {key}",
+    ),
+    "publish-load-balancer": Reason(
+        "assign {address}",
+        "publishes the load balancer address {address} in the status of Service {key}",
+    ),
+    "update-load-balancer": Reason(
+        "update the load balancer",
+        "updates the load balancer for Service {key}",
+        "the Service changed",
+    ),
+    "delete-load-balancer": Reason(
+        "release the address",
+        "deletes the load balancer for Service {key}",
+        "it is no longer needed",
+    ),
+    # Garbage collection.
+    "delete-dependent": Reason(
+        "delete 1", "deletes {resource}", "its owner, {owner}, is being deleted"
+    ),
+    "delete-ownerless": Reason(
+        "delete 1", "deletes {resource}", "its owner, {owner}, no longer exists"
+    ),
+    "wait-for-dependents": Reason(
+        "wait for dependents", "keeps {resource}", "{current:dependent} must be deleted first"
+    ),
+    "finalize-owner": Reason(
+        "remove the finalizer", "removes its finalizer from {resource}", "no dependents remain"
+    ),
+    "orphan-dependents": Reason(
+        "orphan {count}",
+        "orphans {count:dependent} of {resource} instead of deleting {count:it|them}",
+    ),
+    "look-up-owners": Reason(
+        "look up owners", "asks the API server whether the owner of {resource} still exists"
+    ),
+    "remove-dangling-references": Reason(
+        "remove dangling references",
+        "removes dangling owner references from {resource}, which still has another owner",
+    ),
+    "find-garbage-pods": Reason("delete {count}", "finds {count:pod} to delete"),
+    "collect-unscheduled-pod": Reason(
+        "delete 1", "deletes pod {key}", "it is terminating and was never scheduled"
+    ),
+    "collect-pod-without-node": Reason(
+        "delete 1", "deletes pod {key}", "its node no longer exists"
+    ),
+    "collect-out-of-service-pod": Reason(
+        "delete 1", "deletes pod {key}", "its node is out of service"
+    ),
+    "collect-terminated-pod": Reason(
+        "delete 1", "deletes pod {key}", "the cluster has too many terminated pods"
+    ),
+    "empty-namespace": Reason(
+        "delete all {kinds}",
+        "deletes all {kinds:…} in namespace {key}",
+        "the namespace is terminating",
+    ),
+    "wait-for-namespace-content": Reason(
+        "wait for {kinds}", "keeps namespace {key}", "it still contains {current:object}"
+    ),
+    "wait-for-aggregated-api": Reason(
+        "wait for an aggregated API", "keeps namespace {key}", "an aggregated API is unavailable"
+    ),
+    "finalize-namespace": Reason(
+        "finalize the namespace",
+        "removes the finalizer from namespace {key}",
+        "the namespace is now empty",
+    ),
+    # Nodes.
+    "mark-node-unknown": Reason(
+        "set Ready to Unknown",
+        "sets the Ready condition of {key} to Unknown",
+        "its last heartbeat was {current}",
+    ),
+    "add-taints": Reason("set taints: {taints}", "adds {taint} {added} to {key}", "{why}"),
+    "remove-taints": Reason(
+        "set taints: {taints}", "removes {taint} {removed} from {key}", "the cause has cleared"
+    ),
+    "find-silent-nodes": Reason(
+        "mark {names} unreachable",
+        "finds that {late:node} {late:has|have} sent no heartbeat for {grace} s: {names}",
+    ),
+    "reorder-taints": Reason("set taints: {taints}", "rewrites the taints of {key}"),
+    "plan-eviction": Reason(
+        "evict in {time}",
+        "will evict pod {key} in {time}",
+        "its toleration for the taint {taints} expires",
+        ", when ",
+    ),
+    "evict-after-toleration": Reason(
+        "delete 1",
+        "evicts pod {key}",
+        "its toleration for the taint {taints} expired after {patience}",
+    ),
+    "evict-intolerant-pod": Reason(
+        "delete 1", "evicts pod {key}", "it does not tolerate the taint {taints}"
+    ),
+    "evict-pod-without-node": Reason("delete 1", "evicts pod {key}", "its node no longer exists"),
+    "cancel-eviction-untainted": Reason(
+        "cancel", "cancels the eviction of pod {key}", "its node is no longer tainted"
+    ),
+    "cancel-eviction-tolerated": Reason(
+        "cancel", "cancels the eviction of pod {key}", "it tolerates the taint {taints}"
+    ),
+    "cancel-eviction-pod-gone": Reason(
+        "cancel", "cancels the eviction of pod {key}", "the pod no longer exists"
+    ),
+    "cancel-eviction-replaced": Reason(
+        "cancel", "cancels the planned eviction of pod {key}", "it must be evicted now"
+    ),
+    "assign-cidr": Reason("assign {cidr}", "assigns the next free pod CIDR, {cidr}, to {key}"),
+    "lack-cidr": Reason(
+        "no CIDR is available", "cannot assign a pod CIDR to {key}", "all ranges are in use"
+    ),
+    "set-node-ttl": Reason(
+        "set {seconds} s",
+        "lets the kubelet on {key} cache Secrets and ConfigMaps for {seconds} s",
+        "the cluster has {count:node}",
+    ),
+    # Autoscaling, disruption budgets and quotas.
+    "autoscale-stabilized": Reason(
+        "resize to {size}",
+        "scales the target of HPA {key} from {current} to {desired}",
+        "the highest recommendation in its stabilization window is {steadied}",
+    ),
+    "autoscale-down": Reason(
+        "resize to {size}",
+        "scales the target of HPA {key} from {current} to {desired}",
+        "all metrics are below target",
+    ),
+    "autoscale": Reason(
+        "resize to {size}",
+        "scales the target of HPA {key} from {current} to {desired}",
+        "{why:…}",
+        ": ",
+    ),
+    "lack-scale-target": Reason("no scale", "cannot find the scale target of HPA {key}"),
+    "lack-metrics": Reason(
+        "no metrics", "cannot compute a replica count for HPA {key}", "no metrics are available"
+    ),
+    "reject-selector": Reason("nothing", "does not scale the target of HPA {key}", "{why:…}", ": "),
+    "allow-disruptions": Reason(
+        "allow {count}",
+        "allows {count:disruption} under PodDisruptionBudget {key}",
+        "{current:pod} {current:is|are} healthy and the budget requires {desired}",
+    ),
+    "forbid-disruptions": Reason(
+        "allow 0", "allows no disruptions under PodDisruptionBudget {key}", "{why:…}", ": "
+    ),
+    "clear-disruption-target": Reason(
+        "clear DisruptionTarget",
+        "resets a pod's stale DisruptionTarget condition",
+        "the pod was never evicted",
+    ),
+    "update-quota-usage": Reason(
+        "update the usage", "updates the usage recorded in ResourceQuota {key}"
+    ),
+    # Volumes and devices.
+    "recheck-claims": Reason(
+        "check again", "rechecks {current:claim} that {current:is|are} still unbound"
+    ),
+    "recheck-no-claims": Reason("check again", "checks for unbound claims and finds none"),
+    "wait-for-any-volume": Reason(
+        "wait for a volume",
+        "leaves claim {key} Pending",
+        "no volume matches it and it has no StorageClass",
+    ),
+    "wait-for-consumer": Reason(
+        "waiting for first consumer to be created before binding",
+        "leaves claim {key} unbound until a pod uses it",
+        "the volume binding mode is WaitForFirstConsumer",
+    ),
+    "wait-for-consumer-node": Reason(
+        "waiting for {pods} to be scheduled",
+        "leaves claim {key} unbound while waiting for {pods} to be scheduled",
+        "the volume binding mode is WaitForFirstConsumer",
+    ),
+    "assign-default-class": Reason(
+        "assign class {name}", "assigns the default StorageClass, {name}, to claim {key}"
+    ),
+    "wait-for-named-volume": Reason(
+        "wait for volume {name}", "leaves claim {key} Pending", "volume {name} does not exist"
+    ),
+    "ask-provisioner": Reason(
+        "ask {provisioner}",
+        "asks {provisioner} to provision a volume for claim {key}",
+        "no existing volume matches it",
+    ),
+    "reserve-volume": Reason("bind volume {name}", "reserves volume {name} for claim {key}"),
+    "bind-claim": Reason("bind to {name}", "binds claim {key} to volume {name}"),
+    "mark-claim-bound": Reason(
+        "set Bound", "marks claim {key} as Bound", "its volume is bound to it", " now that "
+    ),
+    "mark-claim-lost": Reason(
+        "set Lost", "marks claim {key} as Lost", "its volume no longer exists"
+    ),
+    "unbind-volume": Reason(
+        "release the reservation", "unbinds volume {key}", "its claim is bound to another volume"
+    ),
+    "delete-volume": Reason(
+        "delete {name}",
+        "deletes volume {name}",
+        "its claim was deleted and its reclaim policy is Delete",
+    ),
+    "recycle-volume": Reason(
+        "free {name}", "makes volume {name} available again", "its reclaim policy is Recycle"
+    ),
+    "set-volume-phase": Reason("set {name} {phase}", "marks volume {name} as {phase}"),
+    "provision-volume": Reason("create {name}", "provisions volume {name} for claim {key}"),
+    "delete-storage": Reason(
+        "delete 1", "deletes the storage behind volume {key}", "its claim was deleted"
+    ),
+    "protect-claim": Reason(
+        "protect", "adds a finalizer to {key} so that it cannot be removed while a pod uses it"
+    ),
+    "unprotect-claim": Reason(
+        "remove the finalizer", "removes its finalizer from {key}", "no pod uses it anymore"
+    ),
+    "protect-volume": Reason(
+        "protect",
+        "adds a finalizer to {key} so that it cannot be removed while it is bound to a claim",
+    ),
+    "unprotect-volume": Reason(
+        "remove the finalizer",
+        "removes its finalizer from {key}",
+        "no claim is bound to it anymore",
+    ),
+    "start-expansion": Reason(
+        "mark it Resizing", "starts expanding claim {key} from {current} to {desired}"
+    ),
+    "expand-volume": Reason(
+        "expand {name} to {size}",
+        "expands volume {name} to {size}",
+        "claim {key} requests",
+        ", as ",
+    ),
+    "finish-expansion": Reason(
+        "set the claim's capacity", "updates the capacity of claim {key}", "its volume was expanded"
+    ),
+    "attach-volume": Reason(
+        "attach to {node}", "attaches volume {key} to {node}", "a pod on that node uses it"
+    ),
+    "record-attachment": Reason(
+        "attached to {node}", "records that volume {key} is attached to {node}"
+    ),
+    "detach-volume": Reason(
+        "detach from {node}", "detaches volume {key} from {node}", "no pod on that node uses it"
+    ),
+    "wait-for-unmount": Reason(
+        "wait for {node} to unmount", "waits for {node} to unmount volume {key}"
+    ),
+    "wait-to-attach": Reason("wait: {why}", "cannot attach volume {key} yet", "{why:…}", ": "),
+    "create-ephemeral-claim": Reason(
+        "create {name}", "creates claim {name} for an ephemeral volume in pod {key}"
+    ),
+    "reject-foreign-claim": Reason(
+        "reject a claim with another owner",
+        "leaves pod {key} waiting",
+        "a claim with the required name exists but is not owned by the pod",
+    ),
+    "create-resource-claim": Reason(
+        "create a claim from {template}",
+        "creates a ResourceClaim for pod {key} from template {template}",
+    ),
+    "record-resource-claims": Reason(
+        "name {claims}", "records the generated ResourceClaim {claims} in the status of pod {key}"
+    ),
+    "reserve-resource-claim": Reason(
+        "reserve {name}",
+        "reserves ResourceClaim {name} for pod {key}",
+        "the pod bypassed the scheduler",
+    ),
+    "release-resource-claim": Reason(
+        "release", "removes a reservation from claim {key}", "the pod that held it has finished"
+    ),
+    "free-devices": Reason(
+        "free its devices", "deallocates the devices of claim {key}", "no pod uses it anymore"
+    ),
+    "delete-resource-claim": Reason("delete it", "deletes claim {key}", "its pod has finished"),
+    # Accounts, certificates and policies.
+    "create-default-object": Reason(
+        "create 1", "creates {object} in namespace {key}", "every namespace needs one"
+    ),
+    "repair-default-object": Reason(
+        "repair 1", "restores {object} in namespace {key}", "it was modified"
+    ),
+    "delete-orphaned-token": Reason(
+        "delete the token of missing account {account}",
+        "deletes token Secret {key}",
+        "ServiceAccount {account} does not exist",
+    ),
+    "sign-token": Reason(
+        "sign a token for {account}",
+        "signs a token for ServiceAccount {account} and stores it in Secret {key}",
+    ),
+    "approve-certificate": Reason(
+        "approve",
+        "approves CertificateSigningRequest {key}",
+        "{asker} is allowed to request its own certificate",
+    ),
+    "sign-certificate": Reason(
+        "sign",
+        "issues a certificate for CertificateSigningRequest {key}",
+        "the request was approved",
+    ),
+    "refuse-certificate": Reason(
+        "refuse", "refuses to sign CertificateSigningRequest {key}", "{why:…}", ": "
+    ),
+    "delete-certificate-requests": Reason(
+        "delete {count}", "deletes {count:old CertificateSigningRequest}"
+    ),
+    "sign-cluster-info": Reason(
+        "sign cluster-info", "signs ConfigMap cluster-info with each bootstrap token"
+    ),
+    "delete-bootstrap-token": Reason(
+        "delete the expired token", "deletes bootstrap token {key}", "it has expired"
+    ),
+    "aggregate-rules": Reason(
+        "aggregate the rules",
+        "updates ClusterRole {key} with {desired:rule} from the roles that it aggregates",
+    ),
+    "type-check-policy": Reason(
+        "type-check the expressions", "type-checks the CEL expressions in policy {key}"
+    ),
+    # Leader election.
+    "wait-for-lease": Reason("wait", "stands by", "{holder} holds Lease {key}"),
+    "take-over-lease": Reason(
+        "take over", "tries to take over Lease {key}", "it is free or has expired"
+    ),
+    "lead": Reason("lead", "becomes the leader", "it holds Lease {key}"),
+    "stop-leading": Reason("stop leading", "stops leading", "it could not renew Lease {key}"),
 }
+
+
+def fill_decision(template: str, decision: Decision, who: str = "") -> str:
+    """Fill in a part of a decision's row. `{key}` and `{resource}` name its subject."""
+    key = decision.subject.key.removeprefix("default/")
+    names = {"who": who, "key": key, "resource": f"{decision.subject.kind} {key}".lstrip()}
+    return fill_template(template, {**decision.values, **names})

@@ -34,6 +34,7 @@ class ClusterRoleAggregationController(Controller):
     """Keeps the rules of aggregated ClusterRoles up to date."""
 
     name = "clusterrole-aggregation"
+    subject_kind = "ClusterRole"
     account = "clusterrole-aggregation-controller"
 
     def begin(self) -> None:
@@ -56,7 +57,7 @@ class ClusterRoleAggregationController(Controller):
         current_rules = role.get("rules") or NOTHING
         self.note(desired=len(rules), current=len(current_rules), act="—")
         if list(current_rules) != rules:
-            self.note(act="aggregate the rules")
+            self.decide("aggregate-rules")
             self.update(with_(role, ("rules",), Arr(rules)))
 
     def _collect_rules(self, role: Obj) -> list[Obj]:

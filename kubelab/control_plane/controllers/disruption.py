@@ -37,6 +37,7 @@ from kubelab.control_plane.controllers.deployment.rolling import (
 from kubelab.control_plane.controllers.util import conditions
 from kubelab.control_plane.controllers.util.pods import is_terminal, is_terminating
 from kubelab.sim.kernel import SECOND, parse_timestamp
+from kubelab.sim.reasons import Subject
 
 # How long to wait for a pod's deletion after an eviction or a DisruptionTarget condition.
 DELETION_TIMEOUT_SECONDS = 120
@@ -60,6 +61,7 @@ class DisruptionController(Controller):
     """Maintains the status of each PodDisruptionBudget."""
 
     name = "disruption"
+    subject_kind = "PodDisruptionBudget"
     account = "disruption-controller"
 
     def begin(self) -> None:
@@ -119,7 +121,7 @@ class DisruptionController(Controller):
         if remaining := self._get_seconds_until_stale(pod):
             self.enqueue_after(self.key, remaining)
             return
-        self.note(act="clear DisruptionTarget")
+        self.decide("clear-disruption-target")
         now = self.process.timestamp
         cleared = freeze({"type": DISRUPTION_TARGET, "status": "False", "lastTransitionTime": now})
         updated = [
@@ -127,6 +129,11 @@ class DisruptionController(Controller):
             for item in conditions.get_conditions(pod)
         ]
         self.update_status(with_(pod, ("status", "conditions"), updated))
+
+    def get_subject(self) -> Subject:
+        if self.key.startswith(STALE_KEY_PREFIX):
+            return Subject("Pod", self.key.removeprefix(STALE_KEY_PREFIX))
+        return super().get_subject()
 
     def sync(self, key: str) -> None:
         """Update the status of one budget, or reset one stale DisruptionTarget condition."""
@@ -154,7 +161,8 @@ class DisruptionController(Controller):
             for pod in pods
         )
         allowed = max(0, healthy - desired) if expected > 0 else 0
-        self.note(desired=desired, current=healthy, act=f"allow {allowed}")
+        self.note(desired=desired, current=healthy)
+        self.decide("allow-disruptions", count=allowed)
         status = self._build_status(budget, expected, desired, healthy, allowed, disrupted)
         if status != budget.get("status"):
             self.update_status(with_(budget, ("status",), status))
@@ -163,7 +171,8 @@ class DisruptionController(Controller):
         """Disallow all disruptions, because the expected pod count is unknown."""
         text = f"Failed to calculate the number of expected pods: {why}"
         self.recorder.event(budget, "Warning", "CalculateExpectedPodCountFailed", text)
-        self.note(act="allow 0", why=why)
+        self.note(why=why)
+        self.decide("forbid-disruptions")
         self.failing_budgets[self.key] = None
         before = budget.get("status") or EMPTY
         condition = self._build_condition(budget, "False", "SyncFailed", why)

@@ -36,6 +36,7 @@ from kubelab.api.objects import (
 from kubelab.api.rest import MERGE_PATCH, Response, build_url
 from kubelab.control_plane.controllers.util.pods import is_terminating
 from kubelab.sim.cache import evict_oldest
+from kubelab.sim.reasons import Subject
 
 FOREGROUND, ORPHAN = "foregroundDeletion", "orphan"
 
@@ -194,6 +195,10 @@ class GarbageCollector(Controller):
         for dependent in self.dependents.get(uid, ()):
             self.enqueue(dependent)
 
+    def get_subject(self) -> Subject:
+        obj = self.objects.get(self.key)
+        return Subject(obj["kind"], key_of(obj)) if obj is not None else Subject("", self.key)
+
     def sync(self, key: str) -> None:
         """Delete, orphan or finalize one object as needed."""
         obj = self.objects.get(key)
@@ -229,12 +234,12 @@ class GarbageCollector(Controller):
                 unknown = True
                 self._fetch_owner(obj, ref)
         if unknown:
-            self.note(act="look up owners")
+            self.decide("look-up-owners")
             return
         self.note(desired=len(solid), current=len(owners_of(obj)))
         if solid:
             if dangling or waiting:
-                self.note(act="remove dangling references")
+                self.decide("remove-dangling-references")
                 self._remove_owner_references(obj, [ref["uid"] for ref in (*dangling, *waiting)])
             return
         policy = "Background"
@@ -246,9 +251,10 @@ class GarbageCollector(Controller):
         elif FOREGROUND in finalizers:
             policy = "Foreground"
         gone = (dangling or waiting)[0]
-        self.note(act="delete 1", owner=f"{gone['kind']}/{gone['name']}", policy=policy)
+        self.note(owner=f"{gone['kind']}/{gone['name']}", policy=policy)
         if not dangling:
             self.note(owner_waits=True)
+        self.decide("delete-ownerless" if dangling else "delete-dependent")
         body = {
             "kind": "DeleteOptions",
             "apiVersion": "v1",
@@ -315,10 +321,10 @@ class GarbageCollector(Controller):
         ]
         self.note(desired=0, current=len(blocking))
         if not blocking:
-            self.note(act="remove the finalizer")
+            self.decide("finalize-owner")
             self._remove_finalizer(obj, FOREGROUND)
             return
-        self.note(act="wait for dependents")
+        self.decide("wait-for-dependents")
         for dependent in blocking:
             self.enqueue(dependent)
 
@@ -330,10 +336,10 @@ class GarbageCollector(Controller):
         ]
         self.note(desired=0, current=len(dependents))
         if not dependents:
-            self.note(act="remove the finalizer")
+            self.decide("finalize-owner")
             self._remove_finalizer(obj, ORPHAN)
             return
-        self.note(act=f"orphan {len(dependents)}")
+        self.decide("orphan-dependents", count=len(dependents))
         for dependent in dependents:
             self._remove_owner_references(dependent, [uid])
         self.enqueue(uid)

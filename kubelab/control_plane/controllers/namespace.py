@@ -68,6 +68,7 @@ class NamespaceController(Controller):
     """Deletes the contents of terminating namespaces."""
 
     name = "namespace"
+    subject_kind = "Namespace"
     account = "namespace-controller"
     retries = RetryPolicy(longest_seconds=60)
 
@@ -107,20 +108,24 @@ class NamespaceController(Controller):
             plural for plural, objs in stage.items() if any(not is_terminating(obj) for obj in objs)
         ]
         if to_delete:
-            self.note(desired=0, current=remaining, act=f"delete all {', '.join(to_delete)}")
+            self.note(desired=0, current=remaining)
+            self.decide("empty-namespace", kinds=", ".join(to_delete))
             for plural in to_delete:
                 self._delete_collection({**self.content, **custom}[plural].kind, key)
         elif rest:
             estimate = _estimate_seconds(stage)
-            self.note(desired=0, current=remaining, act=f"wait for {', '.join(stage)}")
+            self.note(desired=0, current=remaining)
+            self.decide("wait-for-namespace-content", kinds=", ".join(stage))
             self._update_conditions(namespace, stage)
             self.enqueue_after(key, estimate // 2 + 1)
         elif self._get_unavailable_group_versions():
-            self.note(desired=0, current=0, act="wait for an aggregated API")
+            self.note(desired=0, current=0)
+            self.decide("wait-for-aggregated-api")
             self._update_conditions(namespace, {})
             self.retry()
         else:
-            self.note(desired=0, current=0, act="finalize the namespace")
+            self.note(desired=0, current=0)
+            self.decide("finalize-namespace")
             self._delete_collection(kinds.get_by_qualified_name("v1/Event"), key)
             other_finalizers = Arr([name for name in finalizers if name != "kubernetes"])
             done = with_(namespace, ("spec", "finalizers"), other_finalizers)

@@ -50,6 +50,7 @@ class NodeIPAMController(Controller):
     """Allocates a podCIDR to every node."""
 
     name = "nodeipam"
+    subject_kind = "Node"
     account = "node-controller"
 
     def begin(self) -> None:
@@ -96,10 +97,12 @@ class NodeIPAMController(Controller):
         if not cidr:
             text = f"Node {key} status is now: CIDRNotAvailable"
             self.recorder.event(node, "Normal", "CIDRNotAvailable", text)
-            self.note(desired=1, current=0, act="no CIDR is available")
+            self.note(desired=1, current=0)
+            self.decide("lack-cidr")
             return
         self.taken[cidr] = key
-        self.note(desired=1, current=0, act=f"assign {cidr}", cidr=cidr)
+        self.note(desired=1, current=0, cidr=cidr)
+        self.decide("assign-cidr")
         cidrs = [cidr, get_ipv6_block(self.lowest)] if has_ipv6(node) else [cidr]
         patch = {"spec": {"podCIDR": cidr, "podCIDRs": cidrs}}
         self.patch("v1/Node", "", key, patch)

@@ -31,6 +31,7 @@ class TTLController(Controller):
     """Maintains the TTL annotation on every node."""
 
     name = "ttl"
+    subject_kind = "Node"
     account = "ttl-controller"
 
     def begin(self) -> None:
@@ -57,9 +58,7 @@ class TTLController(Controller):
         if node is None or annotations_of(node).get(ANNOTATION) == desired:
             return
         self.note(
-            desired=desired,
-            current=annotations_of(node).get(ANNOTATION, ""),
-            act=f"set {desired} s",
-            count=len(self.nodes),
+            desired=desired, current=annotations_of(node).get(ANNOTATION, ""), count=len(self.nodes)
         )
+        self.decide("set-node-ttl", seconds=desired)
         self.patch("v1/Node", "", key, {"metadata": {"annotations": {ANNOTATION: desired}}})

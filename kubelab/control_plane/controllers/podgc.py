@@ -39,10 +39,19 @@ def is_out_of_service(node: Obj) -> bool:
     return tainted and get_ready_status(node) != "True"
 
 
+DELETION_REASONS = {
+    "unbound": "collect-unscheduled-pod",
+    "node": "collect-pod-without-node",
+    "out of service": "collect-out-of-service-pod",
+    "surplus": "collect-terminated-pod",
+}
+
+
 class PodGCController(Controller):
     """Deletes leftover pods. Its queue keys are pod keys and `GC_KEY`."""
 
     name = "pod-garbage-collector"
+    subject_kind = "Pod"
     account = "pod-garbage-collector"
 
     def begin(self) -> None:
@@ -95,7 +104,8 @@ class PodGCController(Controller):
         pod, why = self.pods.get(key), self.pending_deletions.pop(key, "")
         if pod is None or not why:
             return
-        self.note(act="delete 1", why=why)
+        self.note(why=why)
+        self.decide(DELETION_REASONS[why])
         if not is_terminal(pod):
             self._mark_failed(pod, gone=why == "node")
         else:
@@ -120,12 +130,9 @@ class PodGCController(Controller):
             oldest = sorted(self.over, key=self._get_deletion_sort_key)
             surplus = oldest[: len(self.over) - MAX_TERMINATED_PODS]
             self.pending_deletions |= dict.fromkeys(surplus, "surplus")
-        self.note(
-            desired=0,
-            current=len(self.pending_deletions),
-            act=f"delete {len(self.pending_deletions)}" if self.pending_deletions else "—",
-        )
+        self.note(desired=0, current=len(self.pending_deletions), act="—")
         if self.pending_deletions:
+            self.decide("find-garbage-pods", count=len(self.pending_deletions))
             self.process.promote()
         for key in list(self.pending_deletions):
             self.enqueue(key)

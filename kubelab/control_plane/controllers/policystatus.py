@@ -23,6 +23,7 @@ class PolicyStatusController(Controller):
     """Maintains the status of ValidatingAdmissionPolicies."""
 
     name = "validatingadmissionpolicy-status"
+    subject_kind = "ValidatingAdmissionPolicy"
     account = "validatingadmissionpolicy-status-controller"
 
     def begin(self) -> None:
@@ -41,7 +42,7 @@ class PolicyStatusController(Controller):
         observed = get(policy, "status", "observedGeneration", default=0)
         self.note(desired=desired, current=observed, act="—")
         if desired != observed:
-            self.note(act="type-check the expressions")
+            self.decide("type-check-policy")
             warnings = policies.get_type_warnings(policy, self._get_custom_resource_schemas())
             checked = freeze({"expressionWarnings": warnings}) if warnings else EMPTY
             status = merge_fields(

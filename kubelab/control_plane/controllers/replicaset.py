@@ -52,6 +52,7 @@ class ReplicaSetController(PodOwners, PodBatches):
     """Maintains the desired number of pods for each ReplicaSet."""
 
     name = "replicaset"
+    subject_kind = "ReplicaSet"
     account = "replicaset-controller"
     kind = "apps/v1/ReplicaSet"
 
@@ -95,14 +96,16 @@ class ReplicaSetController(PodOwners, PodBatches):
         desired = owner["spec"].get("replicas", 1)
         current = self.counts.count(uid, READY, UNREADY)
         count = min(abs(desired - current), BURST) if not is_terminating(owner) else 0
+        self.note(desired=desired, current=current, act="—")
         if count and desired > current:
             count = self.reserve_creations(count)
+        if count:
+            self.decide("create-pods" if desired > current else "delete-pods", count=count)
+        if desired > current and count:
             pod = pod_from_template(owner["spec"]["template"], owner)
             self.start(owner, create=[pod] * count)
         else:
             self.start(owner, delete=self._get_pods_to_delete(owner, count) if count else ())
-        verb = "create" if desired > current else "delete"
-        self.note(desired=desired, current=current, act=f"{verb} {count}" if count else "—")
 
     def _get_pods_to_delete(self, owner: Obj, count: int) -> list[Obj]:
         """Choose `count` pods to delete."""
@@ -130,7 +133,7 @@ class ReplicaSetController(PodOwners, PodBatches):
             return
         status = self.calculate_status(now, batch.failure)
         if status != now.get("status"):
-            self.update_status(with_(now, ("status",), status))
+            self.report_status(with_(now, ("status",), status))
 
     def calculate_status(self, owner: Obj, failure: Failure) -> Obj:
         """Calculate the status from the current pods."""

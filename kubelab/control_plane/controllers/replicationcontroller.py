@@ -17,6 +17,7 @@ class ReplicationControllerController(ReplicaSetController):
     """Maintains the desired number of pods for each ReplicationController."""
 
     name = "replication"
+    subject_kind = "ReplicationController"
     account = "replication-controller"
     kind = "v1/ReplicationController"
 

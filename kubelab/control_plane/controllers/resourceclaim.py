@@ -38,6 +38,7 @@ from kubelab.api.rest import Response
 from kubelab.control_plane.controllers.util.pods import is_active, is_terminal, is_terminating
 from kubelab.control_plane.controllers.volume.pod_claims import PODS_WITH_CLAIMS
 from kubelab.sim.cache import evict_oldest
+from kubelab.sim.reasons import Subject
 
 POD_KEY_PREFIX, CLAIM_KEY_PREFIX = "pod:", "claim:"
 # The annotation that records a generated claim's name in the pod spec.
@@ -142,6 +143,10 @@ class ResourceClaimController(Controller):
         allocated = devices.get_allocation(claim) is not None
         return allocated and not devices.is_reserved(claim, pod) and devices.can_be_reserved(claim)
 
+    def get_subject(self) -> Subject:
+        prefix, _, key = self.key.partition(":")
+        return Subject("Pod" if prefix == "pod" else "ResourceClaim", key)
+
     def sync(self, key: str) -> None:
         """Reconcile one pod or one claim."""
         if key.startswith(POD_KEY_PREFIX):
@@ -163,7 +168,7 @@ class ResourceClaimController(Controller):
                 new_names[entry["name"]] = claim_name
         if new_names:
             rows = [{"name": name, "resourceClaimName": claim} for name, claim in new_names.items()]
-            self.note(act=f"name {', '.join(new_names.values())}")
+            self.decide("record-resource-claims", claims=", ".join(new_names.values()))
             self.patch(
                 "v1/Pod",
                 namespace_of(pod),
@@ -178,7 +183,7 @@ class ResourceClaimController(Controller):
         for use in devices.list_resolved_claims(pod):
             claim = self.claims.get(use.key(pod))
             if claim is not None and self._needs_reservation(claim, pod):
-                self.note(act=f"reserve {name_of(claim)}")
+                self.decide("reserve-resource-claim", name=name_of(claim))
                 rows = [*devices.get_consumers(claim), devices.make_consumer_reference(pod)]
                 self.update_status(with_(claim, ("status", "reservedFor"), Arr(rows)))
 
@@ -213,7 +218,7 @@ class ResourceClaimController(Controller):
             self._report_creation_failure(pod, entry, text)
             self.retry()
             return None
-        self.note(act=f"create a claim from {template}")
+        self.decide("create-resource-claim", template=template)
         self.create(
             _build_claim(pod, entry["name"], source), "on_claim_created", key_of(pod), entry
         )
@@ -239,7 +244,7 @@ class ResourceClaimController(Controller):
                 return
             valid += [reservation] if in_use else []
         if len(valid) < len(devices.get_consumers(claim)):
-            self.note(act="release" if valid else "free its devices")
+            self.decide("release-resource-claim" if valid else "free-devices")
             status = without(claim["status"], ("reservedFor",))
             if valid:
                 status = merge_fields(status, reservedFor=Arr(valid))
@@ -250,7 +255,7 @@ class ResourceClaimController(Controller):
         if not valid and get(claim, "metadata", "deletionTimestamp"):
             if devices.get_allocation(claim) is not None:
                 status = without(without(claim["status"], ("allocation",)), ("devices",))
-                self.note(act="free its devices")
+                self.decide("free-devices")
                 self.update_status(merge_fields(claim, status=status), "on_claim_released")
                 return
             self._remove_finalizer(claim)
@@ -298,7 +303,7 @@ class ResourceClaimController(Controller):
             return
         pod = self.pods.get(f"{namespace_of(claim)}/{owner['name']}")
         if pod is not None and (uid_of(pod) != owner["uid"] or is_pod_done(pod)):
-            self.note(act="delete it")
+            self.decide("delete-resource-claim")
             self.delete(CLAIM, namespace_of(claim), name_of(claim))
 
 

@@ -34,6 +34,7 @@ class ResourceQuotaController(Controller):
     """Maintains status.used of every quota."""
 
     name = "resourcequota"
+    subject_kind = "ResourceQuota"
     account = "resourcequota-controller"
 
     def begin(self) -> None:
@@ -90,7 +91,7 @@ class ResourceQuotaController(Controller):
         status = freeze({"hard": dict(hard), "used": used})
         self.note(desired=dict(hard), current=used, act="—")
         if status != resource_quota.get("status"):
-            self.note(act="update the usage")
+            self.decide("update-quota-usage")
             self.update_status(with_(resource_quota, ("status",), status))
 
     def _is_exempt_pod(self, pod: Obj) -> bool:

@@ -113,6 +113,7 @@ class ServiceController(Controller):
     """Allocates and releases the external addresses of Services."""
 
     name = "service"
+    subject_kind = "Service"
     account = "service-controller"
 
     def begin(self) -> None:
@@ -168,7 +169,7 @@ class ServiceController(Controller):
             if not addresses:
                 self._ensure_load_balancer(key, service)
             elif changed:
-                self.note(act="update the load balancer")
+                self.decide("update-load-balancer")
                 self.recorder.event(
                     service, "Normal", "EnsuringLoadBalancer", "Ensuring load balancer"
                 )
@@ -181,7 +182,7 @@ class ServiceController(Controller):
     def _ensure_load_balancer(self, key: str, service: Obj) -> None:
         finalizers = get(service, "metadata", "finalizers", default=NOTHING)
         if FINALIZER not in finalizers:
-            self.note(act="request a load balancer")
+            self.decide("request-load-balancer")
             self.recorder.event(service, "Normal", "EnsuringLoadBalancer", "Ensuring load balancer")
             self.started_ns[key] = self.process.now
             self.update_status(with_(service, ("metadata", "finalizers"), [*finalizers, FINALIZER]))
@@ -189,7 +190,7 @@ class ServiceController(Controller):
         started = self.started_ns.setdefault(key, self.process.now)
         remaining = started / SECOND + CREATION_SECONDS - self.process.now / SECOND
         if remaining > 0:
-            self.note(act="wait for the cloud")
+            self.decide("wait-for-cloud")
             self.enqueue_after(key, remaining)
             return
         taken = dict.fromkeys(ip for item in self.services for ip in get_external_ips(item))
@@ -201,7 +202,7 @@ class ServiceController(Controller):
             self.recorder.event(service, "Warning", "SyncLoadBalancerFailed", text)
             self.enqueue_after(key, 60, background=True)
             return
-        self.note(act=f"assign {address}")
+        self.decide("publish-load-balancer", address=address)
         ingress = [{"ip": address, "ipMode": "VIP"}]
         changed = with_(service, ("status", "loadBalancer"), {"ingress": ingress})
         self.update_status(changed, "on_load_balancer_ensured", key)
@@ -233,7 +234,7 @@ class ServiceController(Controller):
         finalizers = get(service, "metadata", "finalizers", default=NOTHING)
         if FINALIZER not in finalizers:
             return
-        self.note(act="release the address")
+        self.decide("delete-load-balancer")
         self.recorder.event(service, "Normal", "DeletingLoadBalancer", "Deleting load balancer")
         self.recorder.event(service, "Normal", "DeletedLoadBalancer", "Deleted load balancer")
         self.started_ns.pop(key_of(service), None)

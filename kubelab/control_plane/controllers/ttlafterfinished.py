@@ -28,6 +28,7 @@ class TTLAfterFinishedController(Controller):
     """Deletes finished Jobs when their TTL expires."""
 
     name = "ttl-after-finished"
+    subject_kind = "Job"
     account = "ttl-after-finished-controller"
 
     def begin(self) -> None:
@@ -57,9 +58,9 @@ class TTLAfterFinishedController(Controller):
             return
         remaining_ns = parse_timestamp(end) + seconds * SECOND - self.process.now
         if remaining_ns > 0:
-            self.note(act=f"wait {remaining_ns / SECOND:.0f} s")
+            self.decide("wait-for-job-ttl", seconds=round(remaining_ns / SECOND))
             self.enqueue_after(key, remaining_ns / SECOND)
             return
-        self.note(act="delete 1")
+        self.decide("delete-expired-job")
         body = {"propagationPolicy": "Foreground", "preconditions": {"uid": uid_of(job)}}
         self.delete("batch/v1/Job", namespace_of(job), name_of(job), body=body)

@@ -13,9 +13,9 @@ from __future__ import annotations
 
 from typing import Any
 
+from kubelab.api.client.reasons import IDLE
 from kubelab.api.clusterlike import ClusterLike
 from kubelab.api.objects import get
-from kubelab.control_plane.controllers.narration import IDLE
 from kubelab.explain.index import index_of
 from kubelab.explain.past import find_object
 from kubelab.sim.kernel import Event

@@ -10,9 +10,10 @@ from __future__ import annotations
 from collections.abc import Callable
 from typing import Any
 
+from kubelab.api.client.reasons import IDLE
 from kubelab.api.clusterlike import ClusterLike
 from kubelab.api.objects import get
-from kubelab.control_plane.controllers.narration import ACTORS, IDLE
+from kubelab.control_plane.controllers.narration import ACTORS
 from kubelab.explain.actions import REJECTION_CODES
 from kubelab.explain.chapter import CHAPTER, STEP
 from kubelab.explain.index import index_of

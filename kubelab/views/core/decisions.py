@@ -6,7 +6,7 @@ a component compares states and acts. Views stop at these events when `by="decis
 
 from __future__ import annotations
 
-from kubelab.control_plane.controllers.narration import IDLE
+from kubelab.api.client.reasons import IDLE
 from kubelab.explain.actions import REJECTION_CODES
 from kubelab.sim.kernel import Event
 from kubelab.sim.links import get_role

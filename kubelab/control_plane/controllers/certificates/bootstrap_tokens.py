@@ -21,6 +21,7 @@ class BootstrapSigner(Controller):
     """Signs `cluster-info` with every token that has the signing usage."""
 
     name = "bootstrap-signer"
+    subject_kind = "ConfigMap"
     account = "bootstrap-signer"
 
     def begin(self) -> None:
@@ -55,7 +56,7 @@ class BootstrapSigner(Controller):
                     tokens.compute_detached_signature(text, token_id, token_secret)
                 )
         if data != config_map.get("data"):
-            self.note(act="sign cluster-info")
+            self.decide("sign-cluster-info")
             self.update(freeze({**config_map, "data": data}))
 
 
@@ -63,6 +64,7 @@ class TokenCleaner(Controller):
     """Deletes expired bootstrap tokens."""
 
     name = "token-cleaner"
+    subject_kind = "Secret"
     account = "token-cleaner"
 
     def begin(self) -> None:
@@ -81,5 +83,5 @@ class TokenCleaner(Controller):
         if remaining_ns is not None and remaining_ns > 0:
             self.enqueue_after(key, remaining_ns / SECOND, background=True)
         elif remaining_ns is not None:
-            self.note(act="delete the expired token")
+            self.decide("delete-bootstrap-token")
             self.delete("v1/Secret", tokens.NAMESPACE, key.partition("/")[2])

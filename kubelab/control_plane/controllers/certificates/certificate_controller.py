@@ -40,6 +40,7 @@ class CertificateApprover(Controller):
     """Approves kubelet client certificates."""
 
     name = "csrapproving"
+    subject_kind = "CertificateSigningRequest"
     account = "certificate-controller"
 
     def begin(self) -> None:
@@ -70,7 +71,7 @@ class CertificateApprover(Controller):
         )
         if not trusted or not common_name.startswith("system:node:"):
             return
-        self.note(act="approve")
+        self.decide("approve-certificate")
         self.update(
             _with_condition(
                 request, "Approved", "AutoApproved", APPROVAL_MESSAGE, self.process.timestamp
@@ -83,6 +84,7 @@ class CertificateSigner(Controller):
     """Signs approved requests."""
 
     name = "csrsigning"
+    subject_kind = "CertificateSigningRequest"
     account = "certificate-controller"
 
     def begin(self) -> None:
@@ -105,7 +107,8 @@ class CertificateSigner(Controller):
         usages = tuple(spec.get("usages") or NOTHING)
         if not signer.is_builtin_signer(spec["signerName"]):
             return
-        self.note(desired="a certificate", current="", act="sign")
+        self.note(desired="a certificate", current="")
+        self.decide("sign-certificate")
         try:
             now, seed = self.process.now, self.process.world.pki_seed
             signer.validate_request(spec["signerName"], usages, _decode_request(request))
@@ -118,7 +121,8 @@ class CertificateSigner(Controller):
                 secret=token_stamps.SECRETS.get(self.process.world),
             )
         except signer.SigningError as error:
-            self.note(act="refuse", why=str(error))
+            self.note(why=str(error))
+            self.decide("refuse-certificate")
             changed = _with_condition(
                 request, "Failed", "SignerValidationFailure", str(error), self.process.timestamp
             )
@@ -132,6 +136,7 @@ class CertificateCleaner(Controller):
     """Deletes old requests."""
 
     name = "csrcleaner"
+    subject_kind = "CertificateSigningRequest"
     account = "certificate-controller"
 
     def begin(self) -> None:
@@ -150,7 +155,9 @@ class CertificateCleaner(Controller):
         if self.polls:
             self.enqueue_after(CLEANUP_KEY, POLL_SECONDS, background=True)
         old = [request for request in self.requests if self._is_expired(request)]
-        self.note(desired=0, current=len(old), act=f"delete {len(old)}" if old else "—")
+        self.note(desired=0, current=len(old), act="—")
+        if old:
+            self.decide("delete-certificate-requests", count=len(old))
         for request in old:
             self.delete(REQUEST, "", name_of(request))
 

@@ -46,6 +46,7 @@ class CronJobController(Controller):
     """Creates Jobs according to the schedules of CronJobs."""
 
     name = "cronjob"
+    subject_kind = "CronJob"
     account = "cronjob-controller"
 
     def begin(self) -> None:
@@ -86,7 +87,7 @@ class CronJobController(Controller):
             return
         status = self._calculate_status(owner, jobs)
         if status != (owner.get("status") or Obj()):
-            self.update_status(with_(owner, ("status",), status))
+            self.report_status(with_(owner, ("status",), status))
             return
         if is_terminating(owner) or owner["spec"].get("suspend"):
             self.note(act="—", suspended=bool(owner["spec"].get("suspend")))
@@ -174,7 +175,7 @@ class CronJobController(Controller):
         active = get(owner, "status", "active", default=())
         policy = owner["spec"].get("concurrencyPolicy", "Allow")
         if active and policy == "Forbid":
-            self.note(act="skip: the previous Job is still running")
+            self.decide("skip-job")
             self.recorder.event(owner, "Normal", "JobAlreadyActive", FORBID_TEXT)
             return
         self.process.promote()
@@ -182,7 +183,16 @@ class CronJobController(Controller):
             for ref in active:
                 body = {"propagationPolicy": "Background"}
                 namespace, name = namespace_of(owner), ref["name"]
-                self.delete("batch/v1/Job", namespace, name, "on_job_deleted", name, body=body)
+                decision = self.build_decision("replace-job", job=name)
+                self.delete(
+                    "batch/v1/Job",
+                    namespace,
+                    name,
+                    "on_job_deleted",
+                    name,
+                    body=body,
+                    decision=decision,
+                )
         template = owner["spec"]["jobTemplate"]
         name = f"{name_of(owner)}-{to_ns(due) // SECOND // 60}"
         metadata = {
@@ -203,7 +213,8 @@ class CronJobController(Controller):
             "metadata": metadata,
             "spec": template["spec"],
         }
-        self.note(act=f"create {name}", due=format_timestamp(to_ns(due)))
+        self.note(due=format_timestamp(to_ns(due)))
+        self.decide("start-job", job=name)
         self.create(freeze(manifest), "on_job_created", format_timestamp(to_ns(due)))
 
     def on_job_created(self, response: Response, due: str) -> bool:
@@ -253,7 +264,16 @@ class CronJobController(Controller):
         for job in surplus:
             body = {"propagationPolicy": "Background"}
             namespace, name = namespace_of(job), name_of(job)
-            self.delete("batch/v1/Job", namespace, name, "on_job_deleted", name, body=body)
+            decision = self.build_decision("delete-old-job", job=name)
+            self.delete(
+                "batch/v1/Job",
+                namespace,
+                name,
+                "on_job_deleted",
+                name,
+                body=body,
+                decision=decision,
+            )
         return bool(surplus)
 
 

@@ -71,6 +71,7 @@ class DaemonSetController(PodOwners, PodBatches):
     """Keeps one pod of each DaemonSet on each eligible node."""
 
     name = "daemonset"
+    subject_kind = "DaemonSet"
     account = "daemon-set-controller"
     kind = "apps/v1/DaemonSet"
 
@@ -150,18 +151,25 @@ class DaemonSetController(PodOwners, PodBatches):
         spots = self._group_pods_by_node(owner)
         desired = sum(spot.verdict.run for spot in spots)
         plan = self._plan_node_changes(owner, spots, revision_hash)
+        why_delete = "delete-pods"
         if any(map(is_terminal, plan.delete)):
+            why_delete = "delete-terminated-daemon-pods"
             self.note(over=True)
         if not plan.create and not plan.delete:
             plan = self._plan_rolling_update(owner, spots, revision_hash, desired)
             if plan.delete:
+                why_delete = "delete-old-daemon-pods"
                 self.note(updates=True)
             live = [f"{name_of(owner)}-{labels_of(pod).get(HASH)}" for pod in owned]
             controller_history.truncate_history(self, owner, revisions, [*live, name_of(current)])
-        counts = {"create": len(plan.create), "delete": len(plan.delete)}
-        acts = [f"{word} {count}" for word, count in counts.items() if count]
         seen = self.counts.count(uid_of(owner), "ready", "unready")
-        self.note(desired=desired, current=seen, act=", ".join(acts) or "—")
+        self.note(desired=desired, current=seen, act="—")
+        if plan.create and plan.delete:
+            self.decide("move-daemon-pods", new=len(plan.create), old=len(plan.delete))
+        elif plan.create:
+            self.decide("create-pods", count=len(plan.create))
+        elif plan.delete:
+            self.decide(why_delete, count=len(plan.delete))
         create = [
             self._build_pod(owner, node, revision_hash) for node in plan.create[:BURST_REPLICAS]
         ]
@@ -177,7 +185,7 @@ class DaemonSetController(PodOwners, PodBatches):
         }
         generation = annotations_of(owner).get(TEMPLATE_GENERATION)
         annotations = {TEMPLATE_GENERATION: generation} if generation else {}
-        self.note(act=f"save template as revision {number}")
+        self.decide("save-revision", number=number)
         self.create(
             controller_history.new_controller_revision(
                 owner, revision_hash, labels, number, annotations
@@ -327,7 +335,7 @@ class DaemonSetController(PodOwners, PodBatches):
             return
         status = self.calculate_status(now)
         if status != now.get("status"):
-            self.update_status(with_(now, ("status",), status))
+            self.report_status(with_(now, ("status",), status))
 
     def calculate_status(self, owner: Obj) -> Obj:
         """Calculate the status from the current nodes and pods."""

@@ -70,6 +70,7 @@ class DeploymentController(Controller):
     """Rolls out Deployments."""
 
     name = "deployment"
+    subject_kind = "Deployment"
     account = "deployment-controller"
     retries = RetryPolicy(times=15)
 
@@ -169,7 +170,7 @@ class DeploymentController(Controller):
             if paused
             else (progress.RESUMED, "Deployment is resumed")
         )
-        self.note(act="pause" if paused else "resume")
+        self.decide("pause-rollout" if paused else "resume-rollout")
         self._set_progressing_condition(deployment, "Unknown", new_reason, text)
         return True
 
@@ -194,18 +195,18 @@ class DeploymentController(Controller):
         if wait != new["spec"].get("minReadySeconds", 0):
             marked = with_(marked, ("spec", "minReadySeconds"), wait)
         if marked is not new:
-            self.note(act=f"mark {name_of(new)} as revision {annotations_of(marked)[REVISION]}")
+            self.decide("mark-revision", name=name_of(new), number=annotations_of(marked)[REVISION])
             self.update(marked)
             return True
         text = annotations_of(new).get(REVISION, "")
         missing = progress.get_progressing_condition(deployment) is None
         if missing and progress.get_deadline_seconds(deployment) is not None:
-            self.note(act=f"found {name_of(new)}")
+            self.decide("find-replica-set", name=name_of(new))
             message = f'Found new replica set "{name_of(new)}"'
             self._set_progressing_condition(deployment, "True", progress.FOUND, message, text)
             return True
         if annotations_of(deployment).get(REVISION) != text:
-            self.note(act=f"record revision {text}")
+            self.decide("record-revision", number=text)
             self.update_status(with_(deployment, ("metadata", "annotations", REVISION), text))
             return True
         return False
@@ -267,7 +268,7 @@ class DeploymentController(Controller):
             step = rolling.reconcile_new_replica_set(deployment, [*old, new], new)
             steps = [step] if step else []
         elif not steps:
-            self.note(act="wait for old pods to terminate")
+            self.decide("wait-to-recreate")
         self._apply_steps(deployment, [*old, new] if new is not None else old, steps)
         self._sync_rollout_status(deployment, old, new, moved=bool(steps))
 
@@ -283,7 +284,7 @@ class DeploymentController(Controller):
 
     def _write_status(self, deployment: Obj, status: Obj) -> None:
         if status != deployment.get("status"):
-            self.update_status(with_(deployment, ("status",), status))
+            self.report_status(with_(deployment, ("status",), status))
             return
         seconds = progress.get_seconds_until_deadline(deployment, status, self.process.now)
         if seconds is not None:
@@ -335,7 +336,8 @@ class DeploymentController(Controller):
         if spec.get("minReadySeconds"):
             body["spec"]["minReadySeconds"] = spec["minReadySeconds"]
         replica_set = self._with_new_annotations(deployment, freeze(body), revision, exists=False)
-        self.note(act=f"create {name_of(replica_set)} of {size}", new=name_of(replica_set))
+        self.note(new=name_of(replica_set))
+        self.decide("create-replica-set", name=name_of(replica_set), size=size)
         self.create(
             replica_set, "on_replica_set_created", name_of(replica_set), size, str(revision)
         )
@@ -374,11 +376,12 @@ class DeploymentController(Controller):
 
     def _apply_steps(self, deployment: Obj, sets: list[Obj], steps: list[ScaleStep]) -> None:
         """Update the ReplicaSets with their new sizes."""
-        if steps:
-            self.note(act=", ".join(f"{s.name} {s.before} → {s.after}" for s in steps))
-            self._note_step_limit(deployment, sets, steps[0])
         by_name = {name_of(item): item for item in sets}
         for step in steps:
+            reason, limits = self._get_step_reason(deployment, sets, step)
+            if step is steps[0]:
+                self.note(**limits)
+            self.decide(reason, name=step.name, before=step.before, after=step.after, **limits)
             item = by_name[step.name]
             annotations = {**annotations_of(item), **self._get_replicas_annotations(deployment)}
             changed = with_(item, ("metadata", "annotations"), annotations)
@@ -387,9 +390,16 @@ class DeploymentController(Controller):
             elif annotations == annotations_of(item):
                 continue
             self.update(changed, "on_replica_set_scaled", step)
+        if len(steps) > 1:
+            self.decide(
+                "scale-several", steps=", ".join(f"{s.name} {s.before} → {s.after}" for s in steps)
+            )
 
-    def _note_step_limit(self, deployment: Obj, sets: list[Obj], step: ScaleStep) -> None:
-        """Note whether maxSurge or maxUnavailable limits a step of a rolling update."""
+    @staticmethod
+    def _get_step_reason(
+        deployment: Obj, sets: list[Obj], step: ScaleStep
+    ) -> tuple[str, dict[str, int]]:
+        """Return the reason for a step, and the limits of the rolling update that shape it."""
         others = any(
             rolling.get_desired_replicas(item) for item in sets if name_of(item) != step.name
         )
@@ -397,20 +407,21 @@ class DeploymentController(Controller):
         # Without a surge, the old ReplicaSet shrinks while the new one is still empty.
         makes_room = not step.up and step.after < desired
         if makes_room and not rolling.is_rolling(deployment):
-            self.note(recreates=True)
-        elif (others or makes_room) and rolling.is_rolling(deployment):
-            surge, unavailable = rolling.resolve_fenceposts(deployment)
-            if step.up:
-                self.note(surge=True, most=desired + surge)
-            else:
-                ready = sum(get(item, "status", "availableReplicas", default=0) for item in sets)
-                min_available = desired - unavailable
-                self.note(
-                    retired=True,
-                    available=ready,
-                    least=min_available,
-                    unavailable=ready <= min_available,
-                )
+            return "scale-down-to-recreate", {"recreates": True}
+        if not (others or makes_room) or not rolling.is_rolling(deployment):
+            return "scale-replica-set", {}
+        surge, unavailable = rolling.resolve_fenceposts(deployment)
+        if step.up:
+            return "scale-up-by-surge", {"surge": True, "most": desired + surge}
+        ready = sum(get(item, "status", "availableReplicas", default=0) for item in sets)
+        least = desired - unavailable
+        limits = {
+            "retired": True,
+            "available": ready,
+            "least": least,
+            "unavailable": ready <= least,
+        }
+        return "scale-down-unavailable" if ready <= least else "scale-down-old", limits
 
     def on_replica_set_scaled(self, response: Response, step: ScaleStep) -> None:
         """Record an Event after a ReplicaSet has been scaled."""
@@ -424,5 +435,5 @@ class DeploymentController(Controller):
     def _cleanup_deployment(self, deployment: Obj, old: list[Obj]) -> None:
         """Delete the old ReplicaSets beyond the revision history limit."""
         for item in rolling.find_expired_replica_sets(deployment, old):
-            self.note(act=f"delete {name_of(item)}")
+            self.decide("delete-old-replica-set", name=name_of(item))
             self.delete("apps/v1/ReplicaSet", namespace_of(item), name_of(item))

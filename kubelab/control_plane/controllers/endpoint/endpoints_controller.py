@@ -33,6 +33,7 @@ from kubelab.control_plane.controllers.endpoint.service_pods import (
     build_labels,
     build_metadata,
     build_target_ref,
+    decide_endpoints,
     get_pod_ip_for_family,
     is_headless,
     resolve_pod_ports,
@@ -49,6 +50,7 @@ class EndpointsController(PodFollower):
     """Maintains the Endpoints object of each Service that has a selector."""
 
     name = "endpoints"
+    subject_kind = "Service"
     account = "endpoint-controller"
     retries = RetryPolicy(times=15)
 
@@ -70,7 +72,8 @@ class EndpointsController(PodFollower):
         trigger_timestamp = self.triggers.pop(key, "")
         if service is None:
             if existing is not None:
-                self.note(desired=0, current=1, act="delete 1")
+                self.note(desired=0, current=1)
+                self.decide("delete-endpoints")
                 self.delete("v1/Endpoints", namespace_of(existing), name_of(existing))
             return
         if not service["spec"].get("selector"):
@@ -98,9 +101,8 @@ class EndpointsController(PodFollower):
         body: dict[str, Any] = {"apiVersion": "v1", "kind": "Endpoints", "metadata": metadata}
         if subsets:
             body["subsets"] = subsets
-        self.note(
-            desired=desired, current=seen, act="update 1" if existing is not None else "create 1"
-        )
+        self.note(desired=desired, current=seen)
+        decide_endpoints(self, "create" if existing is None else "update")
         if existing is not None:
             self.update(freeze(body))
         else:

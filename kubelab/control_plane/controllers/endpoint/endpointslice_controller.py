@@ -40,6 +40,7 @@ from kubelab.control_plane.controllers.endpoint.service_pods import (
     build_labels,
     build_metadata,
     build_target_ref,
+    decide_endpoints,
     get_pod_ip_for_family,
     resolve_pod_ports,
 )
@@ -86,6 +87,7 @@ class EndpointSliceController(PodFollower):
     """Maintains the EndpointSlices of each Service that has a selector."""
 
     name = "endpointslice"
+    subject_kind = "Service"
     account = "endpointslice-controller"
     retries = RetryPolicy(1, 1000, times=15)
 
@@ -145,27 +147,27 @@ class EndpointSliceController(PodFollower):
         elif self.zone_allocations.pop(key, None):
             text = f"Topology Aware Hints has been disabled, addressType: {next(iter(desired))}"
             self.recorder.event(service, "Warning", "TopologyAwareHintsDisabled", text)
-        trigger_timestamp, acts = self.triggers.pop(key, ""), []
-        rows: list[Obj] = []
-        for family, groups in desired.items():
-            family_slices = [item for item in slices if item.get("addressType") == family]
-            acts += self._apply_plan(
-                service,
-                self._plan_family(family, groups, family_slices),
-                trigger_timestamp,
-                family_slices,
-            )
-            rows += [endpoint for group in groups.values() for endpoint in group.values()]
-        for item in slices:
-            if item.get("addressType") not in desired:
-                acts.append("delete 1")
-                self.delete("discovery.k8s.io/v1/EndpointSlice", namespace_of(item), name_of(item))
+        rows = [
+            row
+            for groups in desired.values()
+            for group in groups.values()
+            for row in group.values()
+        ]
         self.note(
             desired=_count_pods(rows),
             current=_count_pods(row for item in slices for row in item.get("endpoints") or ()),
-            act=", ".join(acts) or "—",
+            act="—",
             ready=_count_pods(row for row in rows if row["conditions"]["ready"]),
         )
+        trigger_timestamp = self.triggers.pop(key, "")
+        for family, groups in desired.items():
+            family_slices = [item for item in slices if item.get("addressType") == family]
+            plan = self._plan_family(family, groups, family_slices)
+            self._apply_plan(service, plan, trigger_timestamp, family_slices)
+        for item in slices:
+            if item.get("addressType") not in desired:
+                self.decide_also("delete-endpoints")
+                self.delete("discovery.k8s.io/v1/EndpointSlice", namespace_of(item), name_of(item))
 
     @staticmethod
     def _plan_family(
@@ -232,9 +234,8 @@ class EndpointSliceController(PodFollower):
 
     def _apply_plan(
         self, service: Obj, plan: SlicePlan, trigger_timestamp: str, slices: list[Obj]
-    ) -> list[str]:
+    ) -> None:
         """Send the planned writes, turning a deletion plus a creation into one update."""
-        acts = []
         for item in slices:
             if item in plan.deletes and plan.creates:
                 plan.deletes.remove(item)
@@ -248,17 +249,16 @@ class EndpointSliceController(PodFollower):
         for item, ports, rows in plan.updates:
             desired = self._build_slice(service, plan.family, ports, rows, trigger_timestamp, item)
             if desired != item:
-                acts.append("update 1")
+                decide_endpoints(self, "update")
                 self.update(desired)
         for ports, rows in plan.creates:
-            acts.append("create 1")
+            decide_endpoints(self, "create")
             self.create(
                 self._build_slice(service, plan.family, ports, rows, trigger_timestamp, None)
             )
         for item in plan.deletes:
-            acts.append("delete 1")
+            self.decide_also("delete-endpoints")
             self.delete("discovery.k8s.io/v1/EndpointSlice", namespace_of(item), name_of(item))
-        return acts
 
     def _pod_to_endpoint(self, service: Obj, pod: Obj, family: str) -> Obj | None:
         """Build the endpoint for a pod, or return None if it has no address in this family."""

@@ -51,6 +51,7 @@ class EndpointSliceMirroringController(Controller):
     """Mirrors the Endpoints of Services that have no selector."""
 
     name = "endpointslicemirroring"
+    subject_kind = "Endpoints"
     account = "endpointslicemirroring-controller"
     retries = RetryPolicy(1, 100, times=15)
 
@@ -95,13 +96,13 @@ class EndpointSliceMirroringController(Controller):
                 for family in ("IPv4", "IPv6")
                 if (mirror := self._build_slice(endpoints, subset, family)) is not None
             ]
-        acts = []
+        self.note(act="—")
         for new in desired:
             family = [item for item in existing if item["addressType"] == new["addressType"]]
             same = next((item for item in family if item["ports"] == new["ports"]), None)
             old = same if same is not None else next(iter(family), None)
             if old is None:
-                acts.append("create 1")
+                self.decide_also("mirror-endpoints", verb="create")
                 self.create(new)
                 continue
             existing.remove(old)
@@ -111,12 +112,12 @@ class EndpointSliceMirroringController(Controller):
                 metadata["annotations"] = annotations_of(new)
             changed = freeze({**new, "metadata": metadata})
             if changed != old:
-                acts.append("update 1")
+                self.decide_also("mirror-endpoints", verb="update")
                 self.update(changed)
         for item in existing:
-            acts.append("delete 1")
+            self.decide_also("mirror-endpoints", verb="delete")
             self.delete("discovery.k8s.io/v1/EndpointSlice", namespace_of(item), name_of(item))
-        self.note(desired=len(desired), current=len(existing), act=", ".join(acts) or "—")
+        self.note(desired=len(desired), current=len(existing))
 
     def _build_slice(self, endpoints: Obj, subset: Obj, family: str) -> Obj | None:
         """Build the slice for one subset and IP family, or return None if it has no addresses."""

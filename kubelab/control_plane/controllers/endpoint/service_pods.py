@@ -311,3 +311,13 @@ def build_hostname_field(pod: Obj, service: Obj) -> dict[str, str]:
     if hostname and get(pod, "spec", "subdomain") == name_of(service):
         return {"hostname": hostname}
     return {}
+
+
+def decide_endpoints(controller: Controller, verb: str) -> None:
+    """Record why endpoints are created or updated, given the pod counts that the sync noted."""
+    noted = controller.process.world.detail
+    is_same = noted["desired"] == noted["current"]
+    if verb == "update":
+        controller.decide_also("update-endpoint-states" if is_same else "update-endpoints")
+    else:
+        controller.decide_also("create-endpoints" if noted["desired"] else "create-empty-endpoints")

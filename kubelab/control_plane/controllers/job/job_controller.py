@@ -99,6 +99,7 @@ class JobController(PodBatches):
     """Runs Jobs to completion."""
 
     name = "job"
+    subject_kind = "Job"
     account = "job-controller"
     retries = RetryPolicy(1, 60)
 
@@ -160,7 +161,7 @@ class JobController(PodBatches):
             self._release_orphaned_pods(key)
             return
         if is_managed_externally(job):
-            self.note(act="leave it to " + job["spec"]["managedBy"])
+            self.decide("ignore-job", manager=job["spec"]["managedBy"])
             return
         pods = self.pods.get_by_index("owner", uid_of(job))
         orphans = list_orphans(self.pods, namespace_of(job))
@@ -190,8 +191,12 @@ class JobController(PodBatches):
             delete = get_active_pods_for_removal(job, tally, self.process.now)[:BURST]
             create = self._pods_to_create(job, tally) if not delete else []
             create = create[: self.reserve_creations(len(create))]
-        if create or delete:
-            self.note(act=f"create {len(create)}" if create else f"delete {len(delete)}")
+        if create:
+            self.decide("create-job-pods", count=len(create))
+        elif delete:
+            self.decide(
+                "delete-pods-of-ending-job" if ending else "delete-job-pods", count=len(delete)
+            )
         self.sync_states[key] = SyncState(job, tally, ending, tuple(delete))
         self.start(job, create, delete)
 
@@ -214,7 +219,7 @@ class JobController(PodBatches):
             indexes = [index for index in indexes if not waits[index]]
             wait = min(waits.values(), default=0.0) if not indexes else 0.0
         if wait:
-            self.note(act=f"wait {wait:.0f} s after a failure")
+            self.decide("back-off-job", seconds=round(wait))
             self.enqueue_after(self.key, max(wait, BATCH_SECONDS))
             return []
         if not is_indexed(job):
@@ -270,7 +275,7 @@ class JobController(PodBatches):
         if written == job.get("status"):
             self._remove_finalizers(job)
         else:
-            self.update_status(with_(job, ("status",), written), "on_status_recorded")
+            self.report_status(with_(job, ("status",), written), "on_status_recorded")
 
     def _sync_suspension(self, job: Obj, status: dict[str, Any], *, resumes: bool) -> None:
         """Update startTime and the Suspended condition."""
@@ -370,7 +375,10 @@ class JobController(PodBatches):
         remaining = [name for name in pod["metadata"]["finalizers"] if name != FINALIZER]
         patch = {"metadata": {"uid": uid_of(pod), "finalizers": remaining or None}}
         namespace, name = namespace_of(pod), name_of(pod)
-        self.patch("v1/Pod", namespace, name, patch, reply, *context, style=MERGE_PATCH)
+        decision = self.build_decision("release-job-pod", pod=name)
+        self.patch(
+            "v1/Pod", namespace, name, patch, reply, *context, style=MERGE_PATCH, decision=decision
+        )
 
     def on_pods_released(self, response: Response) -> None:
         """Update the counters once the last finalizer has been removed."""
@@ -391,7 +399,11 @@ class JobController(PodBatches):
             if ending.success:
                 status["completionTime"] = self._now
             done = status.get("succeeded", 0)
-            self.note(act=type_.lower(), why=ending.message, succeeded=done)
+            self.note(why=ending.message, succeeded=done)
+            if ending.success:
+                self.decide("complete-job" if done else "complete-empty-job")
+            else:
+                self.decide("fail-job")
         elif not flushed:
             return
         else:
@@ -400,6 +412,7 @@ class JobController(PodBatches):
             with_(state.job, ("status",), _omit_empty_fields(status)),
             "on_final_status_written",
             ending,
+            decision=None if ending else self.build_decision("report-status"),
         )
 
     def on_final_status_written(self, response: Response, ending: JobOutcome | None) -> None:

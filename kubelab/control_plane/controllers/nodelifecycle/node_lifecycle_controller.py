@@ -58,6 +58,17 @@ NO_EXECUTE_KEY, EVICTION_PERIOD_SECONDS = "(nodes to be emptied)", 0.1
 EXCLUDED = "node.kubernetes.io/exclude-disruption"
 MONITORED_CONDITIONS = ("Ready", "MemoryPressure", "DiskPressure", "PIDPressure")
 
+# Why the controller adds each taint.
+TAINT_REASONS = {
+    "unschedulable": "the node is cordoned",
+    "not-ready": "the node's Ready condition is False",
+    "unreachable": "the node's Ready condition is Unknown",
+    "disk-pressure": "the node is low on disk space",
+    "memory-pressure": "the node is low on memory",
+    "pid-pressure": "the node is low on process IDs",
+    "network-unavailable": "the node's network is not configured",
+}
+
 
 class NodeLifecycleController(Controller):
     """Monitors node heartbeats. Its queue keys are node names, `MONITOR_KEY` and
@@ -65,6 +76,7 @@ class NodeLifecycleController(Controller):
     """
 
     name = "node-lifecycle"
+    subject_kind = "Node"
     account = "node-controller"
 
     def begin(self) -> None:
@@ -222,7 +234,9 @@ class NodeLifecycleController(Controller):
         ]
         if waiting:
             self.process.promote()
-            self.note(act=f"mark {', '.join(waiting)} unreachable")
+            self.decide(
+                "find-silent-nodes", names=", ".join(waiting), late=len(late), grace=self.grace
+            )
         world, servers = self.process.world, self.process.servers
         faults = [find_silencing_fault(world, f"kubelet/{name}", servers) for name in waiting]
         self.process.follows(max((fault for fault in faults if fault), default=None))
@@ -281,7 +295,7 @@ class NodeLifecycleController(Controller):
             )
         if not changed:
             return False
-        self.note(act="set Ready to Unknown")
+        self.decide("mark-node-unknown")
         unreachable = with_(node, ("status", "conditions"), node_conditions)
         self.update_status(unreachable, "on_node_unreachable", was_ready)
         return True
@@ -354,7 +368,16 @@ class NodeLifecycleController(Controller):
         if after == list(get_node_taints(node)):
             return
         words = ", ".join(f"{item['key']}:{item['effect']}" for item in after) or "none"
-        self.note(act=f"set taints: {words}", **_diff_taints(get_node_taints(node), after))
+        changes = _diff_taints(get_node_taints(node), after)
+        self.note(**changes)
+        changed = changes.get("added") or changes.get("removed") or []
+        noun = "the taints" if len(changed) > 1 else "the taint"
+        if "added" in changes:
+            name = changed[0].partition("/")[2].partition(":")[0]
+            why = TAINT_REASONS.get(name, "the node's status changed")
+            self.decide("add-taints", taints=words, taint=noun, why=why)
+        else:
+            self.decide("remove-taints" if changed else "reorder-taints", taints=words, taint=noun)
         patch = {
             "metadata": {"resourceVersion": node["metadata"]["resourceVersion"]},
             "spec": {"taints": Arr(after) or None},

@@ -54,6 +54,7 @@ class TaintEvictionController(Controller):
     """Deletes pods from tainted nodes. Its queue keys are pod keys."""
 
     name = "taint-eviction"
+    subject_kind = "Pod"
     account = "node-controller"
 
     def begin(self) -> None:
@@ -100,13 +101,13 @@ class TaintEvictionController(Controller):
         """Schedule, cancel or perform the eviction of one pod."""
         pod, plan = self.pods.get(key), self.planned.get(key)
         if plan is not None and (pod is None or plan.uid != uid_of(pod)):
-            self._cancel_eviction(key)
+            self._cancel_eviction(key, "cancel-eviction-pod-gone")
             plan = None
         if pod is None:
             return
         if self.nodes.get(index_by_node(pod)) is None:
             if plan is not None and not plan.done and self.process.now >= plan.due_ns:
-                self._evict_pod(pod)
+                self._evict_pod(pod, "evict-pod-without-node")
             return
         taints = self.tainted.get(index_by_node(pod), [])
         toleration_seconds = get_min_toleration_seconds(taints, pod)
@@ -116,7 +117,9 @@ class TaintEvictionController(Controller):
             patience="for ever" if toleration_seconds is None else f"{toleration_seconds} s",
         )
         if not taints or toleration_seconds is None:
-            self._cancel_eviction(key)
+            self._cancel_eviction(
+                key, "cancel-eviction-tolerated" if taints else "cancel-eviction-untainted"
+            )
             return
         now = self.process.now
         if toleration_seconds and plan is not None and now < plan.due_ns:
@@ -126,14 +129,16 @@ class TaintEvictionController(Controller):
             due = self._get_toleration_start_ns(taints) + round(toleration_seconds * SECOND)
             self.planned[key] = Eviction(uid_of(pod), due)
             remaining = max(0, due - now) / SECOND
-            self.note(act=f"evict in {remaining:.0f} s")
+            self.decide("plan-eviction", time=f"{remaining:.0f} s")
             self.enqueue_after(key, remaining)
             return
         if plan is not None and plan.done:
             return
         if plan is not None and now < plan.due_ns:
-            self._cancel_eviction(key)
-        self._evict_pod(pod)
+            self._cancel_eviction(key, "cancel-eviction-replaced")
+        self._evict_pod(
+            pod, "evict-after-toleration" if toleration_seconds else "evict-intolerant-pod"
+        )
 
     def _get_toleration_start_ns(self, taints: list[Obj]) -> int:
         """Return the time from which tolerationSeconds is counted.
@@ -145,11 +150,11 @@ class TaintEvictionController(Controller):
         restored = getattr(self.process, "restored", False)
         return min([self.process.now, *added]) if restored else self.process.now
 
-    def _cancel_eviction(self, key: str) -> None:
+    def _cancel_eviction(self, key: str, reason: str) -> None:
         """Cancel the scheduled eviction of a pod, unless it has already happened."""
         plan = self.planned.pop(key, None)
         if plan is not None and not plan.done:
-            self.note(act="cancel")
+            self.decide(reason)
             self._record_event(key, "Cancelling deletion of")
 
     def _record_event(self, key: str, what: str) -> None:
@@ -159,13 +164,13 @@ class TaintEvictionController(Controller):
         pod = Obj({"apiVersion": "v1", "kind": "Pod", "metadata": metadata})
         self.recorder.event(pod, "Normal", REASON, f"{what} Pod {key}")
 
-    def _evict_pod(self, pod: Obj) -> None:
+    def _evict_pod(self, pod: Obj, reason: str) -> None:
         """Add the DisruptionTarget condition to a pod, and then delete it."""
         self.planned[key_of(pod)] = Eviction(uid_of(pod), self.process.now, done=True)
         if getattr(self.process, "restored", False) and is_terminating(pod):
             # The original cluster's controller has already evicted the pod.
             return
-        self.note(act="delete 1")
+        self.decide(reason)
         self._record_event(key_of(pod), "Marking for deletion")
         condition = {
             "type": "DisruptionTarget",

@@ -40,12 +40,14 @@ RESOURCE_METRIC_TYPES = ("Resource", "ContainerResource")
 EMPTY_METRICS_RESPONSE = Response(200, Obj(), Obj(items=NOTHING))
 
 Condition = tuple[Any, ...]
+BELOW_TARGET = "All metrics below target"
 
 
 class HorizontalController(Controller):
     """Scales the targets of HorizontalPodAutoscalers."""
 
     name = "horizontalpodautoscaler"
+    subject_kind = "HorizontalPodAutoscaler"
     account = "horizontal-pod-autoscaler"
 
     def event_source(self) -> str:
@@ -83,7 +85,7 @@ class HorizontalController(Controller):
         self.request("GET", path, "scale_read", key, path)
 
     def _report_failed_get_scale(self, scaler: Obj, text: str) -> None:
-        self.note(act="no scale")
+        self.decide("lack-scale-target")
         self.recorder.event(scaler, "Warning", "FailedGetScale", text)
         message = f"the HPA controller was unable to get the target's current scale: {text}"
         self._update_status_if_needed(
@@ -163,7 +165,8 @@ class HorizontalController(Controller):
     def _report_invalid_selector(
         self, scaler: Obj, scale: Obj, reason: str, why: str, condition_message: str, text: str
     ) -> None:
-        self.note(act="nothing", why=text)
+        self.note(why=text)
+        self.decide("reject-selector")
         self.recorder.event(scaler, "Warning", reason, condition_message)
         self.recorder.event(scaler, "Warning", "FailedComputeMetricsReplicas", condition_message)
         status = {"currentReplicas": get(scale, "spec", "replicas", default=0)}
@@ -269,7 +272,7 @@ class HorizontalController(Controller):
     def _report_failed_metrics(
         self, scaler: Obj, status: dict[str, Any], error: MetricError, failed: int
     ) -> None:
-        self.note(act="no metrics")
+        self.decide("lack-metrics")
         message = (
             f"invalid metrics ({failed} invalid out of {len(status['currentMetrics'])}), first "
             f"error is: {error.around}{error.text}"
@@ -308,7 +311,7 @@ class HorizontalController(Controller):
                 scaler, {**status, "desiredReplicas": desired}, able, active, bounded
             )
             return
-        reason = "All metrics below target" if best.size < current else ""
+        reason = BELOW_TARGET if best.size < current else ""
         if best.size > current:
             reason = f"{best.name} above target"
         self._rescale(scaler, scale, path, desired, reason, status, active, bounded)
@@ -324,7 +327,12 @@ class HorizontalController(Controller):
         *new_conditions: Condition,
     ) -> None:
         before = get(scale, "spec", "replicas", default=0)
-        self.note(desired=size, current=before, act=f"resize to {size}", why=reason)
+        self.note(desired=size, current=before, why=reason)
+        if self.process.world.detail.get("proposed", size) <= before < size:
+            # An earlier recommendation still calls for more pods, although the metrics do not.
+            self.decide("autoscale-stabilized", size=size)
+        else:
+            self.decide("autoscale-down" if reason == BELOW_TARGET else "autoscale", size=size)
         body = with_(scale, ("spec", "replicas"), size)
         # No metrics were read if the replica count was out of bounds.
         read = status or {"currentMetrics": None}

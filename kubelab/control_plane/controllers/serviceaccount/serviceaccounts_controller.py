@@ -54,15 +54,14 @@ class PerNamespaceController(Controller):
             return
         desired = self.build_desired_object(key)
         existing = self.objects.get(f"{key}/{self.object_name}")
+        title = f"{desired['kind']} {self.object_name}"
         if existing is None:
-            self.note(
-                desired=1, current=0, act="create 1", object=f"{self.kind} {self.object_name}"
-            )
+            self.note(desired=1, current=0, object=f"{self.kind} {self.object_name}")
+            self.decide("create-default-object", object=title)
             self.create(desired, "on_created")
         elif "data" in desired and existing.get("data") != desired["data"]:
-            self.note(
-                desired=1, current=1, act="repair 1", object=f"{self.kind} {self.object_name}"
-            )
+            self.note(desired=1, current=1, object=f"{self.kind} {self.object_name}")
+            self.decide("repair-default-object", object=title)
             self.update(freeze({**existing, "data": desired["data"]}))
         else:
             self.note(desired=1, current=1, act="—")
@@ -78,6 +77,7 @@ class ServiceAccountController(PerNamespaceController):
     """Maintains the `default` ServiceAccount."""
 
     name = "serviceaccount"
+    subject_kind = "Namespace"
     account = "service-account-controller"
     kind = "v1/ServiceAccount"
     object_name = "default"
@@ -96,6 +96,7 @@ class RootCAController(PerNamespaceController):
     """Maintains the `kube-root-ca.crt` ConfigMap."""
 
     name = "root-ca-certificate-publisher"
+    subject_kind = "Namespace"
     account = "root-ca-cert-publisher"
     kind = "v1/ConfigMap"
     object_name = ROOT_CA_NAME

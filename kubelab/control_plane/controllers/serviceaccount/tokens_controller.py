@@ -33,6 +33,7 @@ class TokenController(Controller):
     """Populates and deletes service account token Secrets."""
 
     name = "serviceaccount-token"
+    subject_kind = "Secret"
 
     def begin(self) -> None:
         self.secrets = self.watch("v1/Secret", "on_secret")
@@ -63,16 +64,16 @@ class TokenController(Controller):
         annotations, namespace = annotations_of(secret), namespace_of(secret)
         account = self.accounts.get(f"{namespace}/{annotations[NAME]}")
         if account is None or annotations.get(UID, uid_of(account)) != uid_of(account):
-            self.note(
-                desired=0, current=1, act=f"delete the token of missing account {annotations[NAME]}"
-            )
+            self.note(desired=0, current=1)
+            self.decide("delete-orphaned-token", account=annotations[NAME])
             self.delete("v1/Secret", namespace, name_of(secret))
             return
         desired = self._build_secret_data(secret, account)
         existing = secret.get("data") or EMPTY
         if all(field in existing for field in desired) and UID in annotations:
             return
-        self.note(desired=1, current=0, act=f"sign a token for {annotations[NAME]}")
+        self.note(desired=1, current=0)
+        self.decide("sign-token", account=annotations[NAME])
         metadata = {**secret["metadata"], "annotations": {**annotations, UID: uid_of(account)}}
         self.update(freeze({**secret, "metadata": metadata, "data": {**desired, **existing}}))
 

@@ -66,6 +66,7 @@ class StatefulSetController(PodOwners):
     """Manages the pods of each StatefulSet."""
 
     name = "statefulset"
+    subject_kind = "StatefulSet"
     account = "statefulset-controller"
     kind = "apps/v1/StatefulSet"
 
@@ -115,7 +116,7 @@ class StatefulSetController(PodOwners):
             self._update_stateful_set(owner, pods_by_ordinal, current, update)
         status = self.calculate_status(owner, pods, name_of(current), name_of(update))
         if status != owner.get("status"):
-            self.update_status(with_(owner, ("status",), status))
+            self.report_status(with_(owner, ("status",), status))
         live = [get_pod_revision(pod) for pod in pods]
         controller_history.truncate_history(
             self, owner, revisions, [*live, name_of(current), name_of(update)]
@@ -125,7 +126,7 @@ class StatefulSetController(PodOwners):
         hash_value = compute_revision_hash(owner, get(owner, "status", "collisionCount", default=0))
         labels = get(owner, "spec", "template", "metadata", "labels", default={})
         labels = {**labels, "controller.kubernetes.io/hash": hash_value}
-        self.note(act=f"save template as revision {number}")
+        self.decide("save-revision", number=number)
         self.create(
             controller_history.new_controller_revision(owner, hash_value, labels, number, {}),
             "on_revision_created",
@@ -164,7 +165,7 @@ class StatefulSetController(PodOwners):
             pod = pods_by_ordinal[number]
             if is_terminating(pod):
                 if ordered:
-                    self.note(act=f"wait for {name_of(pod)} to terminate")
+                    self.decide("wait-for-pod-deletion", pod=name_of(pod))
                     return
                 continue
             if (
@@ -173,7 +174,7 @@ class StatefulSetController(PodOwners):
                 and pod is not first_unhealthy
             ):
                 return
-            self._delete_pod(owner, pod)
+            self._delete_pod(pod, "delete-surplus-stateful-pod")
             if ordered:
                 return
         if is_rolling(owner):
@@ -198,10 +199,10 @@ class StatefulSetController(PodOwners):
         if is_terminal(pod):
             if not is_terminating(pod):
                 self.note(over=True)
-                self._delete_pod(owner, pod)
+                self._delete_pod(pod, "delete-terminated-stateful-pod")
             return False
         if is_terminating(pod):
-            self.note(act=f"wait for {name_of(pod)} to terminate")
+            self.decide("wait-for-pod-deletion", pod=name_of(pod))
             return False
         if get_pod_phase(pod) == "Pending":
             if not self._ensure_claims(owner, ordinal):
@@ -217,7 +218,10 @@ class StatefulSetController(PodOwners):
         if remaining_ns:
             self.enqueue_after(self.key, remaining_ns / SECOND)
         if remaining_ns != 0:
-            self.note(act=f"wait for {name_of(pod)} to be ready")
+            self.decide(
+                "wait-for-parallel-pod" if is_parallel(owner) else "wait-for-pod-in-order",
+                pod=name_of(pod),
+            )
         if get_pod_phase(pod) != "Pending" and (remaining_ns == 0 or is_parallel(owner)):
             self._update_stateful_pod(owner, pod)
         return remaining_ns == 0
@@ -226,7 +230,7 @@ class StatefulSetController(PodOwners):
         """Restore a running pod's identity labels and the owners of its claims."""
         if labels_of(pod).get(POD_NAME) != name_of(pod):
             labels = {**labels_of(pod), **get_identity_labels(name_of(pod), get_ordinal(pod))}
-            self.note(act=f"fix the labels of {name_of(pod)}")
+            self.decide("fix-pod-labels", pod=name_of(pod))
             self.update(with_(pod, ("metadata", "labels"), labels), "on_pod_updated", name_of(pod))
         else:
             self._update_claim_owners(owner, pod, "on_pod_updated", name_of(pod))
@@ -266,11 +270,11 @@ class StatefulSetController(PodOwners):
                 continue
             owners = claim_owners(owner, pod, existing, surplus=surplus)
             if owners != list(owners_of(existing)):
-                self.note(act=f"change the owners of claim {name_of(existing)}")
                 changed.append(with_(existing, ("metadata", "ownerReferences"), owners))
         for number, existing in enumerate(changed, 1):
             # Report only one Event for all of a pod's claims.
             last = (reply, *context) if number == len(changed) else ("on_claim_owners_updated",)
+            self.decide("change-claim-owners", claim=name_of(existing))
             self.update(existing, *last)
         return bool(changed)
 
@@ -287,7 +291,7 @@ class StatefulSetController(PodOwners):
         revision = current if old else update
         template = get(revision, "data", "spec", "template")
         body = {name: value for name, value in template.items() if name != "$patch"}
-        self.note(act=f"create {name}")
+        self.decide("create-stateful-pod", pod=name)
         self.create(
             new_pod(owner, freeze(body), ordinal, name_of(revision)), "on_pod_created", name
         )
@@ -303,14 +307,14 @@ class StatefulSetController(PodOwners):
         if new and any(
             item is not None and has_stale_owner(owner, name, item) for item in existing.values()
         ):
-            self.note(act=f"wait for the old claims of {name} to be deleted")
+            self.decide("wait-for-old-claims", pod=name)
             self.retry()
         elif missing:
-            self.note(act=f"create {len(missing)} claims for {name}")
+            self.decide("create-stateful-claims", count=len(missing), pod=name)
             for item in missing:
                 self.create(item, "on_claim_created", name_of(item), name)
         elif terminating:
-            self.note(act=f"wait for claim {name_of(terminating[0])} to terminate")
+            self.decide("wait-for-claim-deletion", claim=name_of(terminating[0]))
             if new:
                 text = f"Create Pod {name} in StatefulSet {name_of(owner)} failed error: "
                 text += f"pvc {name_of(terminating[0])} is being deleted"
@@ -342,8 +346,8 @@ class StatefulSetController(PodOwners):
             text = f"Create Pod {name} in StatefulSet {name_of(owner)}"
             self._record_pod_event(owner, "Create", text, response, "successful")
 
-    def _delete_pod(self, owner: Obj, pod: Obj) -> None:
-        self.note(act=f"delete {name_of(pod)}")
+    def _delete_pod(self, pod: Obj, reason: str) -> None:
+        self.decide(reason, pod=name_of(pod))
         self.delete("v1/Pod", namespace_of(pod), name_of(pod), "on_pod_deleted", name_of(pod))
 
     def on_pod_deleted(self, response: Response, name: str) -> None:
@@ -371,7 +375,7 @@ class StatefulSetController(PodOwners):
                 return
             if get_pod_revision(pod) != name_of(update) and not is_terminating(pod):
                 self.note(updates=True)
-                self._delete_pod(owner, pod)
+                self._delete_pod(pod, "delete-old-stateful-pod")
                 return
             if not is_healthy(owner, pod, self.process.now):
                 return

@@ -49,7 +49,7 @@ def handle_name_collision(controller: Controller, owner: Obj | None, response: R
     if response.status != 409 or owner is None:
         return False
     count = get(owner, "status", "collisionCount", default=0) + 1
-    controller.note(act=f"count collision {count}")
+    controller.decide("count-collision", count=count)
     controller.update_status(with_(owner, ("status", "collisionCount"), count))
     return True
 
@@ -87,7 +87,8 @@ def renumber_revision(controller: Controller, revision: Obj, revisions: Sequence
     top = get_max_revision(revisions)
     if revision["revision"] == top:
         return False
-    controller.update(with_(revision, ("revision",), top + 1))
+    decision = controller.build_decision("renumber-revision", name=name_of(revision))
+    controller.update(with_(revision, ("revision",), top + 1), decision=decision)
     return True
 
 
@@ -102,4 +103,5 @@ def truncate_history(
         key=lambda item: item["revision"],
     )
     for item in unused[: max(0, len(unused) - keep)]:
-        controller.delete(KIND, namespace_of(item), name_of(item))
+        decision = controller.build_decision("delete-old-revision", name=name_of(item))
+        controller.delete(KIND, namespace_of(item), name_of(item), decision=decision)

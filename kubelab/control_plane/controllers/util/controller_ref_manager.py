@@ -58,12 +58,13 @@ def claim_objects(
 
     If `finalizer` is given, it is added on adoption and removed on release.
     """
-    acts: list[str] = []
+    has_acted = False
     if is_terminating(owner):
         return False
     for obj in owned:
         if not selector.matches(labels_of(obj)) and not is_terminating(obj):
-            acts.append(f"release {name_of(obj)}")
+            has_acted = True
+            controller.decide_also("release", name=name_of(obj))
             finalizer_patch = (
                 {"$deleteFromPrimitiveList/finalizers": [finalizer]} if finalizer else {}
             )
@@ -72,12 +73,11 @@ def claim_objects(
             )
     for obj in orphans:
         if selector.matches(labels_of(obj)) and not is_terminating(obj):
-            acts.append(f"adopt {name_of(obj)}")
+            has_acted = True
+            controller.decide_also("adopt", name=name_of(obj))
             extra_metadata = {"finalizers": [finalizer]} if finalizer else {}
             _patch_owner_references(controller, obj, new_controller_ref(owner), extra_metadata)
-    if acts:
-        controller.note(act=", ".join(acts))
-    return bool(acts)
+    return has_acted
 
 
 def _patch_owner_references(

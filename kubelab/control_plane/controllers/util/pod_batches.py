@@ -112,8 +112,10 @@ class PodBatches(Controller):
         if batch.failure[0] and not batch.creating:
             batch = batch._replace(left=())
         if batch.left and not batch.creating:
-            act = f"create {len(batch.left)}"
-            self.note(controller=self.name, key=self.key, act=act)
+            # The later batches still carry the decision that the sync made.
+            original = self.process.world.decision
+            self.decide("create-remaining-pods", count=len(batch.left))
+            self.process.world.decision = original
             self._send_next_batch(batch)
         else:
             self._finish_if_done(batch)

@@ -51,6 +51,7 @@ class AttachDetachController(Controller):
     """Attaches and detaches volumes. Its queue keys are volume names."""
 
     name = "attachdetach"
+    subject_kind = "PersistentVolume"
     account = "attachdetach-controller"
 
     def event_source(self) -> str:
@@ -156,12 +157,12 @@ class AttachDetachController(Controller):
             )
             if users:
                 text = f"Volume is already used by pod(s) {', '.join(map(name_of, users))}"
-            self.note(act=f"wait: {text}")
+            self.decide("wait-to-attach", why=text)
             for pod in pods:
                 message = f'Multi-Attach error for volume "{name_of(volume)}" {text}'
                 self.recorder.event(pod, "Warning", "FailedAttachVolume", message)
             return
-        self.note(act=f"attach to {node}")
+        self.decide("attach-volume", node=node)
         self.create(
             freeze(
                 {
@@ -183,7 +184,7 @@ class AttachDetachController(Controller):
         if needed:
             self.idle_ns.pop(idle, None)
             if not get(attachment, "status", "attached"):
-                self.note(act=f"attached to {node}")
+                self.decide("record-attachment", node=node)
                 # In Kubernetes, the driver's external-attacher sidecar makes this update.
                 done = with_(attachment, ("status",), {"attached": True})
                 self.update_status(done, user=get_service_account_username(ATTACHER))
@@ -192,12 +193,12 @@ class AttachDetachController(Controller):
             return
         since = self.idle_ns.setdefault(idle, self.process.now)
         if self._can_detach(key, node, since):
-            self.note(act=f"detach from {node}")
+            self.decide("detach-volume", node=node)
             self.idle_ns.pop(idle, None)
             self._update_node_status(key, node, attachment, attached=False)
             self.delete(ATTACHMENT, "", name_of(attachment))
         else:
-            self.note(act=f"wait for {node} to unmount")
+            self.decide("wait-for-unmount", node=node)
             self.enqueue_after(key, RETRY_SECONDS, background=True)
 
     def _can_detach(self, key: str, node_name: str, since: int) -> bool:

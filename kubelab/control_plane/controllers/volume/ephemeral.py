@@ -23,6 +23,7 @@ class EphemeralVolumeController(Controller):
     """Creates the claims for ephemeral volumes."""
 
     name = "ephemeral-volume"
+    subject_kind = "Pod"
     account = "ephemeral-volume-controller"
 
     def event_source(self) -> str:
@@ -52,12 +53,14 @@ class EphemeralVolumeController(Controller):
         name = f"{name_of(pod)}-{volume['name']}"
         claim = self.claims.get(f"{namespace_of(pod)}/{name}")
         if claim is None:
-            self.note(desired=1, current=0, act=f"create {name}")
+            self.note(desired=1, current=0)
+            self.decide("create-ephemeral-claim", name=name)
             self.create(_build_claim(pod, volume, name), "on_claim_created", key_of(pod), name)
             return
         owners = get(claim, "metadata", "ownerReferences", default=NOTHING)
         if not any(owner["uid"] == uid_of(pod) for owner in owners):
-            self.note(desired=1, current=0, act="reject a claim with another owner")
+            self.note(desired=1, current=0)
+            self.decide("reject-foreign-claim")
             text = (
                 f"PVC {namespace_of(pod)}/{name} was not created for pod {namespace_of(pod)}/"
                 f"{name_of(pod)} (pod is not owner)"

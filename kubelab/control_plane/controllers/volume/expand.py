@@ -28,6 +28,7 @@ class VolumeExpandController(Controller):
     """Expands volumes."""
 
     name = "persistentvolume-expander"
+    subject_kind = "PersistentVolumeClaim"
     account = "expand-controller"
 
     def event_source(self) -> str:
@@ -70,10 +71,10 @@ class VolumeExpandController(Controller):
                     "Resizing",
                     f"External resizer is resizing volume {name_of(volume)}",
                 )
-                self.note(act="mark it Resizing")
+                self.decide("start-expansion")
                 self._mark_resizing(claim)
                 return
-            self.note(act=f"expand {name_of(volume)} to {requested}")
+            self.decide("expand-volume", name=name_of(volume), size=requested)
             self.update(
                 with_(volume, ("spec", "capacity", "storage"), requested), "on_volume_expanded", key
             )
@@ -109,7 +110,7 @@ class VolumeExpandController(Controller):
             changed = with_(changed, ("status", "conditions"), rest)
         else:
             changed = without(changed, ("status", "conditions"))
-        self.note(act="set the claim's capacity")
+        self.decide("finish-expansion")
         self.resizer.event(claim, "Normal", "VolumeResizeSuccessful", "Resize volume succeeded")
         self.update_status(changed)
 

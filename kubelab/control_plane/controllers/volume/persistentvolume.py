@@ -36,6 +36,7 @@ from kubelab.control_plane.controllers.util.pods import is_terminating
 from kubelab.control_plane.controllers.volume import util as rules
 from kubelab.control_plane.controllers.volume.pod_claims import PODS_WITH_CLAIMS, PodClaims
 from kubelab.control_plane.controllers.volume.util import CLAIM, CLASS, VOLUME
+from kubelab.sim.reasons import Subject
 
 RESYNC_SECONDS = 15.0
 
@@ -100,12 +101,16 @@ class PersistentVolumeController(Controller):
             self.resyncs = True
             self.enqueue_after("(waiting)", RESYNC_SECONDS, background=True)
 
+    def get_subject(self) -> Subject:
+        return Subject("PersistentVolumeClaim" if "/" in self.key else "PersistentVolume", self.key)
+
     def sync(self, key: str) -> None:
         """Sync one claim or volume, or requeue all unbound claims."""
         if key == "(waiting)":
             self.resyncs = False
             waiting = [key_of(item) for item in self.claims if not is_bound(item)]
-            self.note(current=len(waiting), act="check again")
+            self.note(current=len(waiting))
+            self.decide("recheck-claims" if waiting else "recheck-no-claims")
             for other in waiting:
                 self.enqueue(other)
         elif "/" in key:
@@ -138,7 +143,7 @@ class PersistentVolumeController(Controller):
         elif rules.get_storage_class_name(claim):
             self._provision_claim(claim)
         else:
-            self.note(act="wait for a volume")
+            self.decide("wait-for-any-volume")
             text = "no persistent volumes available for this claim and no storage class is set"
             self.recorder.event(claim, "Normal", "FailedBinding", text)
 
@@ -155,7 +160,7 @@ class PersistentVolumeController(Controller):
         chosen = None if has_class else rules.get_default_class(self.classes)
         if chosen is None:
             return False
-        self.note(act=f"assign class {name_of(chosen)}")
+        self.decide("assign-default-class", name=name_of(chosen))
         self.update(with_(claim, ("spec", "storageClassName"), name_of(chosen)))
         return True
 
@@ -163,7 +168,7 @@ class PersistentVolumeController(Controller):
         """Try to bind a claim that requests a specific volume."""
         volume = self.volumes.get(name)
         if volume is None:
-            self.note(act=f"wait for volume {name}")
+            self.decide("wait-for-named-volume", name=name)
             self._schedule_resync()
         elif get(volume, "spec", "claimRef") is None:
             problem = rules.check_volume_satisfies_claim(volume, claim)
@@ -194,7 +199,9 @@ class PersistentVolumeController(Controller):
             reason = "WaitForPodScheduled"
             noun = "pods" if len(pods) > 1 else "pod"
             text = f"waiting for {noun} {','.join(pods)} to be scheduled"
-        self.note(act=text)
+            self.decide("wait-for-consumer-node", pods=f"{noun} {','.join(pods)}")
+        else:
+            self.decide("wait-for-consumer")
         self.recorder.event(claim, "Normal", reason, text)
 
     def _provision_claim(self, claim: Obj) -> None:
@@ -214,7 +221,7 @@ class PersistentVolumeController(Controller):
             rules.OLD_PROVISIONER: provisioner,
         }
         annotations = annotations_of(claim)
-        self.note(act=f"ask {provisioner}")
+        self.decide("ask-provisioner", provisioner=provisioner)
         if {**annotations, **provisioner_annotations} != annotations:
             self.update(
                 with_(
@@ -238,7 +245,7 @@ class PersistentVolumeController(Controller):
                 changed = with_(
                     changed, ("metadata", "annotations", rules.BOUND_BY_CONTROLLER), "yes"
                 )
-            self.note(act=f"bind volume {name}")
+            self.decide("reserve-volume", name=name)
             self.update(changed, "on_reservation_written", name)
         elif rules.get_storage_phase(volume) != "Bound":
             self._update_volume_phase(volume, "Bound")
@@ -247,7 +254,7 @@ class PersistentVolumeController(Controller):
             if get(claim, "spec", "volumeName") != name:
                 annotations[rules.BOUND_BY_CONTROLLER] = "yes"
             changed = with_(claim, ("spec", "volumeName"), name)
-            self.note(act=f"bind to {name}")
+            self.decide("bind-claim", name=name)
             self.update(with_(changed, ("metadata", "annotations"), annotations))
         else:
             self._update_claim_status(claim, volume)
@@ -266,7 +273,7 @@ class PersistentVolumeController(Controller):
         }
         old_status = claim.get("status") or EMPTY
         if {**old_status, **status} != old_status:
-            self.note(act="set Bound")
+            self.decide("mark-claim-bound")
             self.update_status(with_(claim, ("status",), {**old_status, **status}))
 
     def _sync_bound_claim(self, claim: Obj) -> None:
@@ -294,7 +301,7 @@ class PersistentVolumeController(Controller):
     def _mark_claim_lost(self, claim: Obj, reason: str, text: str) -> None:
         if rules.get_storage_phase(claim) == "Lost":
             return
-        self.note(act="set Lost")
+        self.decide("mark-claim-lost")
         self.recorder.event(claim, "Warning", reason, text)
         changed = without(without(claim, ("status", "capacity")), ("status", "accessModes"))
         self.update_status(with_(changed, ("status", "phase"), "Lost"))
@@ -322,7 +329,7 @@ class PersistentVolumeController(Controller):
         elif rules.BOUND_BY_CONTROLLER in annotations_of(volume):
             # The claim was bound to another volume, so undo this controller's reservation.
             changed = without(volume, ("spec", "claimRef"))
-            self.note(act="release the reservation")
+            self.decide("unbind-volume")
             self.update(without(changed, ("metadata", "annotations", rules.BOUND_BY_CONTROLLER)))
 
     def _reclaim_volume(self, volume: Obj) -> None:
@@ -333,14 +340,14 @@ class PersistentVolumeController(Controller):
             if problem:
                 self._mark_volume_failed(volume, "VolumeFailedDelete", problem)
             else:
-                self.note(act=f"delete {name_of(volume)}")
+                self.decide("delete-volume", name=name_of(volume))
                 self.delete(VOLUME, "", name_of(volume))
         elif policy == "Recycle" and not rules.is_recyclable(volume):
             text = "No recycler plugin found for the volume!"
             self._mark_volume_failed(volume, "VolumeFailedRecycle", text)
         elif policy == "Recycle":
             self.recorder.event(volume, "Normal", "VolumeRecycled", "Volume recycled")
-            self.note(act=f"free {name_of(volume)}")
+            self.decide("recycle-volume", name=name_of(volume))
             freed = without(volume, ("metadata", "annotations", rules.BOUND_BY_CONTROLLER))
             self.update(without(freed, ("spec", "claimRef")))
 
@@ -349,7 +356,7 @@ class PersistentVolumeController(Controller):
         self._update_volume_phase(volume, "Failed", message=text)
 
     def _update_volume_phase(self, volume: Obj, phase: str, **more: str) -> None:
-        self.note(act=f"set {name_of(volume)} {phase}")
+        self.decide("set-volume-phase", name=name_of(volume), phase=phase)
         old_status = without(volume, ("status", "message")).get("status") or EMPTY
         status: dict[str, Any] = {**old_status, "phase": phase, **more}
         status["lastPhaseTransitionTime"] = self.process.timestamp

@@ -23,12 +23,13 @@ def _sync_finalizer(controller: Controller, obj: Obj, finalizer: str, users: lis
     """Add the finalizer, or remove it from a terminating object that is no longer in use."""
     finalizers = get(obj, "metadata", "finalizers", default=NOTHING)
     controller.note(desired=0, current=len(users), act="—")
+    is_claim = obj["kind"] == "PersistentVolumeClaim"
     if not is_terminating(obj):
         if finalizer not in finalizers:
-            controller.note(act="protect")
+            controller.decide("protect-claim" if is_claim else "protect-volume")
             controller.update(with_(obj, ("metadata", "finalizers"), [*finalizers, finalizer]))
     elif finalizer in finalizers and not users:
-        controller.note(act="remove the finalizer")
+        controller.decide("unprotect-claim" if is_claim else "unprotect-volume")
         rest = [item for item in finalizers if item != finalizer]
         controller.update(with_(obj, ("metadata", "finalizers"), rest))
 
@@ -37,6 +38,7 @@ class ClaimProtectionController(Controller):
     """Manages the kubernetes.io/pvc-protection finalizer."""
 
     name = "persistentvolumeclaim-protection"
+    subject_kind = "PersistentVolumeClaim"
     account = "pvc-protection-controller"
 
     def begin(self) -> None:
@@ -75,6 +77,7 @@ class VolumeProtectionController(Controller):
     """Manages the kubernetes.io/pv-protection finalizer."""
 
     name = "persistentvolume-protection"
+    subject_kind = "PersistentVolume"
     account = "pv-protection-controller"
 
     def begin(self) -> None:

@@ -18,6 +18,7 @@ from kubelab.api.objects import NOTHING, Obj, annotations_of, freeze, get, key_o
 from kubelab.api.rest import Response
 from kubelab.control_plane.controllers.util.pods import is_terminating
 from kubelab.control_plane.controllers.volume import util as rules
+from kubelab.sim.reasons import Subject
 
 PROVISIONER = "kubelab.dev/directory"
 # The provisioners of other local clusters are served too, so that their manifests work here.
@@ -67,12 +68,16 @@ class ProvisionerController(Controller):
         ):
             self.enqueue(name_of(new))
 
+    def get_subject(self) -> Subject:
+        return Subject("PersistentVolumeClaim" if "/" in self.key else "PersistentVolume", self.key)
+
     def sync(self, key: str) -> None:
         """Create the volume for a claim, or delete a released volume."""
         if "/" not in key:
             volume = self.volumes.get(key)
             if volume is not None and not is_terminating(volume):
-                self.note(desired=0, current=1, act="delete 1")
+                self.note(desired=0, current=1)
+                self.decide("delete-storage")
                 self.delete(rules.VOLUME, "", key)
             return
         claim = self.claims.get(key)
@@ -85,7 +90,8 @@ class ProvisionerController(Controller):
             return
         if rules.is_delay_binding_mode(storage_class) and not node:
             return
-        self.note(desired=1, current=0, act=f"create {name}", node=node)
+        self.note(desired=1, current=0, node=node)
+        self.decide("provision-volume", name=name)
         text = f'External provisioner is provisioning volume for claim "{key}"'
         self.recorder.event(claim, "Normal", "Provisioning", text)
         self.create(

@@ -6,13 +6,13 @@ EndpointSlice controller's code resolves the ports, packs the endpoints into sli
 
 from __future__ import annotations
 
+from kubelab.api.client.reasons import IDLE
 from kubelab.api.objects import Obj, get, key_of, name_of, uid_of, with_
 from kubelab.control_plane.controllers.endpoint.endpointslice_controller import (
     EndpointSliceController,
     Ports,
 )
 from kubelab.control_plane.controllers.endpoint.service_pods import resolve_pod_ports
-from kubelab.control_plane.controllers.narration import IDLE
 from kubelab.learn.diy.controller_host import HostedController
 from kubelab.learn.diy.hosting import FAILED, Program
 from kubelab.learn.diy.objects import Manifest, describe_value, require_object

@@ -18,6 +18,7 @@ from kubelab.sim import arguments, faults
 from kubelab.sim.faults import LinkFaultInjector, LinkFaults
 from kubelab.sim.kernel import World, to_datetime
 from kubelab.sim.links import OUTSIDE, get_role
+from kubelab.sim.reasons import Subject
 
 if TYPE_CHECKING:
     from kubelab.cluster.cluster import Cluster
@@ -93,6 +94,7 @@ class FaultInjector(LinkFaultInjector):
                 self._unshare_informers(group)
         super().partition(groups)
         self.cut = self.world.current
+        self.world.announce_fault()
 
     def _unshare_informers(self, names: tuple[str, ...]) -> None:
         """Give partitioned nodes their own informers instead of the shared ones."""
@@ -108,6 +110,7 @@ class FaultInjector(LinkFaultInjector):
     def heal(self) -> None:
         super().heal()
         self.mended = self.world.current
+        self.world.announce_fault()
 
     def halt(self, names: tuple[str, ...], node: str = "") -> None:
         """Stop components in reverse order. If `node` is given, that node loses power."""
@@ -133,6 +136,7 @@ class FaultInjector(LinkFaultInjector):
                     # In an opened cluster it has never run, but a later start must end this outage.
                     self.world.switches.setdefault(name, (self.world.current or 0,))
                     self._move_manifest(name, "manifests/", "")
+        self.world.announce_fault()
 
     def begin(self, names: tuple[str, ...], node: str = "") -> None:
         """Restart components with empty memory."""
@@ -257,7 +261,9 @@ class FaultInjector(LinkFaultInjector):
         self.note(node=node, grace_seconds=grace_seconds)
         self.send(f"kubelet/{node}", "shut_down", grace_seconds, critical_seconds)
         self.cancel(self.leaving.pop(node, None))
-        self.leaving[node] = self.after(grace_seconds, "halt", names, node)
+        self.leaving[node] = self.hold_for(
+            grace_seconds, Subject("Node", node), "power-off", ("halt", names, node)
+        )
 
 
 class Faults(LinkFaults):

@@ -190,7 +190,7 @@ HOLD_REASONS = {
         "{subject} has no volume, because the provisioner {provisioner} has not created one",
         "for the provisioner",
     ),
-    # A pod, on the pod that uses the volume or else on that node.
+    # A pod, on the pod that uses the volume or else on the volume.
     "attached elsewhere": HoldReason(
         "Multi-Attach",
         "{subject} cannot use volume {volume}, which is still attached to {node}",
@@ -371,11 +371,16 @@ HOLD_REASONS = {
         "{subject} gets no {probe} probe in its first {seconds} s (initialDelaySeconds)",
         "before the first {probe} probe (initialDelaySeconds is {seconds})",
     ),
+    "liveness delay": _timer(
+        "Probe delay",
+        "{subject} gets no liveness probe in its first {seconds} s (initialDelaySeconds)",
+        "before the first liveness probe (initialDelaySeconds is {seconds})",
+    ),
     # The container is not ready or has not started, and stays so until a probe succeeds.
     "probe fails": HoldReason(
         "Probe",
         "{subject} fails its {probe} probe: {message:…}",
-        "before it repeats the failing {probe} probe",
+        "for the {probe} probe to succeed",
         "A pod is not Ready until its probes succeed.",
     ),
     # The failures so far have had no effect.

@@ -114,7 +114,7 @@ STORIES = {
             spec={"volumeClaimTemplates": [CLAIM]},
             readinessProbe={"tcpSocket": {"port": 80}, "initialDelaySeconds": 10},
         ),
-        "app-0|Bound|probes|Ready|repeat|Done",
+        "app-0|Bound|initialDelaySeconds|Ready|repeat|Done",
     ),
     "Job with a TTL": (
         job(["sleep", "20"], ttlSecondsAfterFinished=100),

@@ -19,6 +19,7 @@ from kubelab.views.core.export import record_view
 from kubelab.views.core.picture import Picture, draw_text
 from kubelab.views.core.scrolling import add_scrolling_list
 from kubelab.views.core.widget import LiveView
+from tests.explain.hold_checker import check_story
 from tests.views.stories import PREPARED_STORIES, STORIES, build_cluster, node_group_grows
 from tests.views.test_stage import Page
 
@@ -71,6 +72,7 @@ def assert_whole_story(view, phrases):
     positions = [chapter.position for chapter in view.chapters]
     assert len(positions) <= 15 and positions == sorted(set(positions))
     assert views.architecture(view.cluster.fork()).chapters == view.chapters
+    check_story(view.cluster)
 
 
 def test_each_step_reveals_one_chapter_and_back_retraces_them():

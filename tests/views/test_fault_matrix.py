@@ -16,6 +16,7 @@ from kubelab.node.runtime.cri.api import RUNNING
 from kubelab.sim.kernel import SECOND
 from kubelab.sim.links import get_role
 from kubelab.tools.kubectl.errors import KubectlError
+from tests.explain.hold_checker import check_story
 from tests.views.truth import find_problems
 
 EVERY = bool(os.environ.get("KUBELAB_EVERY"))
@@ -235,6 +236,7 @@ def test_views_are_true_during_and_after_a_fault(kind, fault, repair):
     inject(c, repair)
     c.run(20)
     check_views(c, read_truth(c), "repaired")
+    check_story(c, start)
     assert not list(find_false_claims("architecture", view.jump(broken), truth))
     events = {get_event_type(event): event.id for event in c.trace[start:]}
     draw_events(

@@ -44,7 +44,8 @@ from kubelab.control_plane.scheduler.scheduler import Scheduler
 from kubelab.control_plane.scheduler.whatif.changes import clone_node, is_daemon
 from kubelab.control_plane.scheduler.whatif.observer import is_marked_unschedulable
 from kubelab.control_plane.scheduler.whatif.trial import NewNode
-from kubelab.sim.kernel import SECOND, Event, RoutineTimer, parse_timestamp
+from kubelab.sim.kernel import SECOND, Event, RoutineTimer, parse_timestamp, round_up_to_tick
+from kubelab.sim.reasons import Subject
 
 NAME = "cluster-autoscaler"
 SCAN_SECONDS = 10
@@ -113,7 +114,7 @@ class ClusterAutoscaler(Scheduler):
         self.cleans = True
         for name in self.coming:
             if f"kernel/{name}" not in self.world.components:
-                self.after(PROVISION_SECONDS, "deliver", name)
+                self._provision(name)
         self.expected = False
         self._schedule_scan(background=True)
 
@@ -164,6 +165,9 @@ class ClusterAutoscaler(Scheduler):
             self.machines[names[-1]] = group.name
             self.coming[names[-1]] = self.now
         return names
+
+    def _provision(self, name: str) -> None:
+        self.hold_for(PROVISION_SECONDS, Subject("Node", name), "provisioning", ("deliver", name))
 
     def deliver(self, name: str) -> None:
         """Boot a provisioned machine, which then joins the cluster."""
@@ -326,7 +330,7 @@ class ClusterAutoscaler(Scheduler):
             "ScaledUpGroup", f"Scale-up: setting group {group.name} size to {bounds}"
         )
         for name in self._reserve_machines(group, option.number):
-            self.after(PROVISION_SECONDS, "deliver", name)
+            self._provision(name)
         self.grown_ns = self.now
         self._record_status_event(
             "ScaledUpGroup", f"Scale-up: group {group.name} size set to {bounds}"
@@ -360,9 +364,12 @@ class ClusterAutoscaler(Scheduler):
             self.kept.pop(name, None)
             gone[name] = None
             free.append(verdict)
-        self.unneeded = {one.node: self.unneeded.get(one.node, self.now) for one in free}
+        before = self.unneeded
+        self.unneeded = {one.node: before.get(one.node, self.now) for one in free}
         if self.grown_ns + AFTER_GROWTH_NS <= self.now:
-            self._start_deletions([one for one in free if self._is_due(one.node)])
+            self._start_deletions(
+                [one for one in free if self._get_removal_ns(one.node) <= self.now]
+            )
         for name in self.machines:
             if name not in self.leaving:
                 self._set_taint(
@@ -371,12 +378,24 @@ class ClusterAutoscaler(Scheduler):
                 if self.cleans:
                     self._set_taint(name, TO_BE_DELETED_TAINT, "NoSchedule", False)
         self.cleans = False
+        for name in before | self.unneeded:
+            self._hold_if_unneeded(name)
 
-    def _is_due(self, name: str) -> bool:
-        """Return whether a node has been unneeded for long enough to be removed."""
+    def _hold_if_unneeded(self, name: str) -> None:
+        """Record when a node will be removed, unless its group has to keep it."""
+        group = self.pools.get(self.machines.get(name, ""))
+        if name in self.unneeded and group and self.get_group_size(group.name) > group.least:
+            due_ns = max(self._get_removal_ns(name), self.grown_ns + AFTER_GROWTH_NS)
+            until_ns = round_up_to_tick(self.due_ns, SCAN_SECONDS, due_ns)
+            self.hold(Subject("Node", name), "unneeded", until_ns=until_ns)
+        else:
+            self.release(Subject("Node", name), "unneeded")
+
+    def _get_removal_ns(self, name: str) -> int:
+        """Return when a node will have been unneeded for long enough to be removed."""
         # Use the lister, because the node has already been removed from the snapshot.
         wait = UNNEEDED_NS if _is_ready(self.lister.get("v1/Node", name)) else UNREADY_NS
-        return self.unneeded[name] + wait < self.now
+        return self.unneeded[name] + wait + 1
 
     def _start_deletions(self, due: list[RemovalVerdict]) -> None:
         """Start removing nodes. Empty nodes are removed in parallel, and the others are drained one

@@ -27,10 +27,15 @@ from kubelab.api.client.workqueue import RetryPolicy, WorkQueue
 from kubelab.api.kinds import Kind
 from kubelab.api.objects import Obj, get, key_of
 from kubelab.api.rest import Response
-from kubelab.sim.kernel import RoutineTimer
+from kubelab.sim.kernel import SECOND, RoutineTimer
 from kubelab.sim.metrics import Family, counter, gauge
 from kubelab.sim.reasons import DECISION_KEY, Subject
 from kubelab.sim.templates import get_placeholders
+
+# The statuses with which validation, RBAC, a quota or an admission rule refuses a request.
+REFUSAL_CODES = (400, 403, 422)
+# Conflicts are routine, so the first retries of a key are not recorded as a hold.
+MAX_QUIET_FAILURES = 2
 
 
 def adds_only_zero_values(new: Any, old: Any) -> bool:
@@ -42,6 +47,11 @@ def adds_only_zero_values(new: Any, old: Any) -> bool:
         )
         return same and not any(added)
     return bool(new == old)
+
+
+def subject_of(obj: Obj) -> Subject:
+    """Return the subject that names an object."""
+    return Subject(obj["kind"], key_of(obj))
 
 
 def get_custom_informer_key(row: Kind) -> str:
@@ -110,14 +120,21 @@ class ControllerManager(Client):
             controller.queue.start_if_synced()
 
     def heard(self, informer: Informer, key: str) -> None:
-        """Release the keys that were waiting for this change to reach the cache."""
+        """Release the keys that were waiting for this change, and a deleted object's holds."""
+        if key not in informer.store:
+            self.release(Subject(informer.kind.kind, key))
         waiters = self.echoes.pop_satisfied_waiters(informer, (key,))
         if waiters:
             self._release_waiters(waiters)
 
     def relisted(self, informer: str) -> None:
         """Release the keys whose writes are included in a new list."""
-        self._release_waiters(self.echoes.pop_relisted_waiters(self.informers[informer]))
+        cache = self.informers[informer]
+        self._release_waiters(self.echoes.pop_relisted_waiters(cache))
+        for holder, subject in list(self.world.holds.open):
+            if (holder, subject.kind) == (self.name, cache.kind.kind):
+                if subject.key not in cache.store:
+                    self.release(subject)
 
     def _release_waiters(self, waiters: list[Waiter]) -> None:
         for controller, key in waiters:
@@ -158,6 +175,10 @@ class ControllerManager(Client):
         for controller in self.controllers.values():
             controller.on_wake(gap_ns)
 
+    def on_fault(self) -> None:
+        for controller in self.controllers.values():
+            controller.on_fault()
+
 
 class Controller:
     """The base class for control loops.
@@ -181,6 +202,11 @@ class Controller:
         self.needs: list[Informer] = []
         # The current key, while `sync` or one of its reply callbacks is running.
         self.key = ""
+        # The subjects and slots that each key holds, and those that its sync has not renewed yet.
+        self._holds: dict[str, dict[tuple[Subject, str], None]] = {}
+        self._stale_holds: dict[str, dict[tuple[Subject, str], None]] = {}
+        # The last failed response of each key that is in progress.
+        self._failures: dict[str, Response] = {}
 
     def event_source(self) -> str:
         """Return the component name that this controller's Events report as their source."""
@@ -209,6 +235,9 @@ class Controller:
     def on_wake(self, gap_ns: int) -> None:
         """Account for a suspend, during which no component ran."""
 
+    def on_fault(self) -> None:
+        """Update the holds after a fault or a repair."""
+
     def watch(self, kind: str, handler: str = "", only: HandlerFilter | None = None) -> Informer:
         """Return the shared informer for a kind, and call `handler(old, new)` on each change.
 
@@ -227,6 +256,52 @@ class Controller:
     def enqueue_after(self, key: str, seconds: float, *, background: bool | None = None) -> None:
         """Add a key to the work queue after a delay."""
         self.queue.add_after(key, seconds, background=background)
+        if not self.account:
+            # A user's controller does not say what it waits for.
+            self._hold_until_requeued(key, "requeue")
+
+    def hold(
+        self,
+        reason: str,
+        delay: float = 0,
+        /,
+        *,
+        subject: Subject | None = None,
+        key: str = "",
+        **details: Any,
+    ) -> None:
+        """Record why the current key's object waits, and for how many seconds.
+
+        The hold ends with the next sync of the key that does not record it again. See
+        `Component.hold` for the details.
+        """
+        if delay:
+            details["until_ns"] = self.process.now + round(delay * SECOND)
+        subject, slot = subject or self.get_subject(), details.pop("slot", reason)
+        self._holds.setdefault(key or self.key, {})[subject, slot] = None
+        self.process.hold(subject, reason, controller=self.name, slot=slot, **details)
+
+    def _hold_until_requeued(self, key: str, reason: str, **values: object) -> None:
+        current, self.key = self.key, key
+        subject, self.key = self.get_subject(), current
+        until_ns, timer, _ = self.queue.delayed.get(key, (0, None, None))
+        if reason == "requeue":
+            self.process.hold(subject, reason, until_ns=until_ns, timer=timer, controller=self.name)
+        else:
+            self.hold(reason, subject=subject, key=key, until_ns=until_ns, slot=self.name, **values)
+
+    def on_key_done(self, key: str, has_failed: bool) -> None:
+        """Record why a sync has failed, and end the holds that it has not renewed."""
+        response = self._failures.pop(key, None)
+        if has_failed:
+            code, message = (response.status, response.message) if response else (0, "")
+            if code in REFUSAL_CODES:
+                self._hold_until_requeued(key, "refused", code=code, message=message)
+            elif self.queue.failures.get(key, 0) > MAX_QUIET_FAILURES:
+                self._hold_until_requeued(key, "retry", code=code, message=message)
+        for place in self._stale_holds.pop(key, ()):
+            if place not in self._holds.get(key, ()):
+                self.process.release(*place)
 
     def retry(self) -> None:
         """Mark the current sync as failed, so that its key is retried with backoff."""
@@ -377,7 +452,10 @@ class Controller:
         if key:
             if informer and (response.ok or (gone and doomed)):
                 self._wait_for_cache(response, key, informer, doomed)
-            self.queue.release(key, failed=not (response.ok or handled or gone))
+            has_failed = not (response.ok or handled or gone)
+            if has_failed:
+                self._failures[key] = response
+            self.queue.release(key, failed=has_failed)
         self.key = ""
 
     def _wait_for_cache(self, response: Response, key: str, informer: str, doomed: str) -> None:
@@ -399,6 +477,8 @@ class Controller:
         self.process.follows(self.queue.waiting.get(key))
         self.queue.hold(key)
         self.note(controller=self.name, key=key)
+        if key in self._holds:
+            self._stale_holds[key] = self._holds.pop(key)
         self.sync(key)
         self.queue.release(key)
         self.key = ""

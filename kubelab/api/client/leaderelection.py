@@ -20,7 +20,7 @@ from kubelab.api.client.events import EventRecorder
 from kubelab.api.objects import Obj, freeze, get, merge_fields
 from kubelab.api.origins import find_silencing_fault
 from kubelab.api.rest import Response
-from kubelab.sim.kernel import SECOND, RoutineTimer, format_micro_timestamp
+from kubelab.sim.kernel import SECOND, RoutineTimer, format_micro_timestamp, round_up_to_tick
 from kubelab.sim.logbook import format_klog
 from kubelab.sim.metrics import Family, gauge
 from kubelab.sim.reasons import Subject
@@ -102,8 +102,19 @@ class Candidate(Client):
             self._stop_leading()
             return
         self._schedule_next_round()
+        if self.now - self.renewed_ns > (RETRY_SECONDS + 1) * SECOND:
+            deadline_ns = self.renewed_ns + RENEW_DEADLINE_SECONDS * SECOND
+            self._hold_lease("renewal", round_up_to_tick(self.now, RETRY_SECONDS, deadline_ns))
         assert self.lease is not None
         self._update_lease(self.lease, self.lease["spec"])
+
+    def _hold_lease(self, reason: str = "", until_ns: int = 0) -> None:
+        """Record what this process waits for in the election or, by default, that it does not."""
+        subject = Subject("Lease", f"{self.lease_namespace}/{self.lease_name}")
+        if reason:
+            self.hold(subject, reason, until_ns=until_ns, slot="election")
+        else:
+            self.release(subject)
 
     def _schedule_next_round(self) -> None:
         background = True if self.leading or not self.alone else None
@@ -117,6 +128,7 @@ class Candidate(Client):
             return
         if not response.ok:
             if not self.leading:
+                self._hold_lease()
                 self._schedule_next_round()
             return
         lease: Obj = response.body
@@ -131,8 +143,11 @@ class Candidate(Client):
             self._decide_on_lease("wait-for-lease", holder=holder)
             if self.leading:
                 self._stop_leading()
-            else:
-                self._schedule_next_round()
+                return
+            self._schedule_next_round()
+            is_stale = self.alone or self.now - self.changed_ns > 2 * RETRY_SECONDS * SECOND
+            period = RETRY_SECONDS + self.round_trip_ns / SECOND
+            self._hold_lease("lease" * is_stale, round_up_to_tick(self.now, period, expiry_ns))
             return
         spec = lease["spec"]
         if holder != self.identity:
@@ -193,6 +208,7 @@ class Candidate(Client):
                 self._get_lease()
             return
         self.lease, self.renewed_ns = response.body, sent_ns + self.slept_ns
+        self._hold_lease()
         if self.leading:
             return
         self.leading = True
@@ -216,6 +232,7 @@ class Candidate(Client):
         self.note(leader=self.identity)
         self._decide_on_lease("stop-leading")
         self.promote()
+        self._hold_lease()
         self._record_event("stopped leading")
         self.on_stopped_leading()
 

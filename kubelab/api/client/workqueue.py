@@ -141,10 +141,12 @@ class WorkQueue:
         del self.open[key]
         self.began.pop(key, None)
         is_dirty, cause = key in self.dirty, self.dirty.pop(key, None)
-        if self.failed.pop(key, self) is None:
+        has_failed = self.failed.pop(key, self) is None
+        if has_failed:
             self.add_rate_limited(key)
         else:
             self.forget(key)
+        self.process.controllers[self.controller].on_key_done(key, has_failed)
         if is_dirty:
             before = self.process.because(cause)
             self.add(key)

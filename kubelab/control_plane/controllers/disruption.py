@@ -15,7 +15,7 @@ from __future__ import annotations
 from typing import Any
 
 from kubelab.api import kinds
-from kubelab.api.client.controller import Controller
+from kubelab.api.client.controller import Controller, subject_of
 from kubelab.api.objects import (
     EMPTY,
     Obj,
@@ -161,6 +161,9 @@ class DisruptionController(Controller):
             for pod in pods
         )
         allowed = max(0, healthy - desired) if expected > 0 else 0
+        if pods and not allowed:
+            on = next((subject_of(pod) for pod in pods if not is_ready(pod)), None)
+            self.hold("budget", on=on, least=desired, healthy=healthy)
         self.note(desired=desired, current=healthy)
         self.decide("allow-disruptions", count=allowed)
         status = self._build_status(budget, expected, desired, healthy, allowed, disrupted)

@@ -19,7 +19,7 @@ from __future__ import annotations
 from typing import Any
 
 from kubelab.api import kinds
-from kubelab.api.client.controller import Controller, get_custom_informer_key
+from kubelab.api.client.controller import Controller, get_custom_informer_key, subject_of
 from kubelab.api.kinds import Kind
 from kubelab.api.objects import (
     EMPTY,
@@ -56,6 +56,16 @@ def get_graph_kinds() -> list[Kind]:
 def is_waiting_on_finalizer(obj: Obj, finalizer: str) -> bool:
     """Check whether an object is terminating and still has this finalizer."""
     return is_terminating(obj) and finalizer in (obj["metadata"].get("finalizers") or ())
+
+
+# The finalizers whose own controllers record what they wait for.
+BUILT_IN = (
+    FOREGROUND,
+    ORPHAN,
+    "batch.kubernetes.io/job-tracking",
+    "kubernetes.io/pv-protection",
+    "kubernetes.io/pvc-protection",
+)
 
 
 class GarbageCollector(Controller):
@@ -96,6 +106,12 @@ class GarbageCollector(Controller):
             self._update_owner_edges(uid, before, after)
         if not metadata.get("deletionTimestamp"):
             return
+        if others := [name for name in metadata.get("finalizers") or () if name not in BUILT_IN]:
+            self.process.hold(
+                subject_of(new), "finalizers", controller=self.name, finalizers=others
+            )
+        else:
+            self.process.release(subject_of(new), "finalizers")
         if is_waiting_on_finalizer(new, FOREGROUND) and (
             old is None or not is_waiting_on_finalizer(old, FOREGROUND)
         ):
@@ -324,6 +340,7 @@ class GarbageCollector(Controller):
             self.decide("finalize-owner")
             self._remove_finalizer(obj, FOREGROUND)
             return
+        self.hold("dependents", on=subject_of(self.objects[blocking[0]]))
         self.decide("wait-for-dependents")
         for dependent in blocking:
             self.enqueue(dependent)

@@ -14,7 +14,7 @@ Upstream: pkg/controller/namespace/deletion/namespaced_resources_deleter.go.
 from __future__ import annotations
 
 from kubelab.api import kinds
-from kubelab.api.client.controller import Controller
+from kubelab.api.client.controller import Controller, subject_of
 from kubelab.api.client.informer import Informer
 from kubelab.api.client.workqueue import RetryPolicy
 from kubelab.api.kinds import Kind
@@ -24,6 +24,7 @@ from kubelab.control_plane.controllers.garbagecollector import get_graph_kinds
 from kubelab.control_plane.controllers.util import conditions
 from kubelab.control_plane.controllers.util.conditions import update_condition
 from kubelab.control_plane.controllers.util.pods import is_terminal, is_terminating
+from kubelab.sim.reasons import Subject
 
 GRACE_SECONDS = 5
 FINALIZER_ESTIMATE_SECONDS = 15
@@ -118,7 +119,12 @@ class NamespaceController(Controller):
             self.decide("wait-for-namespace-content", kinds=", ".join(stage))
             self._update_conditions(namespace, stage)
             self.enqueue_after(key, estimate // 2 + 1)
-        elif self._get_unavailable_group_versions():
+            on, until_ns = subject_of(next(iter(stage.values()))[0]), self.queue.delayed[key][0]
+            self.hold("namespace content", on=on, until_ns=until_ns)
+        elif unavailable := self._get_unavailable_group_versions():
+            group, _, version = unavailable[0].partition("/")
+            on = Subject("APIService", f"{version}.{group}")
+            self.hold("discovery", on=on)
             self.note(desired=0, current=0)
             self.decide("wait-for-aggregated-api")
             self._update_conditions(namespace, {})

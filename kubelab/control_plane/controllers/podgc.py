@@ -15,7 +15,7 @@ from __future__ import annotations
 
 from typing import Any
 
-from kubelab.api.client.controller import Controller
+from kubelab.api.client.controller import Controller, subject_of
 from kubelab.api.client.informer import index_by_node
 from kubelab.api.objects import Obj, get, key_of, name_of, namespace_of, uid_of
 from kubelab.api.rest import Response
@@ -24,7 +24,8 @@ from kubelab.control_plane.controllers.nodelifecycle.condition_taints import (
     get_ready_status,
 )
 from kubelab.control_plane.controllers.util.pods import is_terminal, is_terminating
-from kubelab.sim.kernel import SECOND, RoutineTimer
+from kubelab.sim.kernel import SECOND, RoutineTimer, round_up_to_tick
+from kubelab.sim.reasons import Subject
 
 GC_PERIOD_SECONDS = 20
 QUARANTINE_SECONDS = 40
@@ -69,13 +70,28 @@ class PodGCController(Controller):
     def on_node(self, old: Obj | None, new: Obj | None) -> None:
         """Track the nodes that are deleted or out of service."""
         if new is not None:
-            self.deleted_nodes.pop(name_of(new), None)
+            if self.deleted_nodes.pop(name_of(new), None):
+                for pod in self.pods.get_by_index("node", name_of(new)):
+                    self.process.release(subject_of(pod), "node deleted")
             self.off.pop(name_of(new), None)
             if is_out_of_service(new):
                 self.off[name_of(new)] = None
         elif old is not None:
             self.deleted_nodes[name_of(old)] = self.process.now
             self.off.pop(name_of(old), None)
+            for pod in self.pods.get_by_index("node", name_of(old)):
+                self._hold_orphan(pod, name_of(old))
+
+    def _hold_orphan(self, pod: Obj, node: str) -> None:
+        """Record when a pod of a deleted node will be collected."""
+        due_ns = self.queue.delayed.get(GC_KEY, (self.process.now,))[0]
+        deadline_ns = self.deleted_nodes[node] + QUARANTINE_SECONDS * SECOND
+        if deadline_ns > self.process.now:
+            until_ns = round_up_to_tick(due_ns, GC_PERIOD_SECONDS, deadline_ns)
+            on = Subject("Node", node)
+            self.hold(
+                "node deleted", subject=subject_of(pod), key=key_of(pod), until_ns=until_ns, on=on
+            )
 
     def on_pod(self, old: Obj | None, new: Obj | None) -> None:
         """Update the groups of candidates that a changed pod belongs to."""
@@ -93,6 +109,7 @@ class PodGCController(Controller):
                 self.unbound[key] = None
         elif node not in self.nodes.store and self.nodes.synced:
             self.deleted_nodes.setdefault(node, self.process.now)
+            self._hold_orphan(new, node)
         if is_terminal(new):
             self.over[key] = None
 

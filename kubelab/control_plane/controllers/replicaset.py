@@ -190,4 +190,5 @@ class ReplicaSetController(PodOwners, PodBatches):
         pending = [time for time in times if time]
         if pending:
             self.enqueue_after(self.key, min(pending) / SECOND)
+            self.hold("minReadySeconds", min(pending) / SECOND, seconds=wait)
         return times.count(0)

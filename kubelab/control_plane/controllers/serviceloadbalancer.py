@@ -192,6 +192,7 @@ class ServiceController(Controller):
         if remaining > 0:
             self.decide("wait-for-cloud")
             self.enqueue_after(key, remaining)
+            self.hold("load balancer", until_ns=self.queue.delayed[key][0])
             return
         taken = dict.fromkeys(ip for item in self.services for ip in get_external_ips(item))
         requested = service["spec"].get("loadBalancerIP")
@@ -201,6 +202,7 @@ class ServiceController(Controller):
             text = "Error syncing load balancer: failed to ensure load balancer: no address is free"
             self.recorder.event(service, "Warning", "SyncLoadBalancerFailed", text)
             self.enqueue_after(key, 60, background=True)
+            self.hold("no free address", until_ns=self.queue.delayed[key][0])
             return
         self.decide("publish-load-balancer", address=address)
         ingress = [{"ip": address, "ipMode": "VIP"}]

@@ -60,6 +60,7 @@ class TTLAfterFinishedController(Controller):
         if remaining_ns > 0:
             self.decide("wait-for-job-ttl", seconds=round(remaining_ns / SECOND))
             self.enqueue_after(key, remaining_ns / SECOND)
+            self.hold("TTL", remaining_ns / SECOND, seconds=seconds)
             return
         self.decide("delete-expired-job")
         body = {"propagationPolicy": "Foreground", "preconditions": {"uid": uid_of(job)}}

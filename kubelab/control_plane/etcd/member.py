@@ -29,7 +29,7 @@ from kubelab.control_plane.etcd.watch_server import WatchServer
 from kubelab.sim.kernel import SECOND, Event
 from kubelab.sim.log import AppendOnlyLog
 from kubelab.sim.metrics import Family
-from kubelab.sim.reasons import Origin
+from kubelab.sim.reasons import Origin, Subject
 from kubelab.sim.tree import Obj
 
 EXPIRY_SECONDS = 0.5
@@ -444,6 +444,9 @@ class Member(WatchServer):
             self.cancel(self.expiry_timer)
         self.expiry_due_ns = due
         self.expiry_timer = self.after(wait, "expire", background=True)
+        # In a cluster, this timer mostly expires Events.
+        if "apiserver-1" not in self.world.components:
+            self.hold(Subject("", "lease"), "etcd lease", until_ns=due, timer=self.expiry_timer)
 
     # Connections.
 

@@ -34,6 +34,7 @@ from kubelab.control_plane.scheduler.framework.plugin_errors import (
     warn_plugin_error,
 )
 from kubelab.control_plane.scheduler.framework.pod_info import PodInfo
+from kubelab.sim.reasons import Subject
 
 if TYPE_CHECKING:
     from kubelab.control_plane.scheduler.scheduler import Scheduler
@@ -133,6 +134,8 @@ class Binder:
             seconds, "permit_overdue", key, plugin, seconds, background=True
         )
         scheduler.note(pod=key, waits_for=plugin, seconds=seconds)
+        timer = binding.permits[plugin]
+        scheduler.hold(Subject("Pod", key), "permit", timer=timer, slot=plugin, plugin=plugin)
 
     def allow(self, key: str, plugin: str) -> None:
         """Record a Permit plugin's approval, and continue once all plugins have approved."""
@@ -196,6 +199,12 @@ class Binder:
         binding.timer = scheduler.after(
             scheduler.settings.bind_timeout_seconds, "volumes_overdue", pod.key, background=True
         )
+        if binding.waits_for:
+            subject, on = (
+                Subject("Pod", pod.key),
+                Subject("PersistentVolumeClaim", binding.waits_for[0]),
+            )
+            scheduler.hold(subject, "volume binding", timer=binding.timer, on=on, node=binding.node)
 
     def on_pre_bind_response(self, response: Response, key: str, plugin: str) -> None:
         """Handle the response to one of PreBind's writes to a volume or claim."""

@@ -22,6 +22,7 @@ from kubelab.control_plane.scheduler.backend.cluster_events import (
 )
 from kubelab.control_plane.scheduler.framework.pod_info import PodInfo, parse_pod
 from kubelab.control_plane.scheduler.plugins.dynamicresources import DynamicResources
+from kubelab.sim.reasons import Subject
 
 if TYPE_CHECKING:
     from kubelab.control_plane.scheduler.scheduler import Scheduler
@@ -124,6 +125,7 @@ class EventHandlers:
         scheduler = self.scheduler
         scheduler.queue.remove(key)
         scheduler.binder.abandon(key)
+        scheduler.release(Subject("Pod", key))
         nominated = scheduler.nominator.find(key)
         scheduler.nominator.remove(key)
         pod = scheduler.cache.remove_pod(key)
@@ -155,6 +157,7 @@ class EventHandlers:
         if is_new:
             scheduler.queue.remove(key)
             scheduler.nominator.remove(key)
+            scheduler.release(Subject("Pod", key))
             scheduler.wake(ClusterEvent(cluster_events.ASSIGNED_POD, cluster_events.ADD, None, pod))
         elif cached is not None:
             for event in get_pod_events(cluster_events.ASSIGNED_POD, cached, pod):
@@ -176,6 +179,11 @@ class EventHandlers:
         scheduler_name = new["spec"].get("schedulerName") or "default-scheduler"
         if scheduler_name not in scheduler.profiles:
             return
+        gates = [gate["name"] for gate in new["spec"].get("schedulingGates") or ()]
+        if gates and scheduler.program == "kube-scheduler":
+            scheduler.hold(Subject("Pod", key), "scheduling gates", gates=gates)
+        elif get(old, "spec", "schedulingGates"):
+            scheduler.release(Subject("Pod", key))
         queued = queue.pods.get(key)
         if queued is None:
             pod = parse_pod(new)

@@ -36,6 +36,7 @@ from kubelab.control_plane.scheduler.framework.interface import CycleState, Hand
 from kubelab.control_plane.scheduler.framework.plugin_errors import PluginError, warn_plugin_error
 from kubelab.control_plane.scheduler.framework.pod_info import PodInfo
 from kubelab.control_plane.scheduler.narration import build_event_detail
+from kubelab.control_plane.scheduler.plugins import volume_helpers
 from kubelab.control_plane.scheduler.preemption.evict_victims import Evictor
 from kubelab.control_plane.scheduler.preemption.post_filter import run_post_filter_plugins
 from kubelab.control_plane.scheduler.schedule_one import (
@@ -47,6 +48,7 @@ from kubelab.control_plane.scheduler.schedule_one import (
 )
 from kubelab.sim.kernel import SECOND, Event
 from kubelab.sim.metrics import Family
+from kubelab.sim.reasons import Subject
 
 REASON_UNSCHEDULABLE = "Unschedulable"
 REASON_ERROR = "SchedulerError"
@@ -281,6 +283,7 @@ class Scheduler(Candidate):
         pod = queued.pod
         if pod.terminating:
             self.queue.remove(pod.key)
+            self.release(Subject("Pod", pod.key))
             text = f"skip schedule deleting pod: {pod.key}"
             self.record_event(pod, "Warning", "FailedScheduling", text, "Scheduling")
             self.note(pod=pod.key, skipped=True)
@@ -318,6 +321,7 @@ class Scheduler(Candidate):
         self.cache.assume_pod(pod)
         self.nominator.remove(pod.key)
         self.queue.remove(pod.key)
+        self.release(Subject("Pod", pod.key))
         self.promote()
         self.binder.begin(queued, pod, chosen, cycle)
 
@@ -378,6 +382,13 @@ class Scheduler(Candidate):
             return
         self.queue.add_unschedulable(queued, refused_by, self.now)
         queued.cause = self.world.current
+        self.hold(
+            Subject("Pod", pod.key),
+            "unschedulable",
+            on=self._find_unusable_claim(pod) if "VolumeBinding" in refused_by else None,
+            plugins=refused_by,
+            message=message.partition(". ")[0],
+        )
         if nominated is not None:
             self.nominator.add(pod, nominated)
         self.record_event(
@@ -386,6 +397,17 @@ class Scheduler(Candidate):
         self._patch_condition(current, reason, message, nominated)
         self._schedule_backoff_flush(background=None if denied else True)
         self._schedule_unschedulable_flush()
+
+    def _find_unusable_claim(self, pod: PodInfo) -> Subject | None:
+        """Return a claim of a pod that is missing, or that should already be bound."""
+        for ref in volume_helpers.get_pod_claim_refs(pod):
+            claim = self.lister.get("v1/PersistentVolumeClaim", ref.key)
+            if claim is None or not (
+                volume_helpers.is_bound(claim)
+                or volume_helpers.is_delay_binding_mode(self.lister, claim)
+            ):
+                return Subject("PersistentVolumeClaim", ref.key)
+        return None
 
     def _patch_condition(self, pod: Obj, reason: str, message: str, nominated: str | None) -> None:
         """Set PodScheduled=False and the nominated node, unless they are already set."""

@@ -18,13 +18,11 @@ from kubelab.api.kinds import get_by_qualified_name
 from kubelab.api.objects import NOTHING, Obj, get, name_of, namespace_of, uid_of
 from kubelab.api.rest import build_url
 from kubelab.node.kubelet.object_cache import ObjectRef
-from kubelab.sim.kernel import SECOND
 
 if TYPE_CHECKING:
     from kubelab.node.kubelet.kubelet import Kubelet
     from kubelab.node.kubelet.pod.pod_worker import PodWorker
 
-RETRY_NS = 10 * SECOND
 WIPE_SECONDS = 30.0
 
 
@@ -179,8 +177,7 @@ class DevicePreparer:
         self.variables = {}
         text = f"Failed to prepare dynamic resources: prepare dynamic resources: {why}"
         worker.record_event("Warning", "FailedPrepareDynamicResources", text)
-        worker.retry(RETRY_NS)
-        worker.end_pass()
+        worker.record_setup_failure("devices", why)
 
     def get_device_env(self, container: Obj) -> dict[str, str]:
         """Return the environment variables for the devices that a container uses."""

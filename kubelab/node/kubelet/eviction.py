@@ -208,9 +208,23 @@ class EvictionManager:
             self.kubelet.call_runtime("", 0, "image_removed", "remove_image", (name,), ())
         return bool(unused)
 
-    def has_victim(self) -> bool:
-        """Check whether a shortage persists, and a pod is left that can be evicted for it."""
-        return self.short and self._select_victim("pids") is not None
+    def update_holds(self) -> None:
+        """Record when the next eviction, or the end of a condition, is due."""
+        kubelet, node = self.kubelet, self.kubelet.subject
+        if not self.met:
+            return
+        if self.short and self._select_victim("pids") is not None:
+            resource = SIGNALS[next(iter(self.since)).signal][1]
+            until_ns = kubelet.find_next_report()
+            kubelet.hold(node, "next eviction", until_ns=until_ns, resource=resource)
+        else:
+            kubelet.release(node, "next eviction")
+        for name, met_ns in self.met.items():
+            if met_ns < kubelet.now < met_ns + self.transition_ns and not self.short:
+                until_ns = kubelet.find_next_report(met_ns + self.transition_ns)
+                kubelet.hold(node, "pressure", until_ns=until_ns, slot=name, condition=name)
+            else:
+                kubelet.release(node, name)
 
     def _select_victim(self, resource: str) -> PodWorker | None:
         """Return the pod to evict first."""

@@ -33,7 +33,7 @@ from kubelab.node.kubelet.hollow.on_demand import KubeletHandover
 from kubelab.node.kubelet.images.image_gc import ImageGC
 from kubelab.node.kubelet.images.image_manager import ImagePuller
 from kubelab.node.kubelet.node import node_status
-from kubelab.node.kubelet.node.heartbeat import NodeReporter
+from kubelab.node.kubelet.node.heartbeat import STATUS_SECONDS, NodeReporter
 from kubelab.node.kubelet.node.runtime_state import RuntimeState
 from kubelab.node.kubelet.node.shutdown import ShutdownManager
 from kubelab.node.kubelet.object_cache import ObjectCache
@@ -52,6 +52,7 @@ from kubelab.node.runtime.cri.api import DEADLINE_EXCEEDED, CallResult
 from kubelab.node.runtime.cri.runtime_service import Runtime
 from kubelab.node.runtime.filesystem.disk import MachineResources
 from kubelab.sim.kernel import SECOND, Event, RoutineTimer
+from kubelab.sim.reasons import Subject
 
 
 class RuntimeCall(NamedTuple):
@@ -215,6 +216,15 @@ class Kubelet(PortForwarder):
         return runtime
 
     @property
+    def subject(self) -> Subject:
+        """The node, as the subject of a hold."""
+        return Subject("Node", self.node_name)
+
+    def find_next_report(self, earliest_ns: int = 0) -> int:
+        """Return the time of the first periodic check of the node at or after a time."""
+        return self.find_next_tick("report_node", STATUS_SECONDS, earliest_ns)
+
+    @property
     def kernel(self) -> Kernel:
         """The node's Linux kernel."""
         kernel = self.world.components[f"kernel/{self.node_name}"]
@@ -331,6 +341,7 @@ class Kubelet(PortForwarder):
     def forget(self, worker: PodWorker) -> None:
         """Discard all state for a pod that has been cleaned up."""
         self.workers.pop(worker.uid, None)
+        worker.release()
         self.prober.remove(worker.uid)
         self.restarts.remove_by_prefix(f"{worker.uid}/")
         self.images.forget_pod(worker.uid)
@@ -491,6 +502,9 @@ class Kubelet(PortForwarder):
         self.static.scan()
         self.node.sync_network_plugin()
         self.node.sync_node_status()
+        self.release(self.subject, "status report")
+        self.eviction.update_holds()
+        self.runtime_state.update_hold()
 
     def is_impaired(self) -> bool:
         return not self.starting and self.node.failing

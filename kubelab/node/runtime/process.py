@@ -26,6 +26,7 @@ from kubelab.node.runtime.filesystem.accounts import PASSWD, find_account
 from kubelab.node.runtime.filesystem.files import FileSystem
 from kubelab.node.runtime.resource_usage import busy_threads
 from kubelab.sim.log import AppendOnlyLog
+from kubelab.sim.reasons import Subject
 from kubelab.sim.tree import Obj
 
 if TYPE_CHECKING:
@@ -40,6 +41,8 @@ LOG_TAIL_LINES, LOG_TAIL_BYTES = 80, 2048
 MIN_LOG_LINES, MAX_LOG_BYTES = 5000, 10 << 20
 # The length of the timestamp and the stream name before each line in a log file.
 LOG_PREFIX_BYTES = 40
+# A shorter sleep is not recorded as a hold.
+MIN_HELD_SECONDS = 2
 
 
 class NoAnswer:
@@ -240,6 +243,20 @@ class Process:
         self.timers[name] = self.runtime.after(
             seconds, "program_timer", self.container_id, name, background=background
         )
+        # A server that merely sleeps is not what anything waits for.
+        is_awaited = self.config.finite or self.config.one_off or name != "main"
+        is_routine = self.runtime.world.background if background is None else background
+        if seconds > MIN_HELD_SECONDS and is_awaited and not is_routine:
+            pod = self.sandbox.config
+            self.runtime.hold(
+                Subject("Pod", f"{pod.namespace}/{pod.name}"),
+                "program",
+                until_ns=self.runtime.now + round(seconds * 1e9),
+                timer=self.timers[name],
+                slot=f"{self.container_id}/{name}",
+                uid=pod.uid,
+                container=self.config.name,
+            )
 
     def changed(self, name: str) -> None:
         """Wake the command that follows a changed file. BusyBox polls once per second."""

@@ -23,6 +23,7 @@ from kubelab.control_plane.controllers.job.completion import is_finished
 from kubelab.control_plane.controllers.util import conditions
 from kubelab.control_plane.controllers.util.pods import is_terminating, new_controller_ref
 from kubelab.sim.kernel import SECOND, UNIX, format_timestamp, parse_timestamp, to_datetime
+from kubelab.sim.reasons import Subject
 
 SCHEDULED_AT = "batch.kubernetes.io/cronjob-scheduled-timestamp"
 # Requeue slightly after the scheduled time, so that rounding never causes an early sync.
@@ -89,6 +90,8 @@ class CronJobController(Controller):
         if status != (owner.get("status") or Obj()):
             self.report_status(with_(owner, ("status",), status))
             return
+        if owner["spec"].get("suspend"):
+            self.hold("suspended")
         if is_terminating(owner) or owner["spec"].get("suspend"):
             self.note(act="—", suspended=bool(owner["spec"].get("suspend")))
             return
@@ -121,6 +124,8 @@ class CronJobController(Controller):
             wait = (to_ns(next_time) - self.process.now) / SECOND + NEXT_SCHEDULE_DELTA_SECONDS
             self.note(next=format_timestamp(to_ns(next_time)))
             self.enqueue_after(key, wait, background=True)
+            text = get(self.crons.get(key), "spec", "schedule")
+            self.hold("schedule", wait, schedule=text)
 
     def _calculate_status(self, owner: Obj, jobs: list[Obj]) -> Obj:
         """Return the status with finished Jobs removed and the last successful time updated."""
@@ -175,6 +180,8 @@ class CronJobController(Controller):
         active = get(owner, "status", "active", default=())
         policy = owner["spec"].get("concurrencyPolicy", "Allow")
         if active and policy == "Forbid":
+            running = Subject("Job", f"{namespace_of(owner)}/{active[0]['name']}")
+            self.hold("Forbid", on=running)
             self.decide("skip-job")
             self.recorder.event(owner, "Normal", "JobAlreadyActive", FORBID_TEXT)
             return

@@ -13,6 +13,7 @@ from __future__ import annotations
 
 from typing import Any
 
+from kubelab.api.client.controller import subject_of
 from kubelab.api.client.informer import index_by_node, index_by_owner
 from kubelab.api.objects import (
     Obj,
@@ -279,6 +280,8 @@ class DaemonSetController(PodOwners, PodBatches):
         if now < due:
             # Requeue after the full backoff, regardless of how much of it has elapsed.
             self.enqueue_after(self.key, backoff)
+            node, until_ns = get_target_node_name(pod), max(due, self.queue.delayed[self.key][0])
+            self.hold("failed daemon", until_ns=until_ns, slot=spot, node=node)
             self.note(backs_off=True)
             return
         if now - due > 2 * BACKOFF_LIMIT_SECONDS * SECOND:
@@ -311,7 +314,16 @@ class DaemonSetController(PodOwners, PodBatches):
         if surge:
             return plan_surge_update(relevant, revision_hash, surge, desired, is_available)
         limit = self._resolve_limit(owner, "maxUnavailable", desired) or 1
-        return plan_max_unavailable_update(relevant, revision_hash, limit, is_available)
+        plan = plan_max_unavailable_update(relevant, revision_hash, limit, is_available)
+        pods = [pod for spot in relevant for pod in spot.pods]
+        is_outdated = any(
+            labels_of(pod).get(HASH) != revision_hash and not is_terminating(pod) for pod in pods
+        )
+        if is_outdated and not plan.delete:
+            on = next((subject_of(pod) for pod in pods if not is_ready(pod)), None)
+            limits = {"least": max(desired - limit, 0), "surge": 0, "unavailable": limit}
+            self.hold("maxUnavailable", on=on, **limits)
+        return plan
 
     def _is_available(self, owner: Obj, pod: Obj) -> bool:
         wait = owner["spec"].get("minReadySeconds", 0)
@@ -319,6 +331,8 @@ class DaemonSetController(PodOwners, PodBatches):
         if remaining_ns:
             # Requeue after the full minReadySeconds, regardless of how much of it has elapsed.
             self.enqueue_after(self.key, wait)
+            until_ns = self.queue.delayed[self.key][0]
+            self.hold("minReadySeconds", until_ns=until_ns, seconds=wait)
         return remaining_ns == 0
 
     def _build_pod(self, owner: Obj, node: str, revision_hash: str) -> Obj:

@@ -14,7 +14,7 @@ from __future__ import annotations
 
 from typing import Any
 
-from kubelab.api.client.controller import Controller
+from kubelab.api.client.controller import Controller, subject_of
 from kubelab.api.client.informer import index_by_owner
 from kubelab.api.client.workqueue import RetryPolicy
 from kubelab.api.objects import (
@@ -146,6 +146,8 @@ class DeploymentController(Controller):
         elif deployment["spec"].get("paused") or rolling.is_scaling(deployment, sets):
             self._scale(deployment, old, new)
             if deployment["spec"].get("paused"):
+                if new is None or rolling.filter_active(old):
+                    self.hold("paused")
                 self._cleanup_deployment(deployment, old)
             self._write_status(deployment, self._calculate_status(deployment, sets, new))
         elif rolling.is_rolling(deployment):
@@ -247,6 +249,11 @@ class DeploymentController(Controller):
         sets = [*old, new]
         step = rolling.reconcile_new_replica_set(deployment, sets, new)
         steps = [step] if step else rolling.reconcile_old_replica_sets(deployment, old, new)
+        if not steps and rolling.filter_active(old):
+            surge, unavailable = rolling.resolve_fenceposts(deployment)
+            least = rolling.get_desired_replicas(deployment) - unavailable
+            limits = {"least": least, "surge": surge, "unavailable": unavailable}
+            self.hold("maxUnavailable", on=subject_of(new), **limits)
         self._apply_steps(deployment, sets, steps)
         self._sync_rollout_status(deployment, old, new, moved=bool(steps))
 
@@ -256,11 +263,10 @@ class DeploymentController(Controller):
             ScaleStep(name_of(item), rolling.get_desired_replicas(item), 0)
             for item in rolling.filter_active(old)
         ]
-        running = any(
-            not is_terminal(pod)
-            for item in old
-            for pod in self.pods.get_by_index("owner", uid_of(item))
-        )
+        old_pods = (pod for item in old for pod in self.pods.get_by_index("owner", uid_of(item)))
+        running = next((pod for pod in old_pods if not is_terminal(pod)), None)
+        if running and not steps:
+            self.hold("Recreate", on=subject_of(running))
         if not steps and not running:
             if new is None:
                 self._create_replica_set(deployment, old)
@@ -289,6 +295,10 @@ class DeploymentController(Controller):
         seconds = progress.get_seconds_until_deadline(deployment, status, self.process.now)
         if seconds is not None:
             self.enqueue_after(self.key, seconds)
+            condition = progress.get_progressing_condition(deployment)
+            if condition and condition["reason"] not in (progress.COMPLETE, progress.PAUSED):
+                limit = progress.get_deadline_seconds(deployment)
+                self.hold("progress deadline", seconds, seconds=limit)
 
     def _scale(self, deployment: Obj, old: list[Obj], new: Obj | None) -> None:
         """Resize the ReplicaSets without advancing the rollout, after scaling or while paused."""

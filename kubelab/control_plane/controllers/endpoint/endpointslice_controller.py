@@ -46,6 +46,7 @@ from kubelab.control_plane.controllers.endpoint.service_pods import (
 )
 from kubelab.control_plane.controllers.util import conditions
 from kubelab.control_plane.controllers.util.pods import is_terminating, new_controller_ref
+from kubelab.sim.reasons import Subject
 
 MANAGER = "endpointslice-controller.k8s.io"
 MANAGED_BY = "endpointslice.kubernetes.io/managed-by"
@@ -101,6 +102,33 @@ class EndpointSliceController(PodFollower):
 
     def event_source(self) -> str:
         return "endpoint-slice-controller"
+
+    def on_service(self, old: Obj | None, new: Obj | None) -> None:
+        super().on_service(old, new)
+        if new is not None:
+            self._hold_if_unmatched(key_of(new))
+
+    def on_pod(self, old: Obj | None, new: Obj | None) -> None:
+        super().on_pod(old, new)
+        if old is None or new is None or labels_of(old) != labels_of(new):
+            for index in self.matcher.indexes.get(namespace_of(new or old), {}).values():
+                for key in (
+                    *index.find_services_selecting(old),
+                    *index.find_services_selecting(new),
+                ):
+                    self._hold_if_unmatched(key)
+
+    def _hold_if_unmatched(self, key: str) -> None:
+        """Record whether a selector matches any pod. A pod without an address causes no sync."""
+        subject, reason = Subject("Service", key), "no matching pods"
+        is_alias = get(self.services.get(key), "spec", "type") == "ExternalName"
+        if self.matcher.matches_no_pod(key) and not is_alias:
+            text = ",".join(
+                f"{name}={value}" for name, value in self.matcher.selectors[key].items()
+            )
+            self.process.hold(subject, reason, controller=self.name, selector=text)
+        else:
+            self.process.release(subject, reason)
 
     def on_slice(self, old: Obj | None, new: Obj | None) -> None:
         """Queue the Service of a slice that was modified or deleted, possibly by another client."""

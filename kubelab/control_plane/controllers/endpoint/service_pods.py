@@ -238,6 +238,13 @@ class PodMatcher:
                 keys.append(key)
         return keys
 
+    def matches_no_pod(self, key: str) -> bool:
+        """Check whether a Service has a selector that matches no pod, even without an address."""
+        if key not in self.selectors:
+            return False
+        keys, values = zip(*sorted(self.selectors[key].items()), strict=True)
+        return values not in self.indexes[key.partition("/")[0]][keys].pods
+
     def get_uncached_pods(self, key: str) -> list[Obj]:
         """Return the pods of a Service that have no cached endpoint."""
         rows = self.rows.get(key, {})

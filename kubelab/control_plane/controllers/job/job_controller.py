@@ -172,6 +172,8 @@ class JobController(PodBatches):
         ending, seconds = evaluate_job(job, tally, self.process.now)
         if seconds is not None:
             self.enqueue_after(key, seconds)
+            limit = job["spec"]["activeDeadlineSeconds"]
+            self.hold("job deadline", seconds, seconds=limit)
         self.note(
             desired=get_desired_pods(job, tally),
             current=len(tally.active),
@@ -187,6 +189,7 @@ class JobController(PodBatches):
         elif job["spec"].get("suspend"):
             delete = list(tally.active)
             self.note(desired=0)
+            self.hold("suspended")
         elif not is_terminating(job):
             delete = get_active_pods_for_removal(job, tally, self.process.now)[:BURST]
             create = self._pods_to_create(job, tally) if not delete else []
@@ -221,6 +224,7 @@ class JobController(PodBatches):
         if wait:
             self.decide("back-off-job", seconds=round(wait))
             self.enqueue_after(self.key, max(wait, BATCH_SECONDS))
+            self.hold("job back-off", max(wait, BATCH_SECONDS), failed=tally.failed)
             return []
         if not is_indexed(job):
             return [build_job_pod(job)] * min(count, BURST)

@@ -15,8 +15,9 @@ Upstream: pkg/controller/nodelifecycle/node_lifecycle_controller.go.
 from __future__ import annotations
 
 from collections.abc import Sequence
+from itertools import takewhile
 
-from kubelab.api.client.controller import Controller
+from kubelab.api.client.controller import Controller, subject_of
 from kubelab.api.client.informer import index_by_node
 from kubelab.api.objects import (
     NOTHING,
@@ -44,10 +45,13 @@ from kubelab.control_plane.controllers.nodelifecycle.condition_taints import (
     get_zone_key,
 )
 from kubelab.control_plane.controllers.util import conditions
-from kubelab.sim.kernel import SECOND, RoutineTimer
+from kubelab.sim.kernel import SECOND, RoutineTimer, round_up_to_tick
+from kubelab.sim.reasons import Subject
 
 MONITOR_PERIOD_SECONDS = 5
 GRACE_SECONDS = 50
+# A node that has been silent for this long has certainly missed a heartbeat.
+MISSED_HEARTBEAT_SECONDS = 15
 STARTUP_GRACE_SECONDS = 60
 LEASE_NAMESPACE = "kube-node-lease"
 # The queue key for the periodic health check. It is not a valid node name.
@@ -94,6 +98,8 @@ class NodeLifecycleController(Controller):
         self.no_execute_keys: dict[str, str] = {}
         self.next_eviction: dict[str, int] = {}
         self.all_zones_disrupted = False
+        # The nodes whose grace period is running out.
+        self.awaited: dict[str, None] = {}
         self.nodes = self.watch("v1/Node", "on_node")
         self.leases = self.watch("coordination.k8s.io/v1/Lease", "on_lease")
         self.pods = self.watch("v1/Pod")
@@ -107,6 +113,8 @@ class NodeLifecycleController(Controller):
         """Record a heartbeat for the next health check."""
         if new is not None and old is not None and namespace_of(new) == LEASE_NAMESPACE:
             self.heard[name_of(new)] = None
+            if name_of(new) in self.awaited:
+                self._hold_if_silent(name_of(new))
 
     def on_node(self, old: Obj | None, new: Obj | None) -> None:
         """Track a node's heartbeat and readiness, and queue it if its taints must change."""
@@ -120,6 +128,7 @@ class NodeLifecycleController(Controller):
                 self.unready,
                 self.no_execute_keys,
                 self.readiness_causes,
+                self.awaited,
             ):
                 mapping.pop(name, None)
             if self.added_nodes.pop(name, None) is None:
@@ -140,10 +149,51 @@ class NodeLifecycleController(Controller):
             self.unready.pop(name, None)
         else:
             self.unready[name] = None
+        if old is None or get_ready_status(old) != get_ready_status(new):
+            self._hold_if_silent(name)
+            self.process.release(subject_of(new), "taint")
+            if name in self.no_execute_keys and name not in self.unready:
+                self._hold_taint(name, "untaint", self._get_next_check_ns())
         if get_desired_taints(new, self.no_execute_keys.get(name, ""), "") != list(
             get_node_taints(new)
         ):
             self.enqueue(name)
+
+    def on_fault(self) -> None:
+        for name in self.seen:
+            self._hold_if_silent(name)
+
+    def _get_next_check_ns(self) -> int:
+        return self.queue.delayed.get(MONITOR_KEY, (self.process.now,))[0]
+
+    def _hold_if_silent(self, name: str) -> None:
+        """Record when a node's grace period ends, if it has missed a heartbeat or is bound to."""
+        process, world, kubelet = self.process, self.process.world, f"kubelet/{name}"
+        due_ns = self._get_next_check_ns()
+        # A heartbeat counts from the check that processes it.
+        seen_ns = due_ns if name in self.heard else self.seen[name]
+        is_silent = name in world.silent or len(world.switches.get(kubelet, ())) % 2 == 1
+        is_silent |= process.now - seen_ns >= MISSED_HEARTBEAT_SECONDS * SECOND
+        if world.links.groups:
+            is_silent |= all(world.links.is_partitioned(kubelet, one) for one in process.servers)
+        if is_silent and name not in self.unready:
+            self.awaited[name] = None
+            deadline_ns = seen_ns + round(self.grace * SECOND)
+            last_check_ns = due_ns - MONITOR_PERIOD_SECONDS * SECOND
+            process.hold(
+                Subject("Node", name),
+                "heartbeat",
+                until_ns=round_up_to_tick(last_check_ns, MONITOR_PERIOD_SECONDS, deadline_ns),
+                controller=self.name,
+                seconds=self.grace,
+            )
+        elif self.awaited.pop(name, name) is None:
+            process.release(Subject("Node", name), "heartbeat")
+
+    def _hold_taint(self, name: str, reason: str, until_ns: int = 0) -> None:
+        """Record why a node's NoExecute taint is not added or removed yet."""
+        subject = Subject("Node", name)
+        self.process.hold(subject, reason, until_ns=until_ns, controller=self.name, slot="taint")
 
     def sync(self, key: str) -> None:
         """Run a periodic pass over all nodes, or update the conditions and taints of one."""
@@ -191,6 +241,9 @@ class NodeLifecycleController(Controller):
         if late or self.unready or self.no_execute_keys:
             self._handle_overdue_nodes(late)
         self.enqueue_after(MONITOR_KEY, MONITOR_PERIOD_SECONDS, background=True)
+        missed_ns = now - MISSED_HEARTBEAT_SECONDS * SECOND
+        for name in (*self.awaited, *takewhile(lambda one: self.seen[one] <= missed_ns, self.seen)):
+            self._hold_if_silent(name)
 
     def _record_membership_events(self) -> None:
         """Record Events for the nodes that were added or removed."""
@@ -342,6 +395,8 @@ class NodeLifecycleController(Controller):
         ]:
             late = self.nodes.get(name)
             key = get_no_execute_key(late) if late is not None and not gone else ""
+            if gone and name in self.unready and late is not None and get_no_execute_key(late):
+                self._hold_taint(name, "all nodes down")
             if late is None or key == self.no_execute_keys.get(name, ""):
                 continue
             if key and name not in self.no_execute_keys:
@@ -351,8 +406,12 @@ class NodeLifecycleController(Controller):
                 if rate and wait > 0:
                     self.enqueue_after(NO_EXECUTE_KEY, wait / SECOND)
                 if not rate or wait > 0:
+                    reason = "eviction rate" if rate else "zone down"
+                    self._hold_taint(name, reason, self.process.now + wait if rate else 0)
                     continue
                 self.next_eviction[zone] = self.process.now + round(SECOND / rate)
+            if not (gone and name in self.unready):
+                self.process.release(Subject("Node", name), "taint")
             self.no_execute_keys[name] = key
             if not key:
                 del self.no_execute_keys[name]

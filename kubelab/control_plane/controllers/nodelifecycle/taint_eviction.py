@@ -13,7 +13,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import NamedTuple
 
-from kubelab.api.client.controller import Controller
+from kubelab.api.client.controller import Controller, subject_of
 from kubelab.api.client.informer import index_by_node
 from kubelab.api.objects import Obj, get, key_of, name_of, namespace_of, uid_of
 from kubelab.api.rest import Response
@@ -21,6 +21,7 @@ from kubelab.api.tolerations import NO_EXECUTE, parse_taints, parse_tolerations,
 from kubelab.control_plane.controllers.nodelifecycle.condition_taints import get_node_taints
 from kubelab.control_plane.controllers.util.pods import is_terminating
 from kubelab.sim.kernel import SECOND, parse_timestamp
+from kubelab.sim.reasons import Subject
 
 REASON = "TaintManagerEviction"
 
@@ -93,12 +94,23 @@ class TaintEvictionController(Controller):
         if key_of(pod) in self.planned or index_by_node(pod) in self.tainted:
             if old is None or new is None or old["spec"] != new["spec"]:
                 self.enqueue(key_of(pod))
+            elif is_terminating(new):
+                self.process.release(subject_of(new), "toleration")
 
     def awaits(self, key: str) -> bool:
         return key in self.planned and not self.planned[key].done
 
     def sync(self, key: str) -> None:
         """Schedule, cancel or perform the eviction of one pod."""
+        self._sync_eviction(key)
+        pod, plan = self.pods.get(key), self.planned.get(key)
+        if pod is not None and plan is not None and not (plan.done or is_terminating(pod)):
+            node = index_by_node(pod)
+            taints = [taint["key"] for taint in self.tainted.get(node, ())]
+            on = Subject("Node", node)
+            self.hold("toleration", until_ns=plan.due_ns, on=on, taints=taints)
+
+    def _sync_eviction(self, key: str) -> None:
         pod, plan = self.pods.get(key), self.planned.get(key)
         if plan is not None and (pod is None or plan.uid != uid_of(pod)):
             self._cancel_eviction(key, "cancel-eviction-pod-gone")

@@ -14,7 +14,7 @@ from __future__ import annotations
 from typing import Any
 
 from kubelab.api import kinds, quantity
-from kubelab.api.client.controller import Controller
+from kubelab.api.client.controller import Controller, subject_of
 from kubelab.api.objects import NOTHING, Obj, freeze, get, key_of, namespace_of, with_
 from kubelab.api.rest import Response, build_url
 from kubelab.api.selectors import parse_labels
@@ -32,6 +32,7 @@ from kubelab.control_plane.controllers.podautoscaler.stabilization import (
     build_condition,
 )
 from kubelab.control_plane.controllers.util import conditions
+from kubelab.sim.kernel import SECOND, round_up_to_tick
 
 KIND = "autoscaling/v2/HorizontalPodAutoscaler"
 PERIOD_SECONDS = 15.0
@@ -68,6 +69,14 @@ class HorizontalController(Controller):
             self.selectors.pop(key_of(old), None)
         elif old is None or old.get("spec") != new.get("spec"):
             self.enqueue_after(key_of(new), PERIOD_SECONDS, background=True)
+            if not get(new, "status", "conditions"):
+                self._hold_until_check(new, "first check")
+
+    def _hold_until_check(self, scaler: Obj, reason: str) -> None:
+        until_ns, timer, _ = self.queue.delayed[key_of(scaler)]
+        self.process.hold(
+            subject_of(scaler), reason, until_ns=until_ns, timer=timer, controller=self.name
+        )
 
     def sync(self, key: str) -> None:
         """Start a reconciliation by fetching the target's scale."""
@@ -75,6 +84,7 @@ class HorizontalController(Controller):
         if scaler is None:
             return
         self.enqueue_after(key, PERIOD_SECONDS, background=True)
+        self._hold_until_check(scaler, "next check")
         ref = scaler["spec"]["scaleTargetRef"]
         kind = kinds.find(ref.get("apiVersion", "v1"), ref["kind"])
         if kind is None:
@@ -87,6 +97,7 @@ class HorizontalController(Controller):
     def _report_failed_get_scale(self, scaler: Obj, text: str) -> None:
         self.decide("lack-scale-target")
         self.recorder.event(scaler, "Warning", "FailedGetScale", text)
+        self.hold("no metrics", message=text)
         message = f"the HPA controller was unable to get the target's current scale: {text}"
         self._update_status_if_needed(
             scaler, {}, ("AbleToScale", "False", "FailedGetScale", message)
@@ -165,6 +176,7 @@ class HorizontalController(Controller):
     def _report_invalid_selector(
         self, scaler: Obj, scale: Obj, reason: str, why: str, condition_message: str, text: str
     ) -> None:
+        self.hold("no metrics", message=text)
         self.note(why=text)
         self.decide("reject-selector")
         self.recorder.event(scaler, "Warning", reason, condition_message)
@@ -278,6 +290,7 @@ class HorizontalController(Controller):
             f"error is: {error.around}{error.text}"
         )
         self.recorder.event(scaler, "Warning", "FailedComputeMetricsReplicas", message)
+        self.hold("no metrics", message=error.text)
         reason = f"the HPA was unable to compute the replica count: {error.text}"
         self._update_status_if_needed(
             scaler, status, SUCCEEDED_GET_SCALE, ("ScalingActive", "False", error.reason, reason)
@@ -303,6 +316,15 @@ class HorizontalController(Controller):
         desired, bound = stabilization.apply_scaling_limits(
             current, steady, limits, behavior, steps, now
         )
+        if why == "ScaleDownStabilized" and desired == current > limits.least:
+            window = stabilization.get_scaling_rules(behavior, "scaleDown")
+            last_ns = max((ns for ns, size in steps.recommended if size >= current), default=now)
+            end_ns = last_ns + window["stabilizationWindowSeconds"] * SECOND + 1
+            due_ns = self.queue.delayed.get(key, (now,))[0]
+            until_ns = round_up_to_tick(due_ns, PERIOD_SECONDS, end_ns)
+            sizes = {"current": current, "proposed": max(best.size, limits.least)}
+            if best.size < current:
+                self.hold("stabilization", until_ns=until_ns, **sizes)
         able = build_condition("AbleToScale", why)
         bounded = build_condition("ScalingLimited", bound, str(desired != steady))
         self.note(desired=desired, current=current, act="—", proposed=best.size, steadied=steady)

@@ -14,6 +14,7 @@ from __future__ import annotations
 
 from typing import Any
 
+from kubelab.api.client.controller import subject_of
 from kubelab.api.objects import (
     Obj,
     freeze,
@@ -165,6 +166,7 @@ class StatefulSetController(PodOwners):
             pod = pods_by_ordinal[number]
             if is_terminating(pod):
                 if ordered:
+                    self.hold("ordered removal", on=subject_of(pod))
                     self.decide("wait-for-pod-deletion", pod=name_of(pod))
                     return
                 continue
@@ -173,6 +175,7 @@ class StatefulSetController(PodOwners):
                 and not is_available(owner, pod, self.process.now)
                 and pod is not first_unhealthy
             ):
+                self.hold("ordered", on=subject_of(first_unhealthy or pod))
                 return
             self._delete_pod(pod, "delete-surplus-stateful-pod")
             if ordered:
@@ -202,6 +205,8 @@ class StatefulSetController(PodOwners):
                 self._delete_pod(pod, "delete-terminated-stateful-pod")
             return False
         if is_terminating(pod):
+            slot = f"name taken/{ordinal}"
+            self.hold("name taken", on=subject_of(pod), slot=slot)
             self.decide("wait-for-pod-deletion", pod=name_of(pod))
             return False
         if get_pod_phase(pod) == "Pending":
@@ -217,6 +222,11 @@ class StatefulSetController(PodOwners):
         )
         if remaining_ns:
             self.enqueue_after(self.key, remaining_ns / SECOND)
+            slot = f"minReadySeconds/{ordinal}"
+            seconds = remaining_ns / SECOND
+            self.hold("minReadySeconds", seconds, seconds=wait, slot=slot)
+        elif remaining_ns is None and not is_parallel(owner):
+            self.hold("ordered", on=subject_of(pod))
         if remaining_ns != 0:
             self.decide(
                 "wait-for-parallel-pod" if is_parallel(owner) else "wait-for-pod-in-order",
@@ -304,9 +314,15 @@ class StatefulSetController(PodOwners):
         terminating = [
             item for item in existing.values() if item is not None and is_terminating(item)
         ]
-        if new and any(
-            item is not None and has_stale_owner(owner, name, item) for item in existing.values()
-        ):
+        stale = [
+            item
+            for item in existing.values()
+            if new and item and has_stale_owner(owner, name, item)
+        ]
+        if old := stale or (terminating if not missing else ()):
+            slot = f"old claim/{ordinal}"
+            self.hold("old claim", on=subject_of(old[0]), slot=slot, pod=name)
+        if stale:
             self.decide("wait-for-old-claims", pod=name)
             self.retry()
         elif missing:
@@ -378,6 +394,11 @@ class StatefulSetController(PodOwners):
                 self._delete_pod(pod, "delete-old-stateful-pod")
                 return
             if not is_healthy(owner, pod, self.process.now):
+                if is_parallel(owner) and not is_running_and_ready(pod):
+                    if any(
+                        get_pod_revision(one) != name_of(update) for one in pods_by_ordinal.values()
+                    ):
+                        self.hold("ordered", on=subject_of(pod))
                 return
 
     def calculate_status(self, owner: Obj, pods: list[Obj], current: str, update: str) -> Obj:

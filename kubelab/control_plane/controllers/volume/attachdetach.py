@@ -16,7 +16,7 @@ from __future__ import annotations
 import hashlib
 
 from kubelab.api.client.client import get_service_account_username
-from kubelab.api.client.controller import Controller
+from kubelab.api.client.controller import Controller, subject_of
 from kubelab.api.objects import NOTHING, Obj, freeze, get, key_of, name_of, with_
 from kubelab.api.rest import Response
 from kubelab.api.status_conditions import is_ready
@@ -24,6 +24,7 @@ from kubelab.control_plane.controllers.util.pods import is_terminal
 from kubelab.control_plane.controllers.volume import util as rules
 from kubelab.control_plane.controllers.volume.pod_claims import PODS_WITH_CLAIMS, PodClaims
 from kubelab.sim.kernel import SECOND
+from kubelab.sim.reasons import Subject
 
 ATTACHMENT, DRIVER = "storage.k8s.io/v1/VolumeAttachment", "storage.k8s.io/v1/CSIDriver"
 OUT_OF_SERVICE = "node.kubernetes.io/out-of-service"
@@ -157,8 +158,14 @@ class AttachDetachController(Controller):
             )
             if users:
                 text = f"Volume is already used by pod(s) {', '.join(map(name_of, users))}"
+            other = next(iter(attached_nodes))
+            on = subject_of(users[0] if users else volume)
             self.decide("wait-to-attach", why=text)
             for pod in pods:
+                place = {"volume": name_of(volume), "node": other}
+                self.hold(
+                    "attached elsewhere", subject=subject_of(pod), on=on, slot=self.key, **place
+                )
                 message = f'Multi-Attach error for volume "{name_of(volume)}" {text}'
                 self.recorder.event(pod, "Warning", "FailedAttachVolume", message)
             return
@@ -200,6 +207,7 @@ class AttachDetachController(Controller):
         else:
             self.decide("wait-for-unmount", node=node)
             self.enqueue_after(key, RETRY_SECONDS, background=True)
+            self.hold("unmount", on=Subject("Node", node), slot=node)
 
     def _can_detach(self, key: str, node_name: str, since: int) -> bool:
         node, volume = self.nodes.get(node_name), self.volumes.get(key)

@@ -139,6 +139,7 @@ class PersistentVolumeController(Controller):
             return
         self._schedule_resync()
         if delayed and rules.SELECTED_NODE not in annotations_of(claim):
+            self.hold("first consumer")
             self._emit_delayed_binding_event(claim)
         elif rules.get_storage_class_name(claim):
             self._provision_claim(claim)
@@ -146,6 +147,7 @@ class PersistentVolumeController(Controller):
             self.decide("wait-for-any-volume")
             text = "no persistent volumes available for this claim and no storage class is set"
             self.recorder.event(claim, "Normal", "FailedBinding", text)
+            self.hold("no volume")
 
     def _get_storage_class(self, claim: Obj) -> Obj | None:
         name = rules.get_storage_class_name(claim)
@@ -166,8 +168,9 @@ class PersistentVolumeController(Controller):
 
     def _sync_prebound_claim(self, claim: Obj, name: str) -> None:
         """Try to bind a claim that requests a specific volume."""
-        volume = self.volumes.get(name)
+        volume, problem = self.volumes.get(name), ""
         if volume is None:
+            problem = "it does not exist"
             self.decide("wait-for-named-volume", name=name)
             self._schedule_resync()
         elif get(volume, "spec", "claimRef") is None:
@@ -181,9 +184,12 @@ class PersistentVolumeController(Controller):
         elif rules.is_volume_bound_to_claim(volume, claim):
             self._bind(claim, volume)
         else:
-            text = f'volume "{name}" already bound to a different claim.'
-            self.recorder.event(claim, "Warning", "FailedBinding", text)
+            problem = "already bound to a different claim"
+            self.recorder.event(claim, "Warning", "FailedBinding", f'volume "{name}" {problem}.')
             self._schedule_resync()
+        if problem:
+            on = Subject("PersistentVolume", name)
+            self.hold("named volume", on=on, message=problem)
 
     def _emit_delayed_binding_event(self, claim: Obj) -> None:
         pods = sorted(
@@ -208,10 +214,12 @@ class PersistentVolumeController(Controller):
         """Request a volume from the provisioner of the claim's class."""
         name, storage_class = rules.get_storage_class_name(claim), self._get_storage_class(claim)
         if storage_class is None:
+            self.hold("no class", on=Subject("StorageClass", name))
             text = f'storageclass.storage.k8s.io "{name}" not found'
             self.recorder.event(claim, "Warning", "ProvisioningFailed", text)
             return
         provisioner = storage_class["provisioner"]
+        self.hold("provisioner", provisioner=provisioner)
         if provisioner.startswith("kubernetes.io/"):
             text = f"no volume plugin matched name: {provisioner}"
             self.recorder.event(claim, "Warning", "ProvisioningFailed", text)

@@ -14,12 +14,13 @@ from kubelab.api.objects import EMPTY, NOTHING, Obj, get, key_of, with_
 from kubelab.control_plane.controllers.util.pods import is_terminating
 from kubelab.control_plane.controllers.volume import util as rules
 from kubelab.control_plane.controllers.volume.pod_claims import PODS_WITH_CLAIMS, PodClaims
+from kubelab.sim.reasons import Subject
 
 CLAIM_FINALIZER = "kubernetes.io/pvc-protection"
 VOLUME_FINALIZER = "kubernetes.io/pv-protection"
 
 
-def _sync_finalizer(controller: Controller, obj: Obj, finalizer: str, users: list[str]) -> None:
+def _sync_finalizer(controller: Controller, obj: Obj, finalizer: str, users: list[Subject]) -> None:
     """Add the finalizer, or remove it from a terminating object that is no longer in use."""
     finalizers = get(obj, "metadata", "finalizers", default=NOTHING)
     controller.note(desired=0, current=len(users), act="—")
@@ -32,6 +33,8 @@ def _sync_finalizer(controller: Controller, obj: Obj, finalizer: str, users: lis
         controller.decide("unprotect-claim" if is_claim else "unprotect-volume")
         rest = [item for item in finalizers if item != finalizer]
         controller.update(with_(obj, ("metadata", "finalizers"), rest))
+    elif finalizer in finalizers:
+        controller.hold("in use", on=users[0])
 
 
 class ClaimProtectionController(Controller):
@@ -66,7 +69,7 @@ class ClaimProtectionController(Controller):
         claim = self.claims.get(key)
         if claim is not None:
             users = [
-                pod
+                Subject("Pod", pod)
                 for pod in self.users.get_pods_using_claim(key)
                 if get(self.pods.get(pod) or EMPTY, "spec", "nodeName")
             ]
@@ -96,4 +99,6 @@ class VolumeProtectionController(Controller):
         volume = self.volumes.get(key)
         if volume is not None:
             bound = rules.get_storage_phase(volume) == "Bound"
-            _sync_finalizer(self, volume, VOLUME_FINALIZER, ["its claim"] if bound else [])
+            ref = get(volume, "spec", "claimRef", default=EMPTY)
+            claim = Subject("PersistentVolumeClaim", f"{ref.get('namespace')}/{ref.get('name')}")
+            _sync_finalizer(self, volume, VOLUME_FINALIZER, [claim] if bound else [])

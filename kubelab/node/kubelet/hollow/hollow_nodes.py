@@ -59,11 +59,14 @@ from kubelab.sim.kernel import (
     format_timestamp,
     new_tuple,
 )
+from kubelab.sim.reasons import Subject
 
 # How long after cluster startup a kubelet registers its node, and reports it as ready.
 REGISTERED_NS, READY_NS = 7_000_000, 19_000_000
 # If startup takes longer than this, an intermediate status reports the pod's IP address.
 FAST_START_NS = SECOND
+# Only a pull that has to queue for this long is recorded as a hold, to save memory.
+SLOW_PULL_NS = 5 * SECOND
 # How long after its deletion a simple pod terminates, and its object is removed.
 TERMINATED_SECONDS, REMOVED_SECONDS = 0.004, 0.008
 CONFLICT_RETRY_SECONDS, RETRY_SECONDS = 0.01, 10.0
@@ -387,7 +390,12 @@ class HollowNodes(OnDemandNodes):
         self.hosts[node], self.starts[key] = host, start
         if start.running - self.now > FAST_START_NS:
             self.after((start.sandbox - self.now) / SECOND, "show", key, uid_of(pod), False)
-        self.after((start.running - self.now) / SECOND, "show", key, uid_of(pod), True)
+        timer = self.after((start.running - self.now) / SECOND, "show", key, uid_of(pod), True)
+        if start.pulled - self.now > SLOW_PULL_NS:
+            container = pod["spec"]["containers"][0]
+            names = {"container": container["name"], "image": container["image"]}
+            subject, uid = Subject("Pod", key), uid_of(pod)
+            self.hold(subject, "pulling", until_ns=start.running, timer=timer, uid=uid, **names)
 
     def _needs_real_runtime(self, image: ImageStatus) -> bool:
         """Check whether an image has a user-defined program or comes from a private registry."""

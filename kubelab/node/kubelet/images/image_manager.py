@@ -105,6 +105,12 @@ class ImagePuller:
             self._fail_pull(request, "InvalidImageName", text)
             return
         key = self._get_backoff_key(request)
+        if (
+            key not in self.errors
+            and "ImagePull" in worker.waiting.get(request.container, ("",))[0]
+        ):
+            # The failure was that of another image.
+            worker.release(f"start/{request.container}")
         if self.backoff.get_remaining_ns_since_update(key, self.kubelet.now):
             self.kubelet.note(pull_backs_off=True)
         request = request._replace(credentials=credentials.lookup_credentials(worker, name))
@@ -142,6 +148,8 @@ class ImagePuller:
         else:
             self._record_event(request, "Normal", "Pulling", format_pulling_message(name))
             self.kubelet.note(pulls=True)
+            if self._get_backoff_key(request) not in self.errors:
+                self._hold(request, "pulling", "pull")
             self.line.append(request._replace(missed=self.kubelet.world.current))
             self.pull_next()
 
@@ -198,8 +206,10 @@ class ImagePuller:
         self.pull_next()
         now, name = self.kubelet.now, request.image
         self.kubelet.note(container=request.container, image=name)
+        if worker := self.kubelet.workers.get(request.uid):
+            worker.release("pull")
         if answer.ok:
-            if worker := self.kubelet.workers.get(request.uid):
+            if worker:
                 self.kubelet.note(pod=worker.key)
             status: ImageStatus = answer.value
             text = format_pulled_message(
@@ -235,6 +245,11 @@ class ImagePuller:
         if worker is not None and worker.epoch == request.epoch:
             worker.record_event(type_, reason, message, request.field_path)
 
+    def _hold(self, request: ImageRequest, reason: str, slot: str, **details: object) -> None:
+        worker = self.kubelet.workers.get(request.uid)
+        if worker is not None and worker.epoch == request.epoch:
+            worker.hold(reason, slot, container=request.container, image=request.image, **details)
+
     def _reply(self, request: ImageRequest, answer: CallResult) -> None:
         worker = self.kubelet.workers.get(request.uid)
         if worker is not None:
@@ -244,6 +259,15 @@ class ImagePuller:
     def _fail_pull(
         self, request: ImageRequest, reason: str, message: str, retry_ns: int = 10 * SECOND
     ) -> None:
+        key, now = self._get_backoff_key(request), self.kubelet.now
+        self._hold(
+            request,
+            "pull failed",
+            f"start/{request.container}",
+            until_ns=now + (self.backoff.get_remaining_ns_since_update(key, now) or retry_ns),
+            state=reason,
+            message=self.errors.get(key, message),
+        )
         self._reply(request, CallResult(False, PullFailure(reason, message, retry_ns), message))
 
 

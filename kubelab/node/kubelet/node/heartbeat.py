@@ -197,6 +197,10 @@ class NodeReporter:
             self.reported, self.basis = get(new, "status", default=EMPTY), ()
             written = find_write_after(kubelet.world, new or EMPTY, 0)
             self.returned = find_recovery_event(kubelet.world, written) or kubelet.world.current
+            if until_ns := kubelet.find_next_report():
+                kubelet.hold(kubelet.subject, "status report", until_ns=until_ns)
+        else:
+            kubelet.release(kubelet.subject, "status report")
         if self.list_attached_volumes() != before:
             for worker in self.kubelet.workers.values():
                 if worker.mounting.pending:

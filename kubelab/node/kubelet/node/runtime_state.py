@@ -105,14 +105,25 @@ class RuntimeState:
 
     # The connection to the runtime.
 
+    def update_hold(self) -> None:
+        """Record which status report will say that a stopped runtime is down."""
+        kubelet = self.kubelet
+        if kubelet.runtime.stopped and not self.down:
+            until_ns = kubelet.find_next_report(self.find_deadline(kubelet.runtime.left_ns))
+            kubelet.hold(kubelet.subject, "runtime", until_ns=until_ns)
+        else:
+            kubelet.release(kubelet.subject, "runtime")
+
     def on_disconnected(self) -> None:
         """Fail all pending calls because the runtime closed the connection."""
+        self.update_hold()
         for call_id in list(self.kubelet.cri_calls):
             self.kubelet.cri_answered(call_id, CallResult(False, None, CONNECTION_LOST))
 
     def schedule_resume(self) -> None:
         """Schedule pod syncing to resume at the next check of the runtime."""
         kubelet = self.kubelet
+        kubelet.release(kubelet.subject, "runtime")
         away = kubelet.now - max(kubelet.runtime.left_ns, self.begun_ns)
         period = CHECK_NS if away >= RUNTIME_TIMEOUT_NS else RELIST_NS
         due = self.begun_ns + (self._count_periods(kubelet.now, period) + 1) * period

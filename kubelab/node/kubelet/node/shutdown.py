@@ -44,7 +44,9 @@ class ShutdownManager:
         kubelet.node.sync_node_status()
         regular_seconds = max(0, grace_seconds - critical_seconds)
         self.end(critical=False, longest_seconds=regular_seconds)
-        kubelet.after(regular_seconds, "end_critical", critical_seconds)
+        kubelet.hold_for(
+            regular_seconds, kubelet.subject, "shutdown", ("end_critical", critical_seconds)
+        )
 
     def end(self, *, critical: bool, longest_seconds: int) -> None:
         """Terminate either the critical pods or the regular ones."""

@@ -142,6 +142,7 @@ class ContainerKiller:
     def _signal_if_ready(self, container_id: str) -> None:
         """Send the stop signal, unless other containers must exit first."""
         stop = self.stops[container_id]
+        self.worker.release(f"hook/{stop.name}")
         if stop.due_ns > self.worker.kubelet.now and self.worker.ending.must_wait(stop.name):
             self.stops[container_id] = stop._replace(waits=TURN)
         else:

@@ -16,6 +16,7 @@ from kubelab.api.objects import Obj, get, name_of, namespace_of
 from kubelab.network.payloads import HttpRequest, RequestOutcome
 from kubelab.node.kubelet.prober import targets
 from kubelab.node.runtime.cri.api import CallResult, ContainerStatus, ExecResult
+from kubelab.sim.kernel import SECOND
 
 if TYPE_CHECKING:
     from kubelab.node.kubelet.pod.pod_worker import PodWorker
@@ -31,6 +32,10 @@ def run_hook(
 ) -> None:
     """Start a hook, and call the worker's `reply(answer, *context)` when it finishes."""
     kubelet = worker.kubelet
+    name = "preStop" if record.id in worker.stopping.stops else "postStart"
+    slot = f"hook/{record.name}"
+    if "sleep" not in hook:
+        worker.hold("hook", slot, hook=name, container=record.name)
     if "exec" in hook:
         command = tuple(get(hook, "exec", "command", default=()))
         kubelet.note(hook="exec", command=" ".join(command)[:120])
@@ -39,6 +44,8 @@ def run_hook(
         seconds = get(hook, "sleep", "seconds", default=0)
         kubelet.note(hook="sleep", seconds=seconds)
         kubelet.after(seconds, "hook_over", worker.uid, worker.epoch, reply, context)
+        until_ns = kubelet.now + seconds * SECOND
+        worker.hold("hook", slot, until_ns=until_ns, hook=name, container=record.name)
     elif "httpGet" in hook or "tcpSocket" in hook:
         try:
             target = targets.resolve_target(hook, worker.ip, container)

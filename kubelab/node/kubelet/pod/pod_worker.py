@@ -15,12 +15,15 @@ pkg/kubelet/kuberuntime/kuberuntime_manager.go.
 
 from __future__ import annotations
 
+from collections.abc import Iterable
 from typing import TYPE_CHECKING, Any
 
 from kubelab.api.objects import EMPTY, Obj, freeze, get, key_of, uid_of
+from kubelab.api.status_conditions import get_condition
 from kubelab.node.kubelet import admission, usage
 from kubelab.node.kubelet.devices import DevicePreparer
-from kubelab.node.kubelet.pod import container_actions
+from kubelab.node.kubelet.object_cache import ObjectRef
+from kubelab.node.kubelet.pod import container_actions, env
 from kubelab.node.kubelet.pod.adoption import PodAdopter
 from kubelab.node.kubelet.pod.kill_container import ContainerKiller
 from kubelab.node.kubelet.pod.resize import PodResizer
@@ -33,13 +36,16 @@ from kubelab.node.kubelet.preemption import Preemptor
 from kubelab.node.kubelet.status import pod_status
 from kubelab.node.kubelet.status.status_manager import StatusWriter
 from kubelab.node.kubelet.volume.volume_manager import VolumeManager
-from kubelab.node.runtime.cri.api import CallResult, ContainerStatus, Sandbox
+from kubelab.node.runtime.cri.api import RUNNING, CallResult, ContainerStatus, Sandbox
 from kubelab.sim.kernel import SECOND, parse_timestamp
+from kubelab.sim.reasons import Subject
 
 if TYPE_CHECKING:
     from kubelab.node.kubelet.kubelet import Kubelet
 
 RETRY_NS = 10 * SECOND
+# The slot of the holds that come before any container: network, volumes, devices and sandbox.
+SETUP = "setup"
 # After this many retries without a change, further retries run as background events.
 MAX_FOREGROUND_RETRIES = 3
 DEADLINE_MESSAGE = "Pod was active on the node longer than the specified deadline"
@@ -174,6 +180,21 @@ class PodWorker:
         """Record an Event for the pod or one of its containers."""
         self.kubelet.recorder.event(self.pod, type_, reason, message, field_path=field_path)
 
+    def hold(self, reason: str, slot: str, **details: Any) -> None:
+        """Record why the pod waits (see `Component.hold`)."""
+        self.kubelet.hold(Subject("Pod", self.key), reason, slot=slot, uid=self.uid, **details)
+
+    def release(self, slot: str = "") -> None:
+        """End the pod's hold in one slot or, by default, in all of them."""
+        self.kubelet.release(Subject("Pod", self.key), slot, self.uid)
+
+    def find_missing(self, refs: Iterable[ObjectRef], message: str) -> Subject | None:
+        """Return the object whose absence an error message reports, if any."""
+        for ref in refs:
+            if ref.missing in message:
+                return Subject(ref.kind, f"{ref.namespace}/{ref.name}")
+        return None
+
     # Updates from the API server.
 
     def on_pod_added(self) -> None:
@@ -210,7 +231,10 @@ class PodWorker:
             self.kubelet.cancel(self.deadline_timer)
             due = parse_timestamp(self.started_at) + limit * SECOND - self.kubelet.now
             seconds = max(0, due) / SECOND
-            self.deadline_timer = self.kubelet.after(seconds, "wake", self.uid, "deadline")
+            subject, message = Subject("Pod", self.key), ("wake", self.uid, "deadline")
+            self.deadline_timer = self.kubelet.hold_for(
+                seconds, subject, "pod deadline", message, uid=self.uid, seconds=limit
+            )
 
     def update(self, pod: Obj) -> None:
         """Handle an update to the pod."""
@@ -303,6 +327,7 @@ class PodWorker:
         self.timer, self.retry_ns, self.skipped = None, None, {}
         self.status_before = self.writer.status
         self.restarting.record_exits()
+        kubelet.prober.release_exited(self)
         if self._is_past_deadline():
             self.record_event("Normal", "DeadlineExceeded", DEADLINE_MESSAGE)
             self.status_override = ("Failed", "DeadlineExceeded", DEADLINE_MESSAGE)
@@ -338,6 +363,7 @@ class PodWorker:
             if not self.network_event_recorded:
                 self.record_event("Warning", "NetworkNotReady", message)
             self.network_event_recorded = True
+            self.hold("network", SETUP, on=Subject("Node", kubelet.node_name))
             self.retry(SECOND)
             self.end_pass()
             return
@@ -355,11 +381,14 @@ class PodWorker:
         if sandbox is None or not sandbox.ready:
             self.sandboxing.create_sandbox()
             return
+        self.release(SETUP)
         state = self.collect_state()
         action = container_actions.next_action(state) or container_actions.get_image_change_action(
             state
         )
         action = action or self.resizing.compute_next_action(state)
+        if self.pod["spec"].get("initContainers"):
+            self._hold_for_init_container(state)
         if action is None:
             self.end_pass()
         elif action.kind == container_actions.END:
@@ -369,12 +398,40 @@ class PodWorker:
         elif action.kind == container_actions.START:
             self.restarting.begin(action.name)
 
+    def _hold_for_init_container(self, state: container_actions.PodState) -> None:
+        for item in () if self.has_started_containers() else self.pod["spec"]["initContainers"]:
+            name, is_sidecar = item["name"], container_actions.is_sidecar(item)
+            record = state.find_current_container(name)
+            if record and record.state == RUNNING and not (is_sidecar and state.started[name]):
+                goal = "started" if is_sidecar else "finished"
+                self.hold("init container", "init", container=name, goal=goal)
+                return
+        self.release("init")
+
+    def record_setup_failure(self, reason: str, message: str) -> None:
+        """Record that the pod's sandbox or devices failed, and end the pass."""
+        self.hold(reason, SETUP, until_ns=self.kubelet.now + RETRY_NS, message=message)
+        self.retry(RETRY_NS)
+        self.end_pass()
+
     def record_start_failure(
         self, name: str, reason: str, message: str, retry_ns: int = RETRY_NS
     ) -> None:
         """Record that a container failed to start, and continue with the others."""
         self.kubelet.note(container=name, reason=reason, message=message)
         self.waiting[name] = (reason, message)
+        # The image manager records its own failures, because it knows their back-off.
+        if "Image" not in reason:
+            refs = env.get_referenced_objects(self.pod, self.starting.container)
+            self.hold(
+                "cannot start",
+                f"start/{name}",
+                until_ns=self.kubelet.now + retry_ns,
+                on=self.find_missing(refs, message),
+                container=name,
+                state=reason,
+                message=message,
+            )
         self.unreported = True
         self.skip_container(name, retry_ns)
         self.advance()
@@ -428,4 +485,11 @@ class PodWorker:
         """Compute the pod's status and send it if it has changed."""
         if self.kubelet.runtime_state.down or self.adopting.due:
             return
-        self.writer.write(pod_status.generate_pod_status(self))
+        status = pod_status.generate_pod_status(self)
+        self.writer.write(status)
+        if self.pod["spec"].get("readinessGates"):
+            ready = get_condition(Obj(status=status), "Ready")
+            if ready.get("reason") == "ReadinessGatesNotReady" and not self.ending.begun:
+                self.hold("readiness gates", "gates", message=ready["message"])
+            else:
+                self.release("gates")

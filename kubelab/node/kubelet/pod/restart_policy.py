@@ -88,6 +88,15 @@ class ContainerRestarter:
         was_killed = worker.get_latest_containers().get(name, before).id != before.id
         left_seconds = wait if was_killed else left_ns / SECOND
         worker.kubelet.note(container=name, waits_seconds=wait, left_seconds=left_seconds)
+        worker.hold(
+            "crash back-off",
+            f"start/{name}",
+            until_ns=now + round(left_seconds * SECOND),
+            container=name,
+            exit_code=before.exit_code,
+            exit_reason=before.reason,
+            seconds=wait,
+        )
         if worker.waiting.get(name) != ("CrashLoopBackOff", text):
             worker.waiting[name] = ("CrashLoopBackOff", text)
             left_ns = min(left_ns, SECOND)

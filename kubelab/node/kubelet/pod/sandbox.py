@@ -17,12 +17,10 @@ from kubelab.network.interfaces import HostPort
 from kubelab.network.resolvconf import PodDnsConfig, get_pod_dns
 from kubelab.node.kubelet.object_cache import ObjectRef
 from kubelab.node.runtime.cri.api import CallResult, Sandbox, SandboxConfig
-from kubelab.sim.kernel import SECOND
 
 if TYPE_CHECKING:
     from kubelab.node.kubelet.pod.pod_worker import PodWorker
 
-RETRY_NS = 10 * SECOND
 MISSING_CLUSTER_DNS = (
     'kubelet does not have ClusterDNS IP configured and cannot create Pod using "ClusterFirst" '
     'policy. Falling back to "Default" policy.'
@@ -150,8 +148,7 @@ class SandboxManager:
         if not answer.ok:
             message = f"Failed to create pod sandbox: {answer.error}"
             worker.record_event("Warning", "FailedCreatePodSandBox", message)
-            worker.retry(RETRY_NS)
-            worker.end_pass()
+            worker.record_setup_failure("sandbox", answer.error)
             return
         sandbox: Sandbox = answer.value
         worker.kubelet.note(pod=worker.key, ip=sandbox.ip)

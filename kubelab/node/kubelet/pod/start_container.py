@@ -241,6 +241,7 @@ class ContainerStarter:
             worker.record_start_failure(self.name, "RunContainerError", answer.error, 1_000_000_000)
             return
         worker.waiting.pop(self.name, None)
+        worker.release(f"start/{self.name}")
         worker.mark_started(self.name)
         worker.record_event("Normal", "Started", STARTED, self.field_path)
         worker.record_progress()
@@ -258,6 +259,7 @@ class ContainerStarter:
     def on_post_start_done(self, answer: CallResult) -> None:
         """Handle the result of the postStart hook, killing the container if it failed."""
         worker = self.worker
+        worker.release(f"hook/{self.name}")
         if lifecycle_hooks.is_success(answer):
             self._finish()
             return

@@ -54,6 +54,7 @@ class PodTerminator:
             kubelet.cancel(timer)
         kubelet.note(pod=worker.key, ends=why, grace_seconds=grace_seconds)
         kubelet.prober.end(worker.uid)
+        worker.release()
         self.due_ns = kubelet.now + grace_seconds * SECOND
         for record in self._list_running_containers():
             worker.stopping.record_killing_event(record, f"Stopping container {record.name}")

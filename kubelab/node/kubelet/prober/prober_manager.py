@@ -92,6 +92,13 @@ class Prober:
             self.kubelet.cancel(probe.timer)
             self.kubelet.cancel(probe.deadline)
 
+    def release_exited(self, worker: PodWorker) -> None:
+        """End the holds of the probes whose containers no longer run."""
+        for _, name, kind in self.by_pod.get(worker.uid, ()):
+            record = worker.get_latest_containers().get(name)
+            if record is None or record.state != RUNNING:
+                worker.release(f"{kind}/{name}")
+
     # Results for the pod's status.
 
     def is_started(self, uid: str, record: ContainerStatus) -> bool:
@@ -190,6 +197,34 @@ class Prober:
         if key[2] == READINESS and failed and probe.run >= probe.get_threshold("failure"):
             decided = True
         probe.timer = self.kubelet.after(wait_ns / SECOND, "probe", *key, background=decided)
+        self._update_hold(key, probe, 0 if decided else self.kubelet.now + wait_ns)
+
+    def _update_hold(self, key: Key, probe: Probe, due_ns: int) -> None:
+        """Record what a probe holds up. `due_ns` is its next tick, or 0 if that is only routine."""
+        uid, name, kind = key
+        worker, slot = self.kubelet.workers.get(uid), f"{kind}/{name}"
+        has_failed = probe.asked and probe.last == "failure"
+        if worker is None:
+            return
+        if worker.ending.begun or not (due_ns or has_failed):
+            worker.release(slot)
+            return
+        values: dict[str, object] = {"container": name, "probe": kind}
+        record = worker.get_latest_containers().get(name)
+        if has_failed and probe.result is True:
+            threshold = probe.get_threshold("failure")
+            due_ns += max(threshold - probe.run - 1, 0) * probe.period_ns
+            reason = "failure threshold"
+            values |= {"message": probe.message, "threshold": threshold}
+        elif has_failed:
+            reason, values["message"] = "probe fails", probe.message
+        elif record and self.kubelet.now < _get_initial_delay_end_ns(probe, record):
+            reason, values["seconds"] = "probe delay", probe.spec["initialDelaySeconds"]
+        else:
+            reason, values["seconds"] = "next probe", probe.period_ns // SECOND
+        if kind == LIVENESS and reason == "probe delay":
+            reason = "liveness delay"
+        worker.hold(reason, slot, until_ns=due_ns, **values)
 
     def run_probe(self, key: Key) -> None:
         """Run a probe if its container is running and ready to be probed."""
@@ -201,6 +236,7 @@ class Prober:
         probe.timer = None
         record = worker.get_latest_containers().get(name)
         if record is None or record.state != RUNNING or probe.on_hold:
+            worker.release(f"{kind}/{name}")
             return
         self._get_probe(uid, record, kind)
         startup = self.probes.get((uid, name, STARTUP))
@@ -393,6 +429,7 @@ class Prober:
         if result.outcome == "unknown":
             return
         threshold = probe.count("failure" if result.outcome == "failure" else "success")
+        probe.message = result.output
         kubelet.note(in_a_row=probe.run, threshold=threshold)
         if probe.run < threshold:
             return
@@ -403,6 +440,7 @@ class Prober:
             probe.on_hold, probe.run = True, 0
             kubelet.cancel(probe.timer)
             probe.timer = None
+            worker.release(f"{kind}/{name}")
         if changed:
             kubelet.promote()
             kubelet.note(changed=True)

@@ -20,6 +20,8 @@ class Probe:
         self.result: bool | None = None
         self.run = 0
         self.last: str = ""
+        # The output of the last failure.
+        self.message = ""
         # Whether the current container has been probed yet.
         self.asked = False
         self.on_hold = False

@@ -21,6 +21,7 @@ from kubelab.node.kubelet.object_cache import LONG_LIVED_NAMES, ObjectRef, get_r
 from kubelab.node.kubelet.pod import downward_api
 from kubelab.node.kubelet.volume import claims, contents
 from kubelab.sim.kernel import SECOND
+from kubelab.sim.reasons import Subject
 
 if TYPE_CHECKING:
     from kubelab.node.kubelet.pod.pod_worker import PodWorker
@@ -44,6 +45,8 @@ class VolumeManager:
         # The earliest time at which a failed setup is retried.
         self.due_ns = 0
         self.pending: list[str] = []
+        # Why each volume could not be set up the last time.
+        self.errors: dict[str, str] = {}
         # The node paths of the volumes behind the pod's claims.
         self.places: dict[str, str] = {}
         self.timer: int | None = None
@@ -102,6 +105,7 @@ class VolumeManager:
             self.pending = []
         if not self.pending:
             self.done = True
+            worker.release("setup")
             if self.failures:
                 self.failures = 0
                 worker.record_progress()
@@ -124,6 +128,7 @@ class VolumeManager:
             message = self._set_up(volume)
             if message:
                 self.pending.append(volume["name"])
+                self.errors[volume["name"]] = message
             if message and not quiet:
                 text = f'MountVolume.SetUp failed for volume "{volume["name"]}" : {message}'
                 worker.record_event("Warning", "FailedMount", text)
@@ -179,6 +184,7 @@ class VolumeManager:
         worker = self.worker
         kubelet = worker.kubelet
         self.pending += list(waits)
+        self.errors |= {name: text or "it is not attached yet" for name, text in waits.items()}
         reasons = [text for text in waits.values() if text]
         kubelet.note(pod=worker.key, waits_for=list(self.pending))
         if reasons:
@@ -209,6 +215,15 @@ class VolumeManager:
             worker.retry(self.due_ns - kubelet.now)
         if self.since_ns + MOUNT_TIMEOUT_NS > kubelet.now:
             worker.retry(self.since_ns + MOUNT_TIMEOUT_NS - kubelet.now)
+        if self.pending:
+            name = self.pending[0]
+            refs = {volume["name"]: ref for volume, ref in claims.iter_claimed_volumes(worker.pod)}
+            on = worker.find_missing(contents.get_referenced_objects(worker.pod), self.errors[name])
+            if name in refs:
+                on = Subject(claims.CLAIM, f"{refs[name].namespace}/{refs[name].name}")
+            until_ns = kubelet.now + worker.retry_ns if worker.retry_ns else 0
+            details = {"volume": name, "message": self.errors[name]}
+            worker.hold("mount", "setup", until_ns=until_ns, on=on, **details)
         worker.end_pass()
 
     def _set_up(self, volume: Obj) -> str:

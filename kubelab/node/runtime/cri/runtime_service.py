@@ -40,6 +40,7 @@ from kubelab.node.runtime.filesystem.disk import Disk
 from kubelab.node.runtime.host_shell import Command, HostShellMixin
 from kubelab.node.runtime.launcher import Launcher
 from kubelab.sim.kernel import SECOND, Component, Event
+from kubelab.sim.reasons import Subject
 from kubelab.sim.tree import Obj
 
 SANDBOX_SECONDS = 0.3
@@ -360,7 +361,15 @@ class Runtime(
         if container.running and (first or due < container.kill_ns):
             self.cancel(container.kill_timer)
             container.kill_ns = due
-            container.kill_timer = self.after(timeout_seconds, "kill_now", container_id)
+            container.kill_timer = self.hold_for(
+                timeout_seconds,
+                Subject("Pod", container.pod),
+                "grace period",
+                ("kill_now", container_id),
+                slot=container_id,
+                uid=container.sandbox.config.uid,
+                container=container.config.name,
+            )
 
     def kill_now(self, container_id: str) -> None:
         """Kill a container whose grace period has expired."""

@@ -27,7 +27,7 @@ class Chapter(NamedTuple):
         start: The ID of the first event.
         end: The ID of the event after which the picture is drawn. A wait is drawn as it begins.
         ns: The simulated time of the picture, in nanoseconds since 1970.
-        why: A further explanation, if there is one.
+        why: The reason, if one is known.
         wait: The timer that is running, for a wait or an ending.
         part: The part of the last event, in a view that divides events.
         events: The IDs of the events that the title tells.
@@ -54,10 +54,11 @@ class Chapters(Tabular, list[Chapter]):
 
     def _build_table(self) -> Table:
         rows = [
-            (number, format_time_of_day(to_datetime(chapter.ns)), chapter.title)
+            (number, format_time_of_day(to_datetime(chapter.ns)), chapter.title, chapter.why)
             for number, chapter in enumerate(self, 1)
         ]
-        return Table(("chapter", "time", "what happens"), rows, () if rows else ("No chapters.",))
+        columns = ("chapter", "time", "what happens", "why")
+        return Table(columns, rows, () if rows else ("No chapters.",))
 
     def to_records(self) -> list[dict[str, object]]:
         fields = ("title", "label", "kind", "start", "end", "why")

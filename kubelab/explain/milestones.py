@@ -4,20 +4,24 @@ from __future__ import annotations
 
 import json
 import re
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from typing import NamedTuple
 
 from kubelab.api.clusterlike import ClusterLike
 from kubelab.api.objects import Obj, freeze, get, namespace_of
 from kubelab.control_plane.controllers.deployment.rolling import REVISION
-from kubelab.control_plane.controllers.podautoscaler.horizontal import HorizontalController
 from kubelab.explain import transitions
 from kubelab.explain.actions import REJECTION_CODES, is_direct_etcd_write, is_user_action
-from kubelab.explain.idle import RAFT_TIMERS
-from kubelab.explain.past import read_key_at
+from kubelab.explain.decisions import describe_decision
+from kubelab.explain.holds import describe_hold, get_reason
+from kubelab.explain.past import find_object, read_key_at, split_name
+from kubelab.explain.sentences import join_sentences
 from kubelab.explain.transitions import NETWORK, USER, Transition
-from kubelab.explain.writers import iter_causes
+from kubelab.explain.waits import MIN_WAIT_NS
+from kubelab.explain.writers import get_author, get_decision, iter_causes, list_messages
 from kubelab.sim.kernel import SECOND, Event
+from kubelab.sim.plurals import format_count
+from kubelab.sim.reasons import Hold
 from kubelab.sim.templates import format_subject
 from kubelab.sim.trace import Trace
 
@@ -26,7 +30,9 @@ HEARTBEAT_KEYS = ("/registry/leases/", "/registry/events/", "/registry/masterlea
 BOOKKEEPING_KINDS = ("Endpoints", "ControllerRevision", "IPAddress", "CSINode", "RangeAllocation")
 BOOKKEEPING_OBJECTS = (("ConfigMap", "kube-root-ca.crt"), ("ServiceAccount", "default"))
 # A cycle does not produce these, so a change to one never repeats the change to another.
-UNIQUE_KINDS = ("Pod", "Deployment", "StatefulSet", "DaemonSet")
+UNIQUE_KINDS = ("Pod", "Deployment", "StatefulSet", "DaemonSet", "Service")
+# Each node has one of these, and they can share a chapter.
+NODE_ROLES = ("kubelet", "kube-proxy")
 # A new cluster starts its own workloads within this time.
 BOOT_NS = 10 * SECOND
 # etcd may have compacted older revisions, in which case reading one replays the simulation.
@@ -38,11 +44,47 @@ REPLICATED_COMPONENTS = {
     "controller-manager": "controller manager",
     "scheduler": "scheduler",
 }
+# The holds that shape a story however briefly they last. Others are told if they outlast a wave.
+ORDER_RULES = ("maxUnavailable", "Recreate", "ordered", "ordered removal", "budget")
+# A pod's status or a rejected request already tells these, or they only restate another hold.
+RESTATED_HOLDS = (
+    "unschedulable", "probe fails", "pulling", "pull failed", "cannot start", "crash back-off",
+    "refused", "retry", "no metrics", "mount", "volume binding",
+)  # fmt: skip
+# Milestones that are further apart than this never compete for a place in the same chapter.
+MAX_WAVE_NS = 5 * SECOND
+SYSTEM = "kube-system"
+# The topic of a hold's milestone is this prefix and the hold's reason.
+HOLD = "hold/"
+OWN_CONTROLLERS = ("operator/", "outside/")
+LEASE_CHANGES = {
+    "lead": Transition(
+        "New leader",
+        "{who} acquire{s} the leader Lease",
+        why="The Lease was free or had expired, and only its holder may act",
+    ),
+    "stop-leading": Transition(
+        "Lease lost",
+        "{who} lose{s} the leader Lease",
+        why="A leader that cannot renew its Lease must stop working",
+    ),
+}
 ACTION_LABELS = {"halt": "Stop", "begin": "Start", "curl": "Request", "resolve": "Lookup"}
 
 
 class Milestone(NamedTuple):
-    """A transition of one subject. `group` names its workload, and `kind` may be empty."""
+    """A transition of one subject.
+
+    Attributes:
+        event: The event after which a picture shows it.
+        kind: The subject's kind. It is empty for a component and for an action without an object.
+        group: The subject's workload.
+        actor: The component or controller that brought it about.
+        decided: The event in which it was requested, if that is an earlier one.
+        cause: The event of the nearest milestone among its causes, or 0.
+        source: The kind and name of the object that its actor was looking at.
+        is_system: Whether the subject is one of the cluster's own, in kube-system.
+    """
 
     event: int
     ns: int
@@ -50,20 +92,34 @@ class Milestone(NamedTuple):
     kind: str = ""
     name: str = ""
     group: str = ""
+    actor: str = ""
+    decided: int = 0
+    cause: int = 0
+    source: tuple[str, str] | None = None
+    is_system: bool = False
 
     @property
-    def key(self) -> tuple[str, str, str]:
+    def key(self) -> tuple[str, str, str, str]:
         """What milestones must have in common to be told in one clause."""
-        return self.kind.removeprefix("old "), self.transition.label, self.transition.text
+        text = self.transition.text
+        role = self.actor.partition("/")[0]
+        note = "" if "{notes}" in text or "{total}" in text else self.transition.note
+        # The same verb can take objects of several kinds, but pods have chapters of their own.
+        noun = "Pod" if self.subject[0] == "Pod" else ""
+        return role if role in NODE_ROLES else self.actor, text, noun, note
 
     @property
     def subject(self) -> tuple[str, str]:
-        return self.kind.removeprefix("old "), self.name
+        return self.kind.rpartition(" ")[2], self.name
 
     @property
-    def series(self) -> str:
-        """What the subjects of the rounds of one cycle have in common."""
-        return self.group or (self.name if self.kind.endswith(UNIQUE_KINDS) else "")
+    def step(self) -> tuple[str, ...]:
+        """What a milestone has in common with the same step in another round of a cycle."""
+        label, note = self.transition.label, self.key[-1]
+        # Each round of scaling reaches another size, but another image is news.
+        note = self.transition.note if label == "Image pull" else note
+        series = self.group or (self.name if self.subject[0] in UNIQUE_KINDS else "")
+        return *self.key[:2], self.subject[0], "" if label.startswith("Scaled") else note, series
 
 
 def is_action(event: Event) -> bool:
@@ -106,7 +162,8 @@ def describe_action(cluster: ClusterLike, event: Event) -> Milestone:
         for role, name in REPLICATED_COMPONENTS.items():
             if f"{role}-2" in cluster.world.components:
                 text = text.replace(f"the {name}", f"{name} 1")
-    return Milestone(event.id, event.ns, Transition(label, "{notes}", text.rstrip("."), USER))
+    text = re.sub("`(.*?)`", r"“\1”", text).rstrip(".")
+    return Milestone(event.id, event.ns, Transition(label, "{note}", text, USER))
 
 
 class MilestoneReader:
@@ -121,9 +178,68 @@ class MilestoneReader:
         # The priority of each pod that is nominated for a node, by UID.
         self.nominated: dict[str, int] = {}
         self.has_fault = False
+        # The pods whose container a kubelet has just killed. Its exit is no further news.
+        self.killed: set[str] = set()
+        # The events that have milestones, and the first event that applied each revision.
+        self.events: set[int] = set()
+        self.writes: dict[int, int] = {}
 
-    def read(self, cluster: ClusterLike, event: Event) -> list[Milestone]:
-        """Return the milestones in an event. Most events have none."""
+    def read(
+        self, cluster: ClusterLike, event: Event, holds: Sequence[Hold] = ()
+    ) -> list[Milestone]:
+        """Return the milestones in an event and in the holds that it begins. Most have none."""
+        found = self._read_event(cluster, event)
+        for hold in holds:
+            found += self._read_hold(cluster, event, hold)
+        if not found:
+            return found
+        cause = self._find_cause(cluster.trace, event)
+        self.events.add(event.id)
+        return [one._replace(cause=cause) for one in found]
+
+    def _find_cause(self, trace: Trace, event: Event) -> int:
+        """Return the nearest recent milestone among the causes of an event, or 0."""
+        earliest_ns = event.ns - MAX_WAVE_NS
+        # etcd stores writes in batches, so only its record leads to the right request.
+        while (number := event.detail.get("request_event") or event.cause or 0) > trace.begins:
+            if number >= event.id:
+                break
+            event = trace[number - 1]
+            if "change" in event.detail:
+                number = self.writes.get(event.detail.get("revision", 0), number)
+            if number in self.events:
+                return int(number)
+            if event.ns < earliest_ns:
+                break
+        return 0
+
+    def _read_hold(self, cluster: ClusterLike, event: Event, hold: Hold) -> list[Milestone]:
+        """Tell a rule that holds something up. A long timer gets a countdown instead."""
+        row = get_reason(hold)
+        is_short_delay = hold.reason == "probe delay" and hold.until_ns <= event.ns + MIN_WAIT_NS
+        is_rule = row.blocks and not hold.until_ns and hold.reason not in RESTATED_HOLDS
+        if not (is_rule or is_short_delay or hold.reason in ORDER_RULES):
+            return []
+        if self._is_boot(cluster.trace, event):
+            return []
+        what, _, why = re.sub(", because ", "\n", describe_hold(hold), count=1).partition("\n")
+        why = join_sentences([why, row.rule])
+        transition = Transition(row.label, "{notes}", what, HOLD + hold.reason, True, why)
+        namespace, name = split_name(hold.subject.key)
+        subject = hold.subject.kind, name, "" if hold.subject.kind == "Pod" else name
+        if hold.subject.kind == "Pod":
+            subject = self._identify_pod(cluster, event, hold.subject.key)
+        source = (hold.on.kind, split_name(hold.on.key)[1]) if hold.on else None
+        milestone = Milestone(event.id, event.ns, transition, *subject, hold.reason, source=source)
+        return [milestone._replace(is_system=namespace == SYSTEM)]
+
+    def _identify_pod(self, cluster: ClusterLike, event: Event, key: str) -> tuple[str, str, str]:
+        has_store = "apiserver-1" in cluster.world.components
+        pod = find_object(cluster.at(event=event.id), "Pod", key) if has_store else None
+        is_new = pod and pod["metadata"].get("uid") in self.new_pods
+        return "new Pod" if is_new else "Pod", split_name(key)[1], get_workload(pod or Obj())
+
+    def _read_event(self, cluster: ClusterLike, event: Event) -> list[Milestone]:
         detail = event.detail
         if "change" in detail and "revision" in detail:
             writes = (*detail.get("earlier", ()), detail)
@@ -137,6 +253,11 @@ class MilestoneReader:
             return [milestone]
         if milestone is None or self._is_boot(cluster.trace, event):
             return []
+        if milestone.kind == "Pod":
+            kind, name, group = self._identify_pod(cluster, event, milestone.name)
+            milestone = milestone._replace(kind=kind, name=name, group=group)
+            if milestone.transition.label == "Killed":
+                self.killed.add(name)
         # Opening a saved cluster is its first action, after which its components boot again.
         if event.ns < self.boot_ends_ns and getattr(cluster.world, "is_reopened", False):
             return [milestone] if cluster.trace.get_causal_chain(event.id)[0] > 1 else []
@@ -152,7 +273,13 @@ class MilestoneReader:
         revision, trace = int(write["revision"]), cluster.trace
         if revision <= self.revision:
             return
-        self.revision = revision
+        self.revision, self.writes[revision] = revision, event.id
+        author, decision = get_author(event), get_decision(event)
+        request = event.detail.get("request_event", 0)
+        request = trace[request - 1] if request > trace.begins else event
+        actor = decision.actor if decision and not author.startswith(OWN_CONTROLLERS) else author
+        source = decision and (decision.subject.kind, split_name(decision.subject.key)[1])
+        reason = describe_decision(decision).reason if decision else ""
         for key in write.get("keys") or [str(write.get("key"))]:
             if key.startswith(HEARTBEAT_KEYS) or _is_old_node_report(cluster, event, key):
                 continue
@@ -165,16 +292,20 @@ class MilestoneReader:
             except ValueError:
                 # A member that catches up applies revisions that the history has discarded.
                 continue
-            request = _find_request(trace, event)
             if obj := new or old:
                 subject = self._identify(cluster, revision, obj, is_new=old is None)
                 self._track_nomination(obj, is_deleted=new is None)
-                for transition in _list_transitions(obj, old, new, request):
-                    yield Milestone(event.id, event.ns, self._qualify(transition, obj), *subject)
+                origin = actor, request.cause or 0, 0, source, namespace_of(obj) == SYSTEM
+                for one in _list_transitions(obj, old, new, author, request):
+                    if one.label == "Exit" and subject[1] in self.killed:
+                        self.killed.remove(subject[1])
+                        continue
+                    one = one._replace(why=reason) if reason and one.topic != NETWORK else one
+                    yield Milestone(event.id, event.ns, self._qualify(one, obj), *subject, *origin)
             elif write.get("expired"):
                 expiry = Transition("Expired", "{who} expire{s} with the lease")
                 yield Milestone(event.id, event.ns, expiry, "Key", key)
-            elif request.actor.startswith("you") and "/ranges/" not in key:
+            elif author == "you" and "/ranges/" not in key:
                 verb = str(write["change"])
                 edit = Transition(verb.title(), f"You {verb} {{who}}", topic=USER)
                 yield Milestone(event.id, event.ns, edit, "Key", key)
@@ -190,8 +321,8 @@ class MilestoneReader:
         """Mention a nomination, which takes up room on a node where no picture shows a pod."""
         if transition.label == "No node":
             if any(priority > _get_priority(obj) for priority in self.nominated.values()):
-                text = f"{transition.text}, counting the room reserved for higher-priority pods"
-                return transition._replace(text=text)
+                why = f"{transition.why}, counting the room reserved for higher-priority pods"
+                return transition._replace(why=why)
         return transition
 
     def _identify(
@@ -202,6 +333,9 @@ class MilestoneReader:
         if kind == "EndpointSlice":
             service = get(obj, "metadata", "labels", "kubernetes.io/service-name")
             return "Service", service or name, ""
+        if kind == "ReplicaSet":
+            is_old = _is_outdated(cluster, revision, obj)
+            return "old ReplicaSet" if is_old else kind, name, get_workload(obj)
         if kind != "Pod":
             return kind, name, ""
         uid = str(obj["metadata"].get("uid"))
@@ -220,25 +354,26 @@ def _get_priority(pod: Obj) -> int:
     return priority if isinstance(priority, int) else 0
 
 
-def _is_outdated(cluster: ClusterLike, revision: int, pod: Obj) -> bool:
-    """Check whether a pod belongs to an earlier revision of a Deployment."""
-    numbers = []
-    obj: Obj | None = pod
-    for kind in ("ReplicaSet", "Deployment"):
+def _is_outdated(cluster: ClusterLike, revision: int, part: Obj) -> bool:
+    """Check whether a pod or a ReplicaSet belongs to an earlier revision of a Deployment."""
+    is_pod = part["kind"] == "Pod"
+    numbers = [] if is_pod else [str(get(part, "metadata", "annotations", REVISION))]
+    obj: Obj | None = part
+    for kind in ("ReplicaSet", "Deployment") if is_pod else ("Deployment",):
         owners = get(obj, "metadata", "ownerReferences")
         if not owners or owners[0].get("kind") != kind:
             return False
-        key = f"/registry/{kind.lower()}s/{namespace_of(pod)}/{owners[0].get('name')}"
+        key = f"/registry/{kind.lower()}s/{namespace_of(part)}/{owners[0].get('name')}"
         obj = read_object(cluster, revision, key)
         numbers.append(str(get(obj, "metadata", "annotations", REVISION)))
     return all(map(str.isdecimal, numbers)) and int(numbers[0]) < int(numbers[1])
 
 
 def _list_transitions(
-    obj: Obj, old: Obj | None, new: Obj | None, request: Event
+    obj: Obj, old: Obj | None, new: Obj | None, author: str, request: Event
 ) -> list[Transition]:
     kind = str(obj["kind"])
-    if request.actor.startswith("you") and request.detail.get("kind", kind) == kind:
+    if author == "you" and request.detail.get("kind", kind) == kind:
         own = transitions.describe_user_write(old, new, request.detail.get("subresource", ""))
         return [own] if own else []
     if kind in BOOKKEEPING_KINDS or (kind, obj["metadata"].get("name")) in BOOKKEEPING_OBJECTS:
@@ -249,20 +384,15 @@ def _list_transitions(
     if is_custom and old and new:
         return [transitions.describe_edit(old, new)]
     results = list(transitions.iter_transitions(kind, old, new))
-    if str(request.detail.get("user")).endswith(f":{HorizontalController.account}"):
+    if not results and old and new and author.startswith(OWN_CONTROLLERS):
+        return [transitions.describe_edit(old, new)]
+    if author == "you":
+        # These are side effects of a request about another object.
         return [
-            one._replace(text=f"{one.text} by its autoscaler")
-            if request.detail.get("subresource") == "scale"
-            else one
+            one._replace(text=one.text.replace("{actor}", "The API server").replace("{v}", "s"))
             for one in results
         ]
-    if not request.actor.startswith(("operator/", "outside/")):
-        return results
-    if not results and old and new:
-        results = [transitions.describe_edit(old, new)]
-    name = request.actor.partition("/")[2].replace("{", "{{").replace("}", "}}")
-    name = f"controller {name}" if request.actor.startswith("operator/") else name
-    return [one._replace(text=f"{one.text} by {name}", topic="") for one in results]
+    return results
 
 
 def read_object(cluster: ClusterLike, revision: int, key: str) -> Obj | None:
@@ -282,69 +412,80 @@ def is_well_formed(obj: Obj) -> bool:
     return has_parts and bool(obj.get("kind") and get(obj, "metadata", "name"))
 
 
-def _find_request(trace: Trace, write: Event) -> Event:
-    """Return the request that a write fulfills, or the write itself if there was none."""
-    for cause in iter_causes(trace, write):
-        if cause.verb == "request" or cause.actor == "you/etcd":
-            return cause
-        # A write that waited for a new leader is not the work of the request before that election.
-        if cause.verb in ("watch_response", *RAFT_TIMERS):
-            break
-    return write
-
-
 def _is_old_node_report(cluster: ClusterLike, event: Event, key: str) -> bool:
     """Recognize a node's periodic status report without reading a compacted revision."""
     if not key.startswith("/registry/minions/") or cluster.world.now - event.ns < UNCOMPACTED_NS:
         return False
-    report = cluster.trace[(_find_request(cluster.trace, event).cause or event.id) - 1]
+    request = next(iter(list_messages(cluster.trace, event)), event)
+    report = cluster.trace[(request.cause or event.id) - 1]
     return report.verb in ("report_node", "report_nodes") and "event" not in report.detail
 
 
 def _read_other_event(cluster: ClusterLike, event: Event) -> Milestone | None:
     detail, verb = event.detail, event.verb
     kind = name = ""
+    actor, pod = event.target.replace("runtime/", "kubelet/"), str(detail.get("pod"))
+    node = event.target.partition("/")[2]
+    # The message of the Kubernetes Event that the component has just reported.
+    reported = str(detail.get("event", "")).partition(": ")[2]
     if verb == "pull_image" and "image" in detail and "error" not in detail:
-        kind, name = "Node", event.target.partition("/")[2]
+        kind, name = "Node", node
         image = detail["image"].rpartition("/")[2]
-        result = Transition("Image pull", "{who} pull{s} {notes}", image, is_minor=True)
+        why = "A container cannot start until its node has the image"
+        result = Transition("Image pull", "{actor} pull{v} {notes}", image, "", True, why)
+    elif verb == "start_container" and pod.startswith(SYSTEM) and pod.endswith(f"-{node}"):
+        text = "{actor} start{v} {notes} from its manifest"
+        why = "A static pod comes from a file on the node, so it needs no API server or scheduler"
+        return Milestone(
+            event.id,
+            event.ns,
+            Transition("Static pod", text, detail["container"], why=why),
+            actor=actor,
+        )
     elif verb == "sync" and detail.get("changed") and event.target.startswith("kube-proxy"):
-        node = event.target.partition("/")[2]
         # Hollow nodes have no kube-proxy of their own, so a list of nodes would leave them out.
         where = "" if "kubelets" in cluster.world.components else " on {notes}"
-        result = Transition("Rules", f"kube-proxy updates its rules{where}", node, NETWORK, True)
+        text, why = f"kube-proxy updates its rules{where}", "A Service or its endpoints changed"
+        result = Transition("Rules", text, node if where else "", NETWORK, True, why)
     elif verb == "halt" and event.actor == "faults" and detail.get("node"):
         kind, name = "Node", detail["node"]
-        result = Transition("Power off", "{who} power{s} off")
+        result = Transition("Power off", "{who} power{s} off", why="The shutdown is over")
     elif verb == "vote_result" and detail.get("role") == "leader":
-        note = f"{event.target} is elected as the etcd leader"
-        result = Transition("Election", "{note}", note)
-    elif "leader" in detail and detail.get("act") in ("lead", "stop leading"):
-        name = format_subject(event.target)
-        if detail["act"] == "lead":
-            result = Transition("New leader", "{who} acquire{s} the leader Lease")
-        else:
-            result = Transition("Lease lost", "{who} lose{s} the leader Lease and stop{s} working")
+        text, why = "{actor} is elected as the etcd leader", "A majority has voted for it"
+        result = Transition("Election", text, why=why)
+    elif (decision := get_decision(event)) and decision.reason in LEASE_CHANGES:
+        name, actor = format_subject(event.target), ""
+        result = LEASE_CHANGES[decision.reason]
     elif verb == "response" and _is_refusal(event):
-        name, source = format_subject(event.target), cluster.trace[(event.cause or event.id) - 1]
+        source = cluster.trace[(event.cause or event.id) - 1]
         message = str(detail.get("message") or source.detail.get("message") or detail["code"])
-        note = message.rpartition(" is forbidden: ")[2].rstrip(".")
+        if decision := get_decision(source):
+            actor = actor if actor.startswith((*OWN_CONTROLLERS, "you")) else decision.actor
         resource = str(detail.get("path")).partition("?")[0].rpartition("/")[2]
         is_create = detail.get("method") == "POST" and resource.isalpha() and resource.endswith("s")
         purpose = f" to create {resource}" if is_create else ""
-        text = f"A request from {{who}}{purpose} fails ({{note}})"
-        result = Transition("Refused", text, note, is_minor=True)
-    elif detail.get("outcome") == "failure" and detail.get("in_a_row") == detail.get("threshold"):
-        kind, name = "Pod", str(detail.get("pod")).rpartition("/")[2]
-        # With the probe in the text, a liveness failure is no repeat of a readiness failure.
-        text = f"{{who}} fail{{s}} the {detail.get('probe')} probe"
-        result = Transition("Probe fails", text, is_minor=True)
+        purpose = " to evict a pod" if resource == "eviction" else purpose
+        whose = "your request" if actor == "you" else "a request from {actor}"
+        why = message.rpartition(" is forbidden: ")[2]
+        text = f"The API server refuses {whose}{purpose}"
+        result = Transition("Refused", text, str(detail["code"]), "", True, why)
+    elif detail.get("outcome") == "failure" and "in_a_row" in detail:
+        kind, name, probe = "Pod", pod, detail["probe"]
+        failure = reported.partition(" failed: ")[2]
+        if probe != "readiness" and detail["in_a_row"] == detail["threshold"]:
+            times = format_count(detail["threshold"], "time")
+            why = f"Its {probe} probe has failed {times} in a row (failureThreshold)"
+            result = Transition("Killed", "{actor} kill{v} the container in {who}", why=why)
+        elif detail["in_a_row"] == 1:
+            text = f"{{actor}} find{{v}} that {{who}} fail{{s}} the {probe} probe"
+            result = Transition("Probe fails", text, is_minor=True, why=failure)
+        else:
+            return None
     elif detail.get("waits_for") and event.target.startswith("kubelet"):
-        kind, name = "Pod", str(detail.get("pod")).rpartition("/")[2]
+        kind, name = "Pod", pod
         reasons = detail["waits_for"]
-        reason = reasons if isinstance(reasons, str) else reasons[0]
-        note = str(detail.get("event", "")).partition(": ")[2] or f"waiting for {reason}"
-        result = Transition("Blocked", "{who} cannot start yet ({note})", note, is_minor=True)
+        why = reported or f"It waits for {reasons if isinstance(reasons, str) else reasons[0]}"
+        result = Transition("Blocked", "{actor} cannot start {who} yet", is_minor=True, why=why)
     elif "mistake" in detail:
         result = Transition("Error", "{note}", cluster.tell(event).rstrip("."), is_minor=True)
     elif event.target.startswith("tools/") and verb in ("answered", "resolved"):
@@ -360,7 +501,8 @@ def _read_other_event(cluster: ClusterLike, event: Event) -> Milestone | None:
         result = Transition("Not delivered", "{note}", note, is_minor=True)
     else:
         return None
-    return Milestone(event.id, event.ns, result, kind, name)
+    is_system = pod.startswith(f"{SYSTEM}/")
+    return Milestone(event.id, event.ns, result, kind, name, "", actor, is_system=is_system)
 
 
 def _find_user_tool(trace: Trace, event: Event) -> str:

@@ -1,33 +1,32 @@
 """Group the milestones of a story into chapters.
 
-Milestones that follow each other closely form a wave. Within a wave, each kind of milestone that is
-new to the story is a chapter, which ends when it has happened for the last time. Kinds that were
-already told accumulate in a single chapter of repeats. A long pause between two waves is a wait.
+Milestones that follow each other closely form a wave, in which they are taken in the order of their
+decisions. One joins a chapter with the same key, unless that chapter has led to it by way of
+another. What was already told for a workload accumulates in a chapter of repeats. A long pause
+between two waves is a wait.
 """
 
 from __future__ import annotations
 
 from collections.abc import Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 
 from kubelab.explain.chapter import ACTION, CHANGE, REPEAT, WAIT, Chapter
 from kubelab.explain.milestones import Milestone
-from kubelab.explain.titles import (
-    join_clauses,
-    write_outcomes,
-    write_repeat_title,
-    write_title,
-)
+from kubelab.explain.sentences import join_sentences, shorten_note
+from kubelab.explain.titles import MAX_REASON_LENGTH, describe_repeats, write_reason, write_title
 from kubelab.explain.transitions import NETWORK, USER
 from kubelab.explain.waits import UNNAMED, Timer, Wait, format_duration
 from kubelab.sim.kernel import SECOND
 
 WAVE_GAP_NS = SECOND // 4
-# A cluster that never pauses still has to finish its waves.
-MAX_WAVE_NS = 5 * SECOND
 MAX_CHAPTERS = 15
-# Once a story has this many chapters, each further one tells up to three things.
-DETAILED_CHAPTERS = 11
+# A crowded story leaves out the chapters with these labels, in this order.
+DETAILS = (
+    "Rules", "VolumeAttachment created", "VolumeAttachment removed", "VolumeAttachment deleted",
+    "Running", "Image pull", "Released", "Pods removed", "PersistentVolume created", "Scaled up",
+    "CrashLoopBackOff", "ImagePullBackOff", "Endpoints", "Scheduled", "Repeats",
+)  # fmt: skip
 
 
 @dataclass
@@ -44,96 +43,21 @@ def build_wait_chapter(wait: Wait, start: int, end: int) -> Chapter:
     return Chapter(wait.describe(), label, WAIT, start, end, wait.since_ns, wait.timer.why, wait)
 
 
-def _order_kinds(milestones: list[Milestone]) -> list[list[Milestone]]:
-    """Group milestones by kind, in an order that is true of each subject.
+@dataclass(eq=False)
+class _Draft:
+    """The milestones of a future chapter, and the drafts that must be told before it."""
 
-    The order of first appearance is not enough, because one workload can be ahead of another.
-    """
-    ordered: list[list[Milestone]] = []
-    for kind in _split_kinds(milestones):
-        first = {one.name: one.event for one in reversed(kind)}
-        is_creation = kind[0].transition.label.endswith((" created", "Scaled up"))
-        place = len(ordered)
-        for at in reversed(range(place)):
-            # A dependent is named after its owner, and follows the owner's creation or growth.
-            is_later = [
-                one.event > first[name]
-                for one in ordered[at]
-                for name in (one.name, one.name.rpartition("-")[0] if is_creation else "")
-                if name and name in first
-            ]
-            if not all(is_later):
-                break
-            if is_later:
-                place = at
-        ordered.insert(place, kind)
-    ordered = _put_scaling_first(ordered)
-    # The user's actions come first. However, writes that preceded a fault must not seem to defy it.
-    effects = [one.event for one in milestones if one.transition.topic != USER]
+    milestones: list[Milestone]
+    is_repeat: bool = False
+    causes: list[_Draft] = field(default_factory=list)
+    # kube-proxy's rules are told together with the endpoints that they follow.
+    rules: list[Milestone] = field(default_factory=list)
 
-    def is_told_first(kind: list[Milestone]) -> bool:
-        is_late_fault = not kind[0].kind and kind[0].event > min(effects, default=kind[0].event)
-        return kind[0].transition.topic == USER and not is_late_fault
-
-    return sorted(ordered, key=lambda kind: not is_told_first(kind))
-
-
-def _put_scaling_first(kinds: list[list[Milestone]]) -> list[list[Milestone]]:
-    """Tell the creation of pods after all the scaling that it took.
-
-    A rollout creates some pods, makes room by scaling down, and then scales up to create the rest.
-    """
-    labels = [kind[0].transition.label for kind in kinds]
-    if "Pods created" not in labels or "Scaled up" not in labels:
-        return kinds
-    start, end = labels.index("Pods created"), labels.index("Scaled up")
-    if not start < end or kinds[start][-1].event < kinds[end][-1].event:
-        return kinds
-    between = kinds[start : end + 1]
-    between.sort(key=lambda kind: not kind[0].transition.label.startswith("Scaled"))
-    return [*kinds[:start], *between, *kinds[end + 1 :]]
-
-
-def _split_kinds(milestones: list[Milestone]) -> list[list[Milestone]]:
-    """Group milestones by kind, but keep the replacements of preempted pods apart.
-
-    Told together with the pod that preempts, a replacement would precede its own cause.
-    """
-    preempted: set[str] = set()
-    replacements: set[tuple[str, str]] = set()
-    kinds: dict[tuple[object, bool], list[Milestone]] = {}
-    for one in milestones:
-        if one.transition.label == "Preempted" and one.group:
-            preempted.add(one.group)
-        elif one.transition.label == "Pods created" and one.group in preempted:
-            replacements.add(one.subject)
-        kinds.setdefault((one.key, one.subject in replacements), []).append(one)
-    return list(kinds.values())
-
-
-def _drop_retries(milestones: list[Milestone]) -> list[Milestone]:
-    """Keep only the first of several refusals, so that its chapter ends before what follows."""
-    first = {(one.name, one.transition): one for one in reversed(milestones)}
-    return [
-        one
-        for one in milestones
-        if one.transition.label != "Refused" or first[one.name, one.transition] is one
-    ]
-
-
-def _group_by_topic(milestones: list[Milestone]) -> list[list[Milestone]]:
-    """Group milestones by kind, and join neighbors that share a topic."""
-    groups: list[list[Milestone]] = []
-    for kind in _order_kinds(_drop_retries(milestones)):
-        topic = kind[0].transition.topic
-        # kube-proxy's rules belong to the endpoints that they follow, whatever came in between.
-        candidates = groups if kind[0].transition.label == "Rules" else groups[-1:]
-        related = [group for group in candidates if topic and group[0].transition.topic == topic]
-        if related:
-            related[-1] += kind
-        else:
-            groups.append(kind)
-    return groups
+    def list_ancestors(self) -> list[_Draft]:
+        found = list(self.causes)
+        for draft in found:
+            found += [one for one in draft.causes if one not in found]
+        return found
 
 
 class Outline:
@@ -144,120 +68,144 @@ class Outline:
         self.chapters: list[Chapter] = []
         # The timers that the story has already waited for.
         self.timers: set[Timer] = set()
-        self._keys: set[tuple[str, ...]] = set()
-        self._earlier: set[object] = set()
-        self._limit = start
-        self._repeats: list[Milestone] = []
+        self._steps: set[tuple[str, ...]] = set()
+        self._known: set[object] = set()
+        # The latest chapter if it has repeats, to which the next wave can add.
+        self._repeats: _Draft | None = None
+        self._has_own_pods = self._is_about_system = False
         for wave in waves:
-            milestones, pause = wave.milestones, wave.pause
-            if cut := self._find_next_round(milestones):
-                self._add_wave(milestones[:cut], pause, milestones[cut].event - 1)
-                milestones, pause = milestones[cut:], None
-            self._add_wave(milestones, pause, wave.limit)
+            self._add_wave(wave)
         self._add_repeats()
-        # Leave room for the ending.
-        while len(self.chapters) >= MAX_CHAPTERS:
-            self._merge_closest()
+        self._shorten()
 
-    def _find_next_round(self, wave: list[Milestone]) -> int:
-        """Find where a wave starts to replace more pods after the first have become Ready, or 0.
-
-        Told as one wave, all the new pods of a fast rollout would seem to precede the removals.
-        """
-        first_ready: set[str] = set()
+    def _select(self, wave: list[Milestone]) -> list[Milestone]:
+        """Leave out the cluster's own workloads, unless the story is about them."""
+        self._has_own_pods |= any(one.subject[0] == "Pod" and not one.is_system for one in wave)
+        self._is_about_system |= any(
+            one.is_system and one.transition.topic == USER and one.transition.label != "Evict"
+            for one in wave
+        )
+        if self._has_own_pods and not self._is_about_system:
+            wave = [one for one in wave if not one.is_system]
         ready = {one.name for one in wave if one.transition.label == "Ready"}
-        for at, one in enumerate(wave):
-            if one.transition.label == "Ready" and one.key not in self._keys:
-                first_ready.add(one.group)
-            elif one.transition.label == "Pods created" and one.key in self._keys:
-                if one.group in first_ready and one.name in ready:
-                    return at
-        return 0
+        return [one for one in wave if one.transition.label != "Running" or one.name not in ready]
 
-    def _add_wave(self, wave: list[Milestone], pause: Chapter | None, limit: int) -> None:
-        ready = {one.name for one in wave if one.transition.label == "Ready"}
-        told = [one for one in wave if one.transition.label != "Running" or one.name not in ready]
-        # An action that is told in its own words, such as starting another member, is no repeat.
-        self._keys -= {one.key for one in told if one.transition.topic == USER and not one.kind}
-        ordered = _group_by_topic([one for one in told if one.key not in self._keys])
-        # A repeat is left out if this wave has newer things to say about its subject.
-        newest = {one.name: one.event for group in ordered for one in group}
-        repeats = [one for one in told if self._is_repeat(one)]
-        if len(counted := {one.key for one in self._repeats}) == 1:
-            # However, a count that has begun must be finished, or the rest would seem to skip it.
-            self._repeats += [
-                one for one in repeats if one.key in counted and one.event < newest.get(one.name, 0)
-            ]
-        repeats = [one for one in repeats if one.event > newest.get(one.name, 0)]
-        if pause and pause.wait and pause.wait.timer not in self.timers:
-            if ordered or pause.wait.timer is not UNNAMED:
+    def _add_wave(self, wave: Wave) -> None:
+        milestones, pause = self._select(wave.milestones), wave.pause
+        if milestones and pause and pause.wait and pause.wait.timer not in self.timers:
+            is_news = any(one.step not in self._steps for one in milestones)
+            if is_news or pause.wait.timer is not UNNAMED:
                 self.timers.add(pause.wait.timer)
                 self._add_repeats()
                 self.chapters.append(pause)
-        if ordered:
-            first = min(group[0].event for group in ordered)
-            self._repeats += [one for one in repeats if one.event < first]
-            repeats = [one for one in repeats if one.event >= first]
-            self._add_repeats()
-        self._limit = limit
-        room = max(DETAILED_CHAPTERS - len(self.chapters), 1)
-        size = min(-(-len(ordered) // room), 3)
-        for at in range(0, len(ordered), size or 1):
-            group = [one for part in ordered[at : at + size] for one in part]
-            transition = group[0].transition
-            kind = ACTION if transition.topic == USER else CHANGE
-            # Actions other than writes have no kind, and none of them can stand for the others.
-            labels = {one.transition.label for one in group if kind == ACTION and not one.kind}
-            label = "Your actions" if len(labels) > 1 else transition.label
-            self._add(group, write_title(group), label, kind)
-        self._repeats += repeats
+        drafts = _sort_drafts(self._group(milestones))
+        self._repeats = drafts.pop() if drafts and drafts[-1].is_repeat else None
+        for draft in drafts:
+            self._add(draft)
+        # Each chapter needs a moment of its own.
+        limit = max([wave.limit, *(one.event for one in wave.milestones)])
+        while self.chapters and self.chapters[-1].end > limit and self.chapters[-1].events:
+            self.chapters.pop()
 
-    def _is_repeat(self, one: Milestone) -> bool:
-        is_another_pod = one.kind.endswith("Pod") and (one.key, one.name) not in self._earlier
-        is_news = is_another_pod or one.transition.label == "Endpoints"
-        return one.key in self._keys and (is_news or not one.transition.is_minor)
+    def _group(self, milestones: list[Milestone]) -> list[_Draft]:
+        drafts = [self._repeats] if self._repeats else []
+        # The drafts that tell each event, and the latest news about each object.
+        told: dict[object, list[_Draft]] = {}
+        for one in sorted(milestones, key=lambda one: one.decided or one.event):
+            links = [link for link in (one.subject, one.source) if link and link[1]]
+            causes = [draft for link in (one.cause, *links) for draft in told.get(link, ())]
+            draft = self._place(one, causes, drafts)
+            if draft is not None:
+                draft.causes += [
+                    x for x in dict.fromkeys(causes) if x not in (draft, *draft.causes)
+                ]
+            for link in (one.event, *links):
+                told[link] = [draft] if draft else list(dict.fromkeys(causes))
+        return drafts
+
+    def _place(self, one: Milestone, causes: list[_Draft], drafts: list[_Draft]) -> _Draft | None:
+        """Add a milestone to a draft or to a new one. A minor repeat is left out."""
+        transition, is_told = one.transition, one.step in self._steps
+        self._steps.add(one.step)
+        if transition.label == "Rules":
+            for draft in causes:
+                if draft.milestones[0].transition.label == "Endpoints" and not draft.is_repeat:
+                    draft.rules.append(one)
+                    return None
+        earlier = {draft for cause in set(causes) for draft in cause.list_ancestors()}
+        free = [draft for draft in drafts if draft not in earlier]
+        draft = next((x for x in free if not x.is_repeat and x.milestones[0].key == one.key), None)
+        # An action that is told in its own words, such as starting another member, is no repeat.
+        is_repeat = is_told and (bool(one.kind) or transition.topic != USER)
+        if draft is None and is_repeat:
+            is_another_pod = one.subject[0] == "Pod" and (one.step, one.subject) not in self._known
+            if transition.is_minor and not (is_another_pod or transition.label == "Endpoints"):
+                return None
+            # The repeats of earlier waves precede everything that is new in this one.
+            closed = self._repeats if len(drafts) > 1 else None
+            draft = next((x for x in reversed(free) if x.is_repeat and x is not closed), None)
+        if draft is None:
+            drafts.append(draft := _Draft([], is_repeat, [self._repeats] if self._repeats else []))
+        draft.milestones.append(one)
+        return draft
 
     def _add_repeats(self) -> None:
-        repeats, self._repeats = self._repeats, []
-        if steps := [one for one in repeats if one.transition.topic != NETWORK]:
-            # Endpoints that both come and go, as in a rollout, add nothing to the story.
-            if len({one.key for one in repeats if one.transition.topic == NETWORK}) > 1:
-                repeats = steps
-            # The same change to another workload is news, not a further round.
-            cycles = {one.series for one in steps if (one.key, one.series) in self._earlier}
-            news = [one for one in steps if one.series not in cycles]
-            rounds = [
-                one for one in repeats if one.series in cycles or one.transition.topic == NETWORK
-            ]
-            clauses = [write_outcomes(news, self._earlier)] if news else []
-            clauses += [write_repeat_title(rounds, self._earlier)] if rounds else []
-            label = news[0].transition.label if news else "Repeats"
-            self._add(repeats, join_clauses(clauses), label, CHANGE if news else REPEAT)
+        if self._repeats:
+            self._add(self._repeats)
+        self._repeats = None
 
-    def _add(self, group: list[Milestone], title: str, label: str, kind: str) -> None:
-        self._keys.update(one.key for one in group)
-        self._earlier.update((one.key, name) for one in group for name in (one.name, one.series))
+    def _add(self, draft: _Draft) -> None:
+        group = draft.milestones
+        if not draft.is_repeat:
+            title, why = write_title(group), write_reason(group)
+            label = group[0].transition.label
+            kind = ACTION if group[0].transition.topic == USER else CHANGE
+            why = join_sentences([why, write_title(draft.rules) if draft.rules else ""])
+        elif len({one.key for one in group}) > 1 and all(
+            one.transition.topic == NETWORK for one in group
+        ):
+            # Endpoints that both come and go, as in a rollout, add nothing to the story.
+            return
+        else:
+            (title, why), label, kind = describe_repeats(group, self._known), "Repeats", REPEAT
+        self._known.update((one.step, one.subject) for one in group)
+        group = [*group, *draft.rules]
         last = max(group, key=lambda one: one.event)
         previous = self.chapters[-1] if self.chapters else None
         start = previous.end + 1 if previous else self.start
+        end, ns = max(last.event, start), max(last.ns, previous.ns if previous else 0)
         events = tuple(one.event for one in group)
-        if previous and start > max(self._limit, last.event):
-            # All of it happened during the previous chapter.
-            title = join_clauses([previous.title, title])
-            self.chapters[-1] = previous._replace(title=title, events=previous.events + events)
-        else:
-            end, ns = max(last.event, start), max(last.ns, previous.ns if previous else 0)
-            self.chapters.append(Chapter(title, label, kind, start, end, ns, events=events))
+        self.chapters.append(Chapter(title, label, kind, start, end, ns, why, events=events))
 
-    def _merge_closest(self) -> None:
-        """Merge the two neighbors that lose the least by it."""
+    def _shorten(self) -> None:
+        """Leave room for the ending: omit details, and then fold what is still too much."""
+        chapters = self.chapters
+        for label in DETAILS:
+            for at in reversed(range(1, len(chapters) - 1)):
+                if len(chapters) >= MAX_CHAPTERS and chapters[at].label == label:
+                    start = chapters.pop(at).start
+                    chapters[at] = chapters[at]._replace(start=start)
+        if len(chapters) >= MAX_CHAPTERS:
+            folded = chapters[MAX_CHAPTERS - 3 : -1]
+            why = shorten_note(join_sentences(one.title for one in folded), 2 * MAX_REASON_LENGTH)
+            events = tuple(event for one in folded for event in one.events)
+            title, start, last = f"{len(folded)} more steps follow", folded[0].start, folded[-1]
+            fold = Chapter(title, "More", CHANGE, start, last.end, last.ns, why, events=events)
+            chapters[MAX_CHAPTERS - 3 : -1] = [fold]
 
-        def measure_loss(at: int) -> tuple[bool, int]:
-            pair = self.chapters[at : at + 2]
-            return any(one.kind == WAIT for one in pair), sum(len(one.title) for one in pair)
 
-        at = min(range(1, len(self.chapters) - 2), key=measure_loss)
-        one, other = self.chapters[at : at + 2]
-        title = join_clauses([one.title, other.title])
-        events = one.events + other.events
-        self.chapters[at : at + 2] = [other._replace(title=title, start=one.start, events=events)]
+def _sort_drafts(drafts: list[_Draft]) -> list[_Draft]:
+    """Put each draft after its causes. Otherwise, keep the order, but with repeats last."""
+    ordered: list[_Draft] = []
+    waiting = sorted(drafts, key=lambda draft: draft.is_repeat)
+
+    def visit(draft: _Draft) -> None:
+        if draft in waiting:
+            waiting.remove(draft)
+            for cause in draft.causes:
+                visit(cause)
+            ordered.append(draft)
+
+    while waiting:
+        visit(waiting[0])
+    return ordered

@@ -7,10 +7,14 @@ from bisect import bisect_left, bisect_right
 from kubelab.api.clusterlike import ClusterLike
 from kubelab.explain import idle, waits
 from kubelab.explain.chapter import ENDING, Chapter
+from kubelab.explain.holds import list_hold_changes
 from kubelab.explain.index import MAX_SCANNED_EVENTS, get_readings, index_of
 from kubelab.explain.invocations import is_same_invocation
 from kubelab.explain.milestones import (
     BOOT_NS,
+    HOLD,
+    MAX_WAVE_NS,
+    ORDER_RULES,
     Milestone,
     MilestoneReader,
     describe_action,
@@ -18,7 +22,6 @@ from kubelab.explain.milestones import (
 )
 from kubelab.explain.outages import Outages
 from kubelab.explain.outline import (
-    MAX_WAVE_NS,
     WAVE_GAP_NS,
     Outline,
     Wave,
@@ -27,7 +30,9 @@ from kubelab.explain.outline import (
 from kubelab.explain.summary import summarize
 from kubelab.explain.transitions import NODE, USER
 from kubelab.explain.waits import MIN_WAIT_NS, Wait
+from kubelab.sim.hold_log import HoldChange
 from kubelab.sim.kernel import SECOND, Event
+from kubelab.sim.reasons import Hold
 from kubelab.sim.trace import Trace
 
 # A chain of the user's actions within this time, such as several kubectl commands, is one story.
@@ -42,7 +47,7 @@ FAULT_DETECTION_NS = 11 * SECOND
 AUTOSCALER_REACTION_NS = 31 * SECOND
 MAX_CACHED_STORIES = 4
 # Chapters that finish together each need a moment of their own, among this many later events.
-SPARE_EVENTS = 6
+SPARE_EVENTS = 12
 
 
 class Story:
@@ -80,10 +85,20 @@ class Story:
     def read_until(self, cluster: ClusterLike, end: int) -> None:
         """Read the events up to `end` that are new."""
         trace = cluster.trace
+        changes: dict[int, list[HoldChange]] = {}
+        for change in list_hold_changes(cluster, self.seen, end) if self.seen < end else ():
+            if not (change.before and change.after and change.before.reason == change.after.reason):
+                changes.setdefault(change.event, []).append(change)
         for index in range(max(self.seen, end - MAX_SCANNED_EVENTS), end):
             event = self.newest = trace[index]
             self.seen = event.id
-            for milestone in self.reader.read(cluster, event):
+            begun = []
+            for change in changes.get(event.id, ()):
+                if change.before and event.ns <= self.wave_ends_ns:
+                    self._forget(change.before)
+                if change.after:
+                    begun.append(change.after)
+            for milestone in self.reader.read(cluster, event, begun):
                 self._add(cluster, milestone)
             if self.waves and event.id <= self.waves[-1].milestones[-1].event + SPARE_EVENTS:
                 if event.ns <= self.wave_ends_ns:
@@ -99,20 +114,19 @@ class Story:
         if gap >= MIN_WAIT_NS:
             wait = waits.find_past_wait(cluster, self.quiet_ns, trace[milestone.event - 1])
             pause = self._build_pause(trace, wait)
-        if not self.waves or milestone.ns > self.wave_ends_ns or self._is_next_turn(milestone):
+        if not self.waves or milestone.ns > self.wave_ends_ns:
             self.waves.append(Wave([], milestone.event, pause))
         self.waves[-1].milestones.append(milestone)
         self.quiet_ns, self._outline = milestone.ns, None
 
-    def _is_next_turn(self, milestone: Milestone) -> bool:
-        """Check for a StatefulSet's pod that terminates only after another one has gone."""
-        ordinal = milestone.name.removeprefix(f"{milestone.group}-")
-        if milestone.transition.label != "Terminating" or not ordinal.isdigit():
-            return False
-        return any(
-            (one.transition.label, one.group) == ("Pods removed", milestone.group)
-            for one in self.waves[-1].milestones
-        )
+    def _forget(self, hold: Hold) -> None:
+        """Drop the milestone of a hold that has ended within the wave in which it began."""
+        if hold.reason in ORDER_RULES or not self.waves:
+            return
+        wave, mark = self.waves[-1], (HOLD + hold.reason, hold.subject.key.rpartition("/")[2])
+        kept = [one for one in wave.milestones if (one.transition.topic, one.name) != mark]
+        if kept and len(kept) < len(wave.milestones):
+            wave.milestones, self._outline = kept, None
 
     def _build_pause(self, trace: Trace, wait: Wait) -> Chapter:
         last = self.waves[-1].milestones[-1].event if self.waves else self.start

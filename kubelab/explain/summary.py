@@ -17,7 +17,7 @@ from kubelab.explain.index import index_of
 from kubelab.explain.milestones import get_workload, is_well_formed
 from kubelab.explain.outages import Outages, list_stopped_components, list_unstarted_components
 from kubelab.explain.past import inspect_at
-from kubelab.explain.titles import shorten_note, to_lower
+from kubelab.explain.sentences import shorten_note, to_lower
 from kubelab.explain.transitions import get_replica_failure
 from kubelab.sim.kernel import SECOND, Event, World, to_datetime
 from kubelab.sim.links import Links, get_role

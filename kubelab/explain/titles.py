@@ -1,113 +1,100 @@
-"""Put milestones into words."""
+"""Put milestones into words: a title that says who does what, and the reason for it."""
 
 from __future__ import annotations
 
 from collections.abc import Container, Iterable, Sequence
 
-from kubelab.explain.milestones import Milestone
-from kubelab.explain.transitions import NETWORK, USER
+from kubelab.explain.decisions import describe_actor
+from kubelab.explain.milestones import HOLD, Milestone
+from kubelab.explain.sentences import join_sentences, shorten_note, to_lower, to_upper
+from kubelab.explain.transitions import NETWORK
 from kubelab.sim.plurals import format_count, get_natural_sort_key, join_names
 
-MAX_NOTE_LENGTH = 130
-COMMON_NOUNS = {
-    "Pod": "pod",
-    "new Pod": "new pod",
-    "old Pod": "old pod",
-    "Node": "node",
-    "Key": "key",
-}
-REPEATS = "The same steps repeat: "
-SENTENCE_STARTS = ("You ", "The ", "A ", "No ", "Pod ", "Key ", "At least ")
+# The space below a title, in characters.
+MAX_REASON_LENGTH = 210
+COMMON_NOUNS = {"Pod": "pod", "Node": "node", "Key": "key", "PersistentVolumeClaim": "claim"}
+COMMON_NOUNS["PersistentVolume"] = "volume"
 
 
-def write_title(milestones: Sequence[Milestone]) -> str:
-    """Write one clause for each kind of milestone."""
-    clauses: list[list[str]] = []
-    previous = ""
-    removed = {one.subject for one in milestones if one.transition.label.endswith(" removed")}
-    for group in group_by_key(milestones):
-        if all(one.transition.label == "Terminating" and one.subject in removed for one in group):
-            continue
-        who = _name_subjects(group)
-        clause = _write_clause(group, who)
-        # Do not repeat the subject, or what the user does to several kinds.
-        lead = who if clause.startswith(who) else clause.removesuffix(who)
-        if lead and lead == previous:
-            clauses[-1].append(clause.removeprefix(lead).strip())
-        else:
-            clauses.append([clause])
-        previous = lead
-    return join_clauses([join_names(parts, len(parts)) for parts in clauses])
+def write_title(group: Sequence[Milestone], more: str = "") -> str:
+    """Write one clause for milestones that have the same key."""
+    transition = group[0].transition
+    if transition.topic.startswith(HOLD):
+        return to_upper(shorten_note(transition.note))
+    is_plural = len({one.subject for one in group}) > 1
+    actors = sorted({one.actor for one in group}, key=get_natural_sort_key)
+    actor = describe_actor(actors[0])
+    if actors[1:]:
+        nodes = [one.partition("/")[2] for one in actors]
+        actor = f"The kubelets on {join_names(nodes) if len(nodes) < 3 else f'{len(nodes)} nodes'}"
+    notes = sorted({one.transition.note for one in group}, key=get_natural_sort_key)
+    total = sum(int(one.transition.note) for one in group if one.transition.note.isdecimal())
+    text = transition.text
+    if is_plural:
+        # Each kind of component elects its leader with a Lease of its own.
+        text = text.replace("the leader Lease", "their leader Leases")
+        text = text.replace("{total}", "a total of {total}")
+    if notes[1:]:
+        text = text.replace("its manifest", "their manifests")
+        # "a and b go to x and y" would read as if a went to x.
+        text = text.replace("assign{v} {who} to", "spread{v} {who} across")
+        actor = "The kubelets" if actors[1:] else actor
+    words = {
+        "actor": actor if text.startswith("{actor}") else to_lower(actor),
+        "v": "" if actors[1:] else "s",
+        "who": _name_subjects(group, more),
+        "is": "are" if is_plural else "is",
+        "s": "" if is_plural else "s",
+        "note": shorten_note(transition.note),
+        "notes": join_names(notes),
+        "total": format_count(total, "ready endpoint"),
+    }
+    return to_upper(text.format_map(words))
 
 
-def write_repeat_title(milestones: Sequence[Milestone], known: Container[object]) -> str:
-    """Sum up further rounds of a cycle. `known` is as for `write_outcomes`."""
-    title = write_outcomes(milestones, known)
-    is_cycle = len({one.key for one in milestones if one.transition.topic != NETWORK}) > 2
-    return f"{REPEATS}{to_lower(title)}" if is_cycle else title
+def write_reason(group: Sequence[Milestone]) -> str:
+    """Give the reason for milestones that have the same key. One must not stand for the others."""
+    first = group[0]
+    reasons = list(dict.fromkeys(one.transition.why for one in group if one.transition.why))
+    reasons = [shorten_note(one, MAX_REASON_LENGTH) for one in reasons]
+    if first.transition.topic.startswith(HOLD):
+        others = [one for one in group if one.subject != first.subject]
+        also = f"The same goes for {_name_subjects(others, 'more ')}" if others else ""
+        return join_sentences([*reasons[:1], also])
+    if len(reasons) < 2:
+        return join_sentences(reasons)
+    if len(reasons) == 2 and len("".join(reasons)) < MAX_REASON_LENGTH:
+        if first.source and all(one.source == first.source for one in group):
+            return join_sentences([reasons[0], f"Then {to_lower(reasons[1])}"])
+    return join_sentences([f"For example, {to_lower(reasons[0])}"])
 
 
-def write_outcomes(milestones: Sequence[Milestone], known: Container[object]) -> str:
-    """Sum up milestones by what has become of each subject.
+def describe_repeats(milestones: Sequence[Milestone], known: Container[object]) -> tuple[str, str]:
+    """Return the title and the reason for steps that the story has told before.
 
-    `known` has the key of each earlier milestone, paired with its name and with its series.
+    `known` has each earlier milestone's step, paired with its subject.
     """
-    latest: dict[tuple[str, ...], Milestone] = {}
-    for one in (one for one in milestones if one.transition.topic != NETWORK):
-        if one.transition.topic == USER:
-            # The outcome of an action must not seem to have come about by itself.
-            action = (*one.subject, USER)
-            latest[action] = one
-        previous = latest.get(one.subject)
-        if previous is not None and previous.transition.label in ("Failed", "Completed"):
-            # A pod that is cleaned up still counts among those that have ended.
-            ended = (*one.subject, "ended")
-            latest[ended] = previous
-        # A restart says more about a crash loop than the state in which it was last seen.
-        is_looping = previous is not None and previous.transition.label == "Restart"
-        if not (is_looping and one.transition.topic == "containers"):
-            latest[one.subject] = one
+    groups = group_by_key(one for one in milestones if one.transition.topic != NETWORK)
+    groups = groups or group_by_key(milestones)
+    # Of several rounds of scaling, only the last one is still true.
+    groups = list({(one[0].step, one[0].subject): one for one in groups}.values())
     clauses = []
-    for group in group_by_key(latest.values()):
-        if all((one.key, one.name) in known for one in group):
-            clause = _write_clause(group, _name_subjects(group))
-            # Each round of scaling reaches another size.
-            is_scaling = group[0].transition.label.startswith("Scaled")
-            # A clause that consists of a note can say something new, such as another result.
-            is_new = is_scaling or group[0].transition.text == "{note}"
-            # Each init container finishes only once.
-            is_new |= group[0].transition.label == "Init done"
-            clauses.append(clause if is_new else f"{clause} again")
-        else:
-            is_continued = any((one.key, one.series) in known for one in group)
-            has_known = any((one.key, one.name) in known for one in group)
-            more = "more " if is_continued and not has_known else ""
-            clauses.append(_write_clause(group, _name_subjects(group, more)))
-    if endpoints := [one for one in milestones if one.transition.topic == NETWORK]:
-        clauses.append(write_title(endpoints))
-    return join_clauses(clauses)
-
-
-def join_clauses(clauses: Sequence[str]) -> str:
-    # The announcement of a repeat would seem to cover the clauses that are added after it.
-    plain = [one.replace(REPEATS, "").replace(to_lower(REPEATS), "") for one in clauses[:-1]]
-    clauses = [*plain, *clauses[-1:]]
-    text = "; ".join([*clauses[:1], *map(to_lower, clauses[1:])])
-    return (
-        text[0].upper() + text[1:]
-        if text.startswith(("pod ", "key ", "the ", "at least "))
-        else text
-    )
-
-
-def to_lower(text: str) -> str:
-    """Continue a sentence with a clause, without changing the spelling of a name."""
-    return text[0].lower() + text[1:] if f"{text} ".startswith(SENTENCE_STARTS) else text
-
-
-def shorten_note(note: str) -> str:
-    note = " ".join(note.split())
-    return note if len(note) <= MAX_NOTE_LENGTH else f"{note[: MAX_NOTE_LENGTH - 1]}…"
+    for group in groups:
+        is_known = [(one.step, one.subject) in known for one in group]
+        title = write_title(group, "" if any(is_known) else "more ")
+        # These say something new even about the same subject.
+        is_new = group[0].transition.label.startswith(("Scaled", "Endpoints"))
+        clauses.append(f"{title} again" if all(is_known) and not is_new else title)
+    if len(groups) == 1:
+        return clauses[0], write_reason(groups[0])
+    while len(clauses) > 2 and len(". ".join(clauses)) > MAX_REASON_LENGTH:
+        del clauses[-2 if len(clauses) == 3 else 1]
+    steps = [one for group in groups for one in group]
+    pods = [one for one in steps if one.subject[0] == "Pod"]
+    subjects = [one for one in pods if one.kind == "new Pod"] or pods or steps
+    is_more = not any((one.step, one.subject) in known for one in subjects)
+    who = _name_subjects([one for one in subjects if one.name], "more " if is_more else "")
+    return f"The same steps repeat{f' for {who}' if who else ''}", join_sentences(clauses)
 
 
 def group_by_key(milestones: Iterable[Milestone]) -> list[list[Milestone]]:
@@ -117,63 +104,36 @@ def group_by_key(milestones: Iterable[Milestone]) -> list[list[Milestone]]:
     return list(groups.values())
 
 
-def _name_subjects(group: list[Milestone], more: str = "") -> str:
-    owned, bare = [one for one in group if one.group], [one for one in group if not one.group]
-    if owned and bare:
-        # A pod without an owner is not a workload.
-        return f"{_name_subjects(owned, more)} and {_name_subjects(bare)}"
-    kind, names = group[0].kind, list(dict.fromkeys(one.name for one in group))
-    if any(one.kind != kind for one in group):
-        # Only some of the pods are old or new.
-        kind = kind.rpartition(" ")[2]
-    noun = COMMON_NOUNS.get(kind, kind)
+def _name_subjects(group: Sequence[Milestone], more: str = "") -> str:
+    """Name the subjects of milestones, kind by kind. A pod without an owner is not a workload."""
+    kinds: dict[tuple[str, bool], list[Milestone]] = {}
+    for one in group:
+        kinds.setdefault((one.subject[0], bool(one.group)), []).append(one)
+    return join_names([_name_kind(part, more) for part in kinds.values()], 4, empty="")
+
+
+def _name_kind(group: list[Milestone], more: str) -> str:
+    first, names = group[0], sorted({one.name for one in group}, key=get_natural_sort_key)
+    kind = first.subject[0]
     if not kind or (kind == "Node" and len(names) < 3):
-        return join_names([to_lower(name) for name in sorted(names)])
+        return join_names(map(to_lower, names))
+    noun = COMMON_NOUNS.get(kind, kind)
+    # Some of the pods may be old or new, and others not.
+    age = first.kind.removesuffix(kind) if all(one.kind == first.kind for one in group) else ""
     # A StatefulSet's pods are known by their names, and other pods by their workload.
-    is_ordinal = names[0].removeprefix(f"{group[0].group}-").isdigit()
-    if len(names) == 1 and (not group[0].group or is_ordinal):
-        return f"{noun.split()[-1]} {names[0]}"
-    counted = format_count(len(names), more + noun)
-    if group[0].transition.label == "Blocked":
+    is_named = not first.group or names[0].removeprefix(f"{first.group}-").isdigit()
+    if len(names) == 1 and kind != "Pod":
+        return f"{age}{noun} {names[0]}"
+    if len(names) == 1 and is_named:
+        return f"pod {names[0]}"
+    counted = format_count(len(names), more + age + noun)
+    if first.transition.label == "Blocked":
         # One failed read can hold up several pods on a node, but the trace names only one.
         counted = f"at least {counted}"
-    if owned:
+    if first.group:
         owners = list(dict.fromkeys(one.group for one in group))
         whose = join_names(owners) if len(owners) <= 3 else format_count(len(owners), "workload")
         # "2 pods of a and b" would read as if a had both.
         return f"{counted} (of {whose})" if 1 < len(owners) <= 3 else f"{counted} of {whose}"
-    return (
-        f"{counted} ({join_names(sorted(names, key=get_natural_sort_key))})"
-        if kind != "Node" and len("".join(names)) <= 24
-        else counted
-    )
-
-
-def _write_clause(group: list[Milestone], who: str) -> str:
-    is_plural = len({one.name for one in group}) > 1
-    notes = [one.transition.note for one in group]
-    distinct = [to_lower(shorten_note(note)) for note in dict.fromkeys(notes)]
-    if who:
-        distinct.sort(key=get_natural_sort_key)
-    else:
-        distinct[0] = shorten_note(notes[0])
-    latest = dict.fromkeys({one.name: one.transition.note for one in group}.values())
-    words = {
-        "who": who,
-        "is": "are" if is_plural else "is",
-        "s": "" if is_plural else "s",
-        "note": shorten_note(" or ".join(list(latest)[:3])),
-        "notes": join_names(distinct, 3 if len(distinct[0]) < 30 else 1 if who else 2),
-        "total": format_count(
-            sum(int(note) for note in notes if note.isdecimal()), "ready endpoint"
-        ),
-    }
-    text = group[0].transition.text
-    if is_plural:
-        # Each kind of component elects its leader with a Lease of its own.
-        text = text.replace("the leader Lease", "their leader Leases")
-        text = text.replace("{total}", "{total} in total")
-    if distinct[1:] and len({one.group or one.name for one in group}) > 1:
-        # "a and b are scheduled to x and y" would read as if a went to x.
-        text = text.replace("scheduled to", "scheduled across")
-    return text.format_map(words)
+    is_short = kind != "Node" and len("".join(names)) <= 24
+    return f"{counted} ({join_names(names)})" if is_short else counted

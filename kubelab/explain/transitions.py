@@ -6,6 +6,7 @@ EndpointSlices have rules of their own. All other kinds, including custom ones, 
 
 from __future__ import annotations
 
+import re
 from collections.abc import Iterator
 from typing import NamedTuple, TypeGuard
 
@@ -14,20 +15,25 @@ from kubelab.api.podstatus import PodSummary, is_true
 from kubelab.api.status_conditions import get_condition
 from kubelab.sim.plurals import format_count, join_names
 
-USER, NETWORK, NODE, SCALING, STORAGE = "user", "network", "node", "scaling", "storage"
-STORAGE_KINDS = ("PersistentVolumeClaim", "PersistentVolume", "VolumeAttachment")
+USER, NETWORK, NODE = "user", "network", "node"
 PRESSURES = ("MemoryPressure", "DiskPressure", "PIDPressure")
 STARTING_REASONS = ("ContainerCreating", "PodInitializing")
-BACK_OFF_REASONS = ("CrashLoopBackOff", "ImagePullBackOff")
+BACK_OFFS = {
+    "CrashLoopBackOff": "The delay before a restart doubles each time, up to 5 minutes",
+    "ImagePullBackOff": "The delay before another pull doubles each time, up to 5 minutes",
+}
+# A new block with more values than this is named as a whole, because most of them are defaults.
+MAX_ADDED_VALUES = 3
 RESTARTED_AT = ("spec", "template", "metadata", "annotations", "kubectl.kubernetes.io/restartedAt")
 
 
 class Transition(NamedTuple):
     """Something that happens to an object or a component.
 
-    In `text`, `{who}` names the subjects, `{is}` and `{s}` agree with their number, `{note}` is the
-    latest note and `{notes}` lists all of them. Transitions with the same `topic` share a chapter.
-    One that `is_minor` is only told the first time.
+    In `text`, `{actor}` names who acts and `{v}` ends that verb. `{who}` names the subjects, and
+    `{is}` and `{s}` agree with their number. Transitions with different notes get different
+    chapters, unless the text lists them (`{notes}`) or adds them up (`{total}`).
+    `why` is the reason if no decision gives one. One that `is_minor` is only told the first time.
     """
 
     label: str
@@ -35,6 +41,7 @@ class Transition(NamedTuple):
     note: str = ""
     topic: str = ""
     is_minor: bool = False
+    why: str = ""
 
 
 def describe_user_write(old: Obj | None, new: Obj | None, subresource: str) -> Transition | None:
@@ -52,56 +59,72 @@ def describe_user_write(old: Obj | None, new: Obj | None, subresource: str) -> T
         verb = "cordon" if get(new, "spec", "unschedulable") else "uncordon"
         return Transition(verb.title(), f"You {verb} {{who}}", topic=USER)
     if taints := _list_new_taints(old, new):
-        return Transition("Taint", "You taint {who} with {notes}", join_names(taints), USER)
+        return Transition("Taint", "You taint {who} with {note}", join_names(taints), USER)
     if taints := _list_new_taints(new, old):
-        return Transition("Untaint", "You remove the taint {notes} from {who}", taints[0], USER)
+        return Transition("Untaint", "You remove the taint {note} from {who}", taints[0], USER)
     if str(get(new, *RESTARTED_AT, default="")) > str(get(old, *RESTARTED_AT, default="")):
         if not _has_changed(old, new, "spec", "template", "spec"):
             return Transition("Restart", "You restart {who}", topic=USER)
     if _has_changed(old, new, "spec", "template") and _is_written_by(old, new, "kubectl-rollout"):
         return Transition("Roll back", "You roll back {who}", topic=USER)
     if images := [image for image in _list_images(new) if image not in _list_images(old)]:
-        return Transition("New image", "You set the image of {who} to {notes}", images[0], USER)
+        return Transition("New image", "You set the image of {who} to {note}", images[0], USER)
     fields = _list_changed_fields(old, new) or ["the status"]
     if len(fields) == 1 and fields[0].startswith("spec.replicas="):
-        return Transition("Scale", "You scale {who} to {notes}", fields[0].split("=")[1], USER)
-    return Transition("Edit", "You change {who}: {notes}", join_names(fields, 2), USER)
+        return Transition("Scale", "You scale {who} to {note}", fields[0].split("=")[1], USER)
+    return Transition("Edit", "You change {who}: {note}", join_names(fields, 2), USER)
 
 
 def iter_transitions(kind: str, old: Obj | None, new: Obj | None) -> Iterator[Transition]:
     """Yield what a component's write does to an object."""
-    topic = STORAGE if kind in STORAGE_KINDS else "" if kind == "Pod" else SCALING
     noun = "Pods" if kind == "Pod" else kind
     if kind == "EndpointSlice":
         before, after = _list_ready_endpoints(old), _list_ready_endpoints(new)
-        for verb, changed in (("lose", before - after), ("gain", after - before)):
+        why = "A Service sends traffic only to the Ready pods that match its selector"
+        for text, changed in (
+            ("{actor} remove{v} {total} from {who}", before - after),
+            ("{actor} add{v} {total} to {who}", after - before),
+        ):
             if changed:
-                text = f"{{who}} {verb}{{s}} {{total}}"
-                yield Transition("Endpoints", text, str(len(changed)), NETWORK, True)
+                yield Transition("Endpoints", text, str(len(changed)), NETWORK, True, why)
     elif old is None:
-        text = "{who} {is} added to the cluster" if kind == "Node" else "{who} {is} created"
-        yield Transition(f"{noun} created", text, topic=topic)
+        text = (
+            "{actor} add{v} {who} to the cluster" if kind == "Node" else "{actor} create{v} {who}"
+        )
+        yield Transition(f"{noun} created", text)
+    elif new is None and not _is_deleting(old):
+        yield Transition(f"{noun} deleted", "{actor} delete{v} {who}")
     elif new is None:
-        yield Transition(f"{noun} removed", "{who} {is} removed", topic=topic)
+        why = "Nothing holds up the deletion any longer"
+        if kind == "Pod" and not get(old, "metadata", "finalizers"):
+            why = "A deleted pod stays Terminating until its containers have stopped"
+        yield Transition(f"{noun} removed", "{actor} remove{v} {who}", why=why)
     elif _is_deleting(new):
         if not _is_deleting(old):
-            reason = str(get_condition(new, "DisruptionTarget").get("reason", ""))
-            if reason in ("TerminationByKubelet", "DeletionByPodGC"):
-                # The pod has ended or has lost its node, and this deletion only cleans up.
-                reason = ""
-            verb = "preempted" if "Preempt" in reason else "evicted" if reason else "terminating"
-            yield Transition(verb.title(), f"{{who}} {{is}} {verb}", topic=topic)
+            yield _describe_deletion(new)
     elif _has_changed(old, new, "metadata", "ownerReferences"):
-        verb = "adopted" if _get_owner(new) else "released"
-        owner = _get_owner(new) or _get_owner(old)
-        yield Transition(verb.title(), f"{{who}} {{is}} {verb} by {{notes}}", owner)
+        if _get_owner(new):
+            yield Transition("Adopted", "{actor} give{v} {who} to {note}", _get_owner(new))
+        else:
+            yield Transition("Released", "{actor} release{v} {who} from {note}", _get_owner(old))
     elif kind == "Pod":
         yield from _iter_pod_transitions(old, new)
     elif kind == "Node":
         yield from _iter_node_transitions(old, new)
     else:
-        for transition in _iter_other_transitions(kind, old, new):
-            yield transition._replace(topic=topic)
+        yield from _iter_other_transitions(kind, old, new)
+
+
+def _describe_deletion(obj: Obj) -> Transition:
+    disruption = get_condition(obj, "DisruptionTarget")
+    reason = str(disruption.get("reason", ""))
+    if "Preempt" in reason:
+        why = "A pod with a higher priority fits on no node without this room"
+        return Transition("Preempted", "{actor} preempt{v} {who}", why=why)
+    # After these two, the pod has ended or has lost its node, and the deletion only cleans up.
+    if reason not in ("", "TerminationByKubelet", "DeletionByPodGC"):
+        return Transition("Evicted", "{actor} evict{v} {who}", why=disruption.get("message", ""))
+    return Transition("Terminating", "{actor} delete{v} {who}")
 
 
 def describe_edit(old: Obj, new: Obj) -> Transition:
@@ -109,7 +132,7 @@ def describe_edit(old: Obj, new: Obj) -> Transition:
     fields = _list_changed_fields(old, new) or list(
         _iter_differences(old.get("status"), new.get("status"), "status")
     )
-    return Transition("Updated", "{who} {is} updated ({note})", join_names(fields, 2))
+    return Transition("Updated", "{actor} update{v} {who}: {note}", join_names(fields, 2))
 
 
 def summarize_update(old: Obj, new: Obj) -> str:
@@ -118,7 +141,7 @@ def summarize_update(old: Obj, new: Obj) -> str:
         total = format_count(len(new.get("endpoints") or ()), "endpoint")
         return f"it now has {len(_list_ready_endpoints(new))} of {total} ready"
     if fields := _list_changed_fields(old, new):
-        return f"the change is {join_names(fields, 2).replace(' is removed', ' (removed)')}"
+        return _describe_fields(fields, 2)
     if new["kind"] == "Pod" and PodSummary(old).label != (label := PodSummary(new).label):
         return f"the status is now {label}"
     if _has_changed(old, new, "status", "podIP") and (address := get(new, "status", "podIP")):
@@ -130,11 +153,11 @@ def summarize_update(old: Obj, new: Obj) -> str:
             if get_condition(old, one.get("type")).get("status") != one.get("status"):
                 return f"its {one.get('type')} condition is now {one.get('status')}"
     fields = list(_iter_differences(old.get("status"), new.get("status"), "status"))
-    return (
-        f"the change is {join_names(fields, 1).replace(' is removed', ' (removed)')}"
-        if fields
-        else ""
-    )
+    return _describe_fields(fields, 1) if fields else ""
+
+
+def _describe_fields(fields: list[str], most: int) -> str:
+    return "the change is " + re.sub(r" is (added|removed)", r" (\1)", join_names(fields, most))
 
 
 def explain_unschedulable(pod: Obj) -> str:
@@ -163,10 +186,12 @@ def describe_exit(terminated: Obj) -> str:
 def _iter_pod_transitions(old: Obj, new: Obj) -> Iterator[Transition]:
     phase, node = get(new, "status", "phase"), get(new, "spec", "nodeName")
     if not node:
-        if explain_unschedulable(new) and not explain_unschedulable(old):
-            yield Transition("No node", "No node fits {who} ({note})", explain_unschedulable(new))
+        if (reasons := explain_unschedulable(new)) and not explain_unschedulable(old):
+            why = f"Every node is ruled out: {reasons}"
+            yield Transition("No node", "{actor} find{v} no node for {who}", reasons, why=why)
     elif not get(old, "spec", "nodeName"):
-        yield Transition("Scheduled", "{who} {is} scheduled to {notes}", node)
+        why = "A pod needs a node, and gets the best of those that pass the filters"
+        yield Transition("Scheduled", "{actor} assign{v} {who} to {notes}", node, why=why)
     elif phase not in ("Succeeded", "Failed"):
         troubles = list(_iter_container_transitions(old, new))
         # If no restart follows an exit, the pod's phase is about to tell the outcome.
@@ -176,21 +201,32 @@ def _iter_pod_transitions(old: Obj, new: Obj) -> Iterator[Transition]:
             if one.label != "Exit" or not is_final:
                 yield one
         was_ready, is_ready = (is_true(pod.get("status"), "Ready") for pod in (old, new))
+        is_probed = any(one.get("readinessProbe") for one in get(new, "spec", "containers") or ())
         if is_ready and not was_ready:
-            yield Transition("Ready", "{who} become{s} Ready", topic="containers")
+            why = "The containers are running, and there is no readiness probe to wait for"
+            why = "The readiness probe succeeds" if is_probed else why
+            yield Transition("Ready", "{actor} report{v} {who} Ready", why=why)
         elif was_ready and not is_ready and not troubles:
-            yield Transition("Pods unready", "{who} {is} marked as not Ready", topic=NODE)
+            why = "The readiness probe keeps failing" if is_probed else "A container is not ready"
+            if is_true(new.get("status"), "ContainersReady"):
+                why = get_condition(new, "Ready").get("message") or "The node is not Ready"
+            yield Transition("Pods unready", "{actor} mark{v} {who} as not Ready", why=why)
         elif phase == "Running" and _has_changed(old, new, "status", "phase") and not troubles:
-            yield Transition("Running", "{who} start{s} running", topic="containers")
+            why = "A running pod is not Ready until its probes succeed"
+            yield Transition("Running", "{actor} start{v} {who}", why=why)
+    elif phase == "Succeeded" != get(old, "status", "phase"):
+        why = "Every container has exited with code 0"
+        yield Transition("Completed", "{actor} report{v} {who} Completed", why=why)
     elif phase != get(old, "status", "phase"):
         ends = [get(one, "state", "terminated") for one in list_container_statuses(new)]
         codes = [f"exit {describe_exit(end)}" for end in ends if end and end.get("exitCode")]
-        reason = get(new, "status", "reason") or "".join(codes[:1])
-        reason = reason or get_condition(new, "DisruptionTarget").get("reason", "no reason given")
-        if phase == "Failed":
-            yield Transition("Failed", "{who} fail{s} ({notes})", reason)
-        else:
-            yield Transition("Completed", "{who} run{s} to completion")
+        disruption = get_condition(new, "DisruptionTarget")
+        reason = get(new, "status", "reason") or "".join(codes[:1]) or disruption.get("reason", "")
+        why = get(new, "status", "message") or disruption.get("message")
+        why = why or f"The pod's restartPolicy is {get(new, 'spec', 'restartPolicy')}"
+        text = "{actor} mark{v} {who} as Failed" + (" ({note})" if reason else "")
+        text = "{actor} evict{v} {who}" if reason == "Evicted" else text
+        yield Transition("Failed", text, reason, why=why)
 
 
 def _iter_container_transitions(old: Obj, new: Obj) -> Iterator[Transition]:
@@ -200,35 +236,41 @@ def _iter_container_transitions(old: Obj, new: Obj) -> Iterator[Transition]:
     was_silent = is_true(stored, "ContainersReady") and not is_true(stored, "Ready")
     for status in list_container_statuses(new):
         before = earlier.get(status.get("name")) or Obj()
+        is_init = status in (get(new, "status", "initContainerStatuses") or ())
         ended, ended_before = (
             get(one, "state", "terminated") or get(one, "lastState", "terminated")
             for one in (status, before)
         )
         if ended and ended != ended_before:
-            if ended.get("exitCode") or status in (get(new, "status", "containerStatuses") or ()):
-                text = "{who} exit{s} with {notes}"
-                if ended.get("reason") == "Unknown" or was_silent:
-                    # The container died while its kubelet was away, so the report is late.
-                    text = "{who} {is} found dead, with {notes}"
-                elif status in (get(new, "status", "initContainerStatuses") or ()):
-                    text = "The init container exits with {notes} in {who}"
-                yield Transition("Exit", text, describe_exit(ended), "containers")
+            if is_init and not ended.get("exitCode"):
+                text = "The init container {note} finishes in {who}"
+                why = "Its program has succeeded, so the next container can start"
+                yield Transition("Init done", text, status["name"], why=why)
             else:
-                text = "The init container {notes} finishes in {who}"
-                yield Transition("Init done", text, status["name"])
+                text = f"The {'init ' * is_init}container exits with {{note}} in {{who}}"
+                why = ended.get("message") or "Its process has ended"
+                if ended.get("reason") == "Unknown" or was_silent:
+                    text = "{actor} find{v} {who} dead, with {note}"
+                    why = "The container ended while the kubelet could not report it"
+                elif ended.get("reason") == "OOMKilled":
+                    why = "The kernel killed it for using more memory than it could have"
+                yield Transition("Exit", text, describe_exit(ended), why=why)
         if status.get("restartCount", 0) > before.get("restartCount", 0):
-            yield Transition("Restart", "{who} {is} restarted", topic="containers")
+            why = f"The pod's restartPolicy is {get(new, 'spec', 'restartPolicy')}"
+            yield Transition("Restart", "{actor} restart{v} the container in {who}", why=why)
         reason = get(status, "state", "waiting", "reason")
         if reason in (None, *STARTING_REASONS, get(before, "state", "waiting", "reason")):
             continue
-        if reason in BACK_OFF_REASONS:
-            yield Transition(reason, "{who} enter{s} {note}", reason, is_minor=True)
+        why = get(status, "state", "waiting", "message") or reason
+        if reason in BACK_OFFS:
+            text = "{actor} put{v} {who} in {note}"
+            yield Transition(reason, text, reason, is_minor=True, why=BACK_OFFS[reason])
         elif reason == "ErrImagePull":
-            image = get_wanted_image(new, status)
-            yield Transition("Pull fails", "{who} fail{s} to pull {notes}", image)
+            text = "{actor} fail{v} to pull {note} for {who}"
+            yield Transition("Pull fails", text, get_wanted_image(new, status), why=why)
         else:
-            message = get(status, "state", "waiting", "message") or reason
-            yield Transition("Cannot start", "{who} cannot start ({note})", message, is_minor=True)
+            text = "{actor} cannot start {who}"
+            yield Transition("Cannot start", text, reason, is_minor=True, why=why)
 
 
 def _iter_node_transitions(old: Obj, new: Obj) -> Iterator[Transition]:
@@ -236,20 +278,21 @@ def _iter_node_transitions(old: Obj, new: Obj) -> Iterator[Transition]:
         now = is_true(new.get("status"), name)
         if now == is_true(old.get("status"), name):
             continue
+        why = get_condition(new, name).get("message", "")
         if name == "Ready":
             word = "Ready" if now else "NotReady"
-            yield Transition(f"Node {word}", "{who} {is} marked {note}", word, NODE)
+            yield Transition(f"Node {word}", "{actor} mark{v} {who} {note}", word, NODE, why=why)
         else:
-            text = "{who} report{s} {note}" if now else "{who} no longer report{s} {note}"
-            yield Transition(name, text, name, NODE)
+            text = "{actor} report{v} {note}" if now else "{actor} no longer report{v} {note}"
+            why = "No new pods are scheduled there, and pods may be evicted to relieve it"
+            yield Transition(name, text, name, NODE, why=why if now else "The shortage is over")
     # The other taints only restate a condition or a cordon.
     added, removed = (
         [one for one in _list_new_taints(*pair) if "NoExecute" in one]
         for pair in ((old, new), (new, old))
     )
-    text = "{who} {is} tainted {notes}" if added else "{who} lose{s} the taint {notes}"
-    if added and removed:
-        text += " instead"
+    text = "{actor} taint{v} {who} with {note}" + (" instead" if removed else "")
+    text = text if added else "{actor} remove{v} the taint {note} from {who}"
     yield from (Transition("Taint", text, one, NODE) for one in added or removed)
 
 
@@ -257,29 +300,30 @@ def _iter_other_transitions(kind: str, old: Obj, new: Obj) -> Iterator[Transitio
     before, after = get(old, "spec", "replicas"), get(new, "spec", "replicas")
     if isinstance(before, int) and isinstance(after, int) and before != after:
         way = "up" if after > before else "down"
-        text = f"{{who}} {{is}} scaled {way} to {{note}}"
+        text = f"{{actor}} scale{{v}} {{who}} {way} to {{note}}"
         yield Transition(f"Scaled {way}", text, str(after), is_minor=kind == "ReplicaSet")
     if _has_changed(old, new, "status", "phase") and (phase := get(new, "status", "phase")):
-        yield Transition(str(phase), "{who} {is} {note}", str(phase))
+        yield Transition(str(phase), "{actor} mark{v} {who} as {note}", str(phase))
     if _has_changed(old, new, "status", "loadBalancer"):
         for entry in get(new, "status", "loadBalancer", "ingress") or ():
             address = entry.get("ip") or entry.get("hostname", "")
-            yield Transition("Address", "{who} get{s} the address {notes}", address)
+            yield Transition("Address", "{actor} give{v} {who} the address {note}", address)
     for name, value, label, text in (
-        ("Complete", "True", f"{kind} complete", "{who} {is} complete"),
-        ("Failed", "True", f"{kind} failed", "{who} fail{s} ({notes})"),
-        ("Progressing", "False", "Stalled", "{who} report{s} {notes}"),
-        ("ScalingActive", "False", "No metrics", "{who} cannot scale ({notes})"),
-        ("Established", "True", "Established", "{who} {is} established"),
+        ("Complete", "True", f"{kind} complete", "{actor} mark{v} {who} as Complete"),
+        ("Failed", "True", f"{kind} failed", "{actor} mark{v} {who} as Failed ({note})"),
+        ("Progressing", "False", "Stalled", "{actor} report{v} {note} for {who}"),
+        ("ScalingActive", "False", "No metrics", "{who} cannot scale ({note})"),
+        ("Established", "True", "Established", "{actor} begin{v} to serve {who}"),
     ):
         condition = get_condition(new, name)
         if condition.get("status") == value != get_condition(old, name).get("status"):
-            yield Transition(label, text, str(condition.get("reason", "")))
+            note, why = (str(condition.get(field, "")) for field in ("reason", "message"))
+            yield Transition(label, text, note, why=why)
     if [get_condition(one, "ScalingActive").get("status") for one in (old, new)] == [
         "False",
         "True",
     ]:
-        yield Transition("Metrics", "{who} can scale now")
+        yield Transition("Metrics", "{who} can scale now", why="The metrics have arrived")
 
 
 def _is_deleting(obj: Obj) -> bool:
@@ -372,9 +416,12 @@ def _iter_differences(old: object, new: object, path: str) -> Iterator[str]:
         for before, after in zip(old, new, strict=True):
             yield from _iter_differences(before, after, path)
     elif isinstance(old, dict | None) and isinstance(new, dict | None):
+        fields: list[str] = []
         for name in {**(old or {}), **(new or {})}:
             inner = f"{path}.{name}".removeprefix("spec.template.spec.")
-            yield from _iter_differences(get(old, name), get(new, name), inner)
+            fields += _iter_differences(get(old, name), get(new, name), inner)
+        is_block = len(fields) > MAX_ADDED_VALUES and None in (old, new)
+        yield from [f"{path} is {'added' if new else 'removed'}"] if is_block else fields
     elif new is None:
         yield f"{path} is removed"
     elif isinstance(new, str | int) and len(str(new)) <= 24:

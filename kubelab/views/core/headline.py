@@ -6,9 +6,10 @@ from typing import TYPE_CHECKING
 
 from kubelab.explain.chapter import ACTION, CHAPTER, ENDING, STEP, WAIT, Chapter
 from kubelab.explain.outages import find_last_link_change, list_faults_until
+from kubelab.explain.sentences import to_lower, to_upper
 from kubelab.explain.story import get_story
 from kubelab.explain.summary import summarize
-from kubelab.explain.titles import join_clauses, to_lower
+from kubelab.explain.titles import MAX_REASON_LENGTH
 from kubelab.explain.waits import Wait, format_duration
 from kubelab.sim.kernel import SECOND
 from kubelab.views.core import by_chapter
@@ -16,13 +17,10 @@ from kubelab.views.core.controls.outcome import describe_outcome
 from kubelab.views.core.cursor import get_time_ns
 from kubelab.views.core.landing import is_part_of
 from kubelab.views.core.palette import get_actor
-from kubelab.views.core.words import plural
 
 if TYPE_CHECKING:
     from kubelab.views.core.view import View
 
-# The space below the headline, in characters.
-MAX_REASON_LENGTH = 210
 # The space for the headline and the reason together, in the smallest type.
 MAX_ENDING_LENGTH = 300
 # Marks a step that falls within a chapter, but does not lead to what the chapter's title tells.
@@ -44,14 +42,13 @@ def describe_moment(view: View) -> dict[str, str]:
     chapter = chapters[index] if index < len(chapters) else None
     wait, now_ns = find_wait(view), get_time_ns(view.cluster.trace, view.cursor)
     if chapter is not None and view.cursor.shows == CHAPTER:
-        what, steps = chapter.title, _count_steps(view, chapter, chapter.end)
-        why = f"This chapter has {plural(steps, 'step')} in this view." if steps else ""
-        if not steps and view.kind.name == "etcd" and describe_age(view):
-            why = "The write in the picture is an earlier one."
+        what, why = chapter.title, chapter.why
+        if view.kind.name == "etcd" and view.cursor.focus not in chapter.events:
+            why = f"{why} The picture shows another write.".strip()
     elif chapter is not None and chapter.kind == ENDING and chapter.end == view.cursor.event:
         what, why = chapter.title, f"{wait.describe(now_ns)}." if wait else chapter.why
         if chapter.label == "Done":
-            what = join_clauses([what.removeprefix("Done: ")])
+            what = to_upper(what.removeprefix("Done: "))
             why = (
                 f"Last action: {to_lower(chapters[0].title)}." if chapters[0].kind == ACTION else ""
             )
@@ -63,7 +60,7 @@ def describe_moment(view: View) -> dict[str, str]:
     else:
         summary = summarize(view.cluster, view.cursor.event)
         troubles = summary.describe_troubles()
-        what, why = join_clauses([summary.counts]), f"For now, {troubles}." if troubles else ""
+        what, why = to_upper(summary.counts), f"For now, {troubles}." if troubles else ""
         if wait is not None:
             what = wait.describe(now_ns)
             if len(why) + len(wait.timer.why) > MAX_REASON_LENGTH:

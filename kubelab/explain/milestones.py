@@ -20,8 +20,7 @@ from kubelab.explain.transitions import NETWORK, USER, Transition
 from kubelab.explain.waits import MIN_WAIT_NS
 from kubelab.explain.writers import get_author, get_decision, iter_causes, list_messages
 from kubelab.sim.kernel import SECOND, Event
-from kubelab.sim.plurals import format_count
-from kubelab.sim.reasons import Hold
+from kubelab.sim.reasons import Decision, Hold
 from kubelab.sim.templates import format_subject
 from kubelab.sim.trace import Trace
 
@@ -56,6 +55,13 @@ MAX_WAVE_NS = 5 * SECOND
 SYSTEM = "kube-system"
 # The topic of a hold's milestone is this prefix and the hold's reason.
 HOLD = "hold/"
+# The decision behind a write is about something else than these, or says less than they do.
+SIDE_EFFECTS = (
+    "Endpoints", "No node", "Exit", "Init done", "Restart", "Running", "Ready", "Completed",
+    "Pull fails", "Cannot start", "Metrics", "Bound", *transitions.BACK_OFFS,
+)  # fmt: skip
+# The prefix of the decisions in which a kubelet kills a container.
+KILL = "kill-"
 OWN_CONTROLLERS = ("operator/", "outside/")
 LEASE_CHANGES = {
     "lead": Transition(
@@ -84,6 +90,7 @@ class Milestone(NamedTuple):
         cause: The event of the nearest milestone among its causes, or 0.
         source: The kind and name of the object that its actor was looking at.
         is_system: Whether the subject is one of the cluster's own, in kube-system.
+        reason: The reason that its actor recorded, if any.
     """
 
     event: int
@@ -97,6 +104,7 @@ class Milestone(NamedTuple):
     cause: int = 0
     source: tuple[str, str] | None = None
     is_system: bool = False
+    reason: str = ""
 
     @property
     def key(self) -> tuple[str, str, str, str]:
@@ -178,10 +186,8 @@ class MilestoneReader:
         # The priority of each pod that is nominated for a node, by UID.
         self.nominated: dict[str, int] = {}
         self.has_fault = False
-        # The pods whose container a kubelet has just killed. Its exit is no further news.
-        self.killed: set[str] = set()
-        # The events that have milestones, and the first event that applied each revision.
-        self.events: set[int] = set()
+        # The last milestone in each event, and the first event that applied each revision.
+        self.events: dict[int, Milestone] = {}
         self.writes: dict[int, int] = {}
 
     def read(
@@ -194,7 +200,10 @@ class MilestoneReader:
         if not found:
             return found
         cause = self._find_cause(cluster.trace, event)
-        self.events.add(event.id)
+        if found[0].transition.label == "Image pull" and cause:
+            # The runtime does not know which pod an image is for.
+            found[0] = found[0]._replace(is_system=self.events[cause].is_system)
+        self.events[event.id] = found[-1]
         return [one._replace(cause=cause) for one in found]
 
     def _find_cause(self, trace: Trace, event: Event) -> int:
@@ -256,8 +265,6 @@ class MilestoneReader:
         if milestone.kind == "Pod":
             kind, name, group = self._identify_pod(cluster, event, milestone.name)
             milestone = milestone._replace(kind=kind, name=name, group=group)
-            if milestone.transition.label == "Killed":
-                self.killed.add(name)
         # Opening a saved cluster is its first action, after which its components boot again.
         if event.ns < self.boot_ends_ns and getattr(cluster.world, "is_reopened", False):
             return [milestone] if cluster.trace.get_causal_chain(event.id)[0] > 1 else []
@@ -279,7 +286,6 @@ class MilestoneReader:
         request = trace[request - 1] if request > trace.begins else event
         actor = decision.actor if decision and not author.startswith(OWN_CONTROLLERS) else author
         source = decision and (decision.subject.kind, split_name(decision.subject.key)[1])
-        reason = describe_decision(decision).reason if decision else ""
         for key in write.get("keys") or [str(write.get("key"))]:
             if key.startswith(HEARTBEAT_KEYS) or _is_old_node_report(cluster, event, key):
                 continue
@@ -297,11 +303,10 @@ class MilestoneReader:
                 self._track_nomination(obj, is_deleted=new is None)
                 origin = actor, request.cause or 0, 0, source, namespace_of(obj) == SYSTEM
                 for one in _list_transitions(obj, old, new, author, request):
-                    if one.label == "Exit" and subject[1] in self.killed:
-                        self.killed.remove(subject[1])
-                        continue
-                    one = one._replace(why=reason) if reason and one.topic != NETWORK else one
-                    yield Milestone(event.id, event.ns, self._qualify(one, obj), *subject, *origin)
+                    # The kill has been told, and the exit is no further news.
+                    if not (one.label == "Exit" and decision and decision.reason.startswith(KILL)):
+                        one, reason = self._qualify(one, obj), _get_reason(decision, one)
+                        yield Milestone(event.id, event.ns, one, *subject, *origin, reason)
             elif write.get("expired"):
                 expiry = Transition("Expired", "{who} expire{s} with the lease")
                 yield Milestone(event.id, event.ns, expiry, "Key", key)
@@ -347,6 +352,18 @@ class MilestoneReader:
             return "new Pod", name, workload
         is_old = workload in self.growing_workloads and _is_outdated(cluster, revision, obj)
         return "old Pod" if is_old else "Pod", name, workload
+
+
+def _get_reason(decision: Decision | None, transition: Transition) -> str:
+    """Return what a write's decision says about one of its transitions."""
+    if decision is None or transition.topic == USER or transition.label in SIDE_EFFECTS:
+        return ""
+    if transition.label == "Pods unready" and decision.subject.kind != "Pod":
+        return ""
+    text = describe_decision(decision)
+    if text.reason or transition.why or decision.reason.startswith("report-"):
+        return text.reason
+    return f"It {text.action}"
 
 
 def _get_priority(pod: Obj) -> int:
@@ -431,7 +448,7 @@ def _read_other_event(cluster: ClusterLike, event: Event) -> Milestone | None:
     if verb == "pull_image" and "image" in detail and "error" not in detail:
         kind, name = "Node", node
         image = detail["image"].rpartition("/")[2]
-        why = "A container cannot start until its node has the image"
+        why = "The node lacks the image, or the pod's imagePullPolicy is Always"
         result = Transition("Image pull", "{actor} pull{v} {notes}", image, "", True, why)
     elif verb == "start_container" and pod.startswith(SYSTEM) and pod.endswith(f"-{node}"):
         text = "{actor} start{v} {notes} from its manifest"
@@ -469,18 +486,13 @@ def _read_other_event(cluster: ClusterLike, event: Event) -> Milestone | None:
         why = message.rpartition(" is forbidden: ")[2]
         text = f"The API server refuses {whose}{purpose}"
         result = Transition("Refused", text, str(detail["code"]), "", True, why)
-    elif detail.get("outcome") == "failure" and "in_a_row" in detail:
-        kind, name, probe = "Pod", pod, detail["probe"]
-        failure = reported.partition(" failed: ")[2]
-        if probe != "readiness" and detail["in_a_row"] == detail["threshold"]:
-            times = format_count(detail["threshold"], "time")
-            why = f"Its {probe} probe has failed {times} in a row (failureThreshold)"
-            result = Transition("Killed", "{actor} kill{v} the container in {who}", why=why)
-        elif detail["in_a_row"] == 1:
-            text = f"{{actor}} find{{v}} that {{who}} fail{{s}} the {probe} probe"
-            result = Transition("Probe fails", text, is_minor=True, why=failure)
-        else:
-            return None
+    elif decision and decision.reason.startswith(KILL):
+        kind, name, why = "Pod", decision.subject.key, describe_decision(decision).reason
+        result = Transition("Killed", "{actor} kill{v} the container in {who}", why=why)
+    elif detail.get("outcome") == "failure" and detail.get("in_a_row") == 1:
+        kind, name, why = "Pod", pod, reported.partition(" failed: ")[2]
+        text = f"{{actor}} find{{v}} that {{who}} fail{{s}} the {detail['probe']} probe"
+        result = Transition("Probe fails", text, is_minor=True, why=why)
     elif detail.get("waits_for") and event.target.startswith("kubelet"):
         kind, name = "Pod", pod
         reasons = detail["waits_for"]

@@ -14,19 +14,19 @@ from dataclasses import dataclass, field
 from kubelab.explain.chapter import ACTION, CHANGE, REPEAT, WAIT, Chapter
 from kubelab.explain.milestones import Milestone
 from kubelab.explain.sentences import join_sentences, shorten_note
-from kubelab.explain.titles import MAX_REASON_LENGTH, describe_repeats, write_reason, write_title
+from kubelab.explain.titles import (
+    DETAILS,
+    MAX_REASON_LENGTH,
+    describe_repeats,
+    write_reason,
+    write_title,
+)
 from kubelab.explain.transitions import NETWORK, USER
 from kubelab.explain.waits import UNNAMED, Timer, Wait, format_duration
 from kubelab.sim.kernel import SECOND
 
 WAVE_GAP_NS = SECOND // 4
 MAX_CHAPTERS = 15
-# A crowded story leaves out the chapters with these labels, in this order.
-DETAILS = (
-    "Rules", "VolumeAttachment created", "VolumeAttachment removed", "VolumeAttachment deleted",
-    "Running", "Image pull", "Released", "Pods removed", "PersistentVolume created", "Scaled up",
-    "CrashLoopBackOff", "ImagePullBackOff", "Endpoints", "Scheduled", "Repeats",
-)  # fmt: skip
 
 
 @dataclass
@@ -72,7 +72,7 @@ class Outline:
         self._known: set[object] = set()
         # The latest chapter if it has repeats, to which the next wave can add.
         self._repeats: _Draft | None = None
-        self._has_own_pods = self._is_about_system = False
+        self._has_own_pods = self._is_about_system = self._has_endpoints = False
         for wave in waves:
             self._add_wave(wave)
         self._add_repeats()
@@ -88,7 +88,17 @@ class Outline:
         if self._has_own_pods and not self._is_about_system:
             wave = [one for one in wave if not one.is_system]
         ready = {one.name for one in wave if one.transition.label == "Ready"}
-        return [one for one in wave if one.transition.label != "Running" or one.name not in ready]
+        deleted = {
+            (one.subject, one.actor) for one in wave if one.transition.label == "Terminating"
+        }
+        return [
+            one
+            for one in wave
+            if not (one.transition.label == "Running" and one.name in ready)
+            and not (
+                one.transition.label.endswith(" removed") and (one.subject, one.actor) in deleted
+            )
+        ]
 
     def _add_wave(self, wave: Wave) -> None:
         milestones, pause = self._select(wave.milestones), wave.pause
@@ -119,19 +129,25 @@ class Outline:
                 draft.causes += [
                     x for x in dict.fromkeys(causes) if x not in (draft, *draft.causes)
                 ]
-            for link in (one.event, *links):
-                told[link] = [draft] if draft else list(dict.fromkeys(causes))
+            latest = [draft] if draft else list(dict.fromkeys(causes))
+            told.update(dict.fromkeys(links, latest))
+            told[one.event] = [*told.get(one.event, ()), *latest]
         return drafts
 
     def _place(self, one: Milestone, causes: list[_Draft], drafts: list[_Draft]) -> _Draft | None:
         """Add a milestone to a draft or to a new one. A minor repeat is left out."""
         transition, is_told = one.transition, one.step in self._steps
-        self._steps.add(one.step)
         if transition.label == "Rules":
-            for draft in causes:
-                if draft.milestones[0].transition.label == "Endpoints" and not draft.is_repeat:
-                    draft.rules.append(one)
-                    return None
+            changes = [x for x in causes if x.milestones[0].transition.label == "Endpoints"]
+            if changes and not changes[0].is_repeat:
+                changes[0].rules.append(one)
+                self._steps.add(one.step)
+                return None
+            if self._has_own_pods and not self._has_endpoints:
+                # Rules for a Service without endpoints would only interrupt the story of its pods.
+                return None
+        self._has_endpoints |= transition.label == "Endpoints"
+        self._steps.add(one.step)
         earlier = {draft for cause in set(causes) for draft in cause.list_ancestors()}
         free = [draft for draft in drafts if draft not in earlier]
         draft = next((x for x in free if not x.is_repeat and x.milestones[0].key == one.key), None)

@@ -5,12 +5,23 @@ from __future__ import annotations
 from collections.abc import Iterable
 
 MAX_NOTE_LENGTH = 130
-SENTENCE_STARTS = ("You ", "The ", "A ", "No ", "Pod ", "Key ", "At least ", "Its ", "Every ")
-# A clause that starts with any other word may start with a name.
-COMMON_WORDS = frozenset(
-    "a all an at claim container couldn't every exceeded failed it its key must no only pod pods "
-    "the their there they this volume you".split()
+SENTENCE_STARTS = (
+    "You ",
+    "The ",
+    "A ",
+    "No ",
+    "Pod ",
+    "Key ",
+    "At least ",
+    "It ",
+    "Its ",
+    "Every ",
 )
+# A clause that starts with any other word may start with a name.
+COMMON_WORDS = (
+    "a", "all", "an", "at", "claim", "container", "couldn't", "every", "exceeded", "failed", "it",
+    "its", "key", "must", "no", "only", "pod", "pods", "the", "they", "unable", "volume", "you",
+)  # fmt: skip
 
 
 def to_upper(text: str) -> str:

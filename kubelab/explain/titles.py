@@ -12,8 +12,31 @@ from kubelab.sim.plurals import format_count, get_natural_sort_key, join_names
 
 # The space below a title, in characters.
 MAX_REASON_LENGTH = 210
-COMMON_NOUNS = {"Pod": "pod", "Node": "node", "Key": "key", "PersistentVolumeClaim": "claim"}
-COMMON_NOUNS["PersistentVolume"] = "volume"
+# A crowded story leaves out the steps with these labels, in this order.
+DETAILS = (
+    "Rules", "VolumeAttachment created", "VolumeAttachment removed", "VolumeAttachment deleted",
+    "Running", "Image pull", "Released", "Pods removed", "PersistentVolume created", "Scaled up",
+    "CrashLoopBackOff", "ImagePullBackOff", "Endpoints", "Scheduled", "Repeats",
+)  # fmt: skip
+# If the recorded reasons for these differ from pod to pod, their rule says more than an example.
+GENERAL_REASONS = ("Scheduled", "Pods removed")
+# A pod that has come this far is no longer called new.
+LATE_STEPS = (
+    "Killed",
+    "Exit",
+    "Restart",
+    "Completed",
+    "Terminating",
+    "Pods removed",
+    "Pods deleted",
+)
+COMMON_NOUNS = {
+    "Pod": "pod",
+    "Node": "node",
+    "Key": "key",
+    "PersistentVolumeClaim": "claim",
+    "PersistentVolume": "volume",
+}
 
 
 def write_title(group: Sequence[Milestone], more: str = "") -> str:
@@ -39,6 +62,7 @@ def write_title(group: Sequence[Milestone], more: str = "") -> str:
         # "a and b go to x and y" would read as if a went to x.
         text = text.replace("assign{v} {who} to", "spread{v} {who} across")
         actor = "The kubelets" if actors[1:] else actor
+    is_nodes = transition.label in ("Scheduled", "Rules")
     words = {
         "actor": actor if text.startswith("{actor}") else to_lower(actor),
         "v": "" if actors[1:] else "s",
@@ -46,7 +70,7 @@ def write_title(group: Sequence[Milestone], more: str = "") -> str:
         "is": "are" if is_plural else "is",
         "s": "" if is_plural else "s",
         "note": shorten_note(transition.note),
-        "notes": join_names(notes),
+        "notes": f"{len(notes)} nodes" if is_nodes and len(notes) > 3 else join_names(notes),
         "total": format_count(total, "ready endpoint"),
     }
     return to_upper(text.format_map(words))
@@ -55,18 +79,26 @@ def write_title(group: Sequence[Milestone], more: str = "") -> str:
 def write_reason(group: Sequence[Milestone]) -> str:
     """Give the reason for milestones that have the same key. One must not stand for the others."""
     first = group[0]
-    reasons = list(dict.fromkeys(one.transition.why for one in group if one.transition.why))
-    reasons = [shorten_note(one, MAX_REASON_LENGTH) for one in reasons]
+    reasons = list(dict.fromkeys(one.reason or one.transition.why for one in group))
+    is_plural = any(one.subject != first.subject for one in group)
+    has_pronoun = is_plural and to_lower(reasons[0]).startswith(("it ", "its "))
+    if (reasons[1:] or has_pronoun) and first.transition.label in GENERAL_REASONS:
+        return join_sentences([first.transition.why])
+    reasons = [shorten_note(one, MAX_REASON_LENGTH) for one in reasons if one]
     if first.transition.topic.startswith(HOLD):
         others = [one for one in group if one.subject != first.subject]
         also = f"The same goes for {_name_subjects(others, 'more ')}" if others else ""
         return join_sentences([*reasons[:1], also])
     if len(reasons) < 2:
-        return join_sentences(reasons)
+        return join_sentences(
+            f"In each case, {to_lower(one)}" if has_pronoun else one for one in reasons
+        )
     if len(reasons) == 2 and len("".join(reasons)) < MAX_REASON_LENGTH:
         if first.source and all(one.source == first.source for one in group):
             return join_sentences([reasons[0], f"Then {to_lower(reasons[1])}"])
-    return join_sentences([f"For example, {to_lower(reasons[0])}"])
+    return join_sentences(
+        [f"{'For one of them' if is_plural else 'At first'}, {to_lower(reasons[0])}"]
+    )
 
 
 def describe_repeats(milestones: Sequence[Milestone], known: Container[object]) -> tuple[str, str]:
@@ -78,23 +110,27 @@ def describe_repeats(milestones: Sequence[Milestone], known: Container[object]) 
     groups = groups or group_by_key(milestones)
     # Of several rounds of scaling, only the last one is still true.
     groups = list({(one[0].step, one[0].subject): one for one in groups}.values())
-    clauses = []
+    clauses: list[tuple[str, str]] = []
     for group in groups:
         is_known = [(one.step, one.subject) in known for one in group]
         title = write_title(group, "" if any(is_known) else "more ")
         # These say something new even about the same subject.
         is_new = group[0].transition.label.startswith(("Scaled", "Endpoints"))
-        clauses.append(f"{title} again" if all(is_known) and not is_new else title)
+        title = f"{title} again" if all(is_known) and not is_new else title
+        clauses.append((group[0].transition.label, title))
     if len(groups) == 1:
-        return clauses[0], write_reason(groups[0])
-    while len(clauses) > 2 and len(". ".join(clauses)) > MAX_REASON_LENGTH:
-        del clauses[-2 if len(clauses) == 3 else 1]
+        return clauses[0][1], write_reason(groups[0])
+    while len(clauses) > 2 and sum(len(text) for _, text in clauses) > MAX_REASON_LENGTH:
+        details = (one for label in DETAILS for one in clauses if one[0] == label)
+        clauses.remove(next(details, clauses[-2]))
     steps = [one for group in groups for one in group]
     pods = [one for one in steps if one.subject[0] == "Pod"]
     subjects = [one for one in pods if one.kind == "new Pod"] or pods or steps
     is_more = not any((one.step, one.subject) in known for one in subjects)
     who = _name_subjects([one for one in subjects if one.name], "more " if is_more else "")
-    return f"The same steps repeat{f' for {who}' if who else ''}", join_sentences(clauses)
+    return f"The same steps repeat{f' for {who}' if who else ''}", join_sentences(
+        text for _, text in clauses
+    )
 
 
 def group_by_key(milestones: Iterable[Milestone]) -> list[list[Milestone]]:
@@ -120,6 +156,8 @@ def _name_kind(group: list[Milestone], more: str) -> str:
     noun = COMMON_NOUNS.get(kind, kind)
     # Some of the pods may be old or new, and others not.
     age = first.kind.removesuffix(kind) if all(one.kind == first.kind for one in group) else ""
+    if age == "new " and (more or first.transition.label in LATE_STEPS):
+        age = ""
     # A StatefulSet's pods are known by their names, and other pods by their workload.
     is_named = not first.group or names[0].removeprefix(f"{first.group}-").isdigit()
     if len(names) == 1 and kind != "Pod":

@@ -190,7 +190,7 @@ def _iter_pod_transitions(old: Obj, new: Obj) -> Iterator[Transition]:
             why = f"Every node is ruled out: {reasons}"
             yield Transition("No node", "{actor} find{v} no node for {who}", reasons, why=why)
     elif not get(old, "spec", "nodeName"):
-        why = "A pod needs a node, and gets the best of those that pass the filters"
+        why = "Each pod goes to the node with the best score among those that fit it"
         yield Transition("Scheduled", "{actor} assign{v} {who} to {notes}", node, why=why)
     elif phase not in ("Succeeded", "Failed"):
         troubles = list(_iter_container_transitions(old, new))
@@ -302,7 +302,11 @@ def _iter_other_transitions(kind: str, old: Obj, new: Obj) -> Iterator[Transitio
         way = "up" if after > before else "down"
         text = f"{{actor}} scale{{v}} {{who}} {way} to {{note}}"
         yield Transition(f"Scaled {way}", text, str(after), is_minor=kind == "ReplicaSet")
-    if _has_changed(old, new, "status", "phase") and (phase := get(new, "status", "phase")):
+    phase = get(new, "status", "phase") if _has_changed(old, new, "status", "phase") else ""
+    if (kind, phase) == ("PersistentVolumeClaim", "Bound"):
+        why = "A volume matches the claim, and is now reserved for it"
+        yield Transition("Bound", "{actor} bind{v} {who}", why=why)
+    elif phase and phase != "Bound":
         yield Transition(str(phase), "{actor} mark{v} {who} as {note}", str(phase))
     if _has_changed(old, new, "status", "loadBalancer"):
         for entry in get(new, "status", "loadBalancer", "ingress") or ():
@@ -319,10 +323,9 @@ def _iter_other_transitions(kind: str, old: Obj, new: Obj) -> Iterator[Transitio
         if condition.get("status") == value != get_condition(old, name).get("status"):
             note, why = (str(condition.get(field, "")) for field in ("reason", "message"))
             yield Transition(label, text, note, why=why)
-    if [get_condition(one, "ScalingActive").get("status") for one in (old, new)] == [
-        "False",
-        "True",
-    ]:
+    active = [get_condition(one, "ScalingActive").get("status") for one in (old, new)]
+    # An autoscaler that scales at once has shown that it can.
+    if active == ["False", "True"] and not _has_changed(old, new, "status", "lastScaleTime"):
         yield Transition("Metrics", "{who} can scale now", why="The metrics have arrived")
 
 

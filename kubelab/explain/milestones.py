@@ -225,7 +225,9 @@ class MilestoneReader:
     def _read_hold(self, cluster: ClusterLike, event: Event, hold: Hold) -> list[Milestone]:
         """Tell a rule that holds something up. A long timer gets a countdown instead."""
         row = get_reason(hold)
-        is_short_delay = hold.reason == "probe delay" and hold.until_ns <= event.ns + MIN_WAIT_NS
+        is_short_delay = (
+            hold.reason == "probe delay" and hold.values["seconds"] * SECOND < MIN_WAIT_NS
+        )
         is_rule = row.blocks and not hold.until_ns and hold.reason not in RESTATED_HOLDS
         if not (is_rule or is_short_delay or hold.reason in ORDER_RULES):
             return []
@@ -489,6 +491,9 @@ def _read_other_event(cluster: ClusterLike, event: Event) -> Milestone | None:
     elif decision and decision.reason.startswith(KILL):
         kind, name, why = "Pod", decision.subject.key, describe_decision(decision).reason
         result = Transition("Killed", "{actor} kill{v} the container in {who}", why=why)
+    elif decision and decision.reason == "add-nodes":
+        _, action, why = describe_decision(decision)
+        result = Transition("Scale-up", "{actor} {note}", action, why=why)
     elif detail.get("outcome") == "failure" and detail.get("in_a_row") == 1:
         kind, name, why = "Pod", pod, reported.partition(" failed: ")[2]
         text = f"{{actor}} find{{v}} that {{who}} fail{{s}} the {detail['probe']} probe"

@@ -138,7 +138,11 @@ class Outline:
         """Add a milestone to a draft or to a new one. A minor repeat is left out."""
         transition, is_told = one.transition, one.step in self._steps
         if transition.label == "Rules":
-            changes = [x for x in causes if x.milestones[0].transition.label == "Endpoints"]
+            changes = [
+                x
+                for x in (*causes, *drafts[::-1])
+                if x.milestones[0].transition.label == "Endpoints"
+            ]
             if changes and not changes[0].is_repeat:
                 changes[0].rules.append(one)
                 self._steps.add(one.step)
@@ -180,7 +184,6 @@ class Outline:
         elif len({one.key for one in group}) > 1 and all(
             one.transition.topic == NETWORK for one in group
         ):
-            # Endpoints that both come and go, as in a rollout, add nothing to the story.
             return
         else:
             (title, why), label, kind = describe_repeats(group, self._known), "Repeats", REPEAT

@@ -15,8 +15,8 @@ MAX_REASON_LENGTH = 210
 # A crowded story leaves out the steps with these labels, in this order.
 DETAILS = (
     "Rules", "VolumeAttachment created", "VolumeAttachment removed", "VolumeAttachment deleted",
-    "Running", "Image pull", "Released", "Pods removed", "PersistentVolume created", "Scaled up",
-    "CrashLoopBackOff", "ImagePullBackOff", "Endpoints", "Scheduled", "Repeats",
+    "Running", "Image pull", "Released", "Pods removed", "PersistentVolume created", "Repeats",
+    "CrashLoopBackOff", "ImagePullBackOff", "Endpoints", "Scheduled",
 )  # fmt: skip
 # If the recorded reasons for these differ from pod to pod, their rule says more than an example.
 GENERAL_REASONS = ("Scheduled", "Pods removed")
@@ -62,6 +62,8 @@ def write_title(group: Sequence[Milestone], more: str = "") -> str:
         # "a and b go to x and y" would read as if a went to x.
         text = text.replace("assign{v} {who} to", "spread{v} {who} across")
         actor = "The kubelets" if actors[1:] else actor
+    if group[0].kind == "Node" and "{who}" in text and actors[0].startswith("kubelet/"):
+        actor = "The kubelets" if actors[1:] else "The kubelet"
     is_nodes = transition.label in ("Scheduled", "Rules")
     words = {
         "actor": actor if text.startswith("{actor}") else to_lower(actor),
@@ -96,9 +98,7 @@ def write_reason(group: Sequence[Milestone]) -> str:
     if len(reasons) == 2 and len("".join(reasons)) < MAX_REASON_LENGTH:
         if first.source and all(one.source == first.source for one in group):
             return join_sentences([reasons[0], f"Then {to_lower(reasons[1])}"])
-    return join_sentences(
-        [f"{'For one of them' if is_plural else 'At first'}, {to_lower(reasons[0])}"]
-    )
+    return join_sentences([f"For example, {to_lower(reasons[0])}"])
 
 
 def describe_repeats(milestones: Sequence[Milestone], known: Container[object]) -> tuple[str, str]:
@@ -107,7 +107,10 @@ def describe_repeats(milestones: Sequence[Milestone], known: Container[object]) 
     `known` has each earlier milestone's step, paired with its subject.
     """
     groups = group_by_key(one for one in milestones if one.transition.topic != NETWORK)
-    groups = groups or group_by_key(milestones)
+    # Endpoints that both come and go, as in a rollout, add nothing to the story.
+    endpoints = group_by_key(one for one in milestones if one.transition.topic == NETWORK)
+    effect = write_title(endpoints[0]) if groups and len(endpoints) == 1 else ""
+    groups = groups or endpoints
     # Of several rounds of scaling, only the last one is still true.
     groups = list({(one[0].step, one[0].subject): one for one in groups}.values())
     clauses: list[tuple[str, str]] = []
@@ -119,9 +122,9 @@ def describe_repeats(milestones: Sequence[Milestone], known: Container[object]) 
         title = f"{title} again" if all(is_known) and not is_new else title
         clauses.append((group[0].transition.label, title))
     if len(groups) == 1:
-        return clauses[0][1], write_reason(groups[0])
+        return clauses[0][1], join_sentences([write_reason(groups[0]), effect])
     while len(clauses) > 2 and sum(len(text) for _, text in clauses) > MAX_REASON_LENGTH:
-        details = (one for label in DETAILS for one in clauses if one[0] == label)
+        details = (one for label in (*DETAILS, "Ready") for one in clauses if one[0] == label)
         clauses.remove(next(details, clauses[-2]))
     steps = [one for group in groups for one in group]
     pods = [one for one in steps if one.subject[0] == "Pod"]

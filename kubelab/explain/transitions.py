@@ -87,11 +87,11 @@ def iter_transitions(kind: str, old: Obj | None, new: Obj | None) -> Iterator[Tr
         ):
             if changed:
                 yield Transition("Endpoints", text, str(len(changed)), NETWORK, True, why)
+    elif old is None and kind == "Node":
+        why = "A kubelet registers its node when it starts"
+        yield Transition("Node created", "{actor} add{v} {who} to the cluster", why=why)
     elif old is None:
-        text = (
-            "{actor} add{v} {who} to the cluster" if kind == "Node" else "{actor} create{v} {who}"
-        )
-        yield Transition(f"{noun} created", text)
+        yield Transition(f"{noun} created", "{actor} create{v} {who}")
     elif new is None and not _is_deleting(old):
         yield Transition(f"{noun} deleted", "{actor} delete{v} {who}")
     elif new is None:
@@ -241,6 +241,13 @@ def _iter_container_transitions(old: Obj, new: Obj) -> Iterator[Transition]:
             get(one, "state", "terminated") or get(one, "lastState", "terminated")
             for one in (status, before)
         )
+        restarts = []
+        if status.get("restartCount", 0) > before.get("restartCount", 0):
+            why = f"The pod's restartPolicy is {get(new, 'spec', 'restartPolicy')}"
+            restarts = [Transition("Restart", "{actor} restart{v} the container in {who}", why=why)]
+        if restarts and ended_before and not get(before, "state", "running"):
+            # The container had already ended, so an exit in this report follows the restart.
+            yield restarts.pop()
         if ended and ended != ended_before:
             if is_init and not ended.get("exitCode"):
                 text = "The init container {note} finishes in {who}"
@@ -248,16 +255,15 @@ def _iter_container_transitions(old: Obj, new: Obj) -> Iterator[Transition]:
                 yield Transition("Init done", text, status["name"], why=why)
             else:
                 text = f"The {'init ' * is_init}container exits with {{note}} in {{who}}"
-                why = ended.get("message") or "Its process has ended"
+                outcome = "failed" if ended.get("exitCode") else "finished"
+                why = ended.get("message") or f"The container's program has {outcome}"
                 if ended.get("reason") == "Unknown" or was_silent:
                     text = "{actor} find{v} {who} dead, with {note}"
                     why = "The container ended while the kubelet could not report it"
                 elif ended.get("reason") == "OOMKilled":
                     why = "The kernel killed it for using more memory than it could have"
                 yield Transition("Exit", text, describe_exit(ended), why=why)
-        if status.get("restartCount", 0) > before.get("restartCount", 0):
-            why = f"The pod's restartPolicy is {get(new, 'spec', 'restartPolicy')}"
-            yield Transition("Restart", "{actor} restart{v} the container in {who}", why=why)
+        yield from restarts
         reason = get(status, "state", "waiting", "reason")
         if reason in (None, *STARTING_REASONS, get(before, "state", "waiting", "reason")):
             continue
@@ -307,7 +313,8 @@ def _iter_other_transitions(kind: str, old: Obj, new: Obj) -> Iterator[Transitio
         why = "A volume matches the claim, and is now reserved for it"
         yield Transition("Bound", "{actor} bind{v} {who}", why=why)
     elif phase and phase != "Bound":
-        yield Transition(str(phase), "{actor} mark{v} {who} as {note}", str(phase))
+        why = "Its claim was deleted" if phase == "Released" else ""
+        yield Transition(str(phase), "{actor} mark{v} {who} as {note}", str(phase), why=why)
     if _has_changed(old, new, "status", "loadBalancer"):
         for entry in get(new, "status", "loadBalancer", "ingress") or ():
             address = entry.get("ip") or entry.get("hostname", "")

@@ -75,12 +75,13 @@ SECRET = {"volumes": [{"name": "keys", "secret": {"secretName": "keys"}}]}
 STORIES = {
     "create": (
         run("create deployment shop --image=redis --replicas=$N"),
-        "You create Deployment shop|ReplicaSet|created|scheduled|pull redis|Ready|Done",
+        "You create Deployment shop|Deployment controller creates ReplicaSet|ReplicaSet controller creates"
+        "|scheduler|pull redis|Ready|Done",
     ),
-    "scale down": (run("scale deployment web --replicas=1"), "web to 1|terminating|removed|Done"),
+    "scale down": (run("scale deployment web --replicas=1"), "web to 1|controller deletes|kubelet|remove|Done"),
     "rollout": (
         run("set image deployment web nginx=nginx:1.27"),
-        "to nginx:1.27|created|scheduled|Ready|more old pods of web are removed|Done",
+        "to nginx:1.27|creates|maxUnavailable is|scheduler|Ready|more old pods of web|Done",
     ),
     "bad rollout": (
         run("set image deployment web nginx=nginx:nope"),
@@ -89,23 +90,23 @@ STORIES = {
     "drain": (run("drain node-2 --ignore-daemonsets"), "cordon node-2|evict|Ready|is cordoned"),
     "crash loop": (
         workload(image="busybox", command=["false"]),
-        "code 1|restarted|tries again|Stuck|exited with code 1",
+        "code 1|restart|tries again|Stuck|exited with code 1",
     ),
     "hourly CronJob": (
         run("create cronjob tick --image=busybox --schedule='0 * * * *' -- true"),
-        "waits 58 min|Job tick|completion|is complete|Settled",
+        "waits 58 min|Job tick|Completed|as Complete|Settled",
     ),
     "power cut": (
         lambda c, n: c.faults.stop_node("node-2"),
-        "power off node-2|heartbeat|NotReady|300 s|evicted|Ready|Stuck|Terminating",
+        "power off node-2|heartbeat|NotReady|300 s|evicts|Ready|Stuck|Terminating",
     ),
     "too big": (
         workload(resources={"requests": {"cpu": "3"}}, spec={"replicas": 41}),
-        "No node fits|Stuck|Insufficient cpu",
+        "finds no node|Stuck|Insufficient cpu",
     ),
     "quota": (
         run("create quota small --hard=pods=$N", "scale deployment web --replicas=50"),
-        "ResourceQuota small|exceeded quota|Stuck|cannot create pods",
+        "ResourceQuota small|Exceeded quota|Stuck|cannot create pods",
     ),
     "StatefulSet": (
         workload(
@@ -114,16 +115,16 @@ STORIES = {
             spec={"volumeClaimTemplates": [CLAIM]},
             readinessProbe={"tcpSocket": {"port": 80}, "initialDelaySeconds": 10},
         ),
-        "app-0|Bound|initialDelaySeconds|Ready|repeat|Done",
+        "app-0|in order|binds claim|initialDelaySeconds|Ready|repeat|Done",
     ),
     "Job with a TTL": (
         job(["sleep", "20"], ttlSecondsAfterFinished=100),
-        "the container's program|is complete|TTL|removed|Done",
+        "the container's program|as Complete|TTL|removes|Done",
     ),
     "failing Job": (job(["false"], backoffLimit=2), "exit code 1|BackoffLimitExceeded"),
     "liveness": (
         workload(livenessProbe={"tcpSocket": {"port": 81}}),
-        "Ready|liveness probe|restarted|Stuck",
+        "Ready|liveness probe|kill|3 times in a row|restart|Stuck",
     ),
     "missing Secret": (
         workload(pod=SECRET, volumeMounts=[{"name": "keys", "mountPath": "/keys"}]),
@@ -132,16 +133,16 @@ STORIES = {
     "full disk": (lambda c, n: c.faults.fill_disk("node-2"), "fill the disk|DiskPressure"),
     "own controller": (
         lambda c, n: c.add_operator("notes", Notes),
-        "Notes|ConfigMap|created by controller notes|Done",
+        "Notes|Controller notes creates|ConfigMap|Done",
     ),
     "etcd stops": (
         lambda c, n: c.faults.stop("etcd-1"),
         "You stop|lose their leader Leases|is stopped",
     ),
-    "scheduler returns": (restart_scheduler, "You start|Lease to expire|acquires|scheduled|Done"),
+    "scheduler returns": (restart_scheduler, "You start|Lease to expire|acquires|scheduler spreads|Done"),
     "namespace": (
         delete_namespace,
-        "You delete Namespace|terminating|grace period|shop is removed",
+        "You delete Namespace|deletes|grace period|removes Namespace shop",
     ),
 }
 
@@ -363,20 +364,20 @@ def quota_lifted(n):
 # Each of these prepares a cluster of its own, and returns it just after the action.
 PREPARED_STORIES = {
     two_tiers: (
-        "login, 2 Services (db and web), StatefulSet db and|ReplicaSet|created|init|web gains|Done"
+        "login, 2 Services (db and web), StatefulSet db and|ReplicaSet|creates|init|to Service web|Done"
     ),
-    operator_repairs: "You delete|created by controller tenants|loses|Ready|gains|Done",
-    claims_reclaimed: "db to 1|pods of db are removed|Claims|Released and are removed|Done",
-    quota_blocks_surge: "nginx:1.27|to create pods fails (exceeded quota",
-    readiness_outage: "Ready|readiness probe|loses|Ready again; Service web gains|Done",
+    operator_repairs: "You delete|Controller tenants creates|removes|Ready|adds|Done",
+    claims_reclaimed: "db to 1|remove|pods of db|claims|Released|removes|Done",
+    quota_blocks_surge: "nginx:1.27|refuses|to create pods. Exceeded quota",
+    readiness_outage: "Ready|readiness probe|from Service web|Ready again|to Service web|Done",
     idle_scale_down: (
-        "autoscaler waits|Deployment web is scaled down to 1 by its autoscaler;|removed|Done"
+        "autoscaler waits|autoscaler scales Deployment web down to 1|remove|Done"
     ),
-    node_group_grows: "No node fits|cloud|added to the cluster|Ready|Done",
-    full_disk: "Evicted|Ready|Settled: node-2 is under DiskPressure|still listed",
-    partition_heals: "You heal|marked Ready|1 pod of coredns is removed|Done",
-    scale_without_manager: "You stop|you scale|Stuck: no controller has acted",
+    node_group_grows: "finds no node|cloud|to the cluster|Ready|Done",
+    full_disk: "evicts|Ready|Settled: node-2 is under DiskPressure|still listed",
+    partition_heals: "You heal|marks node-2 Ready|removes|of web|Done",
+    scale_without_manager: "You stop|You scale|Stuck: no controller has acted",
     missing_config_arrives: "ConfigMap settings|Ready|Done",
     job_gives_up: "exit code 1|BackoffLimitExceeded|Stuck: Job render has failed",
-    quota_lifted: "You delete ResourceQuota|tries again|created|Ready|Done",
+    quota_lifted: "You delete ResourceQuota|tries again|creates|Ready|Done",
 }

@@ -33,14 +33,15 @@ def begin(name, replicas=3, by="chapter"):
 
 
 def step_until(view, kind="ending"):
-    for _ in range(15):
+    # A story that outgrows its 15 chapters drops a few details that Step has already shown.
+    for _ in range(18):
         if view.step().chapters[-1].kind == kind:
             return view
-    pytest.fail(f"no {kind} after 15 steps:\n{view.chapters}")
+    pytest.fail(f"no {kind} after 18 steps:\n{view.chapters}")
 
 
 def assert_tells(view, phrases):
-    titles = "\n".join(chapter.title for chapter in view.chapters)
+    titles = "\n".join(f"{chapter.title}. {chapter.why}" for chapter in view.chapters)
     assert re.search(".*".join(map(re.escape, phrases.split("|"))), titles, re.DOTALL), titles
 
 

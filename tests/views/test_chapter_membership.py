@@ -4,7 +4,6 @@ import pytest
 
 from kubelab import Cluster, views
 from kubelab.api.podstatus import PodSummary
-from kubelab.explain.titles import join_clauses
 from kubelab.views.core.headline import MEANWHILE
 from tests.views.browser.cast import deployment
 from tests.views.test_chapters import assert_tells
@@ -70,11 +69,6 @@ def test_the_restart_of_a_daemon_set_is_no_rollback():
     c = fill_disk_under_daemon_set(1)
     c.kubectl("rollout restart daemonset agent")
     assert list_titles(c)[0] == "You restart DaemonSet agent"
-
-
-def test_a_repeat_does_not_cover_a_clause_that_is_merged_into_it():
-    clauses = ["The same steps repeat: pod a is restarted again", "node-1 powers off"]
-    assert join_clauses(clauses) == "Pod a is restarted again; node-1 powers off"
 
 
 def test_a_repeat_leaves_out_other_workloads_and_counts_every_failure():

@@ -339,6 +339,11 @@ HOLD_REASONS = {
         "{subject} cannot start, because the network of {on} is not ready",
         "for the pod network",
     ),
+    "no runtime": HoldReason(
+        "No runtime",
+        "{subject} cannot be started or stopped while the container runtime of {on} is down",
+        "for the container runtime to come back",
+    ),
     # `volume`. On the claim, or on the ConfigMap or Secret that is missing.
     "mount": _retry("{subject} cannot mount volume {volume}: {message:…}"),
     "sandbox": _retry("{subject} gets no sandbox: {message:…}"),

@@ -385,7 +385,7 @@ class Scheduler(Candidate):
         self.hold(
             Subject("Pod", pod.key),
             "unschedulable",
-            on=self._find_unusable_claim(pod) if "VolumeBinding" in refused_by else None,
+            on=self._find_unusable_claim(pod),
             plugins=refused_by,
             message=message.partition(". ")[0],
         )

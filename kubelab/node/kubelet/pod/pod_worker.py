@@ -309,7 +309,12 @@ class PodWorker:
         """Start a sync pass, or queue one if a pass is in progress."""
         if self.kubelet.runtime.stopped:
             # The runtime's state is unavailable. All pods are synced when it comes back.
+            if not self.settled:
+                for slot in (SETUP, *(f"start/{name}" for name in self.waiting)):
+                    self.release(slot)
+                self.hold("no runtime", "runtime", on=self.kubelet.subject)
             return
+        self.release("runtime")
         if self.ending.begun:
             self.ending.step()
         elif self.settled:
@@ -363,7 +368,7 @@ class PodWorker:
             if not self.network_event_recorded:
                 self.record_event("Warning", "NetworkNotReady", message)
             self.network_event_recorded = True
-            self.hold("network", SETUP, on=Subject("Node", kubelet.node_name))
+            self.hold("network", SETUP, on=kubelet.subject)
             self.retry(SECOND)
             self.end_pass()
             return

@@ -13,11 +13,12 @@ from typing import Any
 
 from kubelab.api import kinds
 from kubelab.api.client.client import Client
-from kubelab.api.objects import Obj, freeze, namespace_of
+from kubelab.api.objects import Obj, freeze, key_of, namespace_of
 from kubelab.api.rest import Response, build_url
 from kubelab.network.dns.corefile import DEFAULT_COREFILE as COREFILE
 from kubelab.network.resolvconf import DNS_IMAGE
 from kubelab.node.proxy.config import render as proxy_configuration
+from kubelab.sim.reasons import Subject
 
 DNS_ADDRESS = "10.96.0.10"
 LABELS = {"k8s-app": "kube-dns"}
@@ -247,6 +248,7 @@ class AddonInstaller(Client):
             obj = self.objects[self.next]
             kind = kinds.get_by_kind(obj["apiVersion"], obj["kind"])
             self.note(kind=kind.kind, name=obj["metadata"]["name"])
+            self.decide(Subject(kind.kind, key_of(obj)), "install")
             if kind.kind == "Node":
                 # The kubelet creates the Node, so only its labels and taints are patched in.
                 self.patch("v1/Node", "", obj["metadata"]["name"], obj, reply="on_installed")

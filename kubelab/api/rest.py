@@ -51,6 +51,8 @@ class Request(NamedTuple):
     # The component that the sender stands in for, and the record of the decision behind a write.
     author: str = ""
     decision: Obj | None = None
+    # The event of the `deletecollection` request that this one is part of.
+    parent_event: int = 0
 
 
 class Response(NamedTuple):

@@ -25,7 +25,8 @@ def get_author(write: Event) -> str:
 
     This is the etcd member itself if it acted on its own, as it does when a lease expires.
     """
-    author = str(write.detail.get("author") or write.target)
+    unrecorded = write.actor if write.verb == "request" else write.target
+    author = str(write.detail.get("author") or unrecorded)
     return "you" if author == "you/etcd" else author
 
 
@@ -33,6 +34,13 @@ def get_decision(event: Event) -> Decision | None:
     """Return the decision that led to a write, or the last one that was made in an event."""
     record = event.detail.get(DECISION_KEY)
     return Decision.from_record(record) if record else None
+
+
+def get_request(trace: Trace, write: Event) -> Event | None:
+    """Return the event in which an API server received the request for a write, if one did."""
+    if number := write.detail.get("request_event"):
+        return trace[int(number) - 1]
+    return write if write.verb == "request" else None
 
 
 def list_messages(trace: Trace, write: Event) -> list[Event]:

@@ -324,6 +324,9 @@ class ClusterAutoscaler(Scheduler):
         group, size = option.group, sizes[option.group.name]
         new = size + option.number
         self.note(group=group.name, size=new, before=size, helps=len(option.pods))
+        self.decide(
+            Subject("", group.name), "add-nodes", count=option.number, pods=len(option.pods)
+        )
         self.promote()
         bounds = f"{new} instead of {size} (max: {group.most})"
         self._record_status_event(
@@ -443,6 +446,8 @@ class ClusterAutoscaler(Scheduler):
         left = [taint for taint in taints if taint["key"] != key]
         if wanted:
             left.append({"key": key, "value": str(self.now // SECOND), "effect": effect})
+        reason = "remove-node" if key == TO_BE_DELETED_TAINT else "mark-unneeded-node"
+        self.decide(Subject("Node", name), reason if wanted else "keep-node", taint=key)
         changed = with_(node, ("spec", "taints"), left)
         self.update(freeze(changed), reply=reply, context=(name,))
 
@@ -470,6 +475,7 @@ class ClusterAutoscaler(Scheduler):
             else []
         )
         self.note(node=name, pods=len(pods))
+        self.decide(Subject("Node", name), "remove-node")
         if not pods:
             self._delete_node(name, leaving)
             return

@@ -25,6 +25,7 @@ from kubelab.api.objects import EMPTY, Obj, freeze, get, uid_of
 from kubelab.api.rest import Response
 from kubelab.node.runtime.hosted import HostedProgram
 from kubelab.sim.kernel import Event
+from kubelab.sim.reasons import Subject
 
 if TYPE_CHECKING:
     from kubelab.node.runtime.process import Process
@@ -86,6 +87,7 @@ class DeviceDriver(Client):
             if known["spec"]["pool"]["name"] == self.node and self._is_own_slice(known):
                 if known["spec"].get("devices") != devices:
                     self.note(publishes=self.count)
+                    self.decide(Subject("Node", self.node), "publish-devices", count=self.count)
                     spec = {**known["spec"], "devices": devices}
                     self.update(freeze({**known, "spec": spec}), reply="on_published")
                 return
@@ -109,6 +111,7 @@ class DeviceDriver(Client):
             "controller": True,
         }
         self.note(publishes=self.count)
+        self.decide(Subject("Node", self.node), "publish-devices", count=self.count)
         self.create(
             freeze(
                 {

@@ -38,6 +38,7 @@ from kubelab.api.objects import (
 from kubelab.network.payloads import HttpRequest, HttpResponse
 from kubelab.node.runtime.arguments import get_option
 from kubelab.sim.kernel import SECOND, RoutineTimer
+from kubelab.sim.reasons import Subject
 
 if TYPE_CHECKING:
     from kubelab.node.runtime.process import Process
@@ -246,6 +247,7 @@ class IngressNginx(Proxy, Candidate):
                 f'"updating Ingress status" namespace="{namespace_of(ingress)}" '
                 f'ingress="{name_of(ingress)}"'
             )
+            self.decide(Subject("Ingress", key_of(ingress)), "publish-ingress-address")
             status = freeze({"ingress": self.addresses()})
             self.update(with_(ingress, ("status", "loadBalancer"), status), "status")
 

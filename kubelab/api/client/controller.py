@@ -425,9 +425,12 @@ class Controller:
         """
         if self.key:
             self.queue.hold(self.key)
+        world = self.process.world
+        if world.decision is None or world.decision["actor"] != self.get_actor():
+            world.decision = self.build_decision("reconcile")
         return {
             "reply": f"controllers.{self.name}.answered",
-            "context": (self.key, reply, context, informer, doomed, self.process.world.decision),
+            "context": (self.key, reply, context, informer, doomed, world.decision),
             "user": self.user,
         }
 

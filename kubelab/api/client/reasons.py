@@ -53,6 +53,7 @@ REASONS = {
         "increments the collision count of {resource}",
         "a generated name is already taken",
     ),
+    "reconcile": Reason("", "reconciles {resource}"),
     "report-status": Reason("", "updates the status of {resource}"),
     # Controllers that maintain a number of pods.
     "create-pods": Reason(
@@ -585,6 +586,71 @@ REASONS = {
     "type-check-policy": Reason(
         "type-check the expressions", "type-checks the CEL expressions in policy {key}"
     ),
+    # The scheduler.
+    "bind-to-only-node": Reason("", "assigns pod {key} to {node}", "it is the only node that fits"),
+    "bind-to-best-node": Reason(
+        "",
+        "assigns pod {key} to {node}",
+        "it has the highest score of the {fitting} nodes that passed the filters",
+    ),
+    "bind-to-tied-node": Reason(
+        "",
+        "assigns pod {key} to {node}",
+        "it is a random choice among the {tied} nodes with the highest score",
+    ),
+    "bind-to-nominated-node": Reason(
+        "", "assigns pod {key} to {node}", "the pod was nominated for that node and now fits"
+    ),
+    "report-unschedulable": Reason("", "cannot schedule pod {key}", "{message:…}", ": "),
+    "preempt": Reason(
+        "", "preempts pod {victim} on {node}", "pod {key} has a higher priority and fits on no node"
+    ),
+    # The kubelet.
+    "register-node": Reason("", "registers {key}"),
+    "report-node-status": Reason("", "reports the status of {key}"),
+    "report-pod-status": Reason("", "reports the status of pod {key}"),
+    "restore-pod-status": Reason(
+        "", "reports the status of pod {key} again", "its stored {condition} condition is wrong"
+    ),
+    "pass-probe": Reason(
+        "", "accepts container {container} of pod {key}", "its {probe} probe succeeded"
+    ),
+    "fail-readiness-probe": Reason(
+        "",
+        "marks pod {key} as not ready",
+        "the readiness probe of container {container} failed {count:time} in a row: {output:…}",
+    ),
+    "kill-unhealthy-container": Reason(
+        "",
+        "kills container {container} of pod {key}",
+        "its {probe} probe failed {count:time} in a row: {output:…}",
+    ),
+    "kill-changed-container": Reason(
+        "", "restarts container {container} of pod {key}", "its image changed"
+    ),
+    "kill-resized-container": Reason(
+        "", "restarts container {container} of pod {key}", "its resizePolicy requires that"
+    ),
+    "kill-after-hook": Reason(
+        "", "kills container {container} of pod {key}", "its postStart hook failed"
+    ),
+    "terminate-pod": Reason("", "stops pod {key}", "{why}"),
+    "evict-pod": Reason("", "evicts pod {key}", "{message:…}", ": "),
+    "remove-pod": Reason("", "removes pod {key}", "it was deleted and its containers have stopped"),
+    "create-mirror-pod": Reason("", "creates mirror pod {key}", "it runs that static pod"),
+    "delete-mirror-pod": Reason("", "deletes mirror pod {key}", "its static pod is gone"),
+    # Add-ons.
+    "install": Reason("", "installs {resource}"),
+    "publish-devices": Reason("", "publishes the {count:device} of {key}"),
+    "publish-ingress-address": Reason("", "publishes its address in the status of Ingress {key}"),
+    "add-nodes": Reason(
+        "", "adds {count:node} to group {key}", "{pods:pending pod} would then fit"
+    ),
+    "remove-node": Reason("", "removes {key}", "the cluster has not needed it for a while"),
+    "mark-unneeded-node": Reason(
+        "", "taints {key} as a candidate for removal", "the cluster does not need it"
+    ),
+    "keep-node": Reason("", "removes its taint {taint} from {key}"),
     # Leader election.
     "wait-for-lease": Reason("wait", "stands by", "{holder} holds Lease {key}"),
     "take-over-lease": Reason(

@@ -14,7 +14,7 @@ from __future__ import annotations
 from typing import TYPE_CHECKING
 
 from kubelab.api import durations, kinds
-from kubelab.api.objects import get
+from kubelab.api.objects import Obj, get
 from kubelab.api.rest import Response, build_url
 from kubelab.control_plane.scheduler.backend import cluster_events
 from kubelab.control_plane.scheduler.backend.cache import NodeInfo
@@ -47,6 +47,7 @@ class BindingCycle:
     """The state of one pod's binding cycle."""
 
     __slots__ = (
+        "decision",
         "events",
         "failed",
         "node",
@@ -59,7 +60,10 @@ class BindingCycle:
         "writes",
     )
 
-    def __init__(self, queued: QueuedPodInfo, pod: PodInfo, node: str) -> None:
+    def __init__(
+        self, queued: QueuedPodInfo, pod: PodInfo, node: str, decision: Obj | None
+    ) -> None:
+        self.decision = decision
         self.queued = queued
         self.pod = pod
         self.node = node
@@ -86,7 +90,9 @@ class Binder:
 
     def begin(self, queued: QueuedPodInfo, pod: PodInfo, node: NodeInfo, cycle: CycleState) -> None:
         """Run Reserve and Permit in the event that chose the node, and then start PreBind."""
-        binding = self.in_progress[pod.key] = BindingCycle(queued, pod, node.name)
+        binding = self.in_progress[pod.key] = BindingCycle(
+            queued, pod, node.name, self.scheduler.world.decision
+        )
         writes: list[PendingPatch] = []
         waits_for: list[str] = []
         quiet = True
@@ -194,7 +200,7 @@ class Binder:
             self._bind(binding)
             return
         scheduler.note(binds=[f"{write.kind} {write.name}" for write in binding.writes])
-        binding.open = len(binding.writes)
+        binding.open, scheduler.world.decision = len(binding.writes), binding.decision
         scheduler.write(binding.writes, "binder.on_pre_bind_response", pod.key)
         binding.timer = scheduler.after(
             scheduler.settings.bind_timeout_seconds, "volumes_overdue", pod.key, background=True
@@ -257,7 +263,14 @@ class Binder:
             self.fail(binding, str(error))
             return
         path = build_url(kinds.get_by_qualified_name("v1/Pod"), pod.namespace, pod.name, "binding")
-        scheduler.request("POST", path, body=body, reply="binder.on_bound", context=(pod.key,))
+        scheduler.request(
+            "POST",
+            path,
+            body=body,
+            reply="binder.on_bound",
+            context=(pod.key,),
+            decision=binding.decision,
+        )
 
     def on_bound(self, response: Response, key: str) -> None:
         """Handle the API server's response to the binding request."""

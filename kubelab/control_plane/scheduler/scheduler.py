@@ -29,7 +29,7 @@ from kubelab.control_plane.scheduler.backend.scheduling_queue import (
 )
 from kubelab.control_plane.scheduler.binding import Binder
 from kubelab.control_plane.scheduler.config import configuration as config
-from kubelab.control_plane.scheduler.decision import Decision
+from kubelab.control_plane.scheduler.decision import NOMINATED, Decision
 from kubelab.control_plane.scheduler.decision_history import DecisionHistory
 from kubelab.control_plane.scheduler.eventhandlers import KINDS, EventHandlers, InformerLister
 from kubelab.control_plane.scheduler.framework.interface import CycleState, Handle, PendingPatch
@@ -323,7 +323,22 @@ class Scheduler(Candidate):
         self.queue.remove(pod.key)
         self.release(Subject("Pod", pod.key))
         self.promote()
+        self._decide_on_node(decision)
         self.binder.begin(queued, pod, chosen, cycle)
+
+    def _decide_on_node(self, result: Decision) -> None:
+        """Record why a scheduling cycle chose its node."""
+        tied = result.totals.count(max(result.totals)) if result.totals else 0
+        if result.unchecked == NOMINATED:
+            reason = "bind-to-nominated-node"
+        elif len(result.feasible) > 1:
+            reason = "bind-to-tied-node" if tied > 1 else "bind-to-best-node"
+        else:
+            reason = "bind-to-only-node"
+        fitting = len(result.feasible)
+        self.decide(
+            Subject("Pod", result.pod), reason, node=result.node, fitting=fitting, tied=tied
+        )
 
     def _handle_fit_error(
         self, queued: QueuedPodInfo, cycle: CycleState, outcome: ScheduleResult
@@ -394,6 +409,7 @@ class Scheduler(Candidate):
         self.record_event(
             pod, "Warning", "FailedScheduling", truncate_message(message), "Scheduling"
         )
+        self.decide(Subject("Pod", pod.key), "report-unschedulable", message=message)
         self._patch_condition(current, reason, message, nominated)
         self._schedule_backoff_flush(background=None if denied else True)
         self._schedule_unschedulable_flush()

@@ -42,6 +42,9 @@ class HostedController(Controller):
         self.name = process.agent
         super().__init__(process)
 
+    def get_actor(self) -> str:
+        return self.process.name
+
 
 @dataclass(frozen=True)
 class ReplaceControllers:

@@ -289,7 +289,8 @@ class EvictionManager:
         worker.record_event("Warning", "Evicted", message)
         worker.status_override = ("Failed", "Evicted", message)
         worker.disrupted = message
-        worker.terminate("it is being evicted", grace_seconds)
+        decision = worker.decide("evict-pod", message=message)
+        worker.terminate("it is being evicted", grace_seconds, decision)
 
 
 def _has_storage_limit(pod: Obj) -> bool:

@@ -26,6 +26,7 @@ from kubelab.node.kubelet import config, static_pod_defaults
 from kubelab.node.kubelet.pod.pod_worker import PodWorker
 from kubelab.node.kubelet.static_pod_defaults import SOURCE, is_static
 from kubelab.node.runtime.filesystem.disk import normalize_path
+from kubelab.sim.reasons import Subject
 
 if TYPE_CHECKING:
     from kubelab.node.kubelet.kubelet import Kubelet
@@ -206,6 +207,7 @@ class StaticPods:
         if mirror is not None:
             if worker is None or not worker.mirror:
                 kubelet.note(mirror=key, does="deletes a mirror pod whose static pod is gone")
+                kubelet.decide(Subject("Pod", key), "delete-mirror-pod")
                 uid = self.asked[key] = mirror["metadata"]["uid"]
                 options = {"gracePeriodSeconds": 0, "preconditions": {"uid": uid}}
                 kubelet.delete(
@@ -218,6 +220,7 @@ class StaticPods:
                 )
         elif worker is not None and not worker.ending.begun:
             kubelet.note(mirror=key, does="creates the mirror pod for a static pod")
+            kubelet.decide(Subject("Pod", key), "create-mirror-pod")
             self.asked[key] = ""
             kubelet.create(
                 self._build_mirror(worker.pod), reply="static.on_mirror_response", context=(key,)

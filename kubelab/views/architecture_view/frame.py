@@ -127,7 +127,7 @@ def _read_state(cluster: ClusterLike, index: Index, moment: int, event: Event | 
     tree = store.ObjectTree(snapshot, pods, subject, written if has_happened else None)
     rows = tree.list_rows(selection, colors)
     if event and has_happened and steps.is_write(event) and written is None:
-        rows = [store.build_plain_key_row(cluster.trace, event), *rows]
+        rows = [store.build_plain_key_row(event), *rows]
 
     pods_by_node: dict[str, list[Obj]] = {}
     for pod in pods:

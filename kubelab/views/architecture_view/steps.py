@@ -7,28 +7,25 @@ they are the watch event or the response that prompted it.
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterator
+from collections.abc import Callable
 from typing import TypedDict
 
 from kubelab.api.clusterlike import ClusterLike
 from kubelab.explain.actions import REJECTION_CODES, is_user_action
 from kubelab.explain.milestones import read_object
 from kubelab.explain.transitions import summarize_update
+from kubelab.explain.writers import iter_causes, list_messages
 from kubelab.sim.kernel import SECOND, Event
 from kubelab.sim.links import get_role
 from kubelab.sim.trace import Trace
-from kubelab.views.core.decisions import find_collection_request, is_decision, is_refusal
+from kubelab.views.core.decisions import is_decision, is_refusal
 from kubelab.views.core.evidence import Fact, cite
 from kubelab.views.core.landing import find_decision_for_write
 
 BACKGROUND_KINDS = ("Lease", "Event")
 BACKGROUND_KEYS = ("/registry/leases/", "/registry/events/", "/registry/masterleases/", "compact_")
-# The calls with which a client asks etcd to write.
-WRITE_CALLS = ("txn", "put", "delete_range", "lease_revoke")
 # Decisions that a component takes from its work queue, shortly after a message filled the queue.
 QUEUED = ("sync", "schedule_one")
-# How many causes to follow. Raft and retried transactions lengthen the chain of a write.
-MAX_CAUSES = 16
 
 
 class Hop(TypedDict):
@@ -105,15 +102,6 @@ def build_step_filter(cluster: ClusterLike, by: str, options: object) -> Callabl
     return is_stop
 
 
-def iter_causes(trace: Trace, event: Event) -> Iterator[Event]:
-    """Yield an event and then its causes, nearest first."""
-    for _ in range(MAX_CAUSES):
-        yield event
-        if not event.cause:
-            return
-        event = trace[event.cause - 1]
-
-
 def _is_notable_update(trace: Trace, write: Event) -> bool:
     """Whether an update comes from the user or a decision, and is more than a status count."""
     for message in get_step_messages(trace, write)[:1]:
@@ -182,17 +170,7 @@ def get_display_name(component: str) -> str:
 def get_step_messages(trace: Trace, event: Event) -> list[Event]:
     """Return the messages that a step draws, in the order in which they were delivered."""
     if is_write(event):
-        call = None
-        for cause in iter_causes(trace, event):
-            if call is None and cause.target.startswith("etcd") and cause.verb == "expire":
-                return []
-            if call is None and cause.verb in WRITE_CALLS:
-                call = cause
-                if get_role(call.actor) != "apiserver":
-                    break
-            elif call is not None and cause.verb == "request":
-                return [find_collection_request(trace, cause), call]
-        return [call] if call else []
+        return list_messages(trace, event)
     if event.verb in QUEUED and event.cause:
         cause = trace[event.cause - 1]
         event = cause if event.ns - cause.ns <= SECOND else event

@@ -12,9 +12,8 @@ from kubelab.api.status_conditions import get_condition
 from kubelab.explain.past import find_object
 from kubelab.sim.kernel import Event
 from kubelab.sim.plurals import get_natural_sort_key
-from kubelab.sim.trace import Trace
 from kubelab.sim.tree import VIEW_CACHE_LIMIT, memoize_by_identity
-from kubelab.views.architecture_view.steps import get_step_messages, is_write, iter_causes
+from kubelab.views.architecture_view.steps import is_write
 from kubelab.views.cluster_view.frame import get_pod_state
 from kubelab.views.core.evidence import Fact, cite, cite_object, compute
 from kubelab.views.core.facts import list_other_owners
@@ -219,12 +218,10 @@ def _is_system_object(identity: Identity) -> bool:
     return identity[1] == "kube-system" or identity[2] == "kubernetes"
 
 
-def build_plain_key_row(trace: Trace, event: Event) -> Row:
+def build_plain_key_row(event: Event) -> Row:
     """Describe a write to a key that holds no API object."""
     key, change = cite(event, "key"), cite(event, "change")
-    expired = not get_step_messages(trace, event) and any(
-        cause.verb == "expire" for cause in iter_causes(trace, event)
-    )
+    expired = bool(event.detail.get("expired"))
     return {
         **_build_text_row(str(key["value"]), [key, change]),
         "name": str(key["value"]),

@@ -16,6 +16,7 @@ from kubelab.api.status_conditions import get_condition
 from kubelab.explain.actions import is_user_action
 from kubelab.explain.outages import Outages, list_stopped_components
 from kubelab.explain.past import find_object
+from kubelab.explain.writers import get_request
 from kubelab.sim.kernel import Event
 from kubelab.sim.links import get_role
 from kubelab.sim.plurals import get_natural_sort_key
@@ -308,7 +309,7 @@ def _describe_rejection(trace: Any, event: Event) -> dict[str, Any]:
     """Describe the request that the API server rejects in an event, if there is one."""
     if not is_refusal(event):
         return {"refused": "", "rejection": []}
-    request = story.get_refused_request(trace, event).detail
+    request = (get_request(trace, event) or event).detail
     # An eviction or a binding is created, not the pod that it names.
     part = request.get("subresource") if request.get("verb") == "create" else ""
     subject = part or request.get("kind") or ""

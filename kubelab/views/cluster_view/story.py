@@ -19,12 +19,13 @@ from kubelab.api.podstatus import PodSummary, is_true
 from kubelab.api.status_conditions import get_condition
 from kubelab.control_plane.controllers.narration import ACTORS
 from kubelab.explain.past import find_object
+from kubelab.explain.writers import get_author, get_decision, get_request
 from kubelab.sim.kernel import Event
+from kubelab.sim.reasons import DECISION_KEY
 from kubelab.sim.trace import Trace
 from kubelab.sim.tree import VIEW_CACHE_LIMIT, memoize_by_identity
 from kubelab.views.core.decisions import (
     describe_action,
-    find_collection_request,
     is_decision,
     is_refusal,
 )
@@ -33,8 +34,6 @@ from kubelab.views.core.palette import get_actor, get_label
 
 # The maximum number of events to search, and the maximum number of object cards.
 MAX_SEARCHED_EVENTS, MAX_CARDS = 4_000, 4
-# How many causes to follow back, because one reconciliation can send a series of requests.
-MAX_REQUEST_CAUSES = 16
 # The components on a node, and how many causes to follow back to find the pod they act on.
 ON_NODES, MAX_POD_CAUSES = ("kubelet/", "runtime/"), 4
 WRITES = ("txn", "put", "delete_range", "apply", "change")
@@ -95,7 +94,7 @@ def get_actor_name(trace: Any, event: Event) -> str:
     if event.target == "faults":
         return "you"
     if is_refusal(event):
-        return _get_sender(trace, get_refused_request(trace, event))
+        return _get_author_name(trace, event)
     controller = event.detail.get("controller")
     if controller and controller == event.detail.get("stand_in"):
         return str(event.target)
@@ -138,14 +137,16 @@ def find_writes(cluster: ClusterLike, since: int, event: int) -> list[Write]:
                 caption = str(detail["change"])
                 out.append(Write(item.id, detail["kind"], full, item.actor, caption))
             continue
-        request = _find_client_request(trace, item)
+        request = get_request(trace, item)
         kind = str(request.detail.get("kind") or "") if request is not None else ""
         if request is None or kind in HIDDEN_KINDS:
             continue
         name = str(detail["key"]).split("/")
         full = "/".join(name[-2:]) if request.detail.get("namespace") else name[-1]
         out.append(
-            Write(item.id, kind, full, _get_sender(trace, request), _classify_write(item, request))
+            Write(
+                item.id, kind, full, _get_author_name(trace, item), _classify_write(item, request)
+            )
         )
     return out
 
@@ -162,54 +163,28 @@ def filter_visible_writes(moment: Any, before: Any, found: list[Write]) -> list[
     return [write for write in found if is_visible(write)] or found
 
 
-def _find_request(trace: Any, event: Event) -> Event | None:
-    """Return the API request that caused an event."""
-    at = event
-    while at.cause:
-        before: Event = trace[at.cause - 1]
-        at = before
-        if at.verb == "request":
-            return at
-    return None
+def _cite_author(write: Event) -> Fact:
+    """Cite who asked for a write: the controller, if there is one, or else the component."""
+    decision = get_decision(write)
+    if decision is not None and decision.actor != get_author(write):
+        return cite(write, DECISION_KEY, "actor")
+    return cite(write, "author" if "author" in write.detail else "actor")
 
 
-def _find_client_request(trace: Trace, event: Event) -> Event | None:
-    """Return the request behind an event, looking through those that delete a collection."""
-    request = _find_request(trace, event)
-    return find_collection_request(trace, request) if request else None
+def _get_author_name(trace: Trace, write: Event) -> str:
+    """Name the author of a write as `get_actor_name` names the actor of an event."""
+    author, decision = get_author(write), get_decision(write)
+    if decision is None:
+        return author
+    if decision.actor != author:
+        return f"controller/{decision.actor}"
+    is_operator = author.startswith("operator/")
+    return get_actor_name(trace, trace[decision.event - 1]) if is_operator else author
 
 
-def get_refused_request(trace: Any, refusal: Event) -> Event:
-    """Return the request that an API server rejects in an event.
-
-    An update is validated only after the old object has been read, so the event that carries the
-    rejection can be a response from etcd.
-    """
-    return refusal if refusal.verb == "request" else _find_request(trace, refusal) or refusal
-
-
-def _cite_sender(trace: Any, request: Event) -> Fact:
-    """Cite the sender of a request: the controller, if there is one, or else the component."""
-    at: Event | None = request
-    for _ in range(MAX_REQUEST_CAUSES):
-        at = trace[at.cause - 1] if at is not None and at.cause else None
-        if at is None:
-            break
-        if at.target == request.actor and at.detail.get("controller"):
-            # A class of the user's runs in a component that is named after it.
-            return cite(request, "actor") if "stand_in" in at.detail else cite(at, "controller")
-    return cite(request, "actor")
-
-
-def _get_sender(trace: Any, request: Event) -> str:
-    sender = _cite_sender(trace, request)
-    return f"controller/{sender['value']}" if "controller" in sender["field"] else sender["value"]
-
-
-def cite_request(trace: Any, event: Event) -> list[Fact]:
+def cite_request(trace: Trace, event: Event) -> list[Fact]:
     """Cite the sender and the receiver of the request behind a write or a rejection."""
-    request = find_collection_request(trace, get_refused_request(trace, event))
-    return [_cite_sender(trace, request), cite(request, "target")]
+    return [_cite_author(event), cite(get_request(trace, event) or event, "target")]
 
 
 def get_trace_names(actor: str) -> tuple[str, ...]:
@@ -218,7 +193,9 @@ def get_trace_names(actor: str) -> tuple[str, ...]:
     if role == "you":
         return actor, "you", "you/*", "faults"
     # A fault that affects a whole machine names the node, and is drawn at its kubelet.
-    return (actor, name) if role in ("controller", "kubelet") else (actor,)
+    if role == "kubelet":
+        return actor, name
+    return (actor, name, f"operator/{name}") if role == "controller" else (actor,)
 
 
 def cite_fault_target(event: Event, actor: str) -> list[Fact]:

@@ -18,6 +18,7 @@ from kubelab.explain.past import find_object
 from kubelab.explain.transitions import get_replica_failure
 from kubelab.sim import templates
 from kubelab.sim.kernel import Event
+from kubelab.sim.reasons import get_reason
 from kubelab.views.core.cursor import Cursor, get_time_ns
 from kubelab.views.core.decisions import describe_action, is_decision, is_refusal
 from kubelab.views.core.desk import get_desk
@@ -119,11 +120,12 @@ def describe_event(cluster: ClusterLike, focus: int, sentence: str = "") -> dict
         return {"actor": "you", "who": "", "text": text, **split_sentence(text)}
     event = cluster.trace[focus - 1]
     text = sentence or narrate(cluster, event)
-    if event.detail.get("controller") == "replicaset" and " creates " in text:
+    reason = get_reason(event.detail)
+    if event.detail.get("controller") == "replicaset" and reason == "create-pods":
         owner = find_object(cluster.at(event=focus), "ReplicaSet", str(event.detail.get("key")))
         if owner and get_replica_failure(owner):
             text = text.replace(" creates ", " tries again to create ", 1)
-    if "controller" in event.detail and " creates " in text and "pod" in text:
+    if reason in ("create-pods", "create-job-pods", "create-stateful-pod", "move-daemon-pods"):
         namespace = str(event.detail.get("key")).partition("/")[0]
         later = cluster.trace[focus : focus + MAX_REQUEST_EVENTS]
         is_refused = any(one.cause == focus and is_refusal(one) for one in later)

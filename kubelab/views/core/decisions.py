@@ -8,9 +8,10 @@ from __future__ import annotations
 
 from kubelab.api.client.reasons import IDLE
 from kubelab.explain.actions import REJECTION_CODES
+from kubelab.explain.writers import get_decision
 from kubelab.sim.kernel import Event
 from kubelab.sim.links import get_role
-from kubelab.sim.trace import Trace
+from kubelab.sim.reasons import get_reason
 
 # The actions of a container runtime and of a program in a pod. Their other verbs are replies.
 RUNTIME_CALLS = ("run_pod_sandbox", "pull_image", "start_container", "stop_container", "kill")
@@ -26,9 +27,17 @@ RUNTIME_WORDS = {
 # The reasons for which a container waits or ends without having failed.
 ROUTINE_REASONS = ("", "ContainerCreating", "PodInitializing", "Completed")
 METHOD_VERBS = {"POST": "create", "PUT": "change", "PATCH": "change", "DELETE": "delete"}
-# The noun for the objects that each controller counts in actions such as `create 3`.
+# The decisions whose act counts pods, and the noun for what other controllers count.
+POD_COUNT_REASONS = (
+    "create-pods",
+    "delete-pods",
+    "create-job-pods",
+    "delete-job-pods",
+    "delete-pods-of-ending-job",
+    "delete-old-daemon-pods",
+    "delete-terminated-daemon-pods",
+)
 COUNTED_NOUNS = {
-    **dict.fromkeys(("replicaset", "replication", "daemonset", "statefulset", "job"), "pod"),
     "endpointslice": "slice",
     "endpoints": "object",
     "root-ca-certificate-publisher": "ConfigMap",
@@ -64,7 +73,7 @@ def is_decision(event: Event) -> bool:
     if role == "scheduler":
         return verb == "schedule_one" and bool(detail.get("pod")) and not detail.get("skipped")
     if role in ("controller-manager", "operator"):
-        if detail.get("controller") == "job" and detail.get("act") in ("complete", "failed"):
+        if get_reason(detail) in ("complete-job", "complete-empty-job", "fail-job"):
             # It ends a Job only once its pods' finalizers are gone, and so upon a response.
             return True
         # The Endpoints controller only duplicates the EndpointSlices for older clients.
@@ -117,7 +126,7 @@ def describe_action(event: Event) -> tuple[str, str]:
             word = "shutdown ends on"
         return word.replace("_", " "), str(detail.get("node") or next(iter(parts), ""))
     if role in ("controller-manager", "operator") and detail.get("act"):
-        if "removed" in detail and "added" not in detail and "taints" in str(detail["act"]):
+        if get_reason(detail) == "remove-taints":
             # The action lists the taints that remain, which would read as adding them.
             return f"remove taints: {', '.join(detail['removed'])}", ""
         # The only thing that the taint eviction controller plans is an eviction.
@@ -157,23 +166,14 @@ def _get_reported_status(event: Event) -> str:
     return "Completed" if ended and event.detail.get("call") == "start_container" else phase
 
 
-def find_collection_request(trace: Trace, request: Event) -> Event:
-    """Return the `deletecollection` request that a request is part of, or else the request."""
-    if request.actor == request.target and request.cause:
-        for number in reversed(trace.get_causal_chain(request.cause)):
-            cause = trace[number - 1]
-            if cause.verb == "request" and cause.actor != cause.target:
-                return cause if cause.detail.get("verb") == "deletecollection" else request
-    return request
-
-
 def _get_counted_noun(event: Event) -> str:
     """Return the noun for a controller's count, such as "pods" for a ReplicaSet's `create 3`."""
-    words = str(event.detail["act"]).split()
-    if len(words) != 2 or not words[1].isdigit():
+    decision = get_decision(event)
+    if decision is None:
         return ""
-    noun = COUNTED_NOUNS.get(str(event.detail.get("controller")), "")
-    if noun == "pod" and words[0] == "create" and "desired" not in event.detail:
+    if decision.reason == "create-remaining-pods":
         # A later batch is part of the number that the reconciliation has already announced.
         return "remaining"
-    return noun + "s" if noun and words[1] != "1" else noun
+    if decision.reason in POD_COUNT_REASONS:
+        return "pod" if decision.values["count"] == 1 else "pods"
+    return COUNTED_NOUNS.get(decision.actor, "")

@@ -11,7 +11,9 @@ from collections.abc import Callable
 from typing import Any
 
 from kubelab.explain.chapter import Chapter
+from kubelab.explain.writers import get_decision, get_request
 from kubelab.sim.kernel import Event
+from kubelab.sim.reasons import get_reason
 from kubelab.sim.trace import Trace
 from kubelab.views.core.decisions import is_decision
 
@@ -68,8 +70,9 @@ class DecisionEffects:
                     self.newest = event.id
             elif event.cause in self._own and event.verb not in BOUNDARY_VERBS:
                 self._own.add(event.id)
-                if _is_write(event):
-                    self.writes.append(event.id)
+            received = event.detail.get("request_event") or event.detail.get("call_event")
+            if received in self._own and _is_write(event):
+                self.writes.append(event.id)
         self.done = self._seen < len(trace)
         if self.done:
             self._own = set()
@@ -101,7 +104,7 @@ class DecisionEffects:
 
 def are_alike(trace: Any, one: Event, other: Event) -> bool:
     """Check whether two decisions do the same thing to different objects, for the same reason."""
-    if not _is_same_action(one, other) or _get_act_verb(one) != _get_act_verb(other):
+    if not _is_same_action(one, other) or _get_act_reason(one) != _get_act_reason(other):
         return False
     if _is_effect_of(trace, other, one):
         return False
@@ -118,9 +121,9 @@ def _is_effect_of(trace: Trace, event: Event, earlier: Event) -> bool:
     return cause == earlier.id
 
 
-def _get_act_verb(event: Event) -> str:
-    """Return what a controller decided to do, such as `create` or `wait`."""
-    return str(event.detail.get("act", "")).partition(" ")[0]
+def _get_act_reason(event: Event) -> str:
+    """Return why a controller acts. Other components' decisions are alike whatever the reason."""
+    return get_reason(event.detail) if "act" in event.detail else ""
 
 
 def _is_same_action(one: Event, other: Event) -> bool:
@@ -147,21 +150,11 @@ def _find_causing_decision(trace: Any, event: Event) -> int:
     return 0
 
 
-def find_decision_for_write(trace: Any, event: Event) -> int:
-    """Return the decision that caused a write, or 0 if there is none, as for a routine status
-    update.
-    """
-    if is_decision(event):
-        return event.id
-    at = event
-    while at.cause:
-        before: Event = trace[at.cause - 1]
-        at = before
-        if is_decision(at):
-            return int(at.id)
-        if at.verb in BOUNDARY_VERBS:
-            return 0
-    return 0
+def find_decision_for_write(trace: Trace, event: Event) -> int:
+    """Return the step that asked for a write, or 0 if there is none, as for a routine status."""
+    request, decision = get_request(trace, event), get_decision(event)
+    numbers = (event.id, request.cause if request else 0, decision.event if decision else 0)
+    return next((number for number in numbers if number and is_decision(trace[number - 1])), 0)
 
 
 def is_in_same_step(trace: Any, decision: int, focus: int) -> bool:

@@ -15,9 +15,8 @@ from functools import lru_cache, partial
 from kubelab.api.clusterlike import ClusterLike
 from kubelab.api.objects import get
 from kubelab.explain.index import MAX_SCANNED_EVENTS
-from kubelab.explain.writers import iter_causes
+from kubelab.explain.writers import get_decision
 from kubelab.sim.kernel import Event
-from kubelab.sim.trace import Trace
 from kubelab.views.core.palette import SYSTEM_TONE, WORKLOAD_TONES
 
 TOP_LEVEL_KEYS = tuple(
@@ -45,12 +44,10 @@ def _get_stored_owner(obj: object) -> str:
     return ""
 
 
-def _find_reconciled_key(trace: Trace, write: Event) -> str:
+def _find_reconciled_key(write: Event) -> str:
     """Name the object for which an operator made a write. etcd may have compacted the value."""
-    for cause in iter_causes(trace, write):
-        if cause.verb == "sync":
-            return str(cause.detail.get("key", "")) if cause.target.startswith("operator/") else ""
-    return ""
+    decision = get_decision(write)
+    return decision.subject.key if decision and decision.actor.startswith("operator/") else ""
 
 
 class WorkloadColors:
@@ -104,7 +101,7 @@ class WorkloadColors:
         for event in trace.iter_from(start):
             if event.detail.get("change") == "create":
                 if (key := str(event.detail.get("key"))).startswith(KEYS):
-                    self.add(key, partial(_find_reconciled_key, trace, event))
+                    self.add(key, partial(_find_reconciled_key, event))
         self.newest = trace[len(trace) - 1]
 
 

@@ -4,7 +4,9 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
+from kubelab.api.client.reasons import IDLE
 from kubelab.sim.kernel import SECOND, Event
+from kubelab.sim.reasons import get_reason
 from kubelab.views.core.palette import get_actor
 
 # When markers are too close together, the one whose label comes first here is drawn.
@@ -22,6 +24,11 @@ INTERVENTIONS = {
 }
 # The components whose names end with the name of their node.
 NODE_ROLES = ("kernel", "runtime", "kubelet", "kube-proxy", "kube-network-policies")
+REASON_MARKERS = {
+    **dict.fromkeys(("autoscale", "autoscale-down", "autoscale-stabilized"), "HPA"),
+    "create-replica-set": "rollout",
+    "mark-node-unknown": "NotReady",
+}
 
 
 def get_marker_label(event: Event) -> str:
@@ -40,16 +47,9 @@ def get_marker_label(event: Event) -> str:
         return "probe" if has_failed and "probe" in detail else ""
     if target.startswith("runtime/"):
         return "exit" if "ended" in detail else ""
-    controller, act = str(detail.get("controller")), str(detail.get("act") or "")
-    if act in ("", "—"):
-        return ""
-    if controller == "horizontalpodautoscaler":
-        return "HPA" if act.startswith("resize") else ""
-    if controller == "deployment":
-        return "rollout" if act.startswith("create") else ""
-    if controller == "node-lifecycle":
-        return "NotReady" if act == "set Ready to Unknown" else ""
-    return "endpoints" if controller == "endpointslice" else ""
+    if detail.get("controller") == "endpointslice" and detail.get("act", IDLE) != IDLE:
+        return "endpoints"
+    return REASON_MARKERS.get(get_reason(detail), "") if "act" in detail else ""
 
 
 def list_marker_texts(event: Event, others: Sequence[Event], shown: str) -> list[str]:

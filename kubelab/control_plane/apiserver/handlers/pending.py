@@ -108,7 +108,9 @@ class PendingRequest:
     @property
     def origin(self) -> Origin:
         """Who wants the request, and why."""
-        return Origin(self.request.author or self.client, self.request.decision, self.asked or 0)
+        request = self.request
+        received = request.parent_event or self.asked or 0
+        return Origin(request.author or self.client, request.decision, received)
 
     def record_stage(self, gate: str, compared: str = "") -> None:
         """Record that the request passed a stage, and what that stage checked."""

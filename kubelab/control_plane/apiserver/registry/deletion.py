@@ -280,10 +280,11 @@ def delete_collection(server: APIServer, pending: PendingRequest) -> Response:
         for obj in cache.list_objects(route.namespace)
         if labels.matches(labels_of(obj)) and fields.matches(obj)
     ]
+    author, decision, received, _ = pending.origin
     for obj in selected:
         path = build_url(route.kind, get(obj, "metadata", "namespace", default=""), name_of(obj))
         request = Request("DELETE", path, query, EMPTY, pending.request.body, pending.request.user)
-        request = request._replace(author=pending.origin.author, decision=pending.request.decision)
+        request = request._replace(author=author, decision=decision, parent_event=received)
         server.send(server.name, "request", server.name, 0, request)
     items = [get_list_watch.to_list_item(route.kind, obj) for obj in selected]
     return Response(200, EMPTY, get_list_watch.build_list(route.kind, items, cache.revision))

@@ -13,10 +13,11 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
-from kubelab.api.objects import get
+from kubelab.api.objects import Obj, get
 from kubelab.api.rest import Response
 from kubelab.control_plane.scheduler.framework.pod_info import PodInfo
 from kubelab.control_plane.scheduler.preemption.select_victims import BY_SCHEDULER
+from kubelab.sim.reasons import Subject
 
 if TYPE_CHECKING:
     from kubelab.control_plane.scheduler.scheduler import Scheduler
@@ -105,6 +106,8 @@ class Evictor:
         generation = get(scheduler.lister.get("v1/Pod", victim.key), "metadata", "generation")
         if generation:
             condition["observedGeneration"] = generation
+        node = self.under_way[pod.uid].node
+        scheduler.decide(Subject("Pod", pod.key), "preempt", victim=victim.key, node=node)
         scheduler.patch(
             "v1/Pod",
             victim.namespace,
@@ -112,10 +115,12 @@ class Evictor:
             {"status": {"conditions": [condition]}},
             "status",
             reply="evictor.on_victim_marked",
-            context=(pod.uid, victim),
+            context=(pod.uid, victim, scheduler.world.decision),
         )
 
-    def on_victim_marked(self, response: Response, uid: str, victim: PodInfo) -> None:
+    def on_victim_marked(
+        self, response: Response, uid: str, victim: PodInfo, decision: Obj
+    ) -> None:
         """Delete a victim now that its DisruptionTarget condition is set."""
         self.scheduler.note(victim=victim.key)
         if not response.ok and response.status != 404:
@@ -128,6 +133,7 @@ class Evictor:
             body={"preconditions": {"uid": victim.uid}},
             reply="evictor.on_victim_deleted",
             context=(uid, victim),
+            decision=decision,
         )
 
     def on_victim_deleted(self, response: Response, uid: str, victim: PodInfo) -> None:

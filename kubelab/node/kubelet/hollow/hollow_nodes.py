@@ -439,13 +439,15 @@ class HollowNodes(OnDemandNodes):
         if pod is None or uid_of(pod) != uid or self.unwritten.get(key) != status:
             return
         if not self._abandon_if_stopped(key, pod["spec"]["nodeName"]):
+            kubelet = f"kubelet/{pod['spec']['nodeName']}"
+            self.decide(Subject("Pod", key_of(pod)), "report-pod-status", kubelet)
             body = merge_fields(pod, status=status)
             self.update(
                 body,
                 "status",
                 reply="on_status_written",
                 context=(key, uid, status),
-                author=f"kubelet/{pod['spec']['nodeName']}",
+                author=kubelet,
             )
 
     def on_status_written(self, response: Response, key: str, uid: str, status: Obj) -> None:
@@ -483,14 +485,12 @@ class HollowNodes(OnDemandNodes):
         self.note(pod=key, gone=gone)
         self.promote()
         if gone:
+            kubelet = f"kubelet/{pod['spec']['nodeName']}"
+            self.decide(Subject("Pod", key_of(pod)), "remove-pod", kubelet)
             options = {"gracePeriodSeconds": 0, "preconditions": {"uid": uid}}
             place = ("v1/Pod", namespace_of(pod), name_of(pod))
             self.delete(
-                *place,
-                body=options,
-                reply="on_pod_deleted",
-                context=(key, uid),
-                author=f"kubelet/{pod['spec']['nodeName']}",
+                *place, body=options, reply="on_pod_deleted", context=(key, uid), author=kubelet
             )
         else:
             self.unwritten[key] = simple_pods.build_terminated_status(pod, self.timestamp)

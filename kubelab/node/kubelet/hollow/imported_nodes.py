@@ -37,6 +37,7 @@ from kubelab.node.kubelet.hollow.on_demand import Factory, OnDemandNodes
 from kubelab.node.kubelet.hollow.sibling_status import PodOutcome
 from kubelab.node.kubelet.node.node_status import NO_PRESSURE_CONDITIONS, get_internal_ips
 from kubelab.sim.kernel import SECOND, RoutineTimer, format_micro_timestamp, parse_timestamp
+from kubelab.sim.reasons import Subject
 
 TICK_SECONDS = 10
 # A Lease is renewed every fourth tick, within the 50-second grace period. Node status is written
@@ -252,29 +253,20 @@ class ImportedNodes(OnDemandNodes):
     def end(self, key: str) -> None:
         """Remove a deleted pod."""
         if (pod := self._take_scheduled(key, "end")) is not None:
+            kubelet = f"kubelet/{pod['spec']['nodeName']}"
+            self.decide(Subject("Pod", key_of(pod)), "remove-pod", kubelet)
             namespace, _, name = key.partition("/")
-            self.delete(
-                "v1/Pod",
-                namespace,
-                name,
-                body={"gracePeriodSeconds": 0},
-                author=f"kubelet/{pod['spec']['nodeName']}",
-            )
+            self.delete("v1/Pod", namespace, name, body={"gracePeriodSeconds": 0}, author=kubelet)
 
     def _write_status(self, pod: Obj, fate: PodOutcome, *, is_new: bool = False) -> None:
         """Write a pod's status."""
         self.promote()
         node = self.informers["nodes"].get(pod["spec"]["nodeName"]) or EMPTY
         status = self._build_status(pod, node, fate, is_new)
+        kubelet = f"kubelet/{pod['spec']['nodeName']}"
+        self.decide(Subject("Pod", key_of(pod)), "report-pod-status", kubelet)
         body = {"metadata": {"uid": uid_of(pod)}, "status": status}
-        self.patch(
-            "v1/Pod",
-            namespace_of(pod),
-            name_of(pod),
-            body,
-            "status",
-            author=f"kubelet/{pod['spec']['nodeName']}",
-        )
+        self.patch("v1/Pod", namespace_of(pod), name_of(pod), body, "status", author=kubelet)
 
     def _build_status(self, pod: Obj, node: Obj, fate: PodOutcome, is_new: bool) -> dict[str, Any]:
         now, previous = self.timestamp, get(pod, "status", default=EMPTY)

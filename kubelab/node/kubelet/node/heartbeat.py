@@ -25,6 +25,7 @@ from kubelab.node.kubelet.node import node_status
 from kubelab.node.kubelet.status.inherited import merge_with_imported
 from kubelab.sim import time_skip
 from kubelab.sim.kernel import SECOND, RoutineTimer, format_micro_timestamp
+from kubelab.sim.reasons import Subject
 
 if TYPE_CHECKING:
     from kubelab.node.kubelet.kubelet import Kubelet
@@ -144,6 +145,7 @@ class NodeReporter:
         )
         kubelet.note(node=kubelet.node_name, does="registers the node")
         self.reported, self.reported_ns = node["status"], kubelet.now
+        kubelet.decide(Subject("Node", kubelet.node_name), "register-node")
         kubelet.create(node, reply="node.on_node_created")
 
     def on_node_created(self, response: Response) -> None:
@@ -303,6 +305,7 @@ class NodeReporter:
             self.recorder.event(self.reference, "Warning", "Rebooted", text)
         self.reported, self.reported_ns = status, kubelet.now
         kubelet.note(node=kubelet.node_name, ready=ready, reported=True)
+        kubelet.decide(Subject("Node", kubelet.node_name), "report-node-status")
         if ready != was_ready:
             self.record_status_change("NodeReady" if ready else "NodeNotReady")
         for condition, (none, some) in PRESSURE_EVENT_REASONS.items():

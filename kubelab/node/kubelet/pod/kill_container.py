@@ -14,7 +14,7 @@ from __future__ import annotations
 import json
 from typing import TYPE_CHECKING, Any, NamedTuple
 
-from kubelab.api.objects import get
+from kubelab.api.objects import Obj, get
 from kubelab.node.kubelet.pod import container_actions, lifecycle_hooks
 from kubelab.node.runtime.cri.api import DEADLINE_EXCEEDED, UNAVAILABLE, CallResult, ContainerStatus
 from kubelab.sim.kernel import SECOND
@@ -48,12 +48,26 @@ class ContainerKiller:
         self.stops: dict[str, PendingStop] = {}
         # Whether a FailedKillPod Event has been recorded for the current attempt.
         self.told = False
+        # The decision to kill a container, which the report of its exit carries.
+        self.decision: Obj | None = None
 
     def get_grace_period_seconds(self) -> int:
         """Return the pod's termination grace period in seconds."""
         worker = self.worker
         seconds = get(worker.pod, "spec", "terminationGracePeriodSeconds", default=30)
         return int(seconds)
+
+    def decide_to_kill(self, action: container_actions.ContainerAction) -> Obj | None:
+        """Record why a container is killed."""
+        worker, name, cause = self.worker, action.name, action.cause
+        if cause in ("definition", "resize"):
+            reason = "kill-resized-container" if cause == "resize" else "kill-changed-container"
+            return worker.decide(reason, container=name)
+        probe = worker.kubelet.prober.probes[worker.uid, name, cause]
+        count, output = probe.get_threshold("failure"), probe.output
+        return worker.decide(
+            "kill-unhealthy-container", container=name, probe=cause, count=count, output=output
+        )
 
     def kill_for_restart(self, action: container_actions.ContainerAction) -> None:
         """Kill a container that must be restarted, and then continue the sync."""
@@ -70,6 +84,7 @@ class ContainerKiller:
             if action.cause == "definition"
             else "stopping.on_killed"
         )
+        self.decision = self.decide_to_kill(action)
         self.begin(record, action.why, seconds, reply)
 
     def on_killed_for_replacement(self, name: str) -> None:
@@ -220,4 +235,5 @@ class ContainerKiller:
             return
         self.stops.pop(container_id, None)
         if stop is not None:
+            self.worker.writer.next_decision, self.decision = self.decision, None
             self.worker.resolve_callback(stop.reply)(stop.name)

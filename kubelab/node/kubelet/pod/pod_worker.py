@@ -282,8 +282,16 @@ class PodWorker:
         else:
             self.ending.on_deletion_requested(0)
 
-    def terminate(self, why: str, grace_seconds: int | None = None) -> None:
-        """Start terminating the pod."""
+    def decide(self, reason: str, /, **values: object) -> Obj | None:
+        """Record why the kubelet acts on this pod, and return the record."""
+        self.kubelet.decide(Subject("Pod", self.key), reason, **values)
+        return self.kubelet.world.decision
+
+    def terminate(
+        self, why: str, grace_seconds: int | None = None, decision: Obj | None = None
+    ) -> None:
+        """Start terminating the pod. `decision` is a more specific reason than `why`."""
+        self.ending.decision = decision or self.decide("terminate-pod", why=why)
         if grace_seconds is None:
             grace_seconds = get(self.pod, "metadata", "deletionGracePeriodSeconds")
         if grace_seconds is None:
@@ -397,7 +405,8 @@ class PodWorker:
         if action is None:
             self.end_pass()
         elif action.kind == container_actions.END:
-            self.terminate("its last container must be stopped")
+            decision = self.stopping.decide_to_kill(action)
+            self.terminate("its last container must be stopped", decision=decision)
         elif action.kind == container_actions.KILL:
             self.stopping.kill_for_restart(action)
         elif action.kind == container_actions.START:

@@ -14,7 +14,7 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING, Any
 
-from kubelab.api.objects import name_of, namespace_of
+from kubelab.api.objects import Obj, name_of, namespace_of
 from kubelab.api.rest import Response
 from kubelab.node.kubelet.pod import container_actions
 from kubelab.node.kubelet.static_pod_defaults import is_static
@@ -41,6 +41,8 @@ class PodTerminator:
         self.deleting = False
         self.due_ns = 0
         self.stopping_sandbox = False
+        # Why the pod ends. Its remaining status reports carry this decision.
+        self.decision: Obj | None = None
 
     def begin(self, why: str, grace_seconds: int = 0) -> None:
         """Start termination. No more containers are started after this."""
@@ -169,6 +171,7 @@ class PodTerminator:
             self.clean_up()
             return
         options = {"gracePeriodSeconds": 0, "preconditions": {"uid": uid}}
+        worker.decide("remove-pod")
         worker.kubelet.delete(
             "v1/Pod",
             namespace_of(worker.pod),

@@ -444,6 +444,14 @@ class Prober:
         if changed:
             kubelet.promote()
             kubelet.note(changed=True)
+            if success and kind != LIVENESS:
+                worker.writer.next_decision = worker.decide(
+                    "pass-probe", container=name, probe=kind
+                )
+            elif kind == READINESS:
+                worker.writer.next_decision = worker.decide(
+                    "fail-readiness-probe", container=name, count=probe.run, output=probe.output
+                )
             self._notify_worker(worker, kind)
 
     def _notify_worker(self, worker: PodWorker, kind: str) -> None:

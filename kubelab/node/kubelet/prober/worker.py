@@ -35,6 +35,11 @@ class Probe:
         # Whether the probe passes in the real cluster and has not yet run in the simulation.
         self.trusted = False
 
+    @property
+    def output(self) -> str:
+        """What the last failure reported, in a form that can end a sentence."""
+        return self.message.strip() or "no output"
+
     def reset(self, container_id: str, initial: bool | None) -> None:
         """Reset the result for a new container. The count of consecutive outcomes is kept."""
         self.container_id, self.result = container_id, initial

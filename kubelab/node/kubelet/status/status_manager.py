@@ -13,6 +13,7 @@ from kubelab.api.origins import find_recovery_event, find_write_after
 from kubelab.api.rest import Response
 from kubelab.node.kubelet.pod.resize import CONDITION_TYPES
 from kubelab.node.kubelet.status.inherited import merge_with_imported
+from kubelab.sim.reasons import Subject
 
 if TYPE_CHECKING:
     from kubelab.node.kubelet.pod.pod_worker import PodWorker
@@ -33,6 +34,9 @@ class StatusWriter:
         self.stale = False
         # The event that caused the next write.
         self.cause: int | None = None
+        # The decisions that explain the next status that is computed, and the latest one.
+        self.next_decision: Obj | None = None
+        self.decision: Obj | None = None
         # In a large cluster, a pod's first status is deferred and written with the second. In the
         # meantime, `first` stores the status that preceded it.
         self.waits = worker.kubelet.shares_informers
@@ -47,11 +51,13 @@ class StatusWriter:
     def write(self, status: Obj) -> None:
         """Set the pod's status, and send it if it has changed."""
         worker, first = self.worker, self.first
+        decision, self.next_decision = self.next_decision or worker.ending.decision, None
         status = merge_with_imported(status, *self.taken) if self.taken is not None else status
         if (status == self.status and first is None) or worker.ending.object_gone:
             return
         before, self.status = self.status if first is None else first, status
         worker.kubelet.note(pod=worker.key, status=_summarize(status))
+        self.decision = decision or (self.decision if self.stale else None)
         waits, self.waits, self.first = self.waits, False, None
         if waits and status["phase"] == "Pending":
             self.first = before
@@ -75,6 +81,7 @@ class StatusWriter:
             if existing.get(row["type"]) != row["status"]:
                 kubelet = self.worker.kubelet
                 kubelet.note(again=row["type"])
+                self.decision = self.worker.decide("restore-pod-status", condition=row["type"])
                 # If the node was partitioned, attribute the write to the network's recovery.
                 written = find_write_after(kubelet.world, pod, 0)
                 before = kubelet.because(find_recovery_event(kubelet.world, written))
@@ -122,6 +129,8 @@ class StatusWriter:
             "status",
             reply="worker_answer",
             context=(worker.uid, "writer.on_status_written"),
+            decision=self.decision
+            or worker.kubelet.build_decision(Subject("Pod", worker.key), "report-pod-status"),
         )
 
     def on_status_written(self, response: Response) -> None:

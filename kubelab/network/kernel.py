@@ -163,6 +163,11 @@ class Kernel(Interfaces, Component):
             return None
         return listener
 
+    def _list_open_ports(self, ip: str, protocol: str) -> list[int]:
+        addresses = (ip, self.twins.get(ip))
+        ports = {port for address, _, port in self.listeners if address in addresses}
+        return [port for port in sorted(ports) if self.find_listener(ip, protocol, port)]
+
     def open(
         self,
         source_ip: str,
@@ -375,6 +380,8 @@ class Kernel(Interfaces, Component):
             packet = packet._replace(hops=(*packet.hops, closed))
             self.note(verdict="refused", why=why)
             pod = self.pods.get(packet.destination, "")
+            if pod:
+                self.note(listening=self._list_open_ports(packet.destination, packet.protocol))
             self._process_packet(
                 packet.build_reply("refused", None, pod, self.node), local=True, since=since
             )

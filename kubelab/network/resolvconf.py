@@ -38,6 +38,8 @@ class PodDnsConfig(NamedTuple):
     conf: Obj
     warnings: tuple[str, ...] = ()
     lacks_cluster_dns: bool = False
+    # The setting that chose the name servers, unless they are the cluster's.
+    chosen_by: str = ""
 
 
 def get_pod_dns(
@@ -49,11 +51,12 @@ def get_pod_dns(
     """Build a pod's configuration, with the fields `nameservers`, `searches` and `options`."""
     spec = pod["spec"]
     policy = get(spec, "dnsPolicy", default="ClusterFirst")
+    chosen_by = "" if policy.startswith("ClusterFirst") else policy
     if policy == "ClusterFirst" and get(spec, "hostNetwork", default=False):
-        policy = "Default"
+        policy, chosen_by = "Default", "hostNetwork"
     lacks_cluster_dns = policy.startswith("ClusterFirst") and not cluster_dns
     if lacks_cluster_dns:
-        policy = "Default"
+        policy, chosen_by = "Default", "clusterDNS"
     nameservers: list[str] = []
     searches: list[str] = []
     options: list[str] = []
@@ -90,7 +93,7 @@ def get_pod_dns(
             f"the applied search line is: {' '.join(searches)}"
         )
     conf = freeze({"nameservers": nameservers, "searches": searches, "options": options})
-    return PodDnsConfig(conf, tuple(warnings), lacks_cluster_dns)
+    return PodDnsConfig(conf, tuple(warnings), lacks_cluster_dns, chosen_by)
 
 
 def _omit_duplicates(items: list[str]) -> list[str]:
@@ -153,6 +156,8 @@ def apply_edits(conf: Obj, text: str | None) -> Obj:
     # A resolver skips invalid addresses, and asks the local machine if none remains.
     servers = list(filter(is_address, edited["nameservers"])) or ["127.0.0.1"]
     result: Obj = freeze({**conf, **edited, "nameservers": servers})
+    if servers != list(conf.get("nameservers", ())):
+        result = freeze({**result, "chosen_by": "edited"})
     return result
 
 

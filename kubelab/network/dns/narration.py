@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Mapping
 from typing import Any
 
 from kubelab.api.client.narration import describe_client_event
@@ -19,7 +20,7 @@ REPLIES: Outcomes = {
         "query itself."
     ),
     "repeated": "{who} repeats its cached response for {name}, which expires in {seconds_left} s.",
-    "missing": "{who} returns NXDOMAIN because {name} does not exist.",
+    "missing": "{who} returns NXDOMAIN for {name} because {missing}.",
     "failed": "{who} returns {rcode} for the {type} query for {name}.",
     "found": "{who} answers the query for {name} with the {record}{more}.",
     "name": "{who} returns an empty answer because {name} exists but has no {type} record.",
@@ -102,7 +103,7 @@ def tell(event: Event) -> str:
     values: dict[str, Any] = {
         "repeated": detail.get("cached") == str(detail.get("name")).lower()
         and detail.get("origin") != "upstream",
-        "missing": rcode == "NXDOMAIN",
+        "missing": rcode == "NXDOMAIN" and (explain_missing_name(detail) or "it does not exist"),
         "failed": rcode not in (None, "NOERROR"),
         "found": bool(answers),
         "record": _strip_trailing_dot("{} record {}".format(*answers[0].split(" ", 1)))
@@ -121,6 +122,23 @@ def tell(event: Event) -> str:
         else ""
     )
     return sentence or from_table(COREDNS, event, **values) or describe_client_event(event)
+
+
+def explain_missing_name(response: Mapping[str, Any]) -> str:
+    """Say why CoreDNS returned NXDOMAIN, if it recorded what its caches lacked."""
+    source = response.get("source") or {}
+    namespace, _, name = str(source.get("service") or source.get("name")).rpartition("/")
+    if "service" not in source:
+        return {
+            "form": "it does not have the form of a Service's name",
+            "namespace": f"there is no namespace {name}",
+            "service": f"namespace {namespace} has no Service named {name}",
+        }.get(source.get("missing", ""), "")
+    if "hostname" in source:
+        return f"Service {name} has no ready endpoint with the hostname {source['hostname']}"
+    if source.get("ready") == 0:
+        return f"Service {name} is headless and has no ready endpoints"
+    return f"Service {name} has no such port" if "ports" in source else ""
 
 
 def describe_resolver_event(event: Event) -> str:

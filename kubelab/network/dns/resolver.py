@@ -98,12 +98,15 @@ class Resolver(MuslResolverMixin, Component):
             dots=name.count("."),
             ndots=resolvconf.get_option(resolv_conf, "ndots", 1),
         )
+        if "chosen_by" in resolv_conf:
+            self.note(chosen_by=resolv_conf["chosen_by"])
         types: tuple[str, ...] = ("A", "AAAA") if type_ == BOTH else (type_,)
         local = _look_up_hosts_file(resolv_conf, name, types)
         if local or (type_ == BOTH and is_address(name)):
             records = local or (ResourceRecord(name, 0, "AAAA" if ":" in name else "A", name),)
             self.note(
-                known="it is listed in /etc/hosts" if local else "it is already an IP address"
+                known="it is listed in /etc/hosts" if local else "it is already an IP address",
+                addresses=[record.data for record in records],
             )
             self.send(reply_to, "resolved", token, Resolution(name, type_, "NOERROR", records))
             return

@@ -162,6 +162,7 @@ PROGRAMS: Table = {
         "missing_type": "{program} learns that {name} exists but has no {missing_type} record.",
         "unanswered": "{program} fails to resolve {name} because no DNS server replied.",
         "timed_out": "{program} fails to resolve {name} because some of the queries timed out.",
+        "answer": "{program} resolves {name} to {answer}.",
         "found": "{program} receives the DNS answer for {name}.",
         "": "{program} fails to resolve {name} because the lookup returned {rcode}.",
     },

@@ -260,6 +260,8 @@ class PodClients(Component):
             self.note(unanswered=True)
         self._note_load(errand)
         if errand.program == "resolve":
+            if resolution.answers:
+                self.note(answer=resolution.answers[-1].data)
             del self.errands[number]
             self.send(errand.reply_to, "finished", errand.token, resolution)
             return

@@ -4,12 +4,13 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING, Any
 
+from kubelab.api.clusterlike import ClusterLike
 from kubelab.explain.chapter import CHAPTER, STATE, STEP
 from kubelab.explain.story import get_story
 from kubelab.views.core import causes, headline
 from kubelab.views.core.controls.traffic import describe_traffic
 from kubelab.views.core.facts import describe_selection
-from kubelab.views.core.kind import SWEEP, get_detail_levels
+from kubelab.views.core.kind import BY_CHAPTER, SWEEP, get_detail_levels
 from kubelab.views.core.palette import get_actor
 from kubelab.views.core.words import Words
 
@@ -88,17 +89,26 @@ def build_header(view: View, frame: dict[str, Any], words: Words) -> dict[str, A
     return {**out, "question": None, "verdict": None, "score": "", **game}
 
 
-def describe_step(view: View, words: Words, *, is_preview: bool = False) -> dict[str, str]:
-    """Describe what happened in the current step, and why."""
-    description = causes.describe_event(view.cluster, view.cursor.focus, words.sentence)
+def describe_words(cluster: ClusterLike, focus: int, words: Words, by: str) -> dict[str, str]:
+    """Choose between the sentence of a step and the result of its stage, and name the actor."""
+    result = words.result if by == BY_CHAPTER or not words.sentence else None
+    description = causes.describe_event(cluster, focus, result.text if result else words.sentence)
+    if result:
+        description |= {"what": f"{result.title}.", "why": result.why}
     if words.actor:
         description |= {"actor": words.actor, "who": words.who}
+    return description | {"why": f"{description['why']} {words.why}".strip()}
+
+
+def describe_step(view: View, words: Words, *, is_preview: bool = False) -> dict[str, str]:
+    """Describe what happened in the current step, and why."""
+    description = describe_words(view.cluster, view.cursor.focus, words, view.by)
     can_be_old = view.kind.stages or view.kind.name in ("timeline", "controllers")
     # The load view's own sentence describes the latest second rather than the step.
     can_be_old = can_be_old or (view.kind.name == "load" and not words.sentence)
     age = headline.describe_age(view) if can_be_old and not is_preview else ""
     fault = headline.describe_later_fault(view) if view.kind.stages and not is_preview else ""
-    why = " ".join(filter(None, (description["why"], words.why, age, fault)))
+    why = " ".join(filter(None, (description["why"], age, fault)))
     since = f"{age} {fault}".strip()
     return {**description, "why": why, **({"age": since} if since else {})}
 

@@ -396,13 +396,13 @@ class View(Navigation, Nesting, PublicApi):
             self._catch_up()
             chapters = Chapters(by_chapter.locate(self)[0])
             for index, chapter in enumerate(chapters if self.kind.stages else ()):
-                title = self._describe_step(by_chapter.get_cursor(self, chapter))
-                chapters[index] = chapter._replace(title=title.removesuffix("."))
+                text = self._describe_step(by_chapter.get_cursor(self, chapter), BY_CHAPTER)
+                chapters[index] = chapter._replace(title=text["what"][:-1], why=text["why"])
             return chapters
 
-    def _describe_step(self, cursor: Cursor) -> str:
+    def _describe_step(self, cursor: Cursor, by: str) -> dict[str, str]:
         words = self.kind.words(self.kind.frame(self.cluster, cursor, self.options))
-        return causes.describe_event(self.cluster, cursor.focus, words.sentence)["text"]
+        return header.describe_words(self.cluster, cursor.focus, words, by)
 
     # Rendering.
 
@@ -551,7 +551,7 @@ class View(Navigation, Nesting, PublicApi):
         if self.by in (BY_CHAPTER, SWEEP):
             sentence = self.state()["head"]["sentence"]["text"]
         else:
-            sentence = self._describe_step(cursor._replace(shows=STEP))
+            sentence = self._describe_step(cursor._replace(shows=STEP), self.by)["text"]
         if self.by != BY_CHAPTER:
             cursor = cursor._replace(event=cursor.focus or cursor.event, ns=0)
         return f"{causes.format_clock(self.cluster, cursor)}  {sentence}"

@@ -8,6 +8,7 @@ from __future__ import annotations
 from dataclasses import dataclass, field, replace
 from typing import Any
 
+from kubelab.explain.captions import Caption
 from kubelab.sim.plurals import format_count
 
 
@@ -64,7 +65,8 @@ class Words:
     """The text of one frame. If `sentence` is empty, the event's own description is used.
 
     `why` is appended to the reason that the sentence gives. `actor` and `who` set the actor's color
-    and name if the actor is not the component that handled the event.
+    and name if the actor is not the component that handled the event. `result` sums up the stage
+    that ends with this step. It replaces an empty `sentence`, and any other in a step by chapter.
     """
 
     alt: str
@@ -73,6 +75,7 @@ class Words:
     actor: str = ""
     who: str = ""
     tables: tuple[Table, ...] = field(default=())
+    result: Caption | None = None
 
 
 plural = format_count

@@ -112,12 +112,21 @@ def _describe_step(data: dict[str, Any]) -> str:
     if transaction["type"] == "revoked" or keys[1:]:
         return ""
     text = f"etcd {VERBS[data['value']['what']]} {name} at revision {current['revision']}"
-    reason = f"the request came from {describe_component(current['who'])}"
-    if transaction["type"] == "compare":
-        _, succeeded, expected, _ = (fact["value"] for fact in transaction["facts"])
-        if succeeded and expected:
-            reason += f", and the key had not changed since revision {expected}"
-    return f"{text}: {reason}."
+    reason = (
+        data["value"]["meaning"] or f"the request came from {describe_component(current['who'])}."
+    )
+    return f"{text}: {reason} {_describe_woken(data)}".strip()
+
+
+def _describe_woken(data: dict[str, Any]) -> str:
+    """Name the running components whose watches select the current write."""
+    names = [
+        describe_component(name)
+        for row in data["readers"]
+        if not row["stopped"] and row["actor"] != "api" and row["state"] != "expired"
+        for name in row["woken"]
+    ]
+    return f"This wakes {join_names(dict.fromkeys(names))}." if names else ""
 
 
 def _describe_current(data: dict[str, Any]) -> str:

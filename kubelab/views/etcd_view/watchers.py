@@ -272,6 +272,7 @@ def _describe_group(cluster: ClusterLike, group: list[Watcher], current: int) ->
     return {
         "name": first.name,
         "names": [watcher.name for watcher in group],
+        "woken": [one.name for one in group if current in one.seen or current in one.missed],
         "label": label,
         "actor": get_actor(first.name),
         "seen": seen,

@@ -7,6 +7,7 @@ from typing import Any
 from kubelab.api.clusterlike import ClusterLike
 from kubelab.explain.past import read_key_at
 from kubelab.explain.writers import get_author, list_messages
+from kubelab.explain.writes import describe_write
 from kubelab.views.core.changes import diff_fields
 from kubelab.views.core.etcd_journal import Entry, is_visible
 from kubelab.views.core.evidence import Fact, cite, cite_key, compute, constant
@@ -112,6 +113,13 @@ def describe_value(
         "exists": after is not None,
         "lease": describe_lease(cluster, event, after.lease) if after and after.lease else None,
     }
+    objects = [one and one.value for one in (before, after)]
+    is_object = key.startswith("/registry/") and all(
+        one is None or isinstance(one, dict) for one in objects
+    )
+    value["meaning"] = ""
+    if entry.type == "write" and is_object:
+        value["meaning"] = describe_write(cluster.trace[entry.event - 1], *objects)
     for name in ("create_revision", "mod_revision", "version") if kv else ():
         value[name] = cite_key(key, revision - (after is None), getattr(kv, name), name)
     return fields, value

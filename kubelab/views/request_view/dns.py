@@ -15,6 +15,8 @@ from typing import Any
 from kubelab.api.clusterlike import ClusterLike
 from kubelab.api.objects import EMPTY, Obj, get, labels_of, name_of
 from kubelab.api.status_conditions import is_ready
+from kubelab.explain.captions import Caption
+from kubelab.explain.lookups import LookupRecord, describe_response, explain_name_server
 from kubelab.explain.outages import list_stopped_components
 from kubelab.explain.past import find_object
 from kubelab.network import resolvconf
@@ -153,6 +155,8 @@ def build_frame(cluster: ClusterLike, cursor: Cursor, options: dict[str, Any]) -
         "arrow": None,
         "scene": None,
         "sentence": "",
+        # The result of the stage that ends with this step, as a title and its reason.
+        "stage": None,
         "draft": options.get("draft") or {},
         "preview": get(options, "draft", "line", default=""),
     }
@@ -170,8 +174,11 @@ def build_frame(cluster: ClusterLike, cursor: Cursor, options: dict[str, Any]) -
         return data | _choose_tones(cluster, data)
     _read_start(data, cluster, moment, root)
     lookup = Lookup(cluster, root, cursor.focus)
-    events = _read_queries(data, lookup, cluster.trace[cursor.focus - 1])
-    data["sentence"] = _describe_step(data, cluster, cluster.trace[cursor.focus - 1])
+    focus = cluster.trace[cursor.focus - 1]
+    events = _read_queries(data, lookup, focus)
+    data["sentence"] = _describe_step(data, cluster, focus)
+    if stage := _describe_stage(data, cluster, root, focus):
+        data["stage"] = list(stage)
     if options.get("expanded") and events:
         data["scene"] = build_scene(
             cluster,
@@ -319,6 +326,20 @@ def _join_records(records: list[str], total: int) -> str:
     return join_names(records + [""] * (total - len(records))) if records else ""
 
 
+def _describe_stage(
+    data: dict[str, Any], cluster: ClusterLike, root: Event, event: Event
+) -> Caption | None:
+    if event.verb == "resolved":
+        return None if data["sentence"] else LookupRecord(cluster, root, event.id).describe_answer()
+    if event.id == root.id and data["questions"]:
+        first = data["questions"][0]["name"].removesuffix(".")
+        title = f"The resolver in pod {data['pod'].rpartition('/')[2]} tries {first} first"
+        return Caption(title, explain_name_server(root) or explain_order(data))
+    if event.target.startswith("resolver/"):
+        return LookupRecord(cluster, root, event.id).describe_query()
+    return None
+
+
 def _describe_step(data: dict[str, Any], cluster: ClusterLike, event: Event) -> str:
     detail = event.detail
     for gate in data["path"]["gates"]:
@@ -330,6 +351,8 @@ def _describe_step(data: dict[str, Any], cluster: ClusterLike, event: Event) -> 
             f"With ndots {data['ndots']}, {data['name']} would {outcome} after "
             f"{plural(len(data['questions']), 'query')}."
         )
+    if event.verb == "resolved":
+        return ""
     if "cached" in detail and detail.get("origin") == "upstream":
         return (
             f"CoreDNS answers the {detail['type']} query for {detail['name'].rstrip('.')} from its "
@@ -346,9 +369,15 @@ def _describe_step(data: dict[str, Any], cluster: ClusterLike, event: Event) -> 
         # The kernel's own sentence would call CoreDNS "the client".
         upstream = data["path"]["upstream"]
         if (arrow["source"], arrow["target"]) == ("upstream", "server"):
-            return f"The response from the upstream server {upstream} arrives at CoreDNS."
+            return f"The upstream server {upstream} has answered {arrow['words']} to CoreDNS."
         if arrow["target"] == "upstream" and detail["verdict"] == "delivered":
             return f"The query arrives at the upstream server {upstream}."
+    recorded = {field: fact["value"] for field, fact in data["path"]["recorded"].items()}
+    if detail.get("verdict") == "answered" and "rcode" in recorded:
+        return (
+            f"The response for {data['current'].rstrip('.')} reaches pod "
+            f"{data['pod'].rpartition('/')[2]}: it says {describe_response(recorded)}."
+        )
     return describe_refusal(event) or describe_event(cluster, event, data["pod"])
 
 
@@ -385,7 +414,8 @@ def describe_frame(data: dict[str, Any]) -> Words:
     elif sentence.startswith("The resolver in pod "):
         actor, who = "dns", " ".join(sentence.split()[:5])
     tables = tuple(table for table in _build_tables(data) if table.rows)
-    return Words(alt=alt, sentence=sentence, actor=actor, who=who, tables=tables)
+    result = Caption(*data["stage"]) if data["stage"] else None
+    return Words(alt=alt, sentence=sentence, actor=actor, who=who, tables=tables, result=result)
 
 
 def _build_tables(data: dict[str, Any]) -> list[Table]:

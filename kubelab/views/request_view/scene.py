@@ -12,6 +12,7 @@ from typing import Any, TypedDict
 from kubelab.api.clusterlike import ClusterLike
 from kubelab.api.objects import Obj, get, key_of, labels_of
 from kubelab.explain.outages import Outages
+from kubelab.explain.packets import find_service
 from kubelab.explain.past import find_object
 from kubelab.sim.kernel import Event
 from kubelab.views.core.evidence import Fact, cite, cite_object, compute
@@ -88,24 +89,6 @@ class Scene(TypedDict):
     is_outdated: bool
     # The workload color of each pod.
     tones: dict[str, str]
-
-
-def find_service(moment: Moment, address: str, port: int) -> tuple[str, bool]:
-    """Return the Service that has an IP address or a node port, and whether it is the latter."""
-    by_port = "", False
-    for service in moment.list("Service") if address else ():
-        spec = service.get("spec") or {}
-        addresses = [
-            spec.get("clusterIP"),
-            *(spec.get("clusterIPs") or ()),
-            *(spec.get("externalIPs") or ()),
-            *(row.get("ip") for row in get(service, "status", "loadBalancer", "ingress") or ()),
-        ]
-        if address in addresses:
-            return key_of(service), False
-        if port in [row.get("nodePort") for row in spec.get("ports") or ()]:
-            by_port = key_of(service), True
-    return by_port
 
 
 def list_endpoints(

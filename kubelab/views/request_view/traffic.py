@@ -16,9 +16,11 @@ from urllib.parse import urlsplit
 
 from kubelab.api.clusterlike import ClusterLike
 from kubelab.api.objects import EMPTY, get, key_of
+from kubelab.explain.captions import Caption
 from kubelab.explain.index import index_of
 from kubelab.explain.outages import list_stopped_components
 from kubelab.explain.past import find_object
+from kubelab.explain.requests import explain_failed_request
 from kubelab.explain.writers import iter_causes
 from kubelab.sim.kernel import Event
 from kubelab.views import sweeps
@@ -204,6 +206,8 @@ def build_frame(cluster: ClusterLike, cursor: Cursor, options: dict[str, Any]) -
         # During the DNS lookup, this is `asks` in the first step and `knows` in the second.
         "naming": "",
         "sentence": "",
+        # The result of the stage that ends with this step, as a title and its reason.
+        "stage": None,
     }
     pod = find_object(moment, "Pod", options["pod"]) or EMPTY
     node = get(pod, "spec", "nodeName", default="")
@@ -250,6 +254,10 @@ def build_frame(cluster: ClusterLike, cursor: Cursor, options: dict[str, Any]) -
         data["sentence"] = describe_refusal(event)
         if event.verb == "lookup":
             data["sentence"] = describe_event(cluster, event, options["pod"])
+        if stage := explain_failed_request(cluster, root, event):
+            data["stage"] = list(stage)
+        elif event.verb == "transmit" and (stage := _describe_choice(scene)):
+            data["stage"], data["sentence"] = list(stage), cluster.tell(event)
     summary: dict[str, object] = {
         "node": scene["node"],
         "client": scene["client"],
@@ -330,6 +338,25 @@ def _read_result(
         scene["result_facts"] = [cite(last, "result")]
         drops = [gate for event in lookup for gate in read_gates(event) if not gate["passed"]]
         scene["gates"] = drops[-1:]
+
+
+def _describe_choice(scene: Scene) -> Caption | None:
+    """Name the endpoint that the rules chose, once the packet has passed all of them."""
+    row = next((row for row in scene["backends"] if row["address"] == scene["picked"]), None)
+    last = scene["hops"][-1] if scene["hops"] else None
+    if row is None or last is None or last["does"] not in ("forwarded", "delivered"):
+        return None
+    if any(hop["asks"] for hop in scene["hops"]):
+        # The request that a proxy sends is another one.
+        return None
+    name = row["name"].rpartition("/")[2]
+    target = f"pod {name}" if name else row["address"]
+    title = f"The rules on {scene['node']} send the request to {target}"
+    service = scene["service"].removeprefix("default/")
+    why = (
+        f"They replace {scene['address']}, the address of Service {service}, with {row['address']}."
+    )
+    return Caption(title, why) if service and not scene["is_node_port"] else Caption(title)
 
 
 def _describe_target(scene: Scene, moment: Moment) -> dict[str, str]:
@@ -429,6 +456,7 @@ def describe_frame(data: dict[str, Any]) -> Words:
         actor="api" if is_policy else "",
         who="NetworkPolicy" if is_policy else "",
         tables=tuple(table for table in tables if table.rows),
+        result=Caption(*data["stage"]) if data["stage"] else None,
     )
 
 

@@ -11,6 +11,7 @@ from kubelab.api.objects import Obj, get, key_of, labels_of, name_of, namespace_
 from kubelab.control_plane.scheduler.config.configuration import SCORING_STRATEGIES
 from kubelab.control_plane.scheduler.scheduler import Scheduler
 from kubelab.explain.past import find_object
+from kubelab.explain.scheduling import format_amount
 from kubelab.views import pod_edits, sweeps
 from kubelab.views.core.arguments import Misuse, parse_pod_name, require_one_of
 from kubelab.views.core.controls.control import Control, apply_manifest, make_choice
@@ -19,7 +20,7 @@ from kubelab.views.core.view import View
 from kubelab.views.scheduler_view import draft, rules, scenes
 from kubelab.views.scheduler_view.nodes import Scene
 from kubelab.views.scheduler_view.record import is_decision, load_record
-from kubelab.views.scheduler_view.requirements import HOSTNAME, format_amount
+from kubelab.views.scheduler_view.requirements import HOSTNAME
 from kubelab.views.scheduler_view.rows import MAX_ROWS
 
 Frame = dict[str, Any]

@@ -8,6 +8,7 @@ from __future__ import annotations
 
 from typing import Any
 
+from kubelab.explain.scheduling import format_amount
 from kubelab.sim.plurals import join_names
 from kubelab.views.core.diagram import (
     draw_heading,
@@ -44,7 +45,6 @@ from kubelab.views.scheduler_view.parts import (
     draw_node_name,
     shorten_pod_name,
 )
-from kubelab.views.scheduler_view.requirements import format_amount
 
 HEADER_HEIGHT, FOOTER_HEIGHT = 40, 50
 MAX_ROW_HEIGHT = 58

@@ -12,11 +12,17 @@ from collections.abc import Callable
 from typing import Any
 
 from kubelab.api.clusterlike import ClusterLike
-from kubelab.api.objects import EMPTY, Obj, get, key_of
+from kubelab.api.objects import EMPTY, Obj, get, key_of, uid_of
 from kubelab.api.origins import was_bound_before_history
 from kubelab.control_plane.scheduler.framework.pod_info import PodInfo, parse_pod
 from kubelab.explain.index import MAX_SCANNED_EVENTS, index_of
 from kubelab.explain.past import find_object
+from kubelab.explain.scheduling import (
+    describe_failure,
+    describe_filtering,
+    explain_pass,
+    format_resource,
+)
 from kubelab.sim.kernel import Event
 from kubelab.sim.plurals import get_natural_sort_key
 from kubelab.sim.templates import format_subject
@@ -45,7 +51,6 @@ from kubelab.views.scheduler_view.record import (
     is_decision,
     load_record,
 )
-from kubelab.views.scheduler_view.requirements import format_resource
 from kubelab.views.scheduler_view.rows import Row, choose_rows, group_nodes
 
 # The column heading of each filter, and the question that it asks about a node.
@@ -192,7 +197,7 @@ def build_frame(cluster: ClusterLike, cursor: Cursor, options: dict[str, Any]) -
                 pod, cursor.event
             ):
                 data["is_history_cut"] = True
-            data |= _describe_outside_binding(cluster, cursor, pod)
+            data |= _describe_other_binder(cluster, cursor, obj or EMPTY)
         for entry in data["waiting"][:1]:
             pending = (
                 find_object(moment, "Pod", entry["name"]) if pod in ("", entry["name"]) else None
@@ -239,11 +244,26 @@ def _get_bound_pod(event: Event) -> str:
     return f"{detail.get('namespace')}/{detail.get('name')}" if "binds" in detail else ""
 
 
-def _describe_outside_binding(cluster: ClusterLike, cursor: Cursor, pod: str) -> dict[str, str]:
-    """Name the real program that bound a pod, if one did."""
-    number = index_of(cluster, "bindings", _get_bound_pod).find_last(pod, cursor.event)
-    role, _, name = (cluster.trace[number - 1].actor if number else "").partition("/")
-    return {"binder": name, "sentence": f"{name} bound this pod."} if role == "outside" else {}
+def _describe_other_binder(cluster: ClusterLike, cursor: Cursor, pod: Obj) -> dict[str, str]:
+    """Say who bound a pod, if it was a real program or a client instead of a scheduler."""
+    number = index_of(cluster, "bindings", _get_bound_pod).find_last(key_of(pod), cursor.event)
+    if not number:
+        return {}
+    request, node = cluster.trace[number - 1], pod["spec"]["nodeName"]
+    role, _, name = request.actor.partition("/")
+    waiting = find_object(cluster.at(event=number), "Pod", key_of(pod))
+    if role.startswith("scheduler") or get(waiting, "metadata", "uid") != uid_of(pod):
+        return {}
+    if role == "outside":
+        why = "It runs outside the simulation, so its filters and scores cannot be shown."
+        return {
+            "binder": f"{name} bound this pod to {node}. {why}",
+            "sentence": f"{name} bound this pod.",
+        }
+    wanted = pod["spec"].get("schedulerName") or "default-scheduler"
+    wait = "a scheduler" if wanted == "default-scheduler" else f"its own scheduler, {wanted}"
+    text = f"A client bound this pod to {node}: the pod was waiting for {wait}."
+    return {"binder": text, "sentence": text}
 
 
 def _describe_stand_in(cluster: ClusterLike, cursor: Cursor, pod: str) -> dict[str, Any]:
@@ -293,12 +313,21 @@ def _describe_decision(scene: Scene, record: DecisionRecord, part: int | None) -
     rejections = (record.get("rejected") or {}).values()
     short = Counter(name for rejection in rejections for name in rejection.get("short", ()))
     resource = max(RESOURCES, key=lambda name: (short[name], bool(requests[name]["value"])))
+    following = steps[len(shown)] if len(shown) < len(steps) else ("", "")
+    stage = None
+    if shown[-1][0] == "filter" and following == ("end", ""):
+        stage = describe_filtering(record.detail)
+    elif shown[-1][0] == "end" and not (record.get("feasible") or record.get("victims")):
+        is_filtered = record.get("refused") and record.get("ran") and not record.changes
+        stage = describe_failure(record.detail) if is_filtered and part is not None else None
     return {
         "event": record.event.id,
+        "stage": list(stage) if stage else None,
+        "passed_because": explain_pass(record.detail, shown[-1][1]),
         "needs": [_summarize_requests(requests), *scene.requirements.summary],
         "done": done,
         "step": ("", "") if part is None else shown[-1],
-        "next": steps[len(shown)] if len(shown) < len(steps) else ("", ""),
+        "next": following,
         "gates": gates,
         "all": record.get("looked"),
         "total": record.get("total"),

@@ -15,17 +15,12 @@ from kubelab.control_plane.scheduler.config.configuration import load_settings
 from kubelab.control_plane.scheduler.framework.interface import CycleState
 from kubelab.control_plane.scheduler.whatif.rejections import build_snapshot_cycle
 from kubelab.explain.past import find_object
+from kubelab.explain.scheduling import format_amount, format_resource, shorten_key
 from kubelab.sim.plurals import get_natural_sort_key
 from kubelab.views.core.evidence import Fact, cite_object, compute, constant
 from kubelab.views.core.words import plural
 from kubelab.views.scheduler_view.record import DecisionRecord, find_attempt
-from kubelab.views.scheduler_view.requirements import (
-    Requirements,
-    format_amount,
-    format_resource,
-    read_requirements,
-    shorten_key,
-)
+from kubelab.views.scheduler_view.requirements import Requirements, read_requirements
 
 # The position of each resource in a decision's `requests`. Its `usage` has two numbers for each.
 RESOURCES = {"cpu": 0, "memory": 1}

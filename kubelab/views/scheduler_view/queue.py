@@ -172,10 +172,7 @@ def explain_missing_decision(data: dict[str, Any]) -> str:
     if data.get("obstacle"):
         return str(data["obstacle"])
     if data.get("binder"):
-        return (
-            f"{data['binder']} bound this pod to {data['bound']}. It runs outside the simulation, "
-            "so its filters and scores cannot be shown."
-        )
+        return str(data["binder"])
     if data.get("predates"):
         return (
             f"This pod is on {data['bound']}, but that decision predates this cluster's history. "

@@ -12,6 +12,7 @@ from kubelab.control_plane.scheduler.backend.cache import ZONE_LABELS
 from kubelab.control_plane.scheduler.framework.pod_info import PodInfo, parse_pod
 from kubelab.control_plane.scheduler.framework.selectors import Selector, selector_matches
 from kubelab.explain.past import find_object
+from kubelab.explain.scheduling import shorten_key
 from kubelab.views.core.evidence import Fact, cite_object
 
 HOSTNAME = "kubernetes.io/hostname"
@@ -19,28 +20,6 @@ OPERATORS = {"In": "=", "NotIn": "≠", "Gt": ">", "Lt": "<"}
 # Admission adds these tolerations to every pod.
 SPREAD_KINDS = ("ReplicaSet", "ReplicationController", "StatefulSet")
 DEFAULT_TOLERATIONS = ("node.kubernetes.io/not-ready", "node.kubernetes.io/unreachable")
-
-
-def format_amount(resource: str, amount: int) -> str:
-    """Format an amount without the name of its resource, such as `1.5` or `512Mi`."""
-    if resource == "cpu":
-        return f"{amount / 1000:g}"
-    if resource in ("memory", "ephemeral-storage"):
-        for size, unit in ((1 << 30, "Gi"), (1 << 20, "Mi"), (1 << 10, "Ki")):
-            # 1500Mi is clearer than 1.46Gi, but 1.5Gi is clearer than 1536Mi.
-            if abs(amount) >= size and (amount % (size // 4) == 0 or abs(amount) >= 9 * size):
-                return f"{round(amount / size, 2):g}{unit}"
-    return str(amount)
-
-
-def format_resource(resource: str, amount: int) -> str:
-    """Format an amount with the name of its resource, such as `1.5 CPU`."""
-    return f"{format_amount(resource, amount)} {'CPU' if resource == 'cpu' else resource}"
-
-
-def shorten_key(key: str) -> str:
-    """Remove the domain from a label key."""
-    return key.rpartition("/")[2]
 
 
 def format_selector(selector: Iterable[Requirement] | None) -> str:

@@ -5,6 +5,13 @@ from __future__ import annotations
 from typing import Any
 
 from kubelab.api.clusterlike import ClusterLike
+from kubelab.explain.captions import Caption
+from kubelab.explain.scheduling import (
+    describe_preference,
+    describe_remaining,
+    format_amount,
+    format_resource,
+)
 from kubelab.sim.plurals import join_names
 from kubelab.sim.templates import format_subject
 from kubelab.views import sweeps
@@ -18,7 +25,6 @@ from kubelab.views.scheduler_view.arithmetic import explain_score
 from kubelab.views.scheduler_view.chapters import get_stages
 from kubelab.views.scheduler_view.drawing import SHORT_PLUGIN_NAMES
 from kubelab.views.scheduler_view.record import load_record
-from kubelab.views.scheduler_view.requirements import format_amount, format_resource
 
 
 def scheduler(
@@ -94,24 +100,34 @@ def describe_step(data: dict[str, Any]) -> str:
     if step == "filter":
         lost = next(gate["lost"] for gate in data["gates"] if gate["plugin"] == plugin)
         count = data["remaining"]
-        rest = f"{plural(count, 'node')} {'is' if count == 1 else 'are'}" if count else "none is"
+        rest = describe_remaining(count) if count else "none is left"
         if not (lost or count):
             return f"{who} has no nodes left to check with the {plugin} filter."
         if not lost:
-            return f"{who} runs the {plugin} filter: it rejects no nodes, so {rest} left."
+            nodes, reason = plural(count, "node"), data["passed_because"]
+            return f"{who} lets {nodes} pass the {plugin} filter: {reason}."
         rows = [row for row in data["rows"] if row["plugin"] == plugin]
         nodes = rows[0]["name"] if lost == 1 and rows and rows[0]["name"] else plural(lost, "node")
         reasons = {row["reason"] for row in rows}
         reason = f"{min(reasons)}, so " if len(reasons) == 1 else ""
-        return f"{who} rules out {nodes} with the {plugin} filter: {reason}{rest} left."
+        return f"{who} rules out {nodes} with the {plugin} filter: {reason}{rest}."
     if step == "end" and data["victims"]:
         return f"{who} finds no node for {pod}: it will try to preempt pods of lower priority."
     if not data["what_if"]:
         if step or not data["is_confirmation"]:
             return ""
-        reason = f": {drawing.explain_lead(data['points'])}" if data["points"] else "."
-        return f"{who} has bound {pod} to {data['winner']}{reason}"
+        lead = f"{drawing.explain_lead(data['points'])} " if data["points"] else ""
+        handover = f"{'The' if lead else 'the'} kubelet there takes over."
+        return f"{who} has bound {pod} to {data['winner']}: {lead}{handover}"
     return _describe_preview(data)
+
+
+def _explain_decisive_score(data: dict[str, Any]) -> str:
+    points = data["points"]
+    if data["what_if"] or data["step"][0] != "end" or not points or points["lead"]["value"] <= 0:
+        return ""
+    plugins = [row["plugin"] for row in data["scale"] if row["plugin"] in points["gaps"]]
+    return describe_preference(max(plugins, key=lambda name: points["gaps"][name]["value"]))
 
 
 def _describe_preview(data: dict[str, Any]) -> str:
@@ -184,6 +200,8 @@ def describe_frame(data: dict[str, Any]) -> Words:
     return Words(
         alt=alt,
         sentence=f"{text.removesuffix('.')}{note}." if text else "",
+        why=_explain_decisive_score(data),
+        result=Caption(stage[0] + note, stage[1]) if (stage := data["stage"]) else None,
         tables=tuple(table for table in tables if table.rows),
     )
 

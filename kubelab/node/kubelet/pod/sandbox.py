@@ -92,7 +92,10 @@ class SandboxManager:
         servers = tuple(filter(is_address, map(str, config["clusterDNS"])))
         text = self.worker.kubelet.runtime.disk.text(resolvconf.PATH)
         node_conf = resolvconf.apply_edits(resolvconf.NODE_CONF, text)
-        return get_pod_dns(self.worker.pod, servers, config["clusterDomain"], node_conf)
+        dns = get_pod_dns(self.worker.pod, servers, config["clusterDomain"], node_conf)
+        if dns.chosen_by:
+            return dns._replace(conf=freeze({**dns.conf, "chosen_by": dns.chosen_by}))
+        return dns
 
     def build_config(self, attempt: int, handler: str, dns: Obj) -> SandboxConfig:
         """Build the sandbox configuration."""

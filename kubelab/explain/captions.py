@@ -1,0 +1,20 @@
+"""The result of a scheduler's stage, a lookup or a request, as a title and a second line."""
+
+from __future__ import annotations
+
+from typing import NamedTuple
+
+
+class Caption(NamedTuple):
+    """A clause without a final period, and the full sentences that explain it."""
+
+    title: str
+    why: str = ""
+
+    @property
+    def text(self) -> str:
+        return f"{self.title}. {self.why}".strip()
+
+
+def join_sentences(*sentences: str) -> str:
+    return " ".join(filter(None, sentences))

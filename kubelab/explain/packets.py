@@ -1,0 +1,183 @@
+"""Say why a packet got no reply, from what the kernels on its path recorded."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+
+from kubelab.api.clusterlike import ClusterLike, SnapshotLike
+from kubelab.api.objects import Obj, get, key_of, labels_of, name_of
+from kubelab.explain.captions import Caption, join_sentences
+from kubelab.explain.past import find_object
+from kubelab.explain.problems import Problem, Problems
+from kubelab.sim.kernel import Event
+from kubelab.sim.plurals import join_names
+from kubelab.sim.reasons import Subject
+
+
+def list_consequences(cluster: ClusterLike, root: Event, until: int) -> list[Event]:
+    """Return an event and what followed from it on the network, up to another event."""
+    events = {root.id: root}
+    for index in range(root.id, until):
+        event = cluster.trace[index]
+        # The first packet to a node of a large cluster starts components that call the API server.
+        if event.cause in events and not event.target.startswith("apiserver"):
+            events[event.id] = event
+    return list(events.values())
+
+
+def find_service(moment: SnapshotLike, address: str, port: int) -> tuple[str, bool]:
+    """Return the Service that has an IP address or a node port, and whether it is the latter."""
+    by_port = "", False
+    for service in moment.list("Service") if address else ():
+        spec = service.get("spec") or {}
+        addresses = [
+            spec.get("clusterIP"),
+            *(spec.get("clusterIPs") or ()),
+            *(spec.get("externalIPs") or ()),
+            *(row.get("ip") for row in get(service, "status", "loadBalancer", "ingress") or ()),
+        ]
+        if address in addresses:
+            return key_of(service), False
+        if port in [row.get("nodePort") for row in spec.get("ports") or ()]:
+            by_port = key_of(service), True
+    return by_port
+
+
+def shorten(key: str) -> str:
+    """Leave out the namespace of an object in `default`."""
+    return key.removeprefix("default/")
+
+
+def name_root_cause(problem: Problem | None) -> str:
+    """Return a sentence with the root cause of a problem, and one with its certain remedy."""
+    if problem is None or problem.root.reason == "no endpoints":
+        return ""
+    return join_sentences(f"The cause is that {problem.root.brief}.", problem.remedy)
+
+
+def _split_destination(packet: str) -> tuple[str, int]:
+    host, _, port = packet.partition(" > ")[2].rpartition(":")
+    return host.strip("[]"), int(port) if port.isdecimal() else 0
+
+
+def _list_slices(moment: SnapshotLike, service: str) -> list[Obj]:
+    namespace, _, name = service.partition("/")
+    slices = moment.list("EndpointSlice", namespace)
+    return [one for one in slices if labels_of(one).get("kubernetes.io/service-name") == name]
+
+
+class Failure:
+    """A packet that got no reply.
+
+    Args:
+        cluster: The cluster.
+        events: The events in which kernels handled the packet, in order.
+        address: The IP address that the client sent it to.
+        port: The port that the client sent it to.
+    """
+
+    def __init__(
+        self, cluster: ClusterLike, events: Sequence[Event], address: str, port: int
+    ) -> None:
+        self.events, self.address, self.port = events, address, port
+        self.problems = Problems(cluster, events[0].id)
+        self.moment = self.problems.stored.moment
+        self.service, self.is_node_port = find_service(self.moment, address, port)
+        self.name = f"Service {shorten(self.service)}"
+        # The destination after each rule, and the node whose rules the packet met first.
+        rules = [(event, row) for event in events for row in event.detail.get("rules") or ()]
+        self.node = (rules[0][0] if rules else events[0]).target.partition("/")[2]
+        rewrites = (row for _, row in rules if _split_destination(row[2]) == (address, port))
+        targets = (_split_destination(row[3]) for row in rewrites)
+        self.target = next((one for one in targets if one != (address, port)), None)
+
+    @property
+    def lacks_endpoints(self) -> bool:
+        """Whether the packet went to a Service that has no ready endpoint to send it to."""
+        is_served = self.service in self.problems.stored.served
+        return bool(self.service) and not (self.target or is_served)
+
+    def explain(self, noun: str = "packet") -> Caption | None:
+        """Return the cause as a clause to follow "because", or None if none was recorded."""
+        stop = next((event for event in self.events if event.detail.get("why")), None)
+        detail = stop.detail if stop else Obj()
+        why = str(detail.get("why", ""))
+        if detail.get("verdict") == "dropped" and detail["rules"][-1][0] == "NetworkPolicy":
+            return Caption(f"a NetworkPolicy drops the {noun}", f"{why[0].upper()}{why[1:]}.")
+        if self.service and (cause := self._explain_service(why)):
+            return cause
+        if "listening" in detail:
+            return self._explain_closed_port(detail["listening"])
+        return self._explain_loss(noun) or (Caption(why) if why else None)
+
+    def _explain_service(self, why: str) -> Caption | None:
+        """Recognize a Service that cannot take the packet, and rules that no longer match it."""
+        spec = get(find_object(self.moment, "Service", self.service), "spec")
+        if self.target:
+            slices = _list_slices(self.moment, self.service)
+            rows = [row for one in slices for row in one.get("endpoints") or ()]
+            if any(self.target[0] in row["addresses"] for row in rows):
+                return None
+            return self._explain_stale_rules(f"They still send it to {self.target[0]}.")
+        protocol = self.events[0].detail.get("protocol")
+        ports = [f"{row['port']}/{row.get('protocol', 'TCP')}" for row in spec.get("ports") or ()]
+        if f"{self.port}/{protocol}" not in ports and not self.is_node_port:
+            title = f"{self.name} has no port {self.port}/{protocol}"
+            return Caption(title, f"It has {join_names(ports)}.")
+        if self.lacks_endpoints:
+            cause = name_root_cause(self.problems.find(Subject("Service", self.service)))
+            if not spec.get("selector"):
+                cause = "It has no selector, so no controller adds any."
+            return Caption(f"{self.name} has no ready endpoints", cause)
+        # These are the comments of kube-proxy's rules, and the kernel's words if none matched.
+        if why.endswith(" has no local endpoints"):
+            why = "Its traffic policy is Local, so a node uses only its own pods."
+            return Caption(f"{self.name} has no endpoint on {self.node}", why)
+        if why.endswith(" has no endpoints") or why.startswith("no Service rule"):
+            if not self._has_target_port(spec):
+                return Caption(f"no pod of {self.name} has the port that its targetPort names")
+            return self._explain_stale_rules(f"They lack the endpoints of {self.name}.")
+        return None
+
+    def _has_target_port(self, spec: Obj) -> bool:
+        """Check whether an EndpointSlice has the port, which a named targetPort can prevent."""
+        names = [
+            row.get("name", "")
+            for row in spec.get("ports") or ()
+            if self.port in (row["port"], row.get("nodePort"))
+        ]
+        slices = _list_slices(self.moment, self.service)
+        return any(row.get("name", "") in names for one in slices for row in one.get("ports") or ())
+
+    def _explain_stale_rules(self, symptom: str) -> Caption:
+        cause = name_root_cause(self.problems.find_outage(f"kube-proxy/{self.node}"))
+        return Caption(f"the rules on {self.node} are out of date", join_sentences(symptom, cause))
+
+    def _explain_closed_port(self, open_ports: Sequence[int]) -> Caption:
+        address, port = self.target or (self.address, self.port)
+        pods = (one for one in self.moment.list("Pod") if get(one, "status", "podIP") == address)
+        pod = next(pods, None)
+        name = f"pod {shorten(key_of(pod))}" if pod else address
+        if not open_ports:
+            problem = self.problems.find_for(pod) if pod else None
+            if pod and f"coredns/{name_of(pod)}" in self.problems.outages.stopped:
+                return Caption(f"CoreDNS is stopped in {name}")
+            return Caption(f"{name} listens on no port", name_root_cause(problem))
+        ports = join_names(map(str, open_ports))
+        if self.service:
+            title = f"the targetPort of {self.name} is {port}, where nothing is listening"
+            return Caption(title, f"P{name[1:]} listens on {ports}." if pod else "")
+        return Caption(f"{name} does not listen on port {port}", f"It listens on {ports}.")
+
+    def _explain_loss(self, noun: str) -> Caption | None:
+        """Recognize a packet that was sent on to a machine that it cannot reach."""
+        outages = self.problems.outages
+        for event in self.events:
+            target = event.detail["to"] if event.detail.get("verdict") == "forwarded" else ""
+            sender, node = event.target.partition("/")[2], target.partition("/")[2]
+            if target in outages.stopped:
+                why = f"{self.name} still lists the pod there as an endpoint." * bool(self.target)
+                return Caption(f"the {noun} goes to {node}, which is powered off", why)
+            if target and outages.links.is_partitioned(event.target, target):
+                return Caption(f"a network partition separates {sender} from {node}")
+        return None

@@ -570,4 +570,4 @@ def test_the_rows_of_controls_stay_in_place_while_coredns_is_scaled(c, page):
     for count in ("1", "0"):
         assert page.use("coredns", count) == ""
         assert set(page.head["controls"]) == rows
-    assert "fails to resolve" in page.head["sentence"]["text"]
+    assert "cannot be resolved" in page.head["sentence"]["text"]

@@ -115,7 +115,7 @@ def test_earlier_lookups_are_lines_with_their_counts(cluster: Any) -> None:
 def test_the_last_headline_of_a_failed_lookup_names_the_host(cluster: Any) -> None:
     view = views.dns(cluster, "nowhere.example.org", by="decision").step().settle()
     sentence = view.state()["head"]["sentence"]
-    assert "fails to resolve nowhere.example.org" in sentence["what"]
+    assert "nowhere.example.org is not found" in sentence["what"]
     view = views.dns(cluster)
     sentence = view.state()["head"]["sentence"]
     assert sentence["what"] == "The program fails to resolve nowhere.example.org."

@@ -43,7 +43,7 @@ def test_each_step_asks_all_nodes_one_filter() -> None:
     view = views.scheduler(cluster, "web")
     view.step(3)
     assert set(states(view).values()) == {"working"}
-    assert "TaintToleration filter: it rejects no nodes" in view.state()["head"]["sentence"]["text"]
+    assert "3 nodes pass the TaintToleration filter" in view.state()["head"]["sentence"]["text"]
     view.step()
     said = view.state()["head"]["sentence"]["text"]
     assert "rules out 3 nodes with the NodeResourcesFit filter: needs 3 CPU, 2 is free" in said

@@ -5,6 +5,7 @@ from __future__ import annotations
 from typing import Any
 
 from kubelab.api.clusterlike import ClusterLike
+from kubelab.explain.writes import describe_woken
 from kubelab.sim.plurals import join_names
 from kubelab.sim.templates import describe_component, format_subject
 from kubelab.views.core.arguments import Misuse, require_cluster, require_string
@@ -109,24 +110,16 @@ def _describe_step(data: dict[str, Any]) -> str:
         return (
             f"etcd deletes {join_names(keys)} at revision {current['revision']}: {lease} ran out."
         )
-    if transaction["type"] == "revoked" or keys[1:]:
+    if transaction["type"] == "revoked" or (keys[1:] and not data["value"]["meaning"]):
         return ""
+    name += f" and {plural(len(keys) - 1, 'more key')}" if keys[1:] else ""
     text = f"etcd {VERBS[data['value']['what']]} {name} at revision {current['revision']}"
     reason = (
         data["value"]["meaning"] or f"the request came from {describe_component(current['who'])}."
     )
-    return f"{text}: {reason} {_describe_woken(data)}".strip()
-
-
-def _describe_woken(data: dict[str, Any]) -> str:
-    """Name the running components whose watches select the current write."""
-    names = [
-        describe_component(name)
-        for row in data["readers"]
-        if not row["stopped"] and row["actor"] != "api" and row["state"] != "expired"
-        for name in row["woken"]
-    ]
-    return f"This wakes {join_names(dict.fromkeys(names))}." if names else ""
+    readers = (row for row in data["readers"] if not row["stopped"] and row["state"] != "expired")
+    woken = [name for row in readers if row["actor"] != "api" for name in row["woken"]]
+    return f"{text}: {reason} {describe_woken(woken)}".strip()
 
 
 def _describe_current(data: dict[str, Any]) -> str:

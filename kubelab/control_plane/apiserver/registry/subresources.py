@@ -86,7 +86,7 @@ def handle_binding(server: APIServer, pending: PendingRequest) -> ConditionalWri
     new = etcd_keys.without_revision(Obj(new, status=status))
     key = etcd_keys.build_key_path(kind, namespace_of(old), name)
     pending.record_stage("binding")
-    server.note(binds=node)
+    server.note(binds=node, name=name)
     return ConditionalWrite(name, key, new, revision, BOUND, 201, stamp=False)
 
 

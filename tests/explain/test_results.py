@@ -200,7 +200,7 @@ def test_a_write_says_what_it_means_and_whom_it_wakes():
     c.settle()
     c.kubectl("create deployment web --image=nginx")
     c.settle()
-    view = views.etcd(c, "/registry/pods/", by="decision").replay()
+    view = views.etcd(c, "/registry/pods/default/", by="decision").replay()
     created, bound = view.told, view.step().told
     assert "the ReplicaSet controller created it, because" in created
     assert created.endswith("This wakes the scheduler and the controller manager.")
@@ -208,5 +208,5 @@ def test_a_write_says_what_it_means_and_whom_it_wakes():
     c.faults.stop("kubelet/node-1")
     c.kubectl("label pods -l app=web tier=front")
     c.run(1)
-    labeled = views.etcd(c, "/registry/pods/", by="decision").told
+    labeled = views.etcd(c, "/registry/pods/default/", by="decision").told
     assert "you set labels.tier=front. This wakes" in labeled and "kubelet" not in labeled

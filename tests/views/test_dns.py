@@ -118,5 +118,8 @@ def test_the_last_headline_of_a_failed_lookup_names_the_host(cluster: Any) -> No
     assert "nowhere.example.org is not found" in sentence["what"]
     view = views.dns(cluster)
     sentence = view.state()["head"]["sentence"]
-    assert sentence["what"] == "The program fails to resolve nowhere.example.org."
-    assert sentence["why"] == "Because the lookup returned NXDOMAIN."
+    assert sentence["what"] == (
+        "nowhere.example.org is not found, because it is neither a Service "
+        "nor a name that the upstream server knows."
+    )
+    assert sentence["why"] == "The only site on the simulated internet is example.com."

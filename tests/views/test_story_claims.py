@@ -432,11 +432,11 @@ def test_the_wait_before_the_first_eviction_is_named(fault):
     assert_tells(views.architecture(c), "next eviction check|Pressure")
 
 
-def test_a_successful_comparison_is_told_as_before_the_write():
+def test_a_write_is_told_by_its_change_and_not_by_its_comparison():
     c = break_cluster("")
     c.kubectl("label deployment shop tier=front")
     view = views.etcd(c, "/registry/deployments/", by="decision").replay()
-    assert "the key had not changed since" in view.told
+    assert "you set labels.tier=front." in view.told and "not changed" not in view.told
 
 
 @pytest.mark.parametrize(

@@ -184,3 +184,30 @@ def test_every_reason_has_one_row_and_every_row_is_used():
                     decided |= {one.value for one in options if isinstance(one, ast.Constant)}
     assert decided - set(REASONS) == set()
     assert set(REASONS) - named == set()
+
+
+def test_the_delayed_writes_of_a_users_controller_carry_its_notes():
+    class Copier:
+        kinds = ("Secret",)
+
+        def reconcile(self, api, key):
+            api.note(desired=40, current=0)
+            for number in range(40):
+                api.create(
+                    {
+                        "apiVersion": "v1",
+                        "kind": "ConfigMap",
+                        "metadata": {"name": f"copy-{number}"},
+                    }
+                )
+
+    c = start()
+    c.add_operator("copier", Copier)
+    c.kubectl("create secret generic source")
+    c.run(5)
+    writes = list_writes(c, "configmaps/default/copy-")
+    assert len(writes) == 40
+    assert list_sentences(writes) == {
+        "Controller copier / reconciles source: create 40 ConfigMaps / it wants 40 and has 0"
+    }
+    assert all(get_decision(write).subject == ("Secret", "default/source") for write in writes)

@@ -15,6 +15,7 @@ from kubelab.control_plane.scheduler.decision import Decision, PluginScores
 from kubelab.control_plane.scheduler.framework.interface import Status
 from kubelab.control_plane.scheduler.narration import build_event_detail
 from kubelab.sim.kernel import EPOCH_NS, SECOND, Event
+from kubelab.sim.reasons import Origin
 from kubelab.sim.trace import Trace
 
 
@@ -134,6 +135,8 @@ class StandIn:
         """Queue an etcd transaction that stores an object, or deletes it if `value` is None."""
         revision = (self.writes[-1][0] if self.writes else 1) + 1
         exists = any(written == key for _, _, written, _ in self.writes)
+        known = [*self.trace, *self.future]
+        author = known[cause - 1].actor if cause else "apiserver-1"
         event = self.will(
             "apiserver-1",
             "txn",
@@ -143,6 +146,7 @@ class StandIn:
             revision=revision,
             change="delete" if value is None else "update" if exists else "create",
             woken={"apiserver-1": 1},
+            **Origin(author, None, cause or 0, len(known) + 1).to_detail(),
         )
         self.writes.append((revision, event, key, freeze(value) if value is not None else None))
         return event

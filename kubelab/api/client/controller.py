@@ -317,7 +317,9 @@ class Controller:
             self.process.world.detail.pop(DECISION_KEY, None)
         elif "act" in detail:
             has_states = {"desired", "current"} <= self.process.world.detail.keys()
-            self.decide("noted-difference" if has_states else "noted", act=str(detail["act"]))
+            reason = "noted-difference" if has_states else "noted"
+            # A subclass of the user's may have a method of the same name.
+            Controller.decide(self, reason, act=str(detail["act"]))
 
     def get_actor(self) -> str:
         """Return the name under which this controller's decisions are recorded."""

@@ -17,6 +17,7 @@ from kubelab.network.load_balancer import is_manual
 from kubelab.sim.kernel import Event, World
 from kubelab.sim.links import get_role
 from kubelab.sim.plurals import get_natural_sort_key
+from kubelab.sim.reasons import get_reason
 from kubelab.views.architecture_view import steps, store
 from kubelab.views.architecture_view.flows import find_flows, is_finished_request
 from kubelab.views.architecture_view.layout import MAX_DETAILED_NODES
@@ -49,9 +50,7 @@ def _get_event_topic(event: Event) -> str:
     detail = event.detail
     if "change" in detail and steps.is_write(event):
         return "write"
-    is_election = "leads" in detail or (
-        "leader" in detail and detail.get("act") in ("lead", "stop leading")
-    )
+    is_election = "leads" in detail or (get_reason(detail) in ("lead", "stop-leading"))
     if is_election or ("role" in detail and event.target.startswith("etcd")):
         return f"role/{event.target}"
     return "request" if is_finished_request(event) else ""
@@ -383,7 +382,7 @@ def _list_components(cluster: ClusterLike, index: Index, moment: int) -> dict[st
             leader = None
             if number := index.find_last(f"role/{name}", moment):
                 event = cluster.trace[number - 1]
-                field = "act" if event.detail.get("act") in ("lead", "stop leading") else "leads"
+                field = "act" if get_reason(event.detail) in ("lead", "stop-leading") else "leads"
                 fact = cite(event, "role" if get_role(name) == "etcd" else field)
                 leader = fact if fact["value"] in ("leader", "lead", True) else None
             groups[get_role(name)].append({"name": name, "leader": leader})

@@ -25,6 +25,7 @@ from kubelab.explain.scheduling import (
 )
 from kubelab.sim.kernel import Event
 from kubelab.sim.plurals import get_natural_sort_key
+from kubelab.sim.reasons import get_reason
 from kubelab.sim.templates import format_subject
 from kubelab.views.core.arguments import find_similar_pods
 from kubelab.views.core.cursor import Cursor
@@ -81,7 +82,7 @@ def select_stops(cluster: ClusterLike, by: str, options: dict[str, Any]) -> Call
     def is_stop(event: Event) -> bool:
         nonlocal leader
         if event.target.startswith("scheduler") and "/" not in event.target:
-            if event.verb in ATTEMPTS or event.detail.get("act") == "lead":
+            if event.verb in ATTEMPTS or get_reason(event.detail) == "lead":
                 leader = event.target
         pod = get_event_pod(event) if event.target == leader else ""
         if not pod or pod != (options.get("pod") or pod):

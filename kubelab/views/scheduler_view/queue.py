@@ -19,6 +19,7 @@ from kubelab.explain.index import index_of
 from kubelab.explain.outages import Outages
 from kubelab.explain.past import find_object
 from kubelab.sim.kernel import Event
+from kubelab.sim.reasons import get_reason
 from kubelab.views.core.arguments import format_missing_pod
 
 # The number of events to search for pods that were requeued.
@@ -124,7 +125,7 @@ def find_obstacle(cluster: ClusterLike, event: int, pod: Obj) -> str:
     for part in schedulers:
         if part.name in running and outages.can_write(part.name):
             last = index.find_last(part.name, event) if part.elects else None
-            if not last or cluster.trace[last - 1].detail.get("act") == "lead":
+            if not last or get_reason(cluster.trace[last - 1].detail) == "lead":
                 return ""
     return "The pod stays Pending until a working scheduler acquires the leader Lease."
 
@@ -133,7 +134,7 @@ def _get_term_topic(event: Event) -> str:
     """Return the name of a scheduler that starts, or that gains or loses the leadership."""
     if not event.target.startswith("scheduler"):
         return ""
-    is_change = event.verb == "start" or event.detail.get("act") in ("lead", "stop leading")
+    is_change = event.verb == "start" or get_reason(event.detail) in ("lead", "stop-leading")
     return event.target if is_change else ""
 
 

@@ -10,7 +10,9 @@ from typing import Any
 import pytest
 
 from kubelab import views
+from kubelab.api.objects import freeze
 from kubelab.control_plane.etcd import EtcdCluster
+from kubelab.sim.reasons import DECISION_KEY, Decision, Subject
 from tests.views.stand_in import StandIn, node, pod
 
 GOLDEN = Path(__file__).parent / "golden"
@@ -45,6 +47,12 @@ def tale() -> StandIn:
     for key, desired, current, act in (("web-1", 2, 0, "create 2"), ("web-1", 2, 2, "—")):
         turn = {"controller": "replicaset", "key": f"default/{key}"}
         turn |= {"desired": desired, "current": current}
+        if desired != current:
+            values = freeze({"count": 2, "desired": desired, "current": current})
+            subject, event = Subject("ReplicaSet", turn["key"]), len(cluster.future) + 1
+            turn[DECISION_KEY] = Decision(
+                "replicaset", subject, "create-pods", values, event
+            ).to_record()
         cluster.will("controller-manager", "sync", "controller-manager", act=act, **turn)
     mine = {**OWNED, "kind": "ReplicaSet", "name": "web-1", "uid": "r"}
     ready = [{"type": "Ready", "status": "True"}]

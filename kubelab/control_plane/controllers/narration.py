@@ -40,8 +40,6 @@ ACTORS = {
     "attachdetach": "Attach-detach controller",
     "ephemeral-volume": "Ephemeral volume controller",
     "resourceclaim": "Resource claim controller",
-    "bootstrap-signer": "Bootstrap signer",
-    "token-cleaner": "Token cleaner",
     "csrapproving": "Certificate approver",
     "csrsigning": "Certificate signer",
     "csrcleaner": "Certificate cleaner",

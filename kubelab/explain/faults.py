@@ -12,7 +12,7 @@ from kubelab.explain.index import index_of
 from kubelab.explain.inference import Stored
 from kubelab.explain.outages import Outages
 from kubelab.explain.past import inspect_at
-from kubelab.explain.titles import to_lower
+from kubelab.explain.sentences import to_lower
 from kubelab.sim.kernel import SECOND, Event, World, to_datetime
 from kubelab.sim.links import Links, get_role
 from kubelab.sim.plurals import format_count, join_names
@@ -41,7 +41,7 @@ def describe_nodes(names: list[str], state: str, remedy: str = "") -> Fault:
 def describe_stopped(names: list[str], outages: Outages) -> Fault:
     """Say that components are stopped, and whether the others can do without them."""
     world, subject = outages.cluster.world, Subject(COMPONENT, names[0])
-    labels = join_names(_name_component(name, world) for name in names)
+    labels = join_names(name_component(name, world) for name in names)
     text = f"{labels} {'are' if names[1:] else 'is'} stopped"
     roles = set(map(get_role, names))
     running = {get_role(one) for one in world.components if one not in outages.stopped}
@@ -63,7 +63,7 @@ def describe_partition(outages: Outages, text: str = "the network is partitioned
     return Fault(subject, "partitioned", text, "Heal the network.")
 
 
-def _name_component(name: str, world: World) -> str:
+def name_component(name: str, world: World) -> str:
     """Name a component, and number the first of several replicas like the others."""
     label = to_lower(format_subject(name))
     has_replicas = "/" not in name and f"{name.removesuffix('-1')}-2" in world.components

@@ -104,7 +104,7 @@ def describe_hold(hold: Hold, now_ns: int = 0) -> str:
     return f"{text} (next try in {left})" if reason.is_retry else f"{text} ({left} left)"
 
 
-def format_duration(ns: int) -> str:
+def format_duration(ns: int, exact_below: int = 1000) -> str:
     """Format a duration in seconds or, if it is long, in its two largest units."""
     seconds = max(round(ns / SECOND), int(ns > 0))
     for size, unit, small_size, small_unit in (
@@ -112,7 +112,7 @@ def format_duration(ns: int) -> str:
         (3600, "h", 60, "min"),
         (60, "min", 1, "s"),
     ):
-        if seconds >= max(size, 1000):
+        if seconds >= max(size, exact_below):
             rest = seconds % size // small_size
             return f"{seconds // size} {unit}" + (f" {rest} {small_unit}" if rest else "")
     return f"{seconds} s"

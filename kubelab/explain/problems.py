@@ -87,6 +87,13 @@ REMEDIES = {
 PASSING = {"pulling", "hook", "load balancer", "volume binding", "provisioning", "retry due"}
 PASSING |= {"undecided", "starting", "terminating", "restarts", "unobserved", "not created"}
 LASTING = ("probe fails", "probe kills")
+# These are stored facts, to which no component could add a reason.
+FACTS = ("missing", "failed", "job failed", "cordoned", "unavailable", "under pressure")
+# What a user has switched off on purpose.
+SWITCHES = (
+    ("Deployment", "paused", "the rollout of {} is paused"),
+    ("Job", "suspend", "Job {} is suspended"),
+)
 # The holds on a pod that only delay the remedy for its node's problem.
 NODE_HOLDS = ("toleration", "node deleted")
 
@@ -168,8 +175,7 @@ def _from_state(subject: Subject, state: Inference, cause: Problem | None = None
     problem = _from_hold(
         Hold(subject, "", state.reason, Obj(state.values), 0, 0, 0, state.on), cause
     )
-    # That an object is missing or has failed is a stored fact, which no component could add to.
-    is_fact = cause is not None or state.reason in ("missing", "failed", "job failed", "cordoned")
+    is_fact = cause is not None or state.reason in FACTS
     return problem._replace(is_inferred=not is_fact)
 
 
@@ -212,6 +218,9 @@ class Problems:
                 if is_true(node.get("status"), condition):
                     states[f"under {condition}"].append(name)
         found += [faults.describe_nodes(names, state) for state, names in states.items()]
+        for kind, field, state in SWITCHES if self.has_api else ():
+            names = [name_of(one) for one in self.stored.list_kind(kind) if get(one, "spec", field)]
+            found += [Fault(Subject("", name), field, state.format(name)) for name in names]
         found += faults.iter_failing_loads(self.cluster, self.event)
         return list(map(_from_fault, found))
 
@@ -277,12 +286,15 @@ class Problems:
         ]
         problems = [problem for obj in objects if (problem := self.find_for(obj))]
         # Objects of other kinds, such as custom resources, are known only by their holds.
+        listed = {one.subject for one in problems}
         for subject, holds in self.holds.items() if self.has_api else ():
-            is_failing = any(get_reason(hold).is_retry for hold in holds)
-            if subject.kind not in (*kinds, "Node", "Lease", "") and subject not in self._problems:
-                if is_failing or any(hold.reason == "finalizers" for hold in holds):
-                    problem = self.find(subject)
-                    problems += [problem] if problem and problem.reason != "missing" else []
+            for hold in holds if subject not in listed else ():
+                is_own = hold.holder.startswith("operator/")
+                is_stuck = get_reason(hold).is_retry or hold.reason == "finalizers"
+                if is_stuck and (is_own or subject.kind not in (*kinds, "Node", "Lease", "")):
+                    if is_own or find_subject(self.stored.moment, subject):
+                        problems.append(self._follow(hold))
+                        break
         return problems
 
     def _classify(self, subject: Subject) -> Problem | None:
@@ -333,7 +345,12 @@ class Problems:
         ]
         return min(
             holds,
-            key=lambda one: (not get_reason(one).is_retry, not one.on, one.reason not in LASTING),
+            key=lambda one: (
+                one.reason == "retry",
+                not get_reason(one).is_retry,
+                not one.on,
+                one.reason not in LASTING,
+            ),
             default=None,
         )
 
@@ -343,8 +360,10 @@ class Problems:
             key = f"{hold.subject.key.partition('/')[0]}/{quota.rstrip(',:')}"
             if find_subject(self.stored.moment, Subject("ResourceQuota", key)) is None:
                 return _from_hold(hold._replace(reason="retry due"))
-        if hold.reason == "unschedulable":
-            message = str(hold.values.get("message")).split(". ")[0].split("available: ")[-1]
+        if hold.reason in ("unschedulable", "refused"):
+            message = str(hold.values.get("message")).rpartition(" is forbidden: ")[2]
+            if hold.reason == "unschedulable":
+                message = message.split(". ")[0].split("available: ")[-1]
             hold = hold._replace(values=Obj({**hold.values, "message": message}))
         return _from_hold(hold, self.find(hold.on) if hold.on else None)
 
@@ -438,7 +457,10 @@ class Problems:
             failed = [pod for pod in owned if get(pod, "status", "phase") == "Failed"]
             if failed[1:] and get(owner, "spec", "template", "spec", "nodeName"):
                 # No scheduler checks these pods, so the kubelet rejects one after another.
-                yield from filter(None, [self.find_for(failed[-1])])
+                for last in filter(None, [self.find_for(failed[-1])]):
+                    state = last.values.get("state", "Failed")
+                    brief = f"nodeName bypasses the scheduler, and each pod fails ({state})"
+                    yield last._replace(brief=f"{brief}: {last.brief}")
             elif sum(map(is_active, owned)) < inference.count_wanted_pods(owner):
                 if not self._choose_hold(owner) and not self.find_outage("controller-manager"):
                     if refusal := inference.infer_refusal(self.stored, owner):

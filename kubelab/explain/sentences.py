@@ -19,8 +19,9 @@ SENTENCE_STARTS = (
 )
 # A clause that starts with any other word may start with a name.
 COMMON_WORDS = (
-    "a", "all", "an", "at", "claim", "container", "couldn't", "every", "exceeded", "failed", "it",
-    "its", "key", "must", "no", "only", "pod", "pods", "the", "they", "unable", "volume", "you",
+    "a", "all", "an", "at", "claim", "container", "controller", "couldn't", "every", "exceeded",
+    "failed", "it", "its", "key", "messages", "must", "no", "only", "pod", "pods", "scheduler",
+    "the", "they", "unable", "volume", "you",
 )  # fmt: skip
 
 

@@ -7,6 +7,10 @@ from bisect import bisect_left, bisect_right
 from kubelab.api.clusterlike import ClusterLike
 from kubelab.explain import idle, waits
 from kubelab.explain.chapter import ENDING, Chapter
+from kubelab.explain.clients import EndpointHistory
+from kubelab.explain.comparison import Baseline, Comparison
+from kubelab.explain.cycles import CycleDetector
+from kubelab.explain.ending import write_ending
 from kubelab.explain.holds import list_hold_changes
 from kubelab.explain.index import MAX_SCANNED_EVENTS, get_readings, index_of
 from kubelab.explain.invocations import is_same_invocation
@@ -27,7 +31,6 @@ from kubelab.explain.outline import (
     Wave,
     build_wait_chapter,
 )
-from kubelab.explain.summary import summarize
 from kubelab.explain.transitions import NODE, USER
 from kubelab.explain.waits import MIN_WAIT_NS, Wait
 from kubelab.sim.hold_log import HoldChange
@@ -64,6 +67,8 @@ class Story:
             self.reader.revision = cluster.at(event=start - 1).revision
         self.waves: list[Wave] = []
         self.is_latest = True
+        self.cycles, self._endpoints = CycleDetector(), EndpointHistory()
+        self._baseline: Baseline | None = None
         # The action, until a milestone has told what it did.
         self._action: Milestone | None = None
         self._outline: Outline | None = None
@@ -117,6 +122,9 @@ class Story:
         if not self.waves or milestone.ns > self.wave_ends_ns:
             self.waves.append(Wave([], milestone.event, pause))
         self.waves[-1].milestones.append(milestone)
+        self.cycles.add(milestone, len(self.waves))
+        if milestone.kind == "Service":
+            self._endpoints.read(cluster, trace[milestone.event - 1])
         self.quiet_ns, self._outline = milestone.ns, None
 
     def _forget(self, hold: Hold) -> None:
@@ -213,6 +221,8 @@ class Story:
 
     def _build_tail(self, cluster: ClusterLike) -> Chapter | None:
         world, trace, patience = cluster.world, cluster.trace, self.quiet_ns + MIN_WAIT_NS
+        if self.is_cycling(cluster):
+            return self._build_ending(cluster, [], self.cycles.describe())
         if world.now < patience and idle.has_work_before(world, patience):
             return None
         pending = self.list_waits(cluster)
@@ -233,22 +243,25 @@ class Story:
         is_early |= _has_recent_fault(cluster) or self._may_autoscale(cluster)
         if is_early or idle.has_work_before(world, world.now + waits.BRIEF_NS + 1):
             return None
-        summary = summarize(cluster, self.seen)
-        # What an operator wants is unknown, so its back-off is the only sign that it is held up.
-        for holder in dict.fromkeys(wait.holder for wait in pending if wait.timer is waits.RETRY):
-            if holder.startswith("operator/"):
-                summary.problems.append(f"controller {holder.partition('/')[2]} keeps failing")
-        if summary.problems:
-            label, text, why = "Stuck", summary.describe_troubles(), f"{summary.counts}."
-        else:
-            label, why = "Settled" if summary.faults or pending else "Done", ""
-            text = "; ".join(filter(None, (summary.describe_troubles(), summary.counts)))
-        chapters = self.outline.chapters
-        start = min(chapters[-1].end + 1 if chapters else self.start, self.seen)
-        upcoming = pending[0] if pending else None
-        return Chapter(
-            f"{label}: {text}", label, ENDING, start, self.seen, world.now, why, upcoming
+        return self._build_ending(cluster, pending)
+
+    def is_cycling(self, cluster: ClusterLike) -> bool:
+        """Check whether the story goes in circles, with no earlier wait that could end that."""
+        return self.cycles.is_cycling(cluster) and not any(
+            not wait.timer.recurs and 0 < wait.cause <= self.cycles.began
+            for wait in self.list_waits(cluster)
         )
+
+    def _build_ending(self, cluster: ClusterLike, pending: list[Wait], cycle: str = "") -> Chapter:
+        self._baseline = self._baseline or Baseline(cluster, self.start)
+        milestones = [one for wave in self.waves for one in wave.milestones]
+        comparison = Comparison(cluster, self._baseline, milestones)
+        label, title, why = write_ending(
+            comparison, self._endpoints, is_waiting=bool(pending), cycle=cycle
+        )
+        chapters, upcoming = self.outline.chapters, pending[0] if pending else None
+        start = min(chapters[-1].end + 1 if chapters else self.start, self.seen)
+        return Chapter(title, label, ENDING, start, self.seen, cluster.world.now, why, upcoming)
 
 
 def find_event_at(trace: Trace, ns: int, earliest: int) -> int:

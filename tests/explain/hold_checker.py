@@ -19,6 +19,7 @@ from kubelab.explain.holds import (
 )
 from kubelab.explain.outages import Outages
 from kubelab.sim.kernel import SECOND
+from tests.explain.ending_checker import find_silent_endings
 from tests.explain.order_checker import find_early_chapters
 
 # A holder and the store may disagree for this long, while a write or a watch event is on its way.
@@ -242,6 +243,7 @@ def check_story(cluster, start=1):
     """Run every check of what a story says. Each check yields its faults."""
     checks = (
         find_false_holds,
+        find_silent_endings,
         find_early_chapters,
     )
     faults = [fault for check in checks for fault in check(cluster, start)]

@@ -78,7 +78,10 @@ STORIES = {
         "You create Deployment shop|Deployment controller creates ReplicaSet|ReplicaSet controller creates"
         "|scheduler|pull redis|Ready|Done",
     ),
-    "scale down": (run("scale deployment web --replicas=1"), "web to 1|controller deletes|kubelet|remove|Done"),
+    "scale down": (
+        run("scale deployment web --replicas=1"),
+        "web to 1|controller deletes|kubelet|remove|Done",
+    ),
     "rollout": (
         run("set image deployment web nginx=nginx:1.27"),
         "to nginx:1.27|creates|maxUnavailable is|scheduler|Ready|more old pods of web|Done",
@@ -139,7 +142,10 @@ STORIES = {
         lambda c, n: c.faults.stop("etcd-1"),
         "You stop|lose their leader Leases|is stopped",
     ),
-    "scheduler returns": (restart_scheduler, "You start|Lease to expire|acquires|scheduler spreads|Done"),
+    "scheduler returns": (
+        restart_scheduler,
+        "You start|Lease to expire|acquires|scheduler spreads|Done",
+    ),
     "namespace": (
         delete_namespace,
         "You delete Namespace|deletes|grace period|removes Namespace shop",
@@ -370,9 +376,7 @@ PREPARED_STORIES = {
     claims_reclaimed: "db to 1|remove|pods of db|claims|Released|removes|Done",
     quota_blocks_surge: "nginx:1.27|refuses|to create pods. Exceeded quota",
     readiness_outage: "Ready|readiness probe|from Service web|Ready again|to Service web|Done",
-    idle_scale_down: (
-        "autoscaler waits|autoscaler scales Deployment web down to 1|remove|Done"
-    ),
+    idle_scale_down: ("autoscaler waits|autoscaler scales Deployment web down to 1|remove|Done"),
     node_group_grows: "finds no node|cloud|to the cluster|Ready|Done",
     full_disk: "evicts|Ready|Settled: node-2 is under DiskPressure|still listed",
     partition_heals: "You heal|marks node-2 Ready|removes|of web|Done",

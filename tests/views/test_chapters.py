@@ -41,7 +41,10 @@ def step_until(view, kind="ending"):
 
 
 def assert_tells(view, phrases):
-    titles = "\n".join(f"{chapter.title}. {chapter.why}" for chapter in view.chapters)
+    titles = "\n".join(
+        f"{one.label}: " * (one.kind == "ending") + f"{one.title}. {one.why}"
+        for one in view.chapters
+    )
     assert re.search(".*".join(map(re.escape, phrases.split("|"))), titles, re.DOTALL), titles
 
 

@@ -9,6 +9,7 @@ from __future__ import annotations
 from typing import TYPE_CHECKING
 
 from kubelab.explain.chapter import CHAPTER, ENDING, STATE, STEP, WAIT, Chapter, Position
+from kubelab.explain.ending import STUCK
 from kubelab.explain.outline import MAX_CHAPTERS
 from kubelab.explain.story import Story, get_story
 from kubelab.views.core import search
@@ -41,7 +42,14 @@ def list_chapters(view: Navigation, *, is_unbroken: bool = False) -> list[Chapte
 
 def _tell(view: Navigation, story: Story) -> list[Chapter]:
     cluster, retell = view.cluster, view.kind.retell
-    return retell(cluster, story, view.options) if retell else story.list_chapters(cluster)
+    chapters = retell(cluster, story, view.options) if retell else story.list_chapters(cluster)
+    if view.kind.answer and chapters and (last := chapters[-1]).kind == ENDING:
+        title = view.kind.answer(cluster, view.options)
+        if title and title != last.title:
+            is_news = last.label == STUCK or story.waves
+            why = f"{last.title}." if is_news else ""
+            return [*chapters[:-1], last._replace(title=title, why=why)]
+    return chapters
 
 
 def locate(view: Navigation, *, is_unbroken: bool = False) -> tuple[list[Chapter], int]:
@@ -114,9 +122,8 @@ def step_forward(view: Navigation) -> None:
     if is_live:
         if view.search is None:
             chapters, index = locate(view)
-            is_over = view.cursor.shows == STATE and [
-                (one.kind, one.wait) for one in chapters[index:]
-            ] == [(ENDING, None)]
+            kinds = [one.kind for one in chapters[index:]]
+            is_over = view.cursor.shows == STATE and kinds == [ENDING]
             view.search_from = view.cursor, is_over
             view.search = _find_next_chapter(view, _get_place(view))
         if not view.continue_search():

@@ -6,9 +6,9 @@ from typing import TYPE_CHECKING, Any
 
 from kubelab.api.clusterlike import ClusterLike
 from kubelab.explain.chapter import CHAPTER, STATE, STEP
+from kubelab.explain.clients import describe_traffic
 from kubelab.explain.story import get_story
 from kubelab.views.core import causes, headline
-from kubelab.views.core.controls.traffic import describe_traffic
 from kubelab.views.core.facts import describe_selection
 from kubelab.views.core.kind import BY_CHAPTER, SWEEP, get_detail_levels
 from kubelab.views.core.palette import get_actor
@@ -80,7 +80,9 @@ def build_header(view: View, frame: dict[str, Any], words: Words) -> dict[str, A
         sentence, story = out["sentence"], get_story(cluster, cursor.event)
         if cursor.shows == CHAPTER and view.is_present and not out["chapters"]["at"]:
             sentence["why"] = "Press Step to see what follows, or End for the outcome."
-        elif traffic := describe_traffic(cluster, story.start, cursor.event):
+        elif (traffic := describe_traffic(cluster, story.start, cursor.event)) and (
+            traffic[:-1] not in sentence["text"]
+        ):
             # The reason for a wait continues its headline.
             why = sentence["why"]
             parts = (why, traffic) if headline.find_wait(view) else (traffic, why)

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
-from kubelab.explain.chapter import ACTION, CHAPTER, ENDING, STEP, WAIT, Chapter
+from kubelab.explain.chapter import CHAPTER, ENDING, STEP, WAIT, Chapter
 from kubelab.explain.outages import find_last_link_change, list_faults_until
 from kubelab.explain.sentences import to_lower, to_upper
 from kubelab.explain.story import get_story
@@ -13,7 +13,6 @@ from kubelab.explain.titles import MAX_REASON_LENGTH
 from kubelab.explain.waits import Wait, format_duration
 from kubelab.sim.kernel import SECOND
 from kubelab.views.core import by_chapter
-from kubelab.views.core.controls.outcome import describe_outcome
 from kubelab.views.core.cursor import get_time_ns
 from kubelab.views.core.landing import is_part_of
 from kubelab.views.core.palette import get_actor
@@ -21,8 +20,6 @@ from kubelab.views.core.palette import get_actor
 if TYPE_CHECKING:
     from kubelab.views.core.view import View
 
-# The space for the headline and the reason together, in the smallest type.
-MAX_ENDING_LENGTH = 300
 # Marks a step that falls within a chapter, but does not lead to what the chapter's title tells.
 MEANWHILE = "(meanwhile, another step)"
 
@@ -46,17 +43,7 @@ def describe_moment(view: View) -> dict[str, str]:
         if view.kind.name == "etcd" and view.cursor.focus not in chapter.events:
             why = f"{why} The picture shows another write.".strip()
     elif chapter is not None and chapter.kind == ENDING and chapter.end == view.cursor.event:
-        what, why = chapter.title, f"{wait.describe(now_ns)}." if wait else chapter.why
-        if chapter.label == "Done":
-            what = to_upper(what.removeprefix("Done: "))
-            why = (
-                f"Last action: {to_lower(chapters[0].title)}." if chapters[0].kind == ACTION else ""
-            )
-        if view.has_acted and chapters[0].kind == ACTION:
-            start = get_story(view.cluster, chapter.end).start - 1
-            outcome = describe_outcome(view.cluster, start, chapter.end)
-            if len(what) + len(why) + len(outcome) <= MAX_ENDING_LENGTH:
-                why = f"{why} {outcome}".strip()
+        what, why = chapter.title, chapter.why
     else:
         summary = summarize(view.cluster, view.cursor.event)
         troubles = summary.describe_troubles()

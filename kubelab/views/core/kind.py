@@ -96,6 +96,8 @@ class Kind:
     stages: Callable[[Any, Event, dict[str, Any]], Stages] | None = None
     # Returns the chapters of the cluster's story, for a view that shows only a part of the cluster.
     retell: Callable[[ClusterLike, Story, Mapping[str, object]], list[Chapter]] | None = None
+    # Returns the headline of a story's ending, for a view that is about something of its own.
+    answer: Callable[[ClusterLike, Mapping[str, object]], str] | None = None
     # Returns how many simulated seconds Play covers per second, for a frame. Play then does not
     # pause at each step, so the picture should show what is in flight at the cursor's time.
     pace: Callable[[dict[str, Any]], float] | None = None

@@ -14,7 +14,7 @@ from kubelab.explain.actions import is_direct_etcd_write, is_user_action
 from kubelab.explain.chapter import STATE, STEP
 from kubelab.explain.idle import QUIET_NS
 from kubelab.explain.index import MAX_SCANNED_EVENTS
-from kubelab.explain.summary import has_restarting_pods
+from kubelab.explain.problems import Problems
 from kubelab.explain.waits import list_pending_waits
 from kubelab.sim.kernel import SECOND
 from kubelab.views.core import by_chapter, search
@@ -357,7 +357,7 @@ class Navigation:
         remedy = f"Press {action[0]} again." if action else "Press Back for earlier steps."
         settled = f"The cluster has settled, and only periodic timers remain. {remedy}"
         is_busy = idle.is_disturbed(self.cluster.world) or not idle.is_settled(self.cluster)
-        if is_busy or list_pending_waits(self.cluster.world) or has_restarting_pods(self.cluster):
+        if is_busy or list_pending_waits(self.cluster.world) or Problems(self.cluster).list_all():
             settled = f"This view has no further step for now. {remedy}"
         if passed_ns < SECOND:
             return settled

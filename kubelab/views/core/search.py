@@ -87,9 +87,11 @@ def find_next_chapter(cluster: ClusterLike, position: Position) -> Search:
                 break
             yield
         return
-    began_ns, size = cluster.world.now, len(cluster.trace)
+    size = len(cluster.trace)
     story = get_story(cluster, size)
     shown = [one for one in story.list_chapters(cluster)[-1:] if one.position <= position]
+    if shown and shown[0].kind == ENDING and (shown[0].wait or story.is_cycling(cluster)):
+        return
     # The wait that the user has seen, and has now asked to cross.
     crossed_ns = shown[0].wait.until_ns + SECOND if shown and shown[0].wait else 0
     # A step covers one round of an endless cycle. Evictions end when the node has no pods left.
@@ -103,6 +105,8 @@ def find_next_chapter(cluster: ClusterLike, position: Position) -> Search:
         is_growing = new and new[0].kind == REPEAT and len(new) == 1
         if due is None or (new and not (is_growing and world.now < next_round_ns + MIN_WAIT_NS)):
             return
+        if story.is_cycling(cluster):
+            return
         if chapters and chapters[-1].kind == WAIT and not crossed_ns:
             # The wait began earlier, but has only now become apparent.
             return
@@ -111,10 +115,7 @@ def find_next_chapter(cluster: ClusterLike, position: Position) -> Search:
             until = min([crossed_ns, *(w.until_ns + SECOND for w in story.list_waits(cluster))])
         elif chapters and chapters[-1].kind == ENDING:
             # A periodic check may still notice something.
-            limit, wait = (
-                max(story.quiet_ns, began_ns if shown else 0) + idle.QUIET_NS,
-                chapters[-1].wait,
-            )
+            limit, wait = story.quiet_ns + idle.QUIET_NS, chapters[-1].wait
             timer = idle.find_next_significant_timer(cluster, limit)
             if timer is None or due > limit or (wait and wait.until_ns <= limit):
                 return

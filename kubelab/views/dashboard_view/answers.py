@@ -12,6 +12,7 @@ from typing import Any
 
 from kubelab.api import kinds
 from kubelab.explain.index import index_of
+from kubelab.explain.inference import Stored
 from kubelab.explain.outages import list_stopped_components
 from kubelab.explain.past import find_object, split_name
 from kubelab.sim.kernel import Event
@@ -19,7 +20,6 @@ from kubelab.views.controllers_view.view import KIND as CONTROLLERS
 from kubelab.views.core.cursor import Cursor
 from kubelab.views.core.desk import get_desk
 from kubelab.views.core.kind import Kind
-from kubelab.views.dashboard_view import attention
 from kubelab.views.dashboard_view.reasons import KIND as REASONS
 from kubelab.views.etcd_view.view import KIND as ETCD
 from kubelab.views.kubelet_view.life import get_pod
@@ -155,7 +155,7 @@ def _get_last_request_to(shown: Any, service: str, event: int) -> dict[str, Any]
     """Return the traffic view's options for the last request to a Service, or None."""
     obj = find_object(shown.at(event=event), "Service", service)
     namespace, short = split_name(service)
-    if obj is None or not attention.has_ready_endpoint(shown.at(event=event), service):
+    if obj is None or service not in Stored(shown.at(event=event), 0).served:
         return None
     names = [short] if namespace == "default" else []
     names += [f"{short}.{namespace}", str((obj.get("spec") or {}).get("clusterIP"))]

@@ -5,6 +5,7 @@ from __future__ import annotations
 from typing import Any
 
 from kubelab.api.clusterlike import ClusterLike
+from kubelab.explain.ending import describe_etcd
 from kubelab.explain.writes import describe_woken
 from kubelab.sim.plurals import join_names
 from kubelab.sim.templates import describe_component, format_subject
@@ -245,6 +246,7 @@ KIND = Kind(
     use=apply_input,
     pick=on_pick,
     before=drawing.build_frame_before_step,
+    answer=lambda cluster, options: describe_etcd(cluster),
     lands_ns=LANDS_NS,
     panels={"key": describe_key},
 )

@@ -4,16 +4,21 @@ from __future__ import annotations
 
 from kubelab.api.clusterlike import ClusterLike
 from kubelab.api.objects import get
-from kubelab.api.status_conditions import is_ready
 from kubelab.explain.chapter import ENDING, Chapter
+from kubelab.explain.holds import find_subject
 from kubelab.explain.index import index_of
 from kubelab.explain.milestones import Milestone, describe_action, is_action
+from kubelab.explain.outcomes import App, describe_success
 from kubelab.explain.outline import Outline, Wave
 from kubelab.explain.past import find_object
+from kubelab.explain.problems import Problems
+from kubelab.explain.sentences import to_upper
 from kubelab.explain.story import Story
+from kubelab.explain.summary import explain
 from kubelab.explain.transitions import NETWORK, USER
 from kubelab.explain.writers import iter_causes
 from kubelab.sim.kernel import Event
+from kubelab.sim.reasons import Subject
 from kubelab.sim.trace import Trace
 from kubelab.views.kubelet_view.life import get_pod
 
@@ -41,18 +46,20 @@ def list_pod_chapters(cluster: ClusterLike, story: Story, pod: str) -> list[Chap
             waves.append(Wave(own, wave.limit, wave.pause if has_pause else None))
     chapters = Outline(story.start, waves).chapters
     for tail in story.list_chapters(cluster)[len(story.outline.chapters) :]:
-        if tail.kind == ENDING:
-            statuses = get(stored, "status", "containerStatuses") or ()
-            is_well = (
-                stored and is_ready(stored) and not get(stored, "metadata", "deletionTimestamp")
-            )
-            if tail.label == "Stuck" and is_well and not any(s["restartCount"] for s in statuses):
-                name = pod.partition("/")[2]
-                tail = tail._replace(title=f"{tail.title}; pod {name} is reported Ready")
-            chapters.append(tail)
-        elif _may_hold_up(trace, tail, pod, node or ""):
+        if tail.kind == ENDING or _may_hold_up(trace, tail, pod, node or ""):
             chapters.append(tail)
     return chapters
+
+
+def describe_pod(cluster: ClusterLike, pod: str) -> str:
+    """Say how a pod stands now, for the ending of a story."""
+    if not pod:
+        return ""
+    problems, subject = Problems(cluster), Subject("Pod", pod)
+    if problem := problems.find(subject):
+        return to_upper(explain(problem))
+    stored = find_subject(problems.stored.moment, subject)
+    return to_upper(describe_success(None, App(stored, [stored], None))) if stored else ""
 
 
 def find_causing_pod(trace: Trace, event: Event) -> str:

@@ -32,7 +32,7 @@ from kubelab.views.core.view import Kind, View
 from kubelab.views.core.words import Table, Words, plural
 from kubelab.views.core.workload_colors import get_workload_colors
 from kubelab.views.kubelet_view import lives, station, strip
-from kubelab.views.kubelet_view.chapters import find_causing_pod, list_pod_chapters
+from kubelab.views.kubelet_view.chapters import describe_pod, find_causing_pod, list_pod_chapters
 from kubelab.views.kubelet_view.life import (
     CALLS,
     CREATE_HINT,
@@ -528,4 +528,5 @@ KIND = Kind(
     details=station.describe_selection,
     before=build_frame_before_step,
     retell=list_chapters,
+    answer=lambda cluster, options: describe_pod(cluster, str(options["pod"] or "")),
 )

@@ -13,6 +13,7 @@ from typing import Any
 
 from kubelab.api.clusterlike import ClusterLike
 from kubelab.explain.chapter import STEP
+from kubelab.explain.ending import describe_etcd
 from kubelab.explain.past import inspect_at
 from kubelab.sim.kernel import Event
 from kubelab.sim.plurals import join_names
@@ -576,6 +577,7 @@ KIND = Kind(
     controls=list_inputs,
     use=handle_input,
     cut=split_by_line,
+    answer=lambda cluster, options: describe_etcd(cluster),
     pace=motion.get_pace,
     sweep=sweeps.MEMBER_COUNT,
     before=build_frame_before_step,

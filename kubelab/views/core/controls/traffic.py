@@ -1,8 +1,6 @@
-"""The controls that send traffic to a Service, and a sentence on how that traffic fares."""
+"""The controls that send traffic to a Service."""
 
 from __future__ import annotations
-
-from bisect import bisect_right
 
 from kubelab.api.clusterlike import ClusterLike
 from kubelab.api.objects import get
@@ -10,23 +8,6 @@ from kubelab.views.core.controls.control import Control, join_command
 from kubelab.views.core.controls.target import Target
 
 FIRST_RPS = 20
-RECENT_SECONDS = 3
-
-
-def describe_traffic(cluster: ClusterLike, start: int, end: int) -> str:
-    """Say how the requests of the running loads fared between two events."""
-    failed = recent = failing = 0
-    for load in getattr(cluster.world.components.get("load"), "loads", {}).values():
-        seconds = load.recorder.seconds if load.is_running else []
-        first, last = (bisect_right(seconds, at, key=lambda one: one.event) for at in (start, end))
-        failed += sum(second.errors for second in seconds[first:last])
-        for second in seconds[max(first, last - RECENT_SECONDS) : last]:
-            recent, failing = recent + second.requests, failing + second.errors
-    if failing:
-        return f"{max(failing / recent, 0.01):.0%} of the requests fail."
-    if failed and recent:
-        return f"Requests succeed again, after {failed:,} failed."
-    return "All requests to the app succeed." if recent else ""
 
 
 def list_running_loads(cluster: ClusterLike) -> dict[str, str]:

@@ -1,0 +1,248 @@
+"""The answer that ends a story.
+
+It says what happened to the thing that was changed, how long that took, what the clients noticed
+and what still holds it up. It is Stuck only if something that the story touched falls short of its
+desired state, Settled if a fault, a timer or an earlier problem remains, and otherwise Done.
+"""
+
+from __future__ import annotations
+
+from typing import NamedTuple
+
+from kubelab.api.clusterlike import ClusterLike
+from kubelab.explain import outcomes
+from kubelab.explain.clients import EndpointHistory, describe_traffic
+from kubelab.explain.comparison import Comparison, is_system
+from kubelab.explain.faults import name_component
+from kubelab.explain.holds import describe_hold
+from kubelab.explain.inference import get_subject
+from kubelab.explain.outages import PERMANENT, Outages
+from kubelab.explain.problems import Problem
+from kubelab.explain.sentences import join_sentences, to_upper
+from kubelab.explain.summary import describe_counts, list_troubles
+from kubelab.explain.transitions import USER
+from kubelab.sim.kernel import Event
+from kubelab.sim.plurals import format_count, join_names
+from kubelab.sim.templates import truncate_words
+
+DONE, SETTLED, STUCK = "Done", "Settled", "Stuck"
+# The space for the headline and the rest together, in the smallest type.
+MAX_LENGTH = 300
+MAX_MESSAGE_WORDS = 22
+# Why a change to an object of some kind leaves the running pods alone.
+NO_EFFECT = {
+    **dict.fromkeys(("ConfigMap", "Secret"), "pods are not restarted when their settings change"),
+    **dict.fromkeys(("ResourceQuota", "LimitRange"), "these limits apply only to new pods"),
+    "Node": "this change to the node affects only where new pods go",
+    "NetworkPolicy": "a NetworkPolicy only filters their connections",
+    "PodDisruptionBudget": "a budget only limits evictions",
+}
+# What a cluster cannot do while it lacks a role.
+OUTAGES = {
+    "apiserver": "nothing can be changed through the API",
+    "controller-manager": "no controller reacts to changes",
+    "scheduler": "new pods get no node",
+}
+
+
+class Ending(NamedTuple):
+    """A label for the chapter strip, a headline without a final period, and further sentences."""
+
+    label: str
+    title: str
+    why: str
+
+
+def write_ending(
+    story: Comparison, endpoints: EndpointHistory, *, is_waiting: bool, cycle: str = ""
+) -> Ending:
+    """Return the ending. `cycle` tells what keeps repeating, if the story never comes to rest."""
+    stuck = next(iter(story.list_stuck()), None)
+    action, refusal = story.action, _describe_refusal(story)
+    results = [*story.removals, *map(story.describe_arrival, story.arrived)]
+    traffic = describe_traffic(
+        story.cluster, action.id if action else 0, len(story.cluster.trace), explains=not stuck
+    )
+    is_failure = bool(cycle or (refusal and story.written))
+    if stuck:
+        title, *details = outcomes.describe_failure(stuck)
+        is_failure = stuck.root.reason != "paused"
+        is_goal_met = any(story.is_written(get_subject(app.obj)) for app in story.arrived)
+        if is_goal_met and not story.is_written(stuck.subject):
+            title = f"{results.pop(0)}, but {title}"
+        details += [*_list_evidence(story, stuck.root), *refusal[:1], *results[:1]]
+    elif cycle:
+        title, details = f"the same change keeps repeating: {cycle}", []
+    elif refusal:
+        title = refusal[0] if story.written else f"Nothing changed, because {refusal[0]}"
+        details = [*refusal[1:], *results[:1]]
+    elif results:
+        title, details = results[0], results[1:3]
+        for app in story.arrived[:1] if not story.removals else ():
+            if old := story.before.apps.get(get_subject(app.obj)):
+                details.insert(0, outcomes.describe_turnover(old, app))
+    else:
+        title, *details = _describe_other_change(story, endpoints)
+    remains = _list_remains(story, stuck, " ".join([title, *details]))
+    is_fault = action is not None and action.target == "faults"
+    cut_ns = action.ns if action and story.is_power_cut else 0
+    clients = traffic or endpoints.describe(cut_ns, is_fault=is_fault)
+    is_open = remains or story.problems.faults or is_waiting
+    label = STUCK if is_failure else SETTLED if is_open else DONE
+    why = _fit(MAX_LENGTH - len(title), details, clients, remains, stuck.remedy if stuck else "")
+    return Ending(label, to_upper(title), why)
+
+
+def _list_evidence(story: Comparison, root: Problem) -> list[str]:
+    """Say that a cause is only inferred, or that the API server refuses the failing pod."""
+    name = root.subject.key.rpartition("/")[2]
+    for one in story.milestones:
+        if one.transition.label == "Refused" and one.actor.endswith(f"/{name}"):
+            if root.subject.kind == "Pod":
+                message = truncate_words(one.transition.why, MAX_MESSAGE_WORDS)
+                return [f"The API server refuses its requests: {message}"]
+    return ["This is inferred from the stored objects"] if root.is_inferred else []
+
+
+def _describe_refusal(story: Comparison) -> list[str]:
+    """Tell the API server's refusal of the user's last request, and any budget behind it."""
+    for one in reversed(story.milestones):
+        if one.transition.label == "Refused" and one.actor == "you":
+            message = truncate_words(one.transition.why, MAX_MESSAGE_WORDS)
+            holds = [hold for holds in story.problems.holds.values() for hold in holds]
+            budgets = [hold for hold in holds if hold.reason == "budget" and "budget" in message]
+            text = f"the API server refused your request: {message}"
+            return [text, *map(describe_hold, budgets[:1])]
+        if one.transition.topic == USER:
+            break
+    return []
+
+
+def _describe_other_change(story: Comparison, endpoints: EndpointHistory) -> list[str]:
+    """Answer a story in which no app has changed."""
+    problems, action, counts = story.problems, story.action, describe_counts(story.problems)
+    for one in reversed(story.milestones):
+        if one.transition.label in ("Response", "DNS"):
+            return [one.transition.note]
+    if clauses := _describe_components(story):
+        return clauses
+    if action is None:
+        return [counts]
+    if (nodes := len(problems.stored.list_kind("Node"))) != story.before.nodes:
+        amount = format_count(nodes, "node")
+        return [f"the cluster now has {amount} instead of {story.before.nodes}", counts]
+    for (kind, name), label in story.written.items():
+        if label == "Delete":
+            return [f"{kind} {name} is deleted, and no pod changed"]
+        if kind == "Service" and (totals := endpoints.totals.get(name)):
+            return [f"Service {name} has {format_count(totals[-1][1], 'ready endpoint')}"]
+        is_edit = label != "Create" or kind not in ("ConfigMap", "Secret")
+        if kind in NO_EFFECT and is_edit and not all(map(is_system, story.apps)):
+            return [f"no pod changed, because {NO_EFFECT[kind]}"]
+    if story.written:
+        names = join_names(f"{kind} {name}" for kind, name in story.written)
+        return [f"Your change to {names} is stored, and no pod changed"]
+    if action.target == "load":
+        return [f"the load {'has stopped' if action.verb == 'end' else 'is running'}", counts]
+    if action.target == "faults" and problems.faults:
+        lacking = next((text for role, text in OUTAGES.items() if problems.find_outage(role)), "")
+        title = problems.faults[0].text + (f", and {lacking}" if lacking else "")
+        return [title, "The same pods are on the same nodes as before"]
+    if action.verb == "ask":
+        return ["Nothing changed, because your request asked for nothing new", counts]
+    return ["No pod changed", counts]
+
+
+def _describe_components(story: Comparison) -> list[str]:
+    """Answer a story about etcd, or about components that have been started."""
+    outages, action, world = story.problems.outages, story.action, story.cluster.world
+
+    def describe(names: list[str], one: str, several: str) -> str:
+        labels = join_names(name_component(name, world) for name in names)
+        return f"{labels} {several if names[1:] else one}"
+
+    running = [
+        name
+        for name in world.components
+        if name.startswith(PERMANENT) and name not in outages.stopped
+    ]
+    started = [name for name in running if name in story.before.stopped]
+    if unstarted := sorted(name for name in outages.unstarted if "/" not in name):
+        # The cluster is being assembled by hand.
+        names = started or [name for name in running if "/" not in name] or running
+        rest = describe(unstarted, "has not started yet", "have not started yet")
+        return [describe(names, "is running", "are running"), rest] if names else [rest]
+    if not story.problems.has_api or (action and outages.members[1:] and _concerns_etcd(action)):
+        return [describe_etcd(story.cluster)]
+    if started and action:
+        node, counts = action.detail.get("node"), describe_counts(story.problems)
+        return [
+            f"{node} is running" if node else describe(started, "is running", "are running"),
+            counts,
+        ]
+    return []
+
+
+def _concerns_etcd(action: Event) -> bool:
+    groups = [action.detail.get("started") or (), action.detail.get("stopped") or ()]
+    names = [name for group in (*groups, *action.detail.get("groups", ())) for name in group]
+    return action.verb.endswith("_member") or any(name.startswith("etcd-") for name in names)
+
+
+def _list_remains(story: Comparison, stuck: Problem | None, said: str) -> list[str]:
+    """List the problems and faults that the answer has not accounted for yet."""
+    chain = stuck.chain if stuck else []
+    app = story.apps.get(stuck.subject) if stuck else None
+    own_pods = set(map(get_subject, app.pods)) if app else set()
+    subjects, reasons = {one.subject for one in chain}, {one.reason for one in chain}
+    remains = []
+    for problem in list_troubles(story.problems):
+        root = problem.root
+        if problem.subject in own_pods:
+            is_told = root.reason in reasons or problem.reason == "left over"
+        elif problem.subject.kind == "Pod":
+            # The system's pods on a failed node are part of that node's fault.
+            is_told = is_system(problem.subject) and root.subject.kind == "Node"
+        else:
+            is_told = root.brief in said
+        if not is_told and problem.subject not in subjects:
+            remains.append(problem.text)
+    said = " ".join([said, *remains])
+    skipped = {"requests fail", *reasons.intersection(("partitioned", "paused", "NotReady"))}
+    faults = story.problems.faults
+    return remains + [
+        one.text for one in faults if one.reason not in skipped and one.text not in said
+    ]
+
+
+def _fit(room: int, details: list[str], clients: str, remains: list[str], remedy: str) -> str:
+    """Put the sentences together, leaving out the least important ones if they are too long."""
+    details, shown = list(filter(None, details)), list(remains)
+    while True:
+        rest = len(remains) - len(shown)
+        more = f"{format_count(rest, 'more problem')} {'remain' if rest > 1 else 'remains'}"
+        why = join_sentences([*details, clients, *shown, more if rest else "", remedy])
+        if len(why) <= room or not (shown or details):
+            return why
+        max(details, shown, key=len).pop()
+
+
+def describe_etcd(cluster: ClusterLike) -> str:
+    """Say how many members etcd has now, which of them leads, and whether it accepts writes."""
+    outages, components = Outages(cluster, len(cluster.trace)), cluster.world.components
+    revision = f"revision {cluster.at(event=len(cluster.trace)).revision}"
+    members = [components[name] for name in outages.members if hasattr(components[name], "raft")]
+    running = {one.name: one.raft for one in members if one.name not in outages.stopped}  # type: ignore[attr-defined]
+    if not running:
+        return "No etcd member is running" if members else f"etcd is at {revision}"
+    voters = list(max(running.values(), key=lambda raft: raft.applied).voters)
+    size = format_count(len(voters), "member")
+    reach = {name: len(outages.list_reachable(name, voters)) for name in running}
+    for name, raft in running.items():
+        if raft.role == "leader" and 2 * reach[name] > len(voters):
+            amount = "has" if reach[name] == len(voters) else f"works with {reach[name]} of"
+            leader = f", and {name} leads term {raft.term}" if voters[1:] else ""
+            return f"etcd {amount} {size} at {revision}{leader}"
+    if 2 * max(reach.values()) > len(voters):
+        return "etcd accepts no writes, because it has no leader"
+    return f"etcd accepts no writes, because a quorum needs {len(voters) // 2 + 1} of its {size}"

@@ -88,7 +88,7 @@ def read_bars(figure):
     ("lesson", "quotation", "chapters", "words"),
     [
         ("0", "the map says **Done**", ["Scheduled", "Image pull", "Done"], ["hello", "Running"]),
-        ("00", "until the story ends", ["Evicted", "Stuck"], ["Terminating", "3 of 3 ready"]),
+        ("00", "until the story ends", ["Evicted", "Settled"], ["Terminating", "3 of 3 ready"]),
         ("01", DONE, ["Pods created", "Pods removed", "Done"], ["3 of 3 ready"]),
         ("02", "until the request ends", ["Rules", "Response"], ["KUBE-", "200"]),
         ("04", DONE, ["Pods created", "Scheduled", "Done"], ["minions", "flowschemas", "CHANGED"]),

@@ -114,7 +114,7 @@ def test_the_real_kubectl_tells_a_story_and_the_past_does_not_stop_it(bench, ser
 
     kubectl("create deployment web --image=nginx --replicas=2")
     kubectl("rollout status deployment web")
-    bench.page.wait_for_selector('[data-chapter=ending][title*="2 of 2 application pods"]')
+    bench.page.wait_for_selector('[data-chapter=ending][title*="web is running with 2 Ready pods"]')
     bench.root.locator('.kl-strip [title="2 new pods of web are created"]').click()
     moment = bench.wait().root.get_attribute("data-event")
     kubectl("scale deployment web --replicas=5")

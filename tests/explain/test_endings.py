@@ -1,0 +1,148 @@
+"""A story ends in its answer, and the ending and the workbench name the same root cause."""
+
+import pytest
+
+from kubelab import Cluster, views
+from kubelab.explain.problems import Problems
+from kubelab.sim.kernel import SECOND
+from kubelab.sim.reasons import Subject
+from tests.explain.hold_checker import check_story
+from tests.views.stories import build_cluster, manifest, resource, run
+from tests.views.test_chapters import assert_tells, step_until
+
+WEB = Subject("Deployment", "default/web")
+CLAIM = {"storageClassName": "fast", "accessModes": ["ReadWriteOnce"]}
+CLAIM |= {"resources": {"requests": {"storage": "1Gi"}}}
+VOLUME = {"volumes": [{"name": "v", "persistentVolumeClaim": {"claimName": "photos"}}]}
+
+
+def use_missing_class(c, n):
+    c.apply(resource("v1", "PersistentVolumeClaim", "photos", spec=CLAIM))
+    c.apply(manifest("album", 1, pod=VOLUME))
+
+
+def roll_out_on_host_port(c, n):
+    pod = {"nodeSelector": {"kubernetes.io/hostname": "node-1"}}
+    c.apply(manifest("edge", 1, pod=pod, ports=[{"containerPort": 80, "hostPort": 80}]))
+    c.run(10)
+    c.kubectl("set image deployment edge main=nginx:1.27")
+
+
+def delete_namespace_with_broken_api(c, n):
+    spec = {"group": "a.example.com", "version": "v1", "insecureSkipTLSVerify": True}
+    spec |= {"groupPriorityMinimum": 1, "versionPriority": 1}
+    spec |= {"service": {"name": "gone", "namespace": "default"}}
+    c.kubectl("create namespace team")
+    c.apply(resource("apiregistration.k8s.io/v1", "APIService", "v1.a.example.com", spec=spec))
+    c.run(20)
+    c.kubectl("delete namespace team --wait=false")
+
+
+def scale_beside_a_crash_loop(c, n):
+    c.kubectl("run crash --image=busybox -- false")
+    c.run(100)
+    c.kubectl("scale deployment web --replicas=4")
+
+
+def break_target_port(c, n):
+    c.load.start("http://web/", rps=5)
+    c.run(2)
+    c.kubectl("""patch service web -p '{"spec":{"ports":[{"port":80,"targetPort":8080}]}}'""")
+
+
+def bypass_scheduler(c, n):
+    c.apply(manifest("big", 1, pod={"nodeName": "node-1"}, resources={"requests": {"cpu": "64"}}))
+
+
+ENDINGS = {
+    "power cut": (
+        lambda c, n: c.faults.stop_node("node-2"),
+        "Settled: web is back to 3 pods, 5 min| s after the power cut|still routed to the dead node"
+        "|1 pod of web is Terminating, because node-2 is powered off",
+    ),
+    "bad image": (
+        run("set image deployment web nginx=nginx:missing"),
+        "Stuck: The rollout of web is stuck, because nginx:missing cannot be pulled"
+        "|maxUnavailable is 0",
+    ),
+    "selector": (
+        run("""patch service web -p '{"spec":{"selector":{"app":"wbe"}}}'"""),
+        "Stuck: Service web has no endpoints, because no pod matches app=wbe",
+    ),
+    "class": (use_missing_class, "Stuck: album|StorageClass fast does not exist|Create Storage"),
+    "host port": (roll_out_on_host_port, "Stuck|an old pod holds the host port|maxUnavailable to 1"),
+    "all cut off": (
+        lambda c, n: c.faults.partition(["node-1", "node-2", "node-3"], ["apiserver-1"]),
+        "Stuck: web|network partition|No pods are evicted|because no node is Ready",
+    ),
+    "broken API": (delete_namespace_with_broken_api, "Stuck: Namespace team|v1.a.example.com"),
+    "older problem": (scale_beside_a_crash_loop, "Settled: web now has 4 pods instead of 3|crash"),
+    "target port": (break_target_port, "Settled|100% of the requests fail|not listening on port"),
+    "same size": (run("scale deployment web --replicas=3"), "Done: Nothing changed, because"),
+    "deletion": (run("delete deployment web"), "Settled: Deployment web is gone|its 3 pods"),
+    "nodeName": (bypass_scheduler, "Stuck: big|nodeName bypasses the scheduler|OutOfcpu"),
+}
+
+
+@pytest.mark.parametrize("name", ENDINGS)
+def test_a_story_ends_in_its_answer_and_step_then_leaves_the_clock_alone(name):
+    c, (act, phrases) = build_cluster(), ENDINGS[name]
+    act(c, 3)
+    view = step_until(views.architecture(c, by="chapter"))
+    assert_tells(view, phrases)
+    check_story(c)
+    now = c.now
+    assert "end of the story" in view.step().alert and c.now == now
+
+
+class Painter:
+    kinds = ("ConfigMap",)
+    color = "red"
+
+    def reconcile(self, api, key):
+        wall = api.get("ConfigMap", key)
+        if key == "default/wall" and wall["data"]["color"] != self.color:
+            api.update({**wall, "data": {"color": self.color}})
+
+
+class OtherPainter(Painter):
+    color = "blue"
+
+
+def test_two_controllers_that_undo_each_other_end_as_stuck():
+    c = build_cluster()
+    c.add_operator("red", Painter)
+    c.add_operator("blue", OtherPainter)
+    c.run(1)
+    c.kubectl("create configmap wall --from-literal=color=white")
+    start = c.world.now
+    assert_tells(step_until(views.architecture(c, by="chapter")), "Stuck|keeps repeating|wall")
+    assert c.world.now - start < 30 * SECOND
+
+
+def test_the_raft_view_ends_with_etcd():
+    c = Cluster(nodes=1, etcd=3, dns=False)
+    c.settle()
+    c.kubectl("run web --image=nginx")
+    assert_tells(step_until(views.raft(c, by="chapter")), "Done: etcd has 3 members|leads|web")
+    c.faults.stop("etcd-1")
+    c.faults.stop("etcd-2")
+    assert_tells(step_until(views.raft(c, by="chapter")), "a quorum needs 2 of its 3 members")
+    assert Problems(c).find_outage().reason == "no quorum"
+
+
+def test_a_cause_is_marked_as_inferred_only_if_no_component_has_recorded_it():
+    c = build_cluster()
+    c.kubectl("set image deployment web nginx=nginx:missing")
+    c.run(20)
+    broken, recorded = len(c.trace), Problems(c).find(WEB).root
+    assert (recorded.reason, recorded.is_inferred) == ("pull failed", False)
+    (row,) = views.dashboard(c).frame["attention"]
+    assert row["text"].endswith(f"because {recorded.brief}")
+    unrecorded = Problems(c)
+    unrecorded.holds = {}
+    inferred = unrecorded.find(WEB).root
+    assert (inferred.brief, inferred.is_inferred) == (recorded.brief, True)
+    c.kubectl("rollout undo deployment web")
+    c.run(5)
+    assert Problems(c).find(WEB) is None and Problems(c, broken).find(WEB).root == recorded

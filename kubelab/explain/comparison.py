@@ -3,15 +3,17 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
+from contextlib import suppress
 from functools import cached_property
 
 from kubelab.api.clusterlike import ClusterLike
+from kubelab.api.errors import ApiError
 from kubelab.api.objects import Obj, get, name_of, uid_of
 from kubelab.api.podstatus import is_true
 from kubelab.api.status_conditions import get_condition
 from kubelab.explain import outcomes
 from kubelab.explain.holds import find_subject, format_duration, name_subject
-from kubelab.explain.inference import get_subject, is_active
+from kubelab.explain.inference import get_subject, is_active, is_deleted
 from kubelab.explain.milestones import Milestone, get_workload, is_action
 from kubelab.explain.outcomes import App, name_app
 from kubelab.explain.problems import Problem, Problems
@@ -170,6 +172,15 @@ class Comparison:
             if not is_system(subject) or self.is_written(subject):
                 clauses.append(self._describe_removal(subject.kind, name_of(app.obj), app.pods))
         return clauses
+
+    def iter_recreated(self) -> Iterator[str]:
+        """Name the objects other than pods that the user deleted, and that exist again."""
+        for (kind, name), label in self.written.items():
+            if label == "Delete" and kind != "Pod":
+                with suppress(ApiError):
+                    objects = self.problems.stored.list_kind(kind)
+                    if any(name_of(one) == name and not is_deleted(one) for one in objects):
+                        yield f"{kind} {name} was created again"
 
     def _describe_removal(self, kind: str, name: str, pods: list[Obj]) -> str:
         text = f"{name_subject(Subject(kind, name))} is gone"

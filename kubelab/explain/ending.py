@@ -76,7 +76,7 @@ def write_ending(
     elif refusal:
         title = refusal[0] if story.written else f"Nothing changed, because {refusal[0]}"
         details = [*refusal[1:], *results[:1]]
-    elif results:
+    elif results := [*results, *story.iter_recreated()]:
         title, details = results[0], results[1:3]
         for app in story.arrived[:1] if not story.removals else ():
             if old := story.before.apps.get(get_subject(app.obj)):

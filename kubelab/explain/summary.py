@@ -77,7 +77,10 @@ def list_troubles(problems: Problems) -> list[Problem]:
     for problem in problems.list_all():
         if problem.subject.kind == "Pod" and problem.subject in pods:
             pod = pods[problem.subject]
-            name, status = get_workload(pod) or name_of(pod), _describe_status(problems, pod)
+            name, status = (
+                get_workload(pod) or name_of(pod),
+                _describe_status(problems, pod, problem),
+            )
             root = problem.root
             place = root.subject.key if root.subject.kind == "Node" else root.reason
             groups[namespace_of(pod) == "kube-system", name, status, place].append(problem)
@@ -98,14 +101,16 @@ def list_troubles(problems: Problems) -> list[Problem]:
     return troubles + [one._replace(text=explain(one)) for one in others]
 
 
-def _describe_status(problems: Problems, pod: Obj) -> str:
+def _describe_status(problems: Problems, pod: Obj, problem: Problem) -> str:
     status, node = PodSummary(pod).label, get(pod, "spec", "nodeName", default="")
     if status in ("Pending", *transitions.STARTING_REASONS):
         key = get_subject(pod).key
         if problems.outages.correct_pod(key, node, "working", status)[0] == "unreported":
             return f"running, but still reported as {status}"
+    if status == "Running" and is_ready(pod):
+        return "down" if problem.reason == "node lost" else "being restarted repeatedly"
     if status == "Running":
-        return "reported Ready" if is_ready(pod) else "not Ready"
+        return "not Ready"
     is_adjective = (
         status.startswith(("Pending", "Terminat")) or get(pod, "status", "phase") == "Failed"
     )

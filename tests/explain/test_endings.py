@@ -70,7 +70,10 @@ ENDINGS = {
         "Stuck: Service web has no endpoints, because no pod matches app=wbe",
     ),
     "class": (use_missing_class, "Stuck: album|StorageClass fast does not exist|Create Storage"),
-    "host port": (roll_out_on_host_port, "Stuck|an old pod holds the host port|maxUnavailable to 1"),
+    "host port": (
+        roll_out_on_host_port,
+        "Stuck|an old pod holds the host port|maxUnavailable to 1",
+    ),
     "all cut off": (
         lambda c, n: c.faults.partition(["node-1", "node-2", "node-3"], ["apiserver-1"]),
         "Stuck: web|network partition|No pods are evicted|because no node is Ready",

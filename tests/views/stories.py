@@ -93,7 +93,7 @@ STORIES = {
     "drain": (run("drain node-2 --ignore-daemonsets"), "cordon node-2|evict|Ready|is cordoned"),
     "crash loop": (
         workload(image="busybox", command=["false"]),
-        "code 1|restart|tries again|Stuck|exited with code 1",
+        "code 1|restart|tries again|Stuck|keeps exiting with code 1",
     ),
     "hourly CronJob": (
         run("create cronjob tick --image=busybox --schedule='0 * * * *' -- true"),
@@ -101,7 +101,7 @@ STORIES = {
     ),
     "power cut": (
         lambda c, n: c.faults.stop_node("node-2"),
-        "power off node-2|heartbeat|NotReady|300 s|evicts|Ready|Stuck|Terminating",
+        "power off node-2|heartbeat|NotReady|300 s|evicts|Ready|Settled: web is back to|Terminating",
     ),
     "too big": (
         workload(resources={"requests": {"cpu": "3"}}, spec={"replicas": 41}),
@@ -109,7 +109,7 @@ STORIES = {
     ),
     "quota": (
         run("create quota small --hard=pods=$N", "scale deployment web --replicas=50"),
-        "ResourceQuota small|Exceeded quota|Stuck|cannot create pods",
+        "ResourceQuota small|Exceeded quota|Stuck|refuses: exceeded quota",
     ),
     "StatefulSet": (
         workload(
@@ -131,7 +131,7 @@ STORIES = {
     ),
     "missing Secret": (
         workload(pod=SECRET, volumeMounts=[{"name": "keys", "mountPath": "/keys"}]),
-        'cannot start|Stuck|"keys" not found',
+        "cannot start|Stuck|Secret keys does not exist",
     ),
     "full disk": (lambda c, n: c.faults.fill_disk("node-2"), "fill the disk|DiskPressure"),
     "own controller": (
@@ -378,9 +378,9 @@ PREPARED_STORIES = {
     readiness_outage: "Ready|readiness probe|from Service web|Ready again|to Service web|Done",
     idle_scale_down: ("autoscaler waits|autoscaler scales Deployment web down to 1|remove|Done"),
     node_group_grows: "finds no node|cloud|to the cluster|Ready|Done",
-    full_disk: "evicts|Ready|Settled: node-2 is under DiskPressure|still listed",
+    full_disk: "evicts|Ready|Settled: web is back to|still listed|node-2 is under DiskPressure",
     partition_heals: "You heal|marks node-2 Ready|removes|of web|Done",
-    scale_without_manager: "You stop|You scale|Stuck: no controller has acted",
+    scale_without_manager: "You stop|You scale|Stuck: No controller has acted|the controller manager is stopped",
     missing_config_arrives: "ConfigMap settings|Ready|Done",
     job_gives_up: "exit code 1|BackoffLimitExceeded|Stuck: Job render has failed",
     quota_lifted: "You delete ResourceQuota|tries again|creates|Ready|Done",

@@ -48,10 +48,10 @@ def drained(cluster: Any) -> None:
 @pytest.mark.parametrize(
     ("trouble", "said", "thing"),
     [
-        (never_ready, "1 pod: Running (but not ready, so it gets no Service traffic)", "Pod"),
+        (never_ready, "1 pod of web is not Ready, because the readiness probe fails", "Pod"),
         (
             lambda c: c.apply(pod("web", container={"command": ["sh", "-c", "exit 1"]})),
-            "1 pod: CrashLoopBackOff (a container keeps exiting after it starts)",
+            "pod web is in CrashLoopBackOff, because container main keeps exiting with code 1",
             "Pod",
         ),
         (
@@ -62,14 +62,14 @@ def drained(cluster: Any) -> None:
                     container={"volumeMounts": [{"name": "s", "mountPath": "/s"}]},
                 )
             ),
-            "1 pod: ContainerCreating (its containers have not been created yet)",
+            "pod web is in ContainerCreating, because Secret db does not exist",
             "Pod",
         ),
         (
             lambda c: c.apply([QUOTA, deployment("web")]),
-            "cannot create pods (exceeded quota: q, "
+            "2 of 3 pods Ready, because the API server refuses: exceeded quota: q, "
             "requested: pods=1, used: pods=2, limited: pods=2",
-            "ReplicaSet",
+            "Deployment",
         ),
         (
             lambda c: c.apply(
@@ -79,7 +79,7 @@ def drained(cluster: Any) -> None:
                     livenessProbe={"httpGet": {"path": "/nope", "port": 8080}, "periodSeconds": 5},
                 )
             ),
-            "1 pod restarted repeatedly",
+            "1 pod of web is being restarted repeatedly, because the liveness probe keeps failing",
             "Pod",
         ),
         (
@@ -91,7 +91,7 @@ def drained(cluster: Any) -> None:
                     ],
                 )
             ),
-            "1 pod: Init:CrashLoopBackOff (a container keeps exiting after it starts)",
+            "is in Init:CrashLoopBackOff, because container first keeps exiting with code 1",
             "Pod",
         ),
         (cut_off, "the network is partitioned", "Node"),
@@ -112,14 +112,13 @@ def test_troubles_are_named(trouble: Callable[[Any], Any], said: str, thing: str
 
 
 def test_what_is_on_its_way_needs_no_attention() -> None:
-    """A healthy rollout reports only the pods that are waiting for a node."""
+    """A healthy rollout reports nothing."""
     cluster = Cluster(nodes=2, dns=False)
     cluster.settle()
     cluster.apply(deployment("web"))
     view = views.dashboard(cluster)
     for _ in range(12):
-        tray = view.frame["unscheduled"]["value"]
-        assert len(view.frame["attention"]) == bool(tray)
+        assert view.frame["attention"] == []
         view.step()
     cluster.settle()
     assert view.now().frame["attention"] == []

@@ -214,7 +214,8 @@ def test_a_suspended_job_is_not_done():
     c.run(5)
     c.kubectl("""patch job slow -p '{"spec": {"suspend": true}}'""")
     c.run(10)
-    assert list_titles(c)[-1].startswith("Settled: Job slow is suspended")
+    ending = views.architecture(c).chapters[-1]
+    assert (ending.label, ending.title) == ("Settled", "Job slow is suspended")
 
 
 def test_a_hook_is_not_the_program_of_its_container():

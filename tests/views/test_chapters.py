@@ -170,7 +170,7 @@ def test_an_opened_cluster_knows_its_waits(tmp_path):
     view = begin("power cut").run(100)
     view.cluster.save(tmp_path / "outage")
     opened = views.architecture(Cluster.open(tmp_path / "outage"), by="chapter")
-    assert_tells(step_until(opened), "toleration|evicted|Ready|Stuck|node-2 is powered off")
+    assert_tells(step_until(opened), "toleration|evicted|Ready|Settled|node-2 is powered off")
 
 
 def test_a_story_continues_after_its_beginning_was_discarded():
@@ -181,7 +181,7 @@ def test_a_story_continues_after_its_beginning_was_discarded():
     start = view.chapters[0].start
     assert view.cluster.history.trim(100) and view.cluster.trace.begins > start
     assert view.frame["waits"][0]["text"] == "80 s"
-    assert_tells(step_until(view), "toleration|evicted|Stuck")
+    assert_tells(step_until(view), "toleration|evicted|Settled")
     assert get_sentence(view.back(20)) and view.alert
 
 

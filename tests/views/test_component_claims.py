@@ -46,7 +46,7 @@ def test_the_chapters_of_a_pod_leave_out_other_pods():
         "node-1 pulls nginx:latest",
         "Pod web becomes Ready",
     ]
-    assert ending.endswith("; pod web is reported Ready")
+    assert ending == "Pod web is Ready on node-1"
 
 
 def test_a_chapter_of_another_view_does_not_announce_the_next_chapter_of_a_pod():
@@ -266,7 +266,7 @@ def test_a_quota_that_is_gone_does_not_reject_pods():
     c = build_cluster("create quota q --hard=pods=0", "create deployment web --image=nginx")
     c.kubectl("delete quota q")
     assert "the last attempt was rejected" in get_head(views.controllers(c))["alt"]
-    assert "cannot create" not in summarize(c, len(c.trace)).describe_troubles()
+    assert "quota" not in summarize(c, len(c.trace)).describe_troubles()
 
 
 def test_a_pod_is_not_blocked_while_its_container_is_recreated():
@@ -316,4 +316,5 @@ def test_a_liveness_loop_is_not_done_while_the_probe_passes():
     c.apply(manifest)
     c.run_until(lambda c: "2 (" in str(c.kubectl("get pods")), 90)
     c.run(5)
-    assert summarize(c, len(c.trace)).problems == ["the liveness probe keeps failing in 1 pod"]
+    (problem,) = summarize(c, len(c.trace)).problems
+    assert problem.startswith("1 pod of web") and "the liveness probe keeps failing" in problem

@@ -102,12 +102,12 @@ def test_every_control_works_with_its_defaults(c, kind):
 @pytest.mark.parametrize(
     ("control", "value", "outcome"),
     [
-        ("crash", "", "exited with"),
-        ("init", "", "Init:"),
-        ("unready", "", "not Ready"),
+        ("crash", "", "container web keeps exiting"),
+        ("init", "", "container setup keeps exiting"),
+        ("unready", "", "the readiness probe fails"),
         ("leak", "", "OOMKilled"),
-        ("needs-config", "", '"settings" not found'),
-        ("node-selector", "", "Pending"),
+        ("needs-config", "", "ConfigMap settings does not exist"),
+        ("node-selector", "", "no node fits: 3 node(s) didn't match Pod's node affinity/selector"),
         ("resources", {"cpu_requests": "9"}, "Insufficient cpu"),
     ],
 )
@@ -482,10 +482,10 @@ def select_coredns(page):
 @pytest.mark.parametrize(
     ("kind", "control", "value", "outcome"),
     [
-        ("ReplicaSet", "delete", "", "was created again; web lost 3 pods and got 3 new pods."),
-        ("Pod", "kill", "", "a container restarted in pod web-"),
-        ("Pod", "labels", {"labels": "app=debug"}, "web released pod web-"),
-        ("Deployment", "orphan", "", "The same pods are on the same nodes"),
+        ("ReplicaSet", "delete", "", "got 3 new pods. ReplicaSet web-567cd74cd7 was created again"),
+        ("Pod", "kill", "", "A container restarted in pod web-"),
+        ("Pod", "labels", {"labels": "app=debug"}, "web has released pod web-"),
+        ("Deployment", "orphan", "", "is gone, but has left 3 pods running"),
     ],
 )
 def test_the_ending_says_what_has_changed(page, kind, control, value, outcome):

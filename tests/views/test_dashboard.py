@@ -24,7 +24,7 @@ def test_a_pending_pod_is_one_click_from_its_reasons() -> None:
     cluster.settle()
     view = views.dashboard(cluster)
     (row,) = view.frame["attention"]
-    assert row["text"] == "1 pod is waiting for a node"
+    assert row["text"] == "pod big is Pending, because no node fits: 3 Insufficient cpu"
     view.select(row["kind"], row["name"])
     panel = view.frame["panel"]
     assert panel["kind"] == "scheduler"
@@ -74,7 +74,10 @@ def test_stopped_parts_and_empty_services_need_attention() -> None:
     cluster.settle()
     cluster.faults.stop("scheduler")
     said = [row["text"] for row in views.dashboard(cluster).frame["attention"]]
-    assert said == ["the scheduler is stopped", "Service web has no ready endpoints"]
+    assert said == [
+        "the scheduler is stopped",
+        "Service web has no endpoints, because no pod matches app=wbe",
+    ]
 
 
 def test_a_node_that_is_off_is_explained_and_can_be_mended() -> None:

@@ -142,7 +142,8 @@ def test_a_liveness_loop_is_not_done_between_restarts():
     c = break_cluster("")
     STORIES["liveness"][0](c, 3)
     c.run(70)
-    assert summarize(c, len(c.trace)).problems == ["the liveness probe keeps failing in 3 pods"]
+    (problem,) = summarize(c, len(c.trace)).problems
+    assert problem.startswith("3 pods of") and "the liveness probe keeps failing" in problem
 
 
 def test_an_old_reconciliation_is_marked():

@@ -19,7 +19,7 @@ def finish(c):
 def test_pods_that_no_controller_replaces_are_missed():
     c = break_cluster("stop controller-manager", 1)
     c.kubectl("delete pod -l app=shop --wait=false")
-    assert_tells(finish(c), "Stuck|has 0 of its 2 pods, and its status is out of date")
+    assert_tells(finish(c), "Stuck|0 of 2 pods Ready, because the controller manager is stopped")
 
 
 def test_a_job_that_cannot_create_pods_is_stuck():
@@ -27,13 +27,13 @@ def test_a_job_that_cannot_create_pods_is_stuck():
     c.kubectl("create quota cap --hard=pods=1")
     c.run(3)
     c.kubectl("create job sum --image=busybox -- true")
-    assert_tells(finish(c), "Stuck: Job sum cannot create pods (exceeded quota")
+    assert_tells(finish(c), "Stuck: Job sum is stuck|refuses: exceeded quota")
 
 
 def test_a_paused_rollout_is_not_done():
     c = break_cluster("")
     c.kubectl("rollout pause deployment shop")
-    assert_tells(finish(c), "Settled: the rollout of shop is paused")
+    assert_tells(finish(c), "Settled: The rollout of|shop is paused")
     event = find_last(c, lambda one: one.detail.get("controller") == "deployment")
     assert "its rollout is paused" in get_sentence(views.controllers(c).jump(event.id))
 
@@ -53,7 +53,7 @@ def test_a_crash_loop_names_the_probe_behind_it():
     probe = {"httpGet": {"port": 81}, "periodSeconds": 1}
     spec = {"containers": [{"name": "app", "image": "nginx", "livenessProbe": probe}]}
     c.apply({"apiVersion": "v1", "kind": "Pod", "metadata": {"name": "ill"}, "spec": spec})
-    assert_tells(finish(c), "Stuck|killed for failing its liveness probe")
+    assert_tells(finish(c), "Stuck|the liveness probe keeps failing")
 
 
 def test_the_waits_of_node_pressure_are_named():
@@ -165,7 +165,7 @@ def test_an_operator_that_keeps_failing_is_stuck(program):
     c.add_operator("herder", program)
     c.run(3)
     c.kubectl("create secret generic herd")
-    assert_tells(finish(c), "Stuck: controller herder keeps failing")
+    assert_tells(finish(c), "Stuck: Controller herder keeps failing")
 
 
 def test_a_count_of_pods_is_finished():
@@ -225,7 +225,7 @@ def test_a_large_cluster_reports_refused_pods_without_stored_events():
     c.kubectl("create quota cap --hard=pods=1")
     c.run(3)
     c.kubectl("create job sum --image=busybox -- true")
-    assert_tells(finish(c), "Stuck: Job sum cannot create pods (exceeded quota")
+    assert_tells(finish(c), "Stuck: Job sum is stuck|refuses: exceeded quota")
 
 
 def test_a_failing_init_container_is_told_apart_from_the_application():

@@ -91,7 +91,7 @@ def test_deleted_objects_are_neither_evicted_nor_short_of_replicas():
     c = break_cluster("stop kubelet/node-1;stop kubelet/node-2", 1)
     c.kubectl("delete deployment,pod --all --cascade=foreground --wait=false")
     c.run(70)
-    assert "Terminating (node-" in list_problems(c)
+    assert "Terminating, because the kubelet on node-" in list_problems(c)
     assert "Replica mismatches" not in repr(views.controllers(c))
 
 
@@ -103,7 +103,8 @@ def test_pods_on_several_failed_nodes_are_not_blamed_on_one():
     c.faults.stop_node("node-1")
     c.faults.stop_node("node-2")
     c.run(60)
-    assert "(node-1 and node-2 are NotReady)" in list_problems(c)
+    for node in ("node-1", "node-2"):
+        assert f"3 pods of shop are not Ready, because {node} is powered off" in list_problems(c)
 
 
 def test_an_earlier_exit_does_not_hide_why_a_container_cannot_start():
@@ -118,7 +119,7 @@ def test_an_earlier_exit_does_not_hide_why_a_container_cannot_start():
     pod = next(one for one in c.list("Pod") if one["metadata"]["name"].startswith("app-"))
     c.faults.kill_container(pod["metadata"]["name"], container["name"])
     c.run(3)
-    assert 'configmap "settings" not found' in list_problems(c)
+    assert "ConfigMap settings does not exist" in list_problems(c)
 
 
 def test_a_slow_disk_is_a_fault_until_it_is_repaired():
@@ -182,7 +183,9 @@ def test_an_autoscaler_without_metrics_does_not_wait_to_scale():
     c = break_cluster("")
     c.kubectl("autoscale deployment shop --max=3")
     c.run(20)
-    assert_tells(views.architecture(c), "checks the metrics|Settled: the autoscaler shop cannot")
+    assert_tells(
+        views.architecture(c), "checks the metrics|Stuck: HorizontalPodAutoscaler shop cannot"
+    )
 
 
 def test_a_pod_of_the_current_template_is_not_old():
@@ -226,7 +229,7 @@ def test_the_headline_mentions_a_failing_load():
     c.run(2)
     c.load.start("http://wrong/", rps=20)
     c.run(20)
-    assert "requests to http://wrong/ failed" in get_sentence(views.dashboard(c))
+    assert "100% of the requests fail" in get_sentence(views.dashboard(c))
     c.load.stop()
     assert not list_faults(c)
 

@@ -12,6 +12,7 @@ from tests.views.browser.notebook import Notebook
 
 pytestmark = [pytest.mark.browser, pytest.mark.slow]
 
+PROBLEM = "pod big is Pending, because no node fits: 3 Insufficient cpu"
 SOURCE = """
 from tests.views import test_dashboard, test_owners
 c = Cluster(nodes=3, seed=0)
@@ -31,7 +32,7 @@ def page(notebook: Notebook) -> Any:
 def test_attention_leads_to_the_reasons_by_one_click(lab: Lab, page: Any) -> None:
     """One click on a pending pod shows what each node lacks."""
     view = page.locator(".kl[data-view=dashboard]")
-    Bench(view).press("1 pod is waiting for a node")
+    Bench(view).press(PROBLEM)
     said = drawn(view)
     assert "No node fits" in " ".join(said)
     lacks = [words for words in said if words.startswith("needs ")]
@@ -47,7 +48,7 @@ def test_a_tab_shows_its_part_of_what_is_selected(lab: Lab, page: Any) -> None:
     view = page.locator(".kl[data-view=dashboard]")
     tabs = view.locator(".kl-tabs > button")
     assert tabs.all_text_contents() == ["Map", "Scheduler", "etcd", "DNS", "Traffic"]
-    Bench(view).press("1 pod is waiting for a node")
+    Bench(view).press(PROBLEM)
     shown = {
         "scheduler": "No node fits",
         "etcd": "created at",

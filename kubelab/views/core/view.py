@@ -384,13 +384,13 @@ class View(Navigation, Nesting, PublicApi):
     def chapters(self) -> Chapters:
         """The chapters of the current story so far, as a list that displays as a table.
 
-        A story is everything that follows one of your actions. Each chapter has a `title`, a short
-        `label`, a `kind`, and the IDs of its first and last events, `start` and `end`.
+        A story is everything that follows one of your actions. Each chapter has a `title`, a `why`,
+        a short `label`, a `kind`, and the IDs of its first and last events, `start` and `end`.
 
         Example:
             >>> _ = c.kubectl("scale deployment web --replicas=5")
             >>> views.architecture(c, by="chapter").step(2).chapters[-1].title
-            '3 new pods of web are created'
+            'The ReplicaSet controller creates 3 new pods of web'
         """
         with lock_of(self.cluster):
             self._catch_up()

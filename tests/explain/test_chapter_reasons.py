@@ -1,0 +1,114 @@
+"""A chapter says who does what and why, and the rule that shapes a story is one of them."""
+
+import pytest
+
+from kubelab import Cluster, views
+from tests.explain.hold_checker import check_story
+from tests.views.stories import build_cluster, manifest, prepare, service
+from tests.views.test_chapters import assert_tells, get_sentence, step_until
+
+
+def finish(c):
+    view = step_until(views.architecture(c, by="chapter"))
+    assert len(view.chapters) <= 15
+    check_story(c)
+    return view
+
+
+def test_each_step_of_a_new_deployment_shows_an_actor_and_a_reason():
+    c = build_cluster()
+    c.kubectl("create deployment shop --image=redis --replicas=2")
+    view = views.architecture(c, by="chapter").step()
+    assert get_sentence(view).endswith("Deployment shop has a new pod template.")
+    title, reason = get_sentence(view.step()).split(". ")
+    assert title == "The ReplicaSet controller creates 2 new pods of shop"
+    assert reason.endswith("wants 2 and has 0.")
+    assert all(one.why and ";" not in one.title for one in step_until(view).chapters[1:-1])
+
+
+def test_recreate_is_told_between_the_old_pods_and_the_new():
+    c = prepare(manifest("web", 2, spec={"strategy": {"type": "Recreate"}}))
+    c.kubectl("set env deployment web MODE=sale")
+    assert_tells(finish(c), "down to 0|starts no new pod|remove|creates ReplicaSet|Ready")
+
+
+def test_a_budget_explains_a_refused_eviction():
+    probe = {"httpGet": {"port": 80}, "initialDelaySeconds": 4}
+    c = prepare(manifest("api", 4, readinessProbe=probe), nodes=2)
+    c.kubectl("create pdb api --selector=app=api --min-available=3")
+    c.run(2)
+    c.kubectl("drain node-2 --ignore-daemonsets")
+    view = finish(c)
+    assert_tells(view, "You evict|allows no eviction. It requires 3 healthy pods")
+    assert_tells(view, "in its first 4 s (initialDelaySeconds)|Ready")
+    assert "coredns" not in str(view.chapters[:-1])
+
+
+def test_the_cluster_s_own_pods_are_told_if_you_change_them():
+    c = build_cluster()
+    c.kubectl("scale deployment coredns -n kube-system --replicas=1")
+    c.kubectl("run late --image=nginx")
+    assert_tells(finish(c), "deletes 1 pod of coredns")
+
+
+def test_an_init_container_finishes_before_the_pull_that_follows_it():
+    command = ["sh", "-c", "until nslookup db.default.svc.cluster.local; do sleep 2; done"]
+    init = {"name": "wait", "image": "busybox", "command": command}
+    c = prepare(manifest("blog", 1, pod={"initContainers": [init]}), etcd=3)
+    c.kubectl("create service clusterip db --tcp=5432")
+    assert_tells(finish(c), "init container wait finishes|pulls nginx|Ready")
+
+
+def test_each_value_stays_with_its_subject():
+    c = build_cluster()
+    c.kubectl("label node node-3 disk=ssd")
+    c.kubectl("label node node-1 zone=x")
+    assert [one.title for one in finish(c).chapters[:2]] == [
+        "You change node-3: labels.disk=ssd",
+        "You change node-1: labels.zone=x",
+    ]
+
+
+def test_defaults_are_not_told_as_your_change_and_a_probe_fails_from_its_first_try():
+    c = prepare(manifest("web", 2))
+    c.apply(manifest("web", 2, readinessProbe={"httpGet": {"port": 8080}}))
+    view = finish(c)
+    assert view.chapters[0].title == "You change Deployment web: containers.readinessProbe is added"
+    failure = next(one for one in view.chapters if one.label == "Probe fails")
+    assert "8080" in failure.why and failure.ns - view.chapters[0].ns < 15 * 10**9
+
+
+def test_a_kill_is_not_told_as_an_exit():
+    c = prepare()
+    c.apply(manifest("site", 1, livenessProbe={"httpGet": {"path": "/healthz", "port": 80}}))
+    view = finish(c)
+    assert_tells(view, "kills the container|liveness probe failed 3 times in a row|404|restarts")
+    assert not any("exits with" in one.title for one in view.chapters[:-1])
+
+
+def test_a_daemon_set_follows_a_label():
+    agent = manifest("agent", 1, "DaemonSet", pod={"nodeSelector": {"disk": "ssd"}})
+    del agent["spec"]["replicas"]
+    c = prepare(agent)
+    c.kubectl("label node node-3 disk=ssd")
+    assert_tells(finish(c), "DaemonSet controller creates|labels and taints|1 node")
+
+
+def test_an_assembled_cluster_starts_etcd_from_its_manifest():
+    c = Cluster(nodes=1, control_plane="manual")
+    for phase in ("certs all", "kubeconfig all", "kubelet-start", "etcd local"):
+        c.shell("control-plane", f"kubeadm init phase {phase}")
+    view = step_until(views.architecture(c, by="chapter"))
+    assert_tells(view, "phase etcd local|kubelet|starts etcd from its manifest")
+    assert "`" not in str(view.chapters)
+
+
+@pytest.mark.parametrize("count", [2, 20])
+def test_many_workloads_and_actions_still_fit_in_one_story(count):
+    c = prepare()
+    for number in range(count):
+        c.apply(manifest(f"app{number}", 1))
+        c.apply(service(f"app{number}"))
+        c.kubectl(f"label node node-1 step={number} --overwrite")
+    c.settle()
+    assert_tells(finish(c), "You create|step=")

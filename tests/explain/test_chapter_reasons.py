@@ -91,7 +91,7 @@ def test_a_daemon_set_follows_a_label():
     del agent["spec"]["replicas"]
     c = prepare(agent)
     c.kubectl("label node node-3 disk=ssd")
-    assert_tells(finish(c), "DaemonSet controller creates|labels and taints|1 node")
+    assert_tells(finish(c), "DaemonSet controller creates|labels and taints|makes 1, and has 0")
 
 
 def test_an_assembled_cluster_starts_etcd_from_its_manifest():

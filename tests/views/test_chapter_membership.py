@@ -46,8 +46,7 @@ def test_a_chapter_draws_only_the_messages_of_its_own_change():
     c.kubectl("set image deployment web nginx=nginx:1.27")
     c.run(1)
     view = views.architecture(c, by="chapter").replay()
-    while "scaled down" not in view.told:
-        view.step()
+    view.open_chapter([one.label for one in view.chapters].index("Scaled down"))
     assert "pod" not in " ".join(hop["label"] for hop in view.frame["hops"])
 
 
@@ -79,10 +78,10 @@ def test_a_repeat_leaves_out_other_workloads_and_counts_every_failure():
     c.run(5)
     c.faults.fill_disk("node-1")
     c.run(60)
-    titles = list_titles(c)
-    assert any("1 pod of web fails (Evicted)" in title for title in titles)
-    repeats = [title.partition("same steps repeat")[2] for title in titles]
-    assert any("new pods of agent fail (Evicted)" in one for one in repeats)
+    chapters = views.architecture(c).chapters
+    assert any("evicts 1 pod of web" in one.title for one in chapters)
+    repeats = [f"{one.title} {one.why}" for one in chapters if one.kind == "repeat"]
+    assert any("more pods of agent" in one.partition("evicts")[2] for one in repeats)
     assert not any("of web" in one for one in repeats)
 
 
@@ -172,7 +171,7 @@ def test_a_replica_set_grows_before_its_pods_are_created():
     c.kubectl("set image deployment web nginx=nginx:1.27")
     c.kubectl("scale deployment api --replicas=3")
     c.run(1)
-    assert_tells(views.cluster(c), "is scaled up to 3|new pods (of web and api) are created")
+    assert_tells(views.cluster(c), "up to 3|creates|new pods (of web and api)")
 
 
 def test_a_refused_eviction_creates_no_pod():
@@ -205,7 +204,7 @@ def test_the_pods_of_a_stateful_set_terminate_in_turn():
     c.settle()
     c.kubectl("scale statefulset db --replicas=0")
     c.run(1)
-    assert_tells(views.cluster(c), "db-2 is terminating|db-2 is removed|2 more pods of db are")
+    assert_tells(views.cluster(c), "deletes pod db-2|removes pod db-2|2 more pods of db")
 
 
 def test_a_suspended_job_is_not_done():

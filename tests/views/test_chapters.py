@@ -92,7 +92,7 @@ def test_each_step_reveals_one_chapter_and_back_retraces_them():
 
 def test_a_chapter_shows_what_its_title_says_and_opens_into_steps():
     view = begin("create").step(3)
-    assert "3 new pods of shop are scheduled" in get_sentence(view)
+    assert "The scheduler spreads 3 new pods of shop" in get_sentence(view)
     pods = view.cluster.at(event=view.cursor.event).list("Pod", selector="app=shop")
     assert [bool(pod["spec"].get("nodeName")) for pod in pods] == [True] * 3
     chapter = view.chapters[2]
@@ -107,10 +107,10 @@ def test_a_chapter_shows_what_its_title_says_and_opens_into_steps():
     ("name", "seconds", "label", "outcome"),
     [
         ("power cut", 13.5, "No heartbeat", "NotReady"),
-        ("power cut", 172, "Toleration", "evicted"),
+        ("power cut", 172, "Toleration", "evicts"),
         ("scheduler returns", 5, "Lease", "acquires"),
         ("etcd stops", 6, "Renewal", "lose their leader Leases"),
-        ("namespace", 20, "Grace period", "removed"),
+        ("namespace", 20, "Grace period", "remove"),
     ],
 )
 def test_a_countdown_agrees_with_the_clock(name, seconds, label, outcome):
@@ -170,7 +170,7 @@ def test_an_opened_cluster_knows_its_waits(tmp_path):
     view = begin("power cut").run(100)
     view.cluster.save(tmp_path / "outage")
     opened = views.architecture(Cluster.open(tmp_path / "outage"), by="chapter")
-    assert_tells(step_until(opened), "toleration|evicted|Ready|Settled|node-2 is powered off")
+    assert_tells(step_until(opened), "toleration|evicts|Ready|Settled|node-2 is powered off")
 
 
 def test_a_story_continues_after_its_beginning_was_discarded():
@@ -181,7 +181,7 @@ def test_a_story_continues_after_its_beginning_was_discarded():
     start = view.chapters[0].start
     assert view.cluster.history.trim(100) and view.cluster.trace.begins > start
     assert view.frame["waits"][0]["text"] == "80 s"
-    assert_tells(step_until(view), "toleration|evicted|Settled")
+    assert_tells(step_until(view), "toleration|evicts|Settled")
     assert get_sentence(view.back(20)) and view.alert
 
 
@@ -195,7 +195,7 @@ def test_the_boot_is_not_part_of_a_story():
     cluster = Cluster(nodes=2)
     cluster.kubectl("run web --image=nginx")
     view = step_until(views.architecture(cluster, by="chapter"))
-    assert_tells(view, "You create pod web|scheduled|Ready|Done")
+    assert_tells(view, "You create pod web|scheduler|Ready|Done")
     assert "coredns" not in str(view.chapters)
 
 

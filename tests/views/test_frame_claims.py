@@ -48,7 +48,8 @@ def test_a_replacement_is_not_created_together_with_the_pod_that_preempts():
         c.apply(manifest)
         c.run(10)
     assert_tells(
-        views.architecture(c), "of vip is created|of low is preempted|new pod of low is created"
+        views.architecture(c),
+        "creates 1 new pod of vip|preempts 1 pod of low|creates 1 new pod of low",
     )
 
 

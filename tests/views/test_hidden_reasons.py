@@ -217,7 +217,7 @@ def test_a_story_does_not_end_before_an_autoscaler_has_seen_the_action():
     cluster.kubectl("annotate pod -l app=web kubelab.io/usage-cpu=300m")
     view = views.architecture(cluster, by="chapter").replay().step()
     assert "Done" not in [chapter.label for chapter in view.chapters]
-    assert_tells(view.step(), "Deployment web is scaled up to 4 by its autoscaler")
+    assert_tells(view.step(), "autoscaler scales Deployment web up to 4")
 
 
 def test_a_changed_condition_is_named_with_its_status():

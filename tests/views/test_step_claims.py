@@ -84,7 +84,7 @@ def test_a_hollow_kubelets_deletion_passes_admission():
 def test_a_rollout_scales_before_it_has_created_all_pods():
     c = deploy(8)
     c.kubectl("rollout restart deployment web")
-    assert_tells(finish(c), "scaled down to 6|scaled up to 4|4 new pods of web are created")
+    assert_tells(finish(c), "down to 6|up to 4|creates 4 new pods of web")
 
 
 def test_a_drain_tells_the_eviction_that_it_retries():

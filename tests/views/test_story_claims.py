@@ -58,7 +58,7 @@ def test_a_crash_loop_names_the_probe_behind_it():
 
 def test_the_waits_of_node_pressure_are_named():
     c = break_cluster("fill_disk node-1", 45)
-    assert_tells(views.architecture(c), "Evicted|next eviction check")
+    assert_tells(views.architecture(c), "evicts|next eviction check")
     c.faults.free_disk("node-1")
     view = step_until(views.architecture(c, by="chapter"), "wait")
     promised = view.chapters[-1].wait.until_ns
@@ -268,7 +268,7 @@ def test_several_actions_are_not_labeled_as_one_of_them():
     assert views.architecture(c).chapters[0].label == "Load stopped"
     c.faults.stop("scheduler")
     c.faults.stop_node("node-1")
-    assert views.architecture(c).chapters[0].label == "Your actions"
+    assert [one.label for one in views.architecture(c).chapters][-2:] == ["Stop", "Power cut"]
 
 
 def test_no_kubelet_hears_about_a_pod_whose_node_is_off():
@@ -321,8 +321,9 @@ def test_traffic_does_not_separate_a_wait_from_its_reason():
 
 def test_growing_etcd_is_one_story():
     view = views.etcd(break_cluster("")).use("members-3")
+    steps = ("You set up etcd-{} with an empty disk", "You start etcd-{}")
     assert [one.title for one in view.chapters] == [
-        f"You set up etcd-{n} with an empty disk; you start etcd-{n}" for n in (2, 3)
+        step.format(n) for n in (2, 3) for step in steps
     ]
 
 
@@ -361,7 +362,7 @@ def test_a_chapter_shows_the_reconciliation_behind_it():
     c = break_cluster("stop controller-manager", 1, "ha")
     c.kubectl("delete pod -l app=shop --wait=false")
     view = step_until(views.controllers(c, by="chapter"))
-    while "are created" not in get_sentence(view):
+    while "controller creates" not in get_sentence(view):
         assert not view.back().alert
     lane = next(row for row in view.frame["lanes"] if row["name"] == "replicaset")
     assert lane["key"].startswith("default/shop") and lane["act"].startswith("create")
@@ -393,7 +394,7 @@ def test_a_fast_rollout_does_not_seem_to_exceed_its_surge():
     c.run(30)
     view = views.architecture(c)
     assert not any("40 new pods" in chapter.title for chapter in view.chapters)
-    assert_tells(view, "Ready|The same steps repeat|more new pods of web become Ready")
+    assert_tells(view, "Ready|The same steps repeat|more pods of web Ready")
 
 
 def test_a_coredns_pod_that_has_ended_is_no_alternative():

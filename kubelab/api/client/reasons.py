@@ -34,6 +34,10 @@ class Reason(NamedTuple):
         return f"{{who}} {self.action}{self.link if self.because else ''}{self.because}."
 
 
+ELIGIBLE_NODES = (
+    "{resource} wants a pod on each node whose labels and taints allow it, which makes "
+    "{desired}, and has {current}"
+)
 REASONS = {
     # The user, and controllers that describe their own actions with `note(act=…)`.
     "user-action": Reason("{act}", "{act}"),
@@ -71,6 +75,8 @@ REASONS = {
         "save template as revision {number}",
         "saves the pod template of {resource} as revision {number}",
     ),
+    "create-daemon-pods": Reason("create {count}", "creates {count:pod}", ELIGIBLE_NODES),
+    "delete-daemon-pods": Reason("delete {count}", "deletes {count:pod}", ELIGIBLE_NODES),
     "delete-old-daemon-pods": Reason(
         "delete {count}", "deletes {count:old pod} of {resource}", "the pod template changed"
     ),

@@ -125,7 +125,13 @@ def describe_event(cluster: ClusterLike, focus: int, sentence: str = "") -> dict
         owner = find_object(cluster.at(event=focus), "ReplicaSet", str(event.detail.get("key")))
         if owner and get_replica_failure(owner):
             text = text.replace(" creates ", " tries again to create ", 1)
-    if reason in ("create-pods", "create-job-pods", "create-stateful-pod", "move-daemon-pods"):
+    if reason in (
+        "create-pods",
+        "create-daemon-pods",
+        "create-job-pods",
+        "create-stateful-pod",
+        "move-daemon-pods",
+    ):
         namespace = str(event.detail.get("key")).partition("/")[0]
         later = cluster.trace[focus : focus + MAX_REQUEST_EVENTS]
         is_refused = any(one.cause == focus and is_refusal(one) for one in later)

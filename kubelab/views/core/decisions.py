@@ -34,6 +34,8 @@ POD_COUNT_REASONS = (
     "create-job-pods",
     "delete-job-pods",
     "delete-pods-of-ending-job",
+    "create-daemon-pods",
+    "delete-daemon-pods",
     "delete-old-daemon-pods",
     "delete-terminated-daemon-pods",
 )

@@ -152,7 +152,7 @@ class DaemonSetController(PodOwners, PodBatches):
         spots = self._group_pods_by_node(owner)
         desired = sum(spot.verdict.run for spot in spots)
         plan = self._plan_node_changes(owner, spots, revision_hash)
-        why_delete = "delete-pods"
+        why_delete = "delete-daemon-pods"
         if any(map(is_terminal, plan.delete)):
             why_delete = "delete-terminated-daemon-pods"
             self.note(over=True)
@@ -168,7 +168,7 @@ class DaemonSetController(PodOwners, PodBatches):
         if plan.create and plan.delete:
             self.decide("move-daemon-pods", new=len(plan.create), old=len(plan.delete))
         elif plan.create:
-            self.decide("create-pods", count=len(plan.create))
+            self.decide("create-daemon-pods", count=len(plan.create))
         elif plan.delete:
             self.decide(why_delete, count=len(plan.delete))
         create = [

@@ -53,7 +53,7 @@ def describe_woken(watchers: Iterable[str]) -> str:
     roles: dict[str, list[str]] = {}
     for name in watchers:
         roles.setdefault(get_role(name), []).append(name)
-    names = []
+    names: list[str] = []
     for role, members in roles.items():
         if role == "outside" or (not members[1:] and role not in ("coredns", "you")):
             names += map(describe_component, members)

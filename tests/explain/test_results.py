@@ -201,7 +201,7 @@ def test_a_write_says_what_it_means_and_whom_it_wakes():
     c.kubectl("create deployment web --image=nginx")
     c.settle()
     view = views.etcd(c, "/registry/pods/default/", by="decision").replay()
-    created, bound = view.told, view.step().told
+    created, bound = view.step().told, view.step().told
     assert "the ReplicaSet controller created it, because" in created
     assert created.endswith("This wakes the scheduler and the controller manager.")
     assert "the scheduler bound it to node-1" in bound and "the kubelet on node-1" in bound

@@ -114,7 +114,12 @@ class LookupRecord:
         results = [one for one in self.results if one["name"] == end["name"]]
         records = [record.split(" ", 1) for one in results for record in one.get("answers", ())]
         values = [data.removesuffix(".") for type_, data in records if type_ in kind.split("+")]
-        count = f"The lookup took {format_count(end['questions'], 'query')}."
+        sent = sum(
+            len(one.detail.get("sent", ()))
+            for one in self.events
+            if one.target == self.start.target
+        )
+        count = f"The lookup took {format_count(sent, 'query')}."
         if not values:
             alias = str(end["found"][-1]).removesuffix(".")
             return Caption(f"{self.name} is an alias for {alias}, which has no such record", count)

@@ -102,7 +102,7 @@ def test_a_lookup_tells_each_query_and_ends_in_its_address():
     assert chapters["Query 2"].startswith(f"CoreDNS answers {cluster_ip(c)} for web.default.svc")
     assert chapters["Result"].startswith(f"web.default resolves to {cluster_ip(c)}.")
     arrival = views.dns(c, "web.default").back().back()
-    assert arrival.told.endswith(f"reaches pod client: it says {cluster_ip(c)}.")
+    assert arrival.told.endswith(f"reaches pod client: CoreDNS answered {cluster_ip(c)}.")
 
 
 def look_up_from_another_namespace(c, name):

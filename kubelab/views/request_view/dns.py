@@ -373,10 +373,11 @@ def _describe_step(data: dict[str, Any], cluster: ClusterLike, event: Event) -> 
         if arrow["target"] == "upstream" and detail["verdict"] == "delivered":
             return f"The query arrives at the upstream server {upstream}."
     recorded = {field: fact["value"] for field, fact in data["path"]["recorded"].items()}
-    if detail.get("verdict") == "answered" and "rcode" in recorded:
+    is_arrival = event.target.startswith("kernel/") and detail.get("verdict") == "answered"
+    if is_arrival and "rcode" in recorded:
         return (
             f"The response for {data['current'].rstrip('.')} reaches pod "
-            f"{data['pod'].rpartition('/')[2]}: it says {describe_response(recorded)}."
+            f"{data['pod'].rpartition('/')[2]}: CoreDNS answered {describe_response(recorded)}."
         )
     return describe_refusal(event) or describe_event(cluster, event, data["pod"])
 

@@ -132,6 +132,9 @@ def _describe_other_change(story: Comparison, endpoints: EndpointHistory) -> lis
         amount = format_count(nodes, "node")
         return [f"the cluster now has {amount} instead of {story.before.nodes}", counts]
     for (kind, name), label in story.written.items():
+        for fault in problems.faults:
+            if fault.subject.key == name and fault.reason == "paused":
+                return [fault.text]
         if label == "Delete":
             return [f"{kind} {name} is deleted, and no pod changed"]
         if kind == "Service" and (totals := endpoints.totals.get(name)):

@@ -293,7 +293,10 @@ class Problems:
                 is_stuck = get_reason(hold).is_retry or hold.reason == "finalizers"
                 if is_stuck and (is_own or subject.kind not in (*kinds, "Node", "Lease", "")):
                     if is_own or find_subject(self.stored.moment, subject):
-                        problems.append(self._follow(hold))
+                        problem = self._follow(hold)
+                        if is_own and hold.reason == "refused":
+                            problem = _from_hold(hold._replace(reason="retry"), problem)
+                        problems.append(problem)
                         break
         return problems
 

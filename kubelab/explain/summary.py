@@ -51,8 +51,13 @@ def describe_counts(problems: Problems) -> str:
         counts += format_count(len(pods), "application pod")
     counts += " are" if nodes[1:] or pods else " is"
     counts += " reported Ready" if problems.faults else " Ready"
-    if len(own) > len(pods):
-        return f"{counts}, and {format_count(len(own) - len(pods), 'pod')} ended"
+    completed = sum(get(pod, "status", "phase") == "Succeeded" for pod in own)
+    if completed:
+        counts += f", and {format_count(completed, 'pod')} completed"
+    if failed := len(own) - len(pods) - completed:
+        counts += (
+            f"; {format_count(failed, 'failed pod')} {'are' if failed > 1 else 'is'} still listed"
+        )
     return counts if own else f"{counts}, and there are no application pods"
 
 

@@ -101,7 +101,7 @@ STORIES = {
     ),
     "power cut": (
         lambda c, n: c.faults.stop_node("node-2"),
-        "power off node-2|heartbeat|NotReady|300 s|evicts|Ready|Settled: web is back to|Terminating",
+        "power off node-2|heartbeat|NotReady|300 s|evicts|Ready|Settled|is back to|Terminating",
     ),
     "too big": (
         workload(resources={"requests": {"cpu": "3"}}, spec={"replicas": 41}),

@@ -190,7 +190,7 @@ def test_a_toleration_does_not_hold_up_the_replacement_of_ended_pods():
 
 def test_evicted_pods_are_counted_and_not_called_completed():
     c = break_cluster("fill_disk node-2", 40)
-    assert "1 other failed pod is" in summarize(c, len(c.trace)).counts
+    assert "2 failed pods are still listed" in summarize(c, len(c.trace)).counts
     for make in (views.cluster, views.owners, views.kubelet):
         svg = make(c).state()["picture"].svg()
         assert "Evicted" in svg

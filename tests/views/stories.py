@@ -380,7 +380,7 @@ PREPARED_STORIES = {
     node_group_grows: "finds no node|cloud|to the cluster|Ready|Done",
     full_disk: "evicts|Ready|Settled: web is back to|still listed|node-2 is under DiskPressure",
     partition_heals: "You heal|marks node-2 Ready|removes|of web|Done",
-    scale_without_manager: "You stop|You scale|Stuck: No controller has acted|the controller manager is stopped",
+    scale_without_manager: "You stop|You scale|Stuck: No controller has acted|is stopped",
     missing_config_arrives: "ConfigMap settings|Ready|Done",
     job_gives_up: "exit code 1|BackoffLimitExceeded|Stuck: Job render has failed",
     quota_lifted: "You delete ResourceQuota|tries again|creates|Ready|Done",

@@ -123,7 +123,7 @@ def _get_namespace_in(name: str) -> str:
 
 
 def _run_why(arguments: argparse.Namespace) -> int:
-    from kubelab.tools.oncall import coverage, diagnosis, dry_run, recent_changes
+    from kubelab.tools.oncall import case, coverage, diagnosis, dry_run, recent_changes
 
     def answer_question(cluster: Cluster, namespace: str) -> Any:
         if not arguments.node and not arguments.changes:
@@ -139,7 +139,7 @@ def _run_why(arguments: argparse.Namespace) -> int:
             coverage.get_import_facts(cluster), obj
         ):
             return coverage.build_no_answer(arguments.what, reason)
-        return dry_run.explain_placement(diagnosis.with_scheduler_running(cluster), obj)
+        return dry_run.explain_placement(case.with_scheduler_running(cluster), obj)
 
     return _run_query(arguments, answer_question)
 

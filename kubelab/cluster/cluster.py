@@ -1249,7 +1249,10 @@ class Cluster(InspectionMixin):
         return server
 
     def diagnose(self, what: str, namespace: str = "") -> Answer:
-        """Explain why an object is not running, and what would fix it, as `kubelab why` does.
+        """Find the root cause of an object's problem, and what would fix it, as `kubelab why` does.
+
+        The answer says what is only inferred or unknown. Its tests, such as requests to a Service,
+        run on a copy, so the cluster does not advance.
 
         Args:
             what: The object, as `deployment/web` or `deployment/shop/web`. A name without a kind is

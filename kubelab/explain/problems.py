@@ -380,7 +380,7 @@ class Problems:
             return _from_state(hold.subject, state)._replace(is_inferred=False, hold=hold)
         return None
 
-    def _find_node_outage(self, name: str) -> Problem | None:
+    def find_node_outage(self, name: str) -> Problem | None:
         if f"kernel/{name}" in self.outages.stopped:
             return _from_fault(faults.describe_nodes([name], "powered off", f"Power on {name}."))
         if f"runtime/{name}" in self.outages.stopped:
@@ -389,7 +389,7 @@ class Problems:
 
     def _classify_node(self, node: Obj) -> Problem | None:
         state, hold = inference.infer(self.stored, node), self._choose_hold(node)
-        cause = self._find_node_outage(name_of(node))
+        cause = self.find_node_outage(name_of(node))
         if state is None or state.reason != "NotReady":
             return cause or (_from_state(get_subject(node), state) if state else None)
         if hold and hold.reason in ("all nodes down", "zone down"):
@@ -423,7 +423,9 @@ class Problems:
         problems = [problem for pod in active if (problem := self.find_for(pod))]
         ready = len(active) - len(problems)
         if inference.is_unobserved(obj):
-            cause = self.find_outage("controller-manager")
+            cause, hold = self.find_outage("controller-manager"), self._choose_hold(obj)
+            if hold and hold.reason == "refused":
+                cause = cause or self._follow(hold)
             return _from_state(subject, Inference("unobserved"), cause)
         if inference.is_rolling_out(obj):
             state = Inference("rollout")

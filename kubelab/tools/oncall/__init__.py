@@ -2,5 +2,5 @@
 
 These tools combine information from several components, and work on simulated, served and imported
 clusters. Every suggestion is tested on a copy. Kubernetes rules themselves belong in the components
-that implement them. Start with `remedies.py`.
+that implement them. Start with `diagnosis.py`.
 """

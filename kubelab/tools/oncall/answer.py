@@ -50,14 +50,12 @@ class Answer(NamedTuple):
                 f"  {remedy.words:<{width}}  {_format_node_count(remedy)}".rstrip()
                 for remedy in self.remedies
             ]
-        lines += self.advice
+        lines += [*self.advice, *self.notes]
+        # A headline that only introduces its parts claims nothing of its own.
+        if self.state != NO_ANSWER and (self.reasons or not self.parts):
+            lines.append(f"Confidence: {CONFIDENCE.get(self.sure, self.sure)}.")
         for part in self.parts:
             lines += ["", *part.text().splitlines()]
-        if not self.parts and self.state != NO_ANSWER:
-            confidence = CONFIDENCE.get(self.sure, self.sure)
-            lines += [*self.notes, f"Confidence: {confidence}."]
-        else:
-            lines += self.notes
         return "\n".join(lines)
 
     def __repr__(self) -> str:

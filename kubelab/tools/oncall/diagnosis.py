@@ -1,27 +1,45 @@
-"""Diagnose why any object in a cluster is not running.
+"""Diagnose any object in a cluster: give the root cause, or say that it is unknown.
 
-Objects are named as in kubectl: `web`, `shop/web`, `deploy/web` or `node/node-1`. Unscheduled pods
-are handled by `waiting.py`, scheduled pods by `running.py`, and workloads by `owners.py`, which
-diagnoses their pods.
+Objects are named as in kubectl: `web`, `shop/web`, `deploy/web` or `node/node-1`. What is wrong
+comes from `explain/problems.py`. The modules here add what only an experiment on a copy can show:
+scheduling cycles (`waiting.py`), dry runs (`rejected.py`) and requests (`services.py`).
 """
 
 from __future__ import annotations
 
-from functools import partial
 from typing import Any
 
 from kubelab.api.clusterlike import ClusterLike
 from kubelab.api.errors import ApiError
 from kubelab.api.kinds import Kind
-from kubelab.api.objects import Obj, get, name_of, namespace_of
+from kubelab.api.objects import Obj, get, key_of, name_of, namespace_of
 from kubelab.control_plane.scheduler.whatif.decide import is_running
+from kubelab.explain.inference import is_deleted, is_ready
 from kubelab.tools.imported.agreement import get_unschedulable_message
-from kubelab.tools.oncall import coverage, other_resources, owners, running, waiting
-from kubelab.tools.oncall.answer import UNKNOWN, Answer
+from kubelab.tools.oncall import (
+    coverage,
+    ingresses,
+    other_resources,
+    owners,
+    running,
+    services,
+    waiting,
+)
+from kubelab.tools.oncall.answer import CERTAIN, LIKELY, NO_ANSWER, UNKNOWN, Answer
+from kubelab.tools.oncall.case import Case, format_about
+from kubelab.tools.oncall.evidence import read_component
 
-# How long the scheduler of a new copy may take to sync its caches.
-START_SECONDS = 5
 POD = "Pod"
+DIAGNOSES = {
+    **dict.fromkeys(owners.KINDS, owners.diagnose_workload),
+    "CronJob": owners.diagnose_cronjob,
+    "Service": services.diagnose_service,
+    "Ingress": ingresses.diagnose_ingress,
+    "Node": other_resources.diagnose_node,
+    "PersistentVolumeClaim": other_resources.diagnose_claim,
+}
+# The faults that are worth mentioning whichever object is diagnosed.
+GENERAL_FAULTS = ("powered off", "stopped", "no quorum", "partitioned", "expired", "impaired")
 
 
 def find_object(cluster: ClusterLike, what: str, namespace: str = "") -> tuple[Kind, Obj]:
@@ -41,16 +59,6 @@ def explain_why_not_read(cluster: ClusterLike, what: str, namespace: str = "") -
     if moment.find(kind, name, space) is not None:
         return ""
     return coverage.explain_why_missing(facts, kind.kind, space if kind.namespaced else "")
-
-
-def with_scheduler_running(cluster: ClusterLike) -> Any:
-    """Return a fork whose scheduler has synced its caches, unless it is stopped."""
-    twin = cluster.fork()
-    if "scheduler" in twin.world.replacements:
-        return twin
-    scheduler = twin.scheduler.component
-    twin.run_until(lambda c: scheduler().stopped or is_running(scheduler()), START_SECONDS)
-    return twin
 
 
 def _parse_name(moment: Any, what: str, namespace: str) -> tuple[Kind, str, str]:
@@ -83,77 +91,106 @@ def _resolve_prefix(moment: Any, word: str, namespace: str) -> Any:
 
 
 def diagnose(cluster: ClusterLike, what: str, namespace: str = "") -> Answer:
-    """Explain the state of an object without advancing the cluster.
-
-    Objects are read from `cluster` itself. Experiments run in a fork, whose controllers may
-    already have changed things by the time its scheduler is ready.
-    """
+    """Explain the state of an object without advancing the cluster."""
     if cluster.followed:
         cluster = cluster.fork()  # The watches would keep changing it.
-    if reason := explain_why_not_read(cluster, what, namespace):
-        return coverage.build_no_answer(what, reason)
-    kind, obj = find_object(cluster, what, namespace)
-    twin = with_scheduler_running(cluster)
-    with twin.history.batch_run():
-        diagnosis = _diagnose_object(cluster, twin, kind, obj)
-    report = getattr(cluster, "imported", None)
-    if report is None or kind.kind != POD:
-        return diagnosis
+    with cluster.lock:
+        if reason := explain_why_not_read(cluster, what, namespace):
+            return coverage.build_no_answer(what, reason)
+        kind, obj = find_object(cluster, what, namespace)
+        case = Case(cluster, _diagnose_object)
+        answer = _add_faults(case, case.follow(obj)[0])
+    if cluster.imported is None or kind.kind != POD:
+        return answer
     # The answer already says whether the two schedulers agree.
-    more = [one for one in report.get_pod_caveats(obj) if "reported different reasons" not in one]
-    return diagnosis._replace(notes=(*diagnosis.notes, *more))
+    caveats = cluster.imported.get_pod_caveats(obj)
+    more = [one for one in caveats if "reported different reasons" not in one]
+    return answer._replace(notes=(*answer.notes, *more))
 
 
-def _diagnose_object(cluster: ClusterLike, twin: ClusterLike, kind: Kind, obj: Obj) -> Answer:
-    space = f"{namespace_of(obj)}/" if kind.namespaced else ""
-    about = f"{kind.singular}/{space}{name_of(obj)}"
-    if reason := coverage.explain_why_undiagnosable(coverage.get_import_facts(cluster), obj):
+def _add_faults(case: Case, answer: Answer) -> Answer:
+    """Add the state of the control plane, and any other fault that the answer leaves out."""
+    if answer.state == NO_ANSWER:
+        return answer
+    for role in ("apiserver", "controller-manager", "scheduler"):
+        outage = case.problems.find_outage(role)
+        if outage and outage.text not in answer.text():
+            part = case.explain("control-plane", "Degraded", outage)
+            part = part._replace(says=f"The control plane has a problem: {part.says}")
+            says = answer.says.removesuffix(" No problems found.")
+            if role == "apiserver":
+                says += " That is the stored status, which cannot be updated."
+            state = "Degraded" if answer.state == "Healthy" else answer.state
+            answer = answer._replace(state=state, says=says, parts=(*answer.parts, part))
+    text = answer.text()
+    reasons = set(GENERAL_FAULTS) - ({"partitioned"} if "network partition" in text else set())
+    faults = [one.text for one in case.problems.faults if one.reason in reasons]
+    notes = [f"Also, {fault}." for fault in faults if fault not in text]
+    return _lower_confidence(answer._replace(notes=(*answer.notes, *notes)))
+
+
+def _lower_confidence(answer: Answer) -> Answer:
+    """Make an answer no more confident than the best of its parts."""
+    parts = tuple(map(_lower_confidence, answer.parts))
+    rank = (UNKNOWN, LIKELY, CERTAIN).index
+    best = max((part.sure for part in parts), key=rank, default=CERTAIN)
+    return answer._replace(parts=parts, sure=min(answer.sure, best, key=rank))
+
+
+def _diagnose_object(case: Case, obj: Obj) -> Answer:
+    about = format_about(obj)
+    if reason := coverage.explain_why_undiagnosable(case.facts, obj):
         return coverage.build_no_answer(about, reason)
-    of_pod = partial(_diagnose_pod, cluster, twin)
-    if kind.kind == POD:
-        return of_pod(obj)
-    if (leaving := other_resources.diagnose_terminating(obj, about, cluster.world.now)) is not None:
-        return leaving
-    if kind.kind in owners.KINDS:
-        return owners.diagnose_workload(cluster, obj, of_pod, twin)
-    if kind.kind == "CronJob":
-        return owners.diagnose_cronjob(cluster, obj, of_pod, twin)
-    explainers = {
-        "Node": other_resources.diagnose_node,
-        "Service": other_resources.diagnose_service,
-        "PersistentVolumeClaim": other_resources.diagnose_claim,
-    }
-    if kind.kind in explainers:
-        return explainers[kind.kind](cluster, obj)
-    return other_resources.diagnose_generic(cluster, obj, about)
-
-
-def _diagnose_pod(cluster: ClusterLike, twin: ClusterLike, pod: Obj) -> Answer:
-    facts, name = coverage.get_import_facts(cluster), f"{namespace_of(pod)}/{name_of(pod)}"
-    about = f"pod/{name}"
-    if get(pod, "spec", "nodeName"):
-        diagnosis = running.diagnose_scheduled_pod(cluster, pod)
-        no_events = coverage.explain_why_missing(facts, "Event", namespace_of(pod))
-        if no_events and diagnosis.state in ("Starting", "NotReady"):
+    if obj["kind"] == POD and get(obj, "spec", "nodeName"):
+        answer = running.diagnose_scheduled_pod(case, obj)
+        no_events = coverage.explain_why_missing(case.facts, "Event", namespace_of(obj))
+        if no_events and answer.state in ("Starting", "NotReady"):
             note = f"The cause may be reported in an event, but {no_events}."
-            return diagnosis._replace(sure=UNKNOWN, notes=(*diagnosis.notes, note))
-        return diagnosis
-    if (leaving := other_resources.diagnose_terminating(pod, about, cluster.world.now)) is not None:
-        return leaving
-    if reason := coverage.explain_why_unschedulable_is_unknown(facts, pod):
+            return answer._replace(sure=UNKNOWN, notes=(*answer.notes, note))
+        return answer
+    if is_deleted(obj) and (problem := case.problems.find_for(obj)):
+        return case.explain(about, "Terminating", problem)
+    if obj["kind"] == POD:
+        return _diagnose_unscheduled_pod(case, obj)
+    return DIAGNOSES.get(obj["kind"], other_resources.diagnose_generic)(case, obj)
+
+
+def _diagnose_unscheduled_pod(case: Case, pod: Obj) -> Answer:
+    about, name = format_about(pod), key_of(pod)
+    if reason := coverage.explain_why_unschedulable_is_unknown(case.facts, pod):
         if not (message := get_unschedulable_message(pod)):
             return coverage.build_no_answer(about, f"{name} is Pending, but {reason}")
         headline = f"{name} is Pending. The cluster's scheduler reported:"
         note = f"kubelab cannot verify this or suggest a fix, because {reason}."
         return Answer(about, "Unschedulable", headline, (message,), sure=UNKNOWN, notes=(note,))
-    if replacement := twin.world.replacements.get("scheduler"):
+    if replacement := case.cluster.world.replacements.get("scheduler"):
         headline = f"{name} is Pending because {replacement.program.__name__} has not placed it."
         note = "kubelab can explain only the decisions of the built-in scheduler."
         return Answer(about, "Unschedulable", headline, (), sure=UNKNOWN, notes=(note,))
-    scheduler = twin.scheduler.component()
+    if outage := case.problems.find_outage("scheduler"):
+        answer = case.explain(about, "NoScheduler", outage)
+        return answer._replace(says=f"{name} is Pending because {answer.says}")
+    scheduler = case.twin.scheduler.component()
     if scheduler.stopped or not is_running(scheduler):
-        headline = f"{name} is Pending because no scheduler is running."
-        return Answer(
-            about, "NoScheduler", headline, advice=("Check that kube-scheduler is running.",)
-        )
-    return waiting.diagnose_pending_pod(twin, scheduler, pod)
+        headline = f"{name} is Pending because no scheduler is active."
+        reasons = read_component(case.cluster, "scheduler")
+        return Answer(about, "NoScheduler", headline, tuple(reasons), sure=LIKELY)
+    answer = waiting.diagnose_pending_pod(case.twin, scheduler, pod)
+    if answer.state == "Schedulable" and (problem := case.problems.find_for(pod)) and problem.hold:
+        message = problem.hold.values.get("message") or problem.text
+        return answer._replace(reasons=(f"the scheduler's last attempt failed: {message}",))
+    if answer.state != "Unschedulable":
+        return answer
+    # A claim that is not bound, or a node that is down, has a cause of its own.
+    claims = [
+        claim
+        for volume in pod["spec"].get("volumes") or ()
+        if (claim_name := get(volume, "persistentVolumeClaim", "claimName"))
+        and (claim := case.find("PersistentVolumeClaim", f"{namespace_of(pod)}/{claim_name}"))
+        and get(claim, "status", "phase") != "Bound"
+    ]
+    is_about_claims = any("olume" in reason for reason in answer.reasons)
+    nodes = [
+        node for node in case.stored.list_kind("Node") if case.facts is None and not is_ready(node)
+    ]
+    return answer._replace(parts=case.follow(*claims[: 2 * is_about_claims], *nodes[:1]))

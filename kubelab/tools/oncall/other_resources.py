@@ -1,180 +1,104 @@
-"""Diagnose nodes, PersistentVolumeClaims, Services and objects that are being deleted."""
+"""Diagnose nodes, PersistentVolumeClaims and the kinds that have no diagnosis of their own."""
 
 from __future__ import annotations
 
-from kubelab.api.clusterlike import ClusterLike
-from kubelab.api.objects import Obj, get, labels_of, name_of, namespace_of
-from kubelab.api.podstatus import is_true
-from kubelab.api.selectors import parse_labels
-from kubelab.network.policy import parse_policy
+from kubelab.api.objects import Obj, get, key_of, name_of, namespace_of
+from kubelab.api.status_conditions import get_condition
+from kubelab.explain.inference import is_ready
 from kubelab.sim.plurals import join_names
 from kubelab.tools.oncall import coverage
-from kubelab.tools.oncall.answer import Answer, format_age, format_count
+from kubelab.tools.oncall.answer import UNKNOWN, Answer, format_age, format_count
+from kubelab.tools.oncall.case import Case, format_about, format_name
 
 # The conditions that are False on a healthy object.
 NEGATIVE_CONDITIONS = ("ScalingLimited", "Degraded", "Stalled", "Failed", "Denied", "Dangling")
+NODE_STATES = {"under pressure": "Pressure", "cordoned": "Cordoned"}
+CLAIM_STATES = {"lost": "Lost", "no class": "NoClass", "provisioner": "Provisioning"}
+CLAIM_STATES |= {"first consumer": "WaitForFirstConsumer"}
 
 
-def diagnose_terminating(obj: Obj, about: str, now: int) -> Answer | None:
-    """Diagnose an object that is being deleted, or return None if it is not."""
-    asked = get(obj, "metadata", "deletionTimestamp")
-    if not asked:
-        return None
-    kept = get(obj, "metadata", "finalizers", default=()) or get(
-        obj, "spec", "finalizers", default=()
-    )
-    headline = f"{about.replace('/', ' ', 1)} has been terminating for {format_age(asked, now)}"
-    if not kept:
-        return Answer(about, "Terminating", f"{headline}.")
-    rows = get(obj, "status", "conditions", default=())
-    left = tuple(row["message"] for row in rows if row.get("status") == "True" and "message" in row)
-    one = len(kept) == 1
-    headline += f", blocked by the finalizer{'' if one else 's'} {join_names(kept)}."
-    advice = ("Check that the controller responsible for the finalizer is running.",)
-    return Answer(about, "Terminating", headline, left, advice=advice)
-
-
-def diagnose_node(cluster: ClusterLike, node: Obj) -> Answer:
+def diagnose_node(case: Case, node: Obj) -> Answer:
     """Report whether a node is healthy and accepts new pods."""
-    name, now = name_of(node), cluster.world.now
-    about = f"node/{name}"
-    rows = {row["type"]: row for row in get(node, "status", "conditions", default=())}
-    ready = rows.get("Ready", {"status": "Unknown"})
-    pods = [pod for pod in cluster.moment().list("Pod") if get(pod, "spec", "nodeName") == name]
-    ago = format_age(ready.get("lastTransitionTime"), now)
-    holds = f"It has {format_count(len(pods), 'pod')}."
-    if reason := coverage.explain_why_missing(coverage.get_import_facts(cluster), "Pod"):
-        holds = f"Its pods are unknown, because {reason}."
-    if ready["status"] != "True":
-        silent = ready["status"] == "Unknown"
-        why = (
-            "its kubelet stopped reporting" if silent else ready.get("message") or "no reason given"
-        )
-        headline = f"node {name} has been NotReady for {ago}: {why}. {holds}"
-        advice = (f"To see what happens to its pods, run: kubelab what-if lose {name}",)
-        return Answer(about, "NotReady", headline, advice=advice)
-    pressed = tuple(
-        f"{kind}: {row.get('message', '')}"
-        for kind, row in rows.items()
-        if kind != "Ready" and row["status"] == "True"
-    )
-    if pressed:
-        headline = (
-            f"node {name} is Ready, but reports conditions that may keep new pods off it. {holds}"
-        )
-        return Answer(about, "Pressure", headline, pressed)
-    if get(node, "spec", "unschedulable"):
-        headline = f"node {name} is Ready but cordoned, so it accepts no new pods. {holds}"
-        return Answer(about, "Cordoned", headline, advice=(f"kubectl uncordon {name}",))
-    headline = f"node {name} has been Ready for {ago} and accepts new pods. {holds}"
-    return Answer(about, "Healthy", headline)
+    name, about = name_of(node), format_about(node)
+    pods = [pod for pod in case.stored.list_kind("Pod") if get(pod, "spec", "nodeName") == name]
+    ago = format_age(get_condition(node, "Ready").get("lastTransitionTime"), case.stored.now_ns)
+    status = f"{'Ready' if is_ready(node) else 'NotReady'} for {ago}"
+    count = f"It has {format_count(len(pods), 'pod')}."
+    if reason := coverage.explain_why_missing(case.facts, "Pod"):
+        count = f"Its pods are unknown, because {reason}."
+    if problem := case.problems.find_for(node):
+        state = NODE_STATES.get(problem.reason, "Degraded") if is_ready(node) else "NotReady"
+        answer = case.explain(about, state, problem)
+        return answer._replace(notes=(f"It has been reported {status}. {count}", *answer.notes))
+    rows = get(node, "status", "conditions", default=())
+    reasons = [
+        f"{row['type']}: {row.get('message', '')}"
+        for row in rows
+        if row["type"] != "Ready" and row["status"] == "True"
+    ]
+    state = "Pressure" if reasons else "Healthy"
+    taints = get(node, "spec", "taints", default=())
+    reasons += [f"it has the taint {taint['key']}:{taint['effect']}" for taint in taints]
+    accepts = "" if reasons else " and accepts new pods"
+    return Answer(about, state, f"node {name} has been {status}{accepts}. {count}", tuple(reasons))
 
 
-def diagnose_claim(cluster: ClusterLike, claim: Obj) -> Answer:
+def diagnose_claim(case: Case, claim: Obj) -> Answer:
     """Report whether a PersistentVolumeClaim is bound and, if not, why."""
-    space, name, now = namespace_of(claim), name_of(claim), cluster.world.now
-    about = f"persistentvolumeclaim/{space}/{name}"
-    if get(claim, "status", "phase") == "Bound":
-        volume = claim["spec"].get("volumeName")
-        return Answer(
-            about, "Bound", f"PersistentVolumeClaim {space}/{name} is bound to the volume {volume}."
-        )
-    if get(claim, "status", "phase") == "Lost":
-        volume = claim["spec"].get("volumeName")
-        headline = (
-            f"PersistentVolumeClaim {space}/{name} is Lost: its volume {volume} no longer exists."
-        )
-        return Answer(about, "Lost", headline)
-    ago = format_age(get(claim, "metadata", "creationTimestamp"), now)
-    headline = f"PersistentVolumeClaim {space}/{name} has been Pending for {ago}."
-    kind = claim["spec"].get("storageClassName")
-    classes = {name_of(one): one for one in cluster.moment().list("StorageClass")}
-    if kind and kind not in classes:
-        reasons: tuple[str, ...] = (f"the StorageClass {kind} does not exist",)
-        advice = (f"Available StorageClasses: {join_names(sorted(classes)) or 'none'}.",)
-        return Answer(about, "NoClass", headline, reasons, advice=advice)
-    if not kind:
-        reasons = ("it has no StorageClass, so it can bind only to an existing volume without one",)
-        return Answer(about, "Pending", headline, reasons)
-    users = [
-        name_of(pod)
-        for pod in cluster.moment().list("Pod", space)
-        if any(
-            get(volume, "persistentVolumeClaim", "claimName") == name
+    about, spec = format_about(claim), claim["spec"]
+    if (problem := case.problems.find_for(claim)) is None:
+        volume = spec.get("volumeName")
+        headline = f"PersistentVolumeClaim {key_of(claim)} is bound to the volume {volume}."
+        return Answer(about, "Bound", headline)
+    answer = case.explain(about, CLAIM_STATES.get(problem.reason, "Pending"), problem)
+    if problem.reason == "first consumer":
+        users = [
+            pod
+            for pod in case.stored.moment.list("Pod", namespace_of(claim))
             for volume in pod["spec"].get("volumes") or ()
-        )
-    ]
-    if classes[kind].get("volumeBindingMode") == "WaitForFirstConsumer" and not users:
-        reasons = ("its StorageClass uses WaitForFirstConsumer, and no pod uses the claim yet",)
-        return Answer(about, "WaitForFirstConsumer", headline, reasons)
-    if classes[kind].get("volumeBindingMode") == "WaitForFirstConsumer":
-        reasons = (f"it binds when its pod is scheduled; run `kubelab why {space}/{users[0]}`",)
-        return Answer(about, "WaitForFirstConsumer", headline, reasons)
-    provisioner = classes[kind]["provisioner"]
-    reasons = (f"{provisioner} has not provisioned a volume, and no existing volume matches",)
-    advice = ("Check that the provisioner is running, and read its logs.",)
-    return Answer(about, "Provisioning", headline, reasons, advice=advice)
+            if get(volume, "persistentVolumeClaim", "claimName") == name_of(claim)
+        ]
+        reasons = () if users else ("no pod uses the claim yet",)
+        answer = answer._replace(reasons=reasons, parts=case.follow(*users[:1]))
+    if problem.reason == "no class":
+        classes = join_names(map(name_of, case.stored.list_kind("StorageClass")))
+        answer = answer._replace(advice=(*answer.advice, f"Available StorageClasses: {classes}."))
+    volumes = case.stored.list_kind("PersistentVolume")[:3]
+    if volumes and problem.reason != "lost":
+        offers = [
+            f"{name_of(one)} is {get(one, 'status', 'phase')} and has {_describe_storage(one)}"
+            for one in volumes
+        ]
+        wanted = f"it requests {_describe_storage(claim)}"
+        answer = answer._replace(reasons=(*answer.reasons, wanted, *offers))
+    return answer
 
 
-def diagnose_service(cluster: ClusterLike, service: Obj) -> Answer:
-    """Report whether a Service has ready endpoints and, if not, why."""
-    space, name = namespace_of(service), name_of(service)
-    about, selector = f"service/{space}/{name}", get(service, "spec", "selector")
-    if not selector:
-        headline = (
-            f"service {space}/{name} has no selector, so Kubernetes does not manage its endpoints."
-        )
-        return Answer(about, "NoSelector", headline)
-    text = ",".join(f"{key}={value}" for key, value in selector.items())
-    chosen = parse_labels(text)
-    pods = cluster.moment().list("Pod", space)
-    selected = [pod for pod in pods if chosen.matches(get(pod, "metadata", "labels", default={}))]
-    ready = [pod for pod in selected if is_true(pod.get("status"), "Ready")]
-    if not selected:
-        headline = (
-            f"service {space}/{name} has no endpoints because no pod matches the selector {text}."
-        )
-        near = sorted(
-            {
-                f"{key}={value}"
-                for pod in pods
-                for key, value in get(pod, "metadata", "labels", default={}).items()
-                if key in selector
-            }
-        )
-        advice = (f"Pods in this namespace are labeled {join_names(near)}.",) if near else ()
-        return Answer(about, "NoPods", headline, advice=advice)
-    if not ready:
-        headline = (
-            f"service {space}/{name} has no ready endpoints because no matching pod is ready."
-        )
-        return Answer(
-            about, "NoReadyPods", headline, (f"run `kubelab why {space}/{name_of(selected[0])}`",)
-        )
-    headline = (
-        f"service {space}/{name} has {len(ready)} of {format_count(len(selected), 'endpoint')} "
-        "ready."
-    )
-    policies = [
-        policy.key
-        for policy in map(parse_policy, cluster.moment().list("NetworkPolicy", space))
-        if policy.ingress is not None and any(policy.pods.matches(labels_of(pod)) for pod in ready)
-    ]
-    note = f"NetworkPolicies decide which clients can reach them: {join_names(policies)}."
-    return Answer(about, "Healthy", headline, notes=(note,) if policies else ())
+def _describe_storage(obj: Obj) -> str:
+    spec = obj["spec"]
+    size = get(spec, "capacity", "storage") or get(spec, "resources", "requests", "storage")
+    modes = join_names(spec.get("accessModes") or ())
+    return f"{size}, {modes}, StorageClass {spec.get('storageClassName') or 'none'}"
 
 
-def diagnose_generic(cluster: ClusterLike, obj: Obj, about: str) -> Answer:
-    """Report the conditions of any other object that indicate a problem."""
-    rows = get(obj, "status", "conditions", default=())
+def diagnose_generic(case: Case, obj: Obj) -> Answer:
+    """Report the problem, the holds and the conditions of any other object."""
+    about, name = format_about(obj), format_name(obj)
+    if problem := case.problems.find_for(obj):
+        return case.explain(about, "Conditions", problem)
+    groups = [obj.get("status"), *get(obj, "status", "parents", default=())]
     wrong = tuple(
         f"{row['type']} is {row['status']}: {row.get('message') or row.get('reason') or ''}"
-        for row in rows
+        for group in groups
+        for row in get(group, "conditions", default=())
         if isinstance(row, dict)
         and row.get("status")
         not in ("False" if row.get("type") in NEGATIVE_CONDITIONS else "True", None)
     )
-    name = about.replace("/", " ", 1)
+    holds = case.describe_holds(obj)
     if wrong:
-        return Answer(about, "Conditions", f"{name} has conditions that may need attention:", wrong)
-    return Answer(about, "Healthy", f"{name} exists and reports no problems.")
+        headline = f"{name} has conditions that may need attention:"
+        return Answer(about, "Conditions", headline, wrong + holds)
+    note = "Only its conditions were checked, and not whether it does what you intend."
+    headline = f"{name} exists and reports no problems."
+    return Answer(about, "Healthy", headline, holds, sure=UNKNOWN, notes=(note,))

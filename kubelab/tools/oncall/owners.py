@@ -5,147 +5,181 @@ Pods with the same problem are reported once, using one of them as an example.
 
 from __future__ import annotations
 
-from collections.abc import Callable
-
 from kubelab.api.clusterlike import ClusterLike
-from kubelab.api.objects import Obj, get, name_of, namespace_of
+from kubelab.api.objects import Obj, freeze, get, name_of, namespace_of
 from kubelab.api.podstatus import PodSummary, is_true
-from kubelab.tools.imported.rejections import get_replica_failure
+from kubelab.explain import inference
+from kubelab.explain.problems import Problem
+from kubelab.sim.plurals import join_names
 from kubelab.tools.oncall import coverage
 from kubelab.tools.oncall.answer import LIKELY, Answer, format_age, format_count
+from kubelab.tools.oncall.case import Case, format_about, format_name
 from kubelab.tools.oncall.rejected import diagnose_rejection
-from kubelab.tools.oncall.running import build_ready_answer
+from kubelab.tools.oncall.remedies import Remedy
+from kubelab.tools.oncall.running import check_ready_pods
+from kubelab.tools.oncall.steps import PatchStep
 from kubelab.tools.oncall.templates import get_desired_pod_count, get_owner_uid, list_workload_pods
 
 KINDS = ("Deployment", "ReplicaSet", "StatefulSet", "DaemonSet", "ReplicationController", "Job")
-TERMINAL_PHASES = ("Succeeded", "Failed")
 # The maximum number of distinct problems to report.
 MAX_PROBLEMS = 4
+# How long a rollout on a copy may take to get one more new pod ready.
+ROLLOUT_SECONDS = 90
 
 
-def diagnose_workload(
-    cluster: ClusterLike,
-    owner: Obj,
-    of_pod: Callable[[Obj], Answer],
-    twin: ClusterLike | None = None,
-) -> Answer:
-    """Diagnose a workload. `of_pod` diagnoses one pod, and dry runs are sent to `twin`."""
-    about = f"{owner['kind'].lower()}/{namespace_of(owner)}/{name_of(owner)}"
-    name, count = about.replace("/", " ", 1), get_desired_pod_count(owner)
-    if owner["kind"] == "Job":
-        done = _diagnose_finished_job(about, name, owner)
-        if done is not None:
-            return done
-    pods = [
-        pod
-        for pod in list_workload_pods(cluster.moment(), owner)
-        if get(pod, "status", "phase") not in TERMINAL_PHASES or owner["kind"] == "Job"
-    ]
-    reported = get(owner, "status", "readyReplicas") or get(owner, "status", "numberReady")
-    if reported and not pods and coverage.get_import_facts(cluster) is not None:
+def diagnose_workload(case: Case, owner: Obj) -> Answer:
+    """Diagnose a workload."""
+    about, name, count = format_about(owner), format_name(owner), get_desired_pod_count(owner)
+    status, problem = owner.get("status"), case.problems.find_for(owner)
+    owned = list_workload_pods(case.stored.moment, owner)
+    failed = [pod for pod in owned if get(pod, "status", "phase") == "Failed"]
+    if is_true(status, "Complete"):
+        return Answer(about, "Complete", f"{name} completed successfully.")
+    if problem and problem.reason == "job failed":
+        reason = next(
+            row["reason"] for row in owner["status"]["conditions"] if row["type"] == "Failed"
+        )
+        return Answer(about, reason, f"{problem.text}.", parts=case.follow(*failed[-1:]))
+    pods = list(filter(inference.is_active, owned))
+    if (get(status, "readyReplicas") or get(status, "numberReady")) and case.facts and not pods:
         return coverage.build_no_answer(
             about, f"{name} reports ready pods, but none of them were read"
         )
-    ready = [pod for pod in pods if is_true(pod.get("status"), "Ready")]
-    there = [pod for pod in pods if not get(pod, "metadata", "deletionTimestamp")]
     if get(owner, "spec", "suspend"):
         return Answer(about, "Suspended", f"{name} is suspended, so it creates no pods.")
-    if count == 0 and not there:
+    if count == 0 and not pods and not problem:
+        if owner["kind"] == "DaemonSet":
+            headline = f"{name} has no pods, because no node is eligible."
+            return Answer(about, "ScaledToZero", headline, _list_doubts(case, owner))
         return Answer(about, "ScaledToZero", f"{name} is scaled to zero.")
-    headline = f"{name} has {len(ready)} of {format_count(count, 'pod')} ready."
-    notes: tuple[str, ...] = (
-        ("It is paused, so changes to its template are not rolled out.",)
-        if get(owner, "spec", "paused")
-        else ()
+    ready = sum(map(inference.is_ready, pods))
+    headline = f"{name} has {ready} of {format_count(count, 'pod')} ready."
+    is_rolling = owner["kind"] != "Job" and inference.is_rolling_out(owner)
+    headline += " Its rollout is incomplete." * is_rolling
+    parts = _diagnose_pods(case, pods + failed * (owner["kind"] == "Job"))
+    missing = max(
+        count - (get(status, "updatedReplicas", default=0) if is_rolling else len(pods)), 0
     )
-    parts = _diagnose_pods(there, of_pod)
-    missing = count - len(there)
-    if missing <= 0 and owner["kind"] == "Deployment" and get_replica_failure(owner):
-        # The old pods keep running while those of a rollout are rejected.
-        missing = count - get(owner, "status", "updatedReplicas", default=0)
-        if missing > 0:
-            headline += " Its rollout is incomplete."
-    ordered = (
-        owner["kind"] == "StatefulSet"
-        and get(owner, "spec", "podManagementPolicy", default="OrderedReady") == "OrderedReady"
-    )
-    if missing > 0 and not (ordered and parts):
-        parts.insert(0, _diagnose_missing_pods(twin or cluster, about, owner, missing))
-    elif missing > 0:
-        notes += (
-            f"{format_count(missing, 'more pod')} will be created in order, once these are ready.",
+    reasons: tuple[str, ...] = ()
+    # The pods of a Deployment whose ReplicaSets were not read are known only by their names.
+    if problem and (missing or parts or is_rolling or problem.reason == "unobserved"):
+        reasons, more = _explain_controller(case, owner, problem, missing, failed)
+        # A pod that is merely starting adds nothing to a known cause.
+        parts = more + tuple(one for one in parts if not (more and one.state == "Starting"))
+    notes = ("It is paused, so changes to its template are not rolled out.",)
+    answer = Answer(about, "Healthy", headline, notes=notes if get(owner, "spec", "paused") else ())
+    if not parts and not reasons:
+        return check_ready_pods(case, answer._replace(reasons=_list_doubts(case, owner)), pods)
+    answer = answer._replace(state="Degraded", reasons=reasons, parts=parts[:MAX_PROBLEMS])
+    if is_rolling and any(part.state in ("Unschedulable", "FailedCreate") for part in parts):
+        return _try_removing_an_old_pod(case, owner, answer)
+    return answer
+
+
+def _explain_controller(
+    case: Case, owner: Obj, problem: Problem, missing: int, failed: list[Obj]
+) -> tuple[tuple[str, ...], tuple[Answer, ...]]:
+    """Say what a workload's controller waits for, as reasons and as parts of the answer."""
+    about, many = format_about(owner), f"{format_count(missing, 'pod')} cannot be created:"
+    if missing and not case.problems.find_outage():
+        if rejection := diagnose_rejection(case.twin, owner, missing):
+            return (), (
+                Answer(about, "FailedCreate", many, (rejection.message,), rejection.remedies),
+            )
+    pod = next((one for one in problem.chain if one.subject.kind == "Pod"), None)
+    if pod is None or not (obj := case.find(*pod.subject)):
+        cause = problem.cause or problem
+        if cause.root.reason != "refused":
+            return (), (case.explain(about, "NotCreated", cause),)
+        note = "This is the controller's last error. A dry run of the pod alone succeeds."
+        answer = case.explain(about, "FailedCreate", cause.root)
+        return (), (answer._replace(sure=LIKELY, notes=(note,)),)
+    reasons = [one.text for one in problem.chain[1 : problem.chain.index(pod)] if one.hold]
+    if obj in failed and (node := get(owner, "spec", "template", "spec", "nodeName")):
+        reasons.append(
+            f"{format_count(len(failed), 'pod')} failed on {node}, where nodeName puts each new "
+            "pod without asking the scheduler whether it fits"
         )
-    if not parts:
-        return build_ready_answer(cluster, about, headline, there, notes)
-    return Answer(about, "Degraded", headline, parts=tuple(parts[:MAX_PROBLEMS]), notes=notes)
+    revision = get(obj, "metadata", "labels", "controller-revision-hash")
+    is_old = owner["kind"] == "StatefulSet" and revision != get(owner, "status", "updateRevision")
+    if is_old and inference.is_active(obj) and inference.is_rolling_out(owner):
+        reasons.append(f"{name_of(obj)} has an earlier template; delete it to get the current one")
+    # The active pods have been diagnosed, each with an example.
+    return tuple(reasons), () if inference.is_active(obj) else case.follow(obj)
 
 
-def diagnose_cronjob(
-    cluster: ClusterLike,
-    cron: Obj,
-    of_pod: Callable[[Obj], Answer],
-    twin: ClusterLike | None = None,
-) -> Answer:
-    """Diagnose a CronJob by diagnosing its active Jobs."""
-    about = f"cronjob/{namespace_of(cron)}/{name_of(cron)}"
-    name = about.replace("/", " ", 1)
+def _list_doubts(case: Case, owner: Obj) -> tuple[str, ...]:
+    """Name the settings of a workload that may keep it from doing what its user expects."""
+    name, spec = get(owner, "spec", "serviceName"), owner["spec"]["template"]["spec"]
+    if name and not case.facts and not case.find("Service", f"{namespace_of(owner)}/{name}"):
+        return (f"its serviceName {name} names no Service, so its pods have no DNS names",)
+    nodes, count = case.stored.list_kind("Node"), get_desired_pod_count(owner)
+    if owner["kind"] != "DaemonSet" or count >= len(nodes):
+        return ()
+    labels = ",".join(f"{key}={value}" for key, value in spec.get("nodeSelector", {}).items())
+    taints = {one["key"] for node in nodes for one in get(node, "spec", "taints", default=())}
+    reasons = [f"it is eligible for only {count} of {format_count(len(nodes), 'node')}"]
+    reasons += [f"its nodeSelector is {labels}"] if labels else []
+    reasons += ["it has a node affinity"] if get(spec, "affinity", "nodeAffinity") else []
+    reasons += [f"nodes have the taints {join_names(sorted(taints))}"] if taints else []
+    return tuple(reasons)
+
+
+def _try_removing_an_old_pod(case: Case, owner: Obj, answer: Answer) -> Answer:
+    """Test on a copy whether a Deployment's old pods are what keeps its new ones out."""
+    if get(owner, "spec", "strategy", "type") != "RollingUpdate" or case.problems.find_outage():
+        return answer
+    twin, space, name = case.cluster.fork(), namespace_of(owner), name_of(owner)
+    patch = freeze({"spec": {"strategy": {"rollingUpdate": {"maxUnavailable": 1}}}})
+    step, nodes = PatchStep("Deployment", space, name, patch), len(twin.moment().list("Node"))
+
+    def is_complete(c: ClusterLike) -> bool:
+        status = c.moment().get("Deployment", name, space)["status"]
+        counts = {status.get(key) for key in ("replicas", "updatedReplicas", "availableReplicas")}
+        return counts == {owner["spec"]["replicas"]}
+
+    if step.carry_out(twin).status >= 400 or not twin.run_until(is_complete, ROLLOUT_SECONDS):
+        return answer
+    if len(twin.moment().list("Node")) != nodes:
+        return answer  # An autoscaler has made room.
+    reason = "its own old pods are in the way of the new ones, and are kept until those are ready"
+    words = "set maxUnavailable to 1, so that an old pod goes first (as with strategy Recreate)"
+    remedy = Remedy(words, f"deployment/{name}", patch, step.command, (), 1, (step,))
+    return answer._replace(reasons=(reason,), remedies=(remedy,))
+
+
+def diagnose_cronjob(case: Case, cron: Obj) -> Answer:
+    """Diagnose a CronJob by diagnosing its active Jobs and its latest one."""
+    about, name = format_about(cron), format_name(cron)
     if get(cron, "spec", "suspend"):
         return Answer(about, "Suspended", f"{name} is suspended, so it starts no Jobs.")
     active = [ref["name"] for ref in get(cron, "status", "active", default=())]
-    jobs = [
-        job for job in cluster.moment().list("Job", namespace_of(cron)) if name_of(job) in active
-    ]
-    parts = [diagnose_workload(cluster, job, of_pod, twin) for job in jobs[-MAX_PROBLEMS:]]
-    late = tuple(part for part in parts if part.state != "Healthy")
-    if late:
-        headline = f"{name} has {format_count(len(jobs), 'unfinished Job')}."
-        return Answer(about, "Degraded", headline, parts=late)
+    owned = case.stored.list_owned(cron)
+    jobs = [job for job in owned if name_of(job) in active or job is owned[-1]]
+    parts = tuple(one for one in case.follow_unhealthy(*jobs[-2:]) if one.state != "Complete")
+    holds = case.describe_holds(cron)
+    if parts:
+        headline = f"{name} has {format_count(len(parts), 'Job')} with a problem."
+        return Answer(about, "Degraded", headline, holds, parts=parts)
     last = get(cron, "status", "lastScheduleTime")
-    ago = f" Its last Job was scheduled {format_age(last, cluster.world.now)} ago." if last else ""
-    return Answer(about, "Healthy", f"{name} has no stuck Jobs.{ago}")
+    ago = f"Its last Job was scheduled {format_age(last, case.stored.now_ns)} ago."
+    headline = f"{name} has no stuck Jobs. {ago if last else 'It has not started any yet.'}"
+    return Answer(about, "Healthy", headline, holds, sure=LIKELY)
 
 
-def _diagnose_pods(pods: list[Obj], of_pod: Callable[[Obj], Answer]) -> list[Answer]:
+def _diagnose_pods(case: Case, pods: list[Obj]) -> tuple[Answer, ...]:
     """Diagnose one pod for each distinct problem, most common first."""
-    groups: dict[tuple[str, str], list[Obj]] = {}
+    groups: dict[tuple[str, str, str], list[Obj]] = {}
     for pod in pods:
-        if not is_true(pod.get("status"), "Ready") and get(pod, "status", "phase") != "Succeeded":
-            uid = get_owner_uid(pod)
-            groups.setdefault((PodSummary(pod).word, uid), []).append(pod)
+        if problem := case.problems.find_for(pod):
+            key = PodSummary(pod).word, get_owner_uid(pod), problem.root.reason
+            groups.setdefault(key, []).append(pod)
     parts = []
     for rows in sorted(groups.values(), key=len, reverse=True)[:MAX_PROBLEMS]:
-        diagnosis = of_pod(rows[0])
-        if rows[1:]:
-            more = f"The same applies to {format_count(len(rows) - 1, 'more pod')}."
+        for answer in case.follow(rows[0]):
+            more = [f"The same applies to {format_count(len(rows) - 1, 'more pod')}."] * bool(
+                rows[1:]
+            )
             # The notes after the first one apply only to this pod.
-            diagnosis = diagnosis._replace(notes=(*diagnosis.notes[:1], more, *diagnosis.notes[1:]))
-        parts.append(diagnosis)
-    return parts
-
-
-def _diagnose_missing_pods(cluster: ClusterLike, about: str, owner: Obj, missing: int) -> Answer:
-    """Explain why a workload's missing pods were never created."""
-    many = f"{format_count(missing, 'pod')} cannot be created"
-    diagnosis = diagnose_rejection(cluster, owner, missing)
-    if diagnosis is not None:
-        return Answer(about, "FailedCreate", f"{many}:", (diagnosis.message,), diagnosis.remedies)
-    if failure := get_replica_failure(owner):
-        note = "This is the controller's last error. A dry run suggests that a retry may succeed."
-        return Answer(about, "FailedCreate", f"{many}:", (failure,), sure=LIKELY, notes=(note,))
-    headline = (
-        f"{format_count(missing, 'pod')} {'has' if missing == 1 else 'have'} not been created yet."
-    )
-    advice = ("A dry run of the pod succeeds. Check that kube-controller-manager is running.",)
-    return Answer(about, "NotCreated", headline, advice=advice)
-
-
-def _diagnose_finished_job(about: str, name: str, job: Obj) -> Answer | None:
-    for row in get(job, "status", "conditions", default=()):
-        if row["status"] == "True" and row["type"] == "Complete":
-            return Answer(about, "Complete", f"{name} completed successfully.")
-        if row["status"] == "True" and row["type"] == "Failed":
-            why = row.get("message") or row["reason"]
-            headline = f"{name} has failed and will not start more pods: {why}."
-            advice = (f"Check the logs: kubectl logs job/{name_of(job)} -n {namespace_of(job)}",)
-            return Answer(about, str(row.get("reason")), headline, advice=advice)
-    return None
+            parts.append(answer._replace(notes=(*answer.notes[:1], *more, *answer.notes[1:])))
+    return tuple(parts)

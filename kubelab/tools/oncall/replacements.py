@@ -11,7 +11,7 @@ from typing import NamedTuple
 
 from kubelab.api.clusterlike import ClusterLike
 from kubelab.api.objects import Obj, controller_of, get, key_of, name_of, namespace_of, uid_of
-from kubelab.api.podstatus import is_true
+from kubelab.api.podstatus import TERMINAL_PHASES, is_true
 from kubelab.control_plane.controllers.nodelifecycle.condition_taints import UNREACHABLE
 from kubelab.control_plane.controllers.nodelifecycle.taint_eviction import (
     get_min_toleration_seconds,
@@ -19,7 +19,7 @@ from kubelab.control_plane.controllers.nodelifecycle.taint_eviction import (
 from kubelab.sim.kernel import SECOND, parse_timestamp
 from kubelab.sim.plurals import join_names
 from kubelab.tools.oncall.answer import format_duration
-from kubelab.tools.oncall.owners import KINDS, TERMINAL_PHASES
+from kubelab.tools.oncall.owners import KINDS
 from kubelab.tools.oncall.rejected import format_rejection_message
 from kubelab.tools.oncall.templates import (
     belongs_to_node,

@@ -18,11 +18,11 @@ from kubelab.api.podresources import get_pod_requests, to_node_units
 from kubelab.control_plane.scheduler.framework.interface import Status
 from kubelab.control_plane.scheduler.whatif.closest_miss import format_amount
 from kubelab.control_plane.scheduler.whatif.decide import preview_decision
+from kubelab.explain.inference import Stored, get_message
 from kubelab.sim.plurals import join_names
 from kubelab.tools.imported.agreement import SchedulerVerdicts, get_unschedulable_message
 from kubelab.tools.oncall.answer import CERTAIN, LIKELY, UNKNOWN, Answer, format_age, format_count
 from kubelab.tools.oncall.remedies import find_remedies, iter_uncertain_remedies
-from kubelab.tools.oncall.running import format_latest_event_message
 
 TROUBLE = "node.kubernetes.io/"
 # The maximum number of reasons that get their own line.
@@ -55,9 +55,8 @@ def diagnose_pending_pod(cluster: ClusterLike, scheduler: Any, pod: Obj, most: i
         headline = (
             f"{name} has been Pending for {waited}, but now fits on {format_count(free, 'node')}."
         )
-        return Answer(
-            about, "Schedulable", headline, advice=("The scheduler retries automatically.",)
-        )
+        advice = ("The scheduler retries automatically.",)
+        return Answer(about, "Schedulable", headline, advice=advice, sure=LIKELY)
     headline = f"{name} has been Pending for {waited}.{_describe_requests(pod)}"
     reasons = summarize_rejections(scheduler, decision)
     notes = (
@@ -129,10 +128,9 @@ def _compare_with_scheduler(pod: Obj, decision: Any) -> tuple[str, ...]:
 
 def _describe_autoscaler_decision(cluster: ClusterLike, pod: Obj) -> tuple[str, ...]:
     """Report the cluster autoscaler's decision for the pod, if there is one."""
-    event_message = format_latest_event_message(
-        cluster, pod, ("TriggeredScaleUp", "NotTriggerScaleUp")
-    )
-    return (f"The cluster autoscaler reported: {event_message}.",) if event_message else ()
+    stored = Stored(cluster.moment(), cluster.world.now)
+    event = stored.find_event(pod, ("TriggeredScaleUp", "NotTriggerScaleUp"))
+    return (f"The cluster autoscaler reported: {get_message(event)}.",) if event else ()
 
 
 # Reasons.
@@ -217,7 +215,8 @@ def _describe_resources(rows: list[Status]) -> str:
 def _describe_taints(rows: list[Status]) -> str:
     taints = [row.detail["taint"] for row in rows]
     if taints[0]["key"].startswith(TROUBLE):
-        return f"is {taints[0]['key'].removeprefix(TROUBLE).replace('-', ' ')}"
+        state = taints[0]["key"].removeprefix(TROUBLE).replace("-", " ")
+        return f"is under {state}" if state.endswith("pressure") else f"is {state}"
     names = dict.fromkeys(
         taint["key"] + (f"={taint['value']}" if taint["value"] else "") for taint in taints
     )

@@ -74,17 +74,17 @@ spec:
 """
 
 ANSWERS = [
-    ("image", "ImagePullBackOff", "the image ngnix cannot be pulled"),
-    ("crash", "CrashLoopBackOff", "exit code 3"),
+    ("image", "ImagePullBackOff", "ngnix cannot be pulled"),
+    ("crash", "CrashLoopBackOff", "with code 3"),
     ("secret", "CreateContainerConfigError", 'secret "nosuch" not found'),
-    ("volume", "ContainerCreating", 'MountVolume.SetUp failed for volume "d"'),
+    ("volume", "ContainerCreating", 'cannot mount volume d: secret "nosuch" not found'),
     ("unready", "NotReady", "HTTP probe failed with statuscode: 404"),
     ("good", "Healthy", "No problems found"),
     ("done", "Succeeded", "has completed"),
-    ("failed", "Failed", "exit code 4"),
+    ("failed", "Failed", "with code 4"),
     ("other", "OtherScheduler", "uses the scheduler volcano"),
     ("gate", "SchedulingGated", "remove the scheduling gate x.y/z"),
-    ("stay", "Terminating", "blocked by the finalizer x.y/z"),
+    ("stay", "Terminating", "while it has the finalizer x.y/z"),
     ("large", "Unschedulable", "cpu instead of 5"),
     ("default/large", "Unschedulable", "3 nodes have less allocatable cpu than it requests"),
     ("deployment/tight/many", "Degraded", "raise the quota compute to requests.cpu=1600m"),
@@ -199,7 +199,7 @@ def test_a_running_init_container_is_named_instead_of_a_started_sidecar(web):
       containers: [{name: a, image: redis}]}}""")
     web.run(30)
     text = str(web.diagnose("slow"))
-    assert "the init container wait is running" in text and "-c wait" in text
+    assert "until its init container wait has finished" in text and "-c wait" in text
 
 
 def test_an_autoscaler_needs_attention_only_at_its_limit(web):

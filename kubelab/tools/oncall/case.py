@@ -1,0 +1,123 @@
+"""What the parts of one diagnosis share, and how a chain of problems becomes an answer."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from functools import cached_property
+from itertools import pairwise
+
+from kubelab.api.clusterlike import ClusterLike
+from kubelab.api.objects import Obj, key_of
+from kubelab.control_plane.scheduler.whatif.decide import is_running
+from kubelab.explain.holds import describe_hold, find_subject
+from kubelab.explain.inference import get_subject
+from kubelab.explain.problems import Problem, Problems
+from kubelab.sim.reasons import Subject
+from kubelab.tools.oncall import coverage
+from kubelab.tools.oncall.answer import CERTAIN, LIKELY, UNKNOWN, Answer
+from kubelab.tools.oncall.evidence import list_evidence
+
+# How long the scheduler of a new copy may take to sync its caches.
+START_SECONDS = 5
+# The reasons that describe a state without giving its cause.
+UNEXPLAINED = (
+    "not created",
+    "unobserved",
+    "undecided",
+    "starting",
+    "NotReady",
+    "other scheduler",
+    "terminating",
+    "unconfirmed",
+    "degraded",
+    "rollout",
+    "retry",
+    "no endpoints",
+)
+# The reasons whose cause lies within a container's program.
+IN_PROGRAM = (
+    "crash back-off",
+    "restarts",
+    "init container",
+    "probe fails",
+    "probe kills",
+    "failed",
+)
+
+
+def with_scheduler_running(cluster: ClusterLike) -> ClusterLike:
+    """Return a fork whose scheduler has synced its caches, unless it is stopped."""
+    twin = cluster.fork()
+    if "scheduler" in twin.world.replacements:
+        return twin
+    scheduler = twin.scheduler.component
+    twin.run_until(lambda c: scheduler().stopped or is_running(scheduler()), START_SECONDS)
+    return twin
+
+
+def format_about(obj: Obj) -> str:
+    """Format the subject of an answer, such as `pod/shop/web`."""
+    return f"{obj['kind'].lower()}/{key_of(obj).lstrip('/')}"
+
+
+def format_name(obj: Obj) -> str:
+    """Name an object in a headline, as in `pod shop/web`."""
+    return format_about(obj).replace("/", " ", 1)
+
+
+class Case:
+    """One call of `diagnose`. It reads the user's cluster, and experiments only on forks."""
+
+    def __init__(self, cluster: ClusterLike, diagnose: Callable[[Case, Obj], Answer]) -> None:
+        self.cluster, self.problems = cluster, Problems(cluster)
+        self.stored, self.facts = self.problems.stored, coverage.get_import_facts(cluster)
+        self._diagnose = diagnose
+        self._seen: set[Subject] = set()
+
+    @cached_property
+    def twin(self) -> ClusterLike:
+        """The copy for scheduling cycles and dry runs."""
+        return with_scheduler_running(self.cluster)
+
+    def find(self, kind: str, key: str) -> Obj | None:
+        return find_subject(self.stored.moment, Subject(kind, key))
+
+    def follow(self, *objects: Obj) -> tuple[Answer, ...]:
+        """Diagnose those of some objects that this diagnosis has not covered yet."""
+        answers = []
+        for obj in objects:
+            if get_subject(obj) not in self._seen:
+                self._seen.add(get_subject(obj))
+                answers.append(self._diagnose(self, obj))
+        return tuple(answers)
+
+    def follow_unhealthy(self, *objects: Obj) -> tuple[Answer, ...]:
+        """Like `follow`, but leave out the objects that work."""
+        return tuple(
+            one
+            for one in self.follow(*objects)
+            if one.state != "Healthy" and (one.state != "NoSelector" or one.reasons)
+        )
+
+    def describe_holds(self, obj: Obj) -> tuple[str, ...]:
+        """Describe everything that an object waits for, even if that is no problem."""
+        return tuple(map(describe_hold, self.problems.holds.get(get_subject(obj), ())))
+
+    def explain(self, about: str, state: str, problem: Problem) -> Answer:
+        """Build the answer that follows a problem to its root cause."""
+        root = problem.root
+        evidence = list_evidence(self.cluster, root)
+        links = [b.text for a, b in pairwise(problem.chain) if b.text not in a.text]
+        reasons = (*(f"because {text}" for text in links), *evidence)
+        sure, notes = CERTAIN, []
+        if root.reason in UNEXPLAINED and not evidence:
+            sure = UNKNOWN
+            notes = ["kubelab does not know why: no component has recorded a reason."]
+        elif root.is_inferred:
+            sure, notes = LIKELY, ["This is inferred from the stored status and Events."]
+        elif root.reason == "init container":
+            sure = LIKELY
+        # Starting a component again does not help if it has stopped for a reason of its own.
+        is_repeatable = bool(evidence) and root.reason == "stopped"
+        advice = (problem.remedy,) if problem.remedy and not is_repeatable else ()
+        return Answer(about, state, f"{problem.text}.", reasons, (), advice, sure, tuple(notes))

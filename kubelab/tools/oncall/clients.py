@@ -1,0 +1,57 @@
+"""Test a pod as a client: repeat its recent requests on a copy, and follow failures into DNS."""
+
+from __future__ import annotations
+
+from kubelab.api.objects import Obj, namespace_of
+from kubelab.explain.inference import is_active
+from kubelab.explain.packets import find_service
+from kubelab.tools.oncall.answer import Answer
+from kubelab.tools.oncall.case import Case
+from kubelab.tools.oncall.probes import (
+    Probe,
+    Result,
+    explain_failure,
+    get_client,
+    list_recent_requests,
+    send_probes,
+)
+
+DNS_SERVICE = "kube-system/kube-dns"
+
+
+def has_dns(case: Case) -> bool:
+    return bool(case.find("Service", DNS_SERVICE) or case.find("Deployment", "kube-system/coredns"))
+
+
+def follow_dns(case: Case, failed: list[Result]) -> tuple[Answer, ...]:
+    """Diagnose the cluster's DNS if it has left a lookup unanswered."""
+    lookups = [one.failed_lookup for one in failed if not (one.is_denied or one.uses_other_dns)]
+    if not any(one and not one.steps[-1].origin for one in lookups):
+        return ()
+    if service := case.find("Service", DNS_SERVICE):
+        return case.follow_unhealthy(service)
+    return (Answer(f"service/{DNS_SERVICE}", "NoPods", f"service {DNS_SERVICE} does not exist."),)
+
+
+def replay_requests(
+    case: Case, pod: Obj, *, test_dns: bool = False
+) -> tuple[tuple[str, ...], tuple[Answer, ...]]:
+    """Repeat a pod's recent requests. Return why some fail, and diagnoses of their Services."""
+    if case.facts is not None or not is_active(pod):
+        return (), ()
+    client = get_client(pod)
+    probes = list_recent_requests(case.cluster, client)
+    uses_cluster_dns = pod["spec"].get("dnsPolicy") != "Default"
+    if test_dns and uses_cluster_dns and has_dns(case) and namespace_of(pod) != "kube-system":
+        probes.append(Probe(client, "resolve", ("kubernetes.default.svc",)))
+    if not probes:
+        return (), ()
+    twin = case.cluster.fork()
+    failed = [result for result in send_probes(twin, probes) if result.has_failed]
+    parts = follow_dns(case, failed)
+    for result in failed:
+        for detail in (one.detail for one in result.events if "connects" in one.detail):
+            key, _ = find_service(case.stored.moment, detail["connects"], detail["port"])
+            if key and not result.is_denied and (service := case.find("Service", key)):
+                parts += case.follow_unhealthy(service)
+    return tuple(dict.fromkeys(explain_failure(twin, result) for result in failed)), parts

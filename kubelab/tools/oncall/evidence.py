@@ -1,0 +1,128 @@
+"""Read from a node what its API objects leave out: logs, commands and open ports."""
+
+from __future__ import annotations
+
+import re
+import shlex
+
+from kubelab.api.clusterlike import ClusterLike
+from kubelab.api.objects import Obj, get, key_of, name_of, namespace_of
+from kubelab.explain.holds import find_subject
+from kubelab.explain.problems import Problem
+from kubelab.explain.transitions import list_container_statuses
+from kubelab.sim.plurals import join_names
+
+MAX_LOG_LINES = 3
+MAX_LINE_LENGTH = 300
+KLOG_ERROR = re.compile(r": [EF]\d{4} ")
+MANIFESTS = "/etc/kubernetes/manifests"
+
+
+def list_evidence(cluster: ClusterLike, root: Problem) -> list[str]:
+    """Return the facts that may show why a container or a component has a problem."""
+    if root.subject.kind == "component":
+        return read_component(cluster, root.subject.key)
+    if root.reason == "NotReady":
+        return read_component(cluster, f"kubelet/{root.subject.key}")
+    pod = find_subject(cluster.moment(), root.subject) if root.subject.kind == "Pod" else None
+    if pod is None or not (container := find_container(pod, root)):
+        return []
+    name, facts = container["name"], []
+    if root.values.get("exit_reason") == "OOMKilled":
+        limit = get(container, "resources", "limits", "memory", default="not set")
+        return [f"it runs out of memory (OOMKilled), and its memory limit is {limit}"]
+    if probe := get(container, f"{root.values.get('probe')}Probe"):
+        delay = probe.get("initialDelaySeconds", 0)
+        facts.append(f"the probe starts after {delay} s and {_describe_probe(probe)}")
+        facts += filter(None, [describe_open_ports(cluster, pod)])
+    elif root.reason in ("crash back-off", "restarts", "init container", "failed"):
+        if command := [*container.get("command", ()), *container.get("args", ())]:
+            facts.append(f"container {name} runs: {_shorten(shlex.join(command))}")
+        if root.values.get("exit_code") == 0:
+            facts.append("its program finishes, and restartPolicy Always restarts it even so")
+    else:
+        return []
+    node = get(pod, "spec", "nodeName", default="")
+    return facts + _quote(read_log(cluster, node, namespace_of(pod), name_of(pod), name))
+
+
+def find_container(pod: Obj, problem: Problem) -> Obj | None:
+    """Return the container that a problem is about, or else the first that is not ready."""
+    name = problem.values.get("container")
+    for status in () if name else list_container_statuses(pod):
+        if not status.get("ready") and get(status, "state", "terminated", "exitCode") != 0:
+            name = name or status["name"]
+    containers = (*get(pod, "spec", "initContainers", default=()), *pod["spec"]["containers"])
+    return next((one for one in containers if one["name"] == name), None)
+
+
+def _describe_probe(probe: Obj) -> str:
+    if action := probe.get("httpGet"):
+        return f"requests {action.get('path', '/')} on port {action['port']}"
+    if action := probe.get("tcpSocket") or probe.get("grpc"):
+        return f"connects to port {action['port']}"
+    return f"runs: {_shorten(shlex.join(get(probe, 'exec', 'command', default=())))}"
+
+
+def describe_open_ports(cluster: ClusterLike, pod: Obj) -> str:
+    """Say which ports a pod listens on, or return "" if that is unknown."""
+    kernel = cluster.world.components.get(f"kernel/{get(pod, 'spec', 'nodeName')}")
+    if kernel is None or cluster.imported is not None:
+        return ""
+    ports = [key[1:] for key, one in kernel.listeners.items() if one.pod == key_of(pod)]
+    names = [f"{port or 'any port'}/{protocol}" for protocol, port in sorted(set(ports))]
+    return f"{name_of(pod)} listens on {join_names(names, 6, empty='no port')}"
+
+
+def read_log(cluster: ClusterLike, node: str, space: str, pod: str, container: str) -> list[str]:
+    """Return the last lines of a container's log, or of the log of its previous run."""
+    runtime = cluster.world.components.get(f"runtime/{node}")
+    for previous in (False, True) if runtime and cluster.imported is None else ():
+        if status := runtime.find(space, pod, container, previous=previous):
+            start = max(runtime.count_log_lines(status.id) - 20, 0)
+            lines = [line for _, line in runtime.logs(status.id, start) if line.strip()]
+            if lines := lines or status.message.splitlines():
+                return list(dict.fromkeys(lines[::-1]))[:MAX_LOG_LINES][::-1]
+    return []
+
+
+def read_component(cluster: ClusterLike, name: str) -> list[str]:
+    """Say why a component of a kubeadm cluster is down."""
+    if "runtime/control-plane" not in cluster.world.components:
+        return []
+    # Imported lazily, because only kubeadm clusters need it.
+    from kubelab.node.kubeadm.processes import locate_manifest
+
+    role, _, node = name.partition("/")
+    if role in ("kubelet", "runtime"):
+        unit = "kubelet" if role == "kubelet" else "containerd"
+        lines = _run(cluster, node, f"journalctl -u {unit} | tail -n 12")
+        return _quote([line.partition("] ")[2] for line in lines if KLOG_ERROR.search(line)][-1:])
+    node, file = locate_manifest(name)
+    if not file:
+        return []
+    if file not in _run(cluster, node, f"ls -1 {MANIFESTS}"):
+        return [f"its manifest {MANIFESTS}/{file} is missing on {node}"]
+    program = file.removesuffix(".yaml")
+    lines = _quote(read_log(cluster, node, "kube-system", f"{program}-{node}", program))
+    lines = lines or ["the kubelet has no container for it, so that file may not be a valid Pod"]
+    return [f"it runs as a static pod from {MANIFESTS}/{file} on {node}", *lines]
+
+
+def _run(cluster: ClusterLike, node: str, command: str) -> list[str]:
+    """Run a command on a copy of a node, and return its lines. A node that is down has none."""
+    from kubelab.network.podclient import run_node_command
+
+    try:
+        return run_node_command(cluster.fork(), node, command).splitlines()
+    except (ValueError, TimeoutError):
+        return []
+
+
+def _quote(lines: list[str], source: str = "log") -> list[str]:
+    return [f"{source}: {_shorten(line)}" for line in lines]
+
+
+def _shorten(text: str) -> str:
+    text = " ".join(text.split())
+    return text if len(text) <= MAX_LINE_LENGTH else f"{text[:MAX_LINE_LENGTH]}…"

@@ -1,7 +1,7 @@
 """Explanations of what happened in a cluster, and why.
 
 `narration.py` describes an event in a sentence, using the table that lies next to each component.
-A story tells what follows an action as a few chapters. `milestones.py` picks the events that
+A story tells what follows an action as a few chapters. `milestone_reader.py` picks the events that
 matter, using the rules for writes in `transitions.py`. `outline.py` groups them into chapters, and
 `titles.py` names those. `story.py` keeps all of this up to date for a cluster.
 Code that reads the trace belongs here, and code that draws it belongs in `views`.

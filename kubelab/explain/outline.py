@@ -122,8 +122,10 @@ class Outline:
         # The drafts that tell each event, and the latest news about each object.
         told: dict[object, list[_Draft]] = {}
         for one in sorted(milestones, key=lambda one: one.decided or one.event):
-            links = [link for link in (one.subject, one.source) if link and link[1]]
-            causes = [draft for link in (one.cause, *links) for draft in told.get(link, ())]
+            # An object's changes are in order, and so are an actor's decisions about one object.
+            links: list[object] = [one.subject] if one.name else []
+            links += [(one.actor, one.source)] if one.source else []
+            causes = [x for link in (one.cause, one.source, *links) for x in told.get(link, ())]
             draft = self._place(one, causes, drafts)
             if draft is not None:
                 draft.causes += [

@@ -14,13 +14,13 @@ from kubelab.explain.ending import write_ending
 from kubelab.explain.holds import list_hold_changes
 from kubelab.explain.index import MAX_SCANNED_EVENTS, get_readings, index_of
 from kubelab.explain.invocations import is_same_invocation
+from kubelab.explain.milestone_reader import MilestoneReader
 from kubelab.explain.milestones import (
     BOOT_NS,
     HOLD,
     MAX_WAVE_NS,
     ORDER_RULES,
     Milestone,
-    MilestoneReader,
     describe_action,
     is_action,
 )

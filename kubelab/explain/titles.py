@@ -20,16 +20,11 @@ DETAILS = (
 )  # fmt: skip
 # If the recorded reasons for these differ from pod to pod, their rule says more than an example.
 GENERAL_REASONS = ("Scheduled", "Pods removed")
-# A pod that has come this far is no longer called new.
-LATE_STEPS = (
-    "Killed",
-    "Exit",
-    "Restart",
-    "Completed",
-    "Terminating",
-    "Pods removed",
+# In these steps, it adds nothing to call a pod new.
+AGELESS_STEPS = (
+    "Create", "Killed", "Exit", "Restart", "Completed", "Terminating", "Pods removed",
     "Pods deleted",
-)
+)  # fmt: skip
 COMMON_NOUNS = {
     "Pod": "pod",
     "Node": "node",
@@ -72,7 +67,7 @@ def write_title(group: Sequence[Milestone], more: str = "") -> str:
         "is": "are" if is_plural else "is",
         "s": "" if is_plural else "s",
         "note": shorten_note(transition.note),
-        "notes": f"{len(notes)} nodes" if is_nodes and len(notes) > 3 else join_names(notes),
+        "notes": f"{len(notes)} nodes" if is_nodes and len(notes) > 3 else join_names(notes, 4),
         "total": format_count(total, "ready endpoint"),
     }
     return to_upper(text.format_map(words))
@@ -159,7 +154,7 @@ def _name_kind(group: list[Milestone], more: str) -> str:
     noun = COMMON_NOUNS.get(kind, kind)
     # Some of the pods may be old or new, and others not.
     age = first.kind.removesuffix(kind) if all(one.kind == first.kind for one in group) else ""
-    if age == "new " and (more or first.transition.label in LATE_STEPS):
+    if age == "new " and (more or first.transition.label in AGELESS_STEPS):
         age = ""
     # A StatefulSet's pods are known by their names, and other pods by their workload.
     is_named = not first.group or names[0].removeprefix(f"{first.group}-").isdigit()

@@ -35,7 +35,8 @@ def test_a_step_of_a_concurrent_change_is_marked():
     notes = {}
     for head in list_heads(views.cluster(c)):
         strip = head["chapters"]
-        if strip["at"] < len(strip["items"]) and strip["items"][strip["at"]][0] == "Image pull":
+        label = strip["items"][strip["at"]][0] if strip["at"] < len(strip["items"]) else ""
+        if label in ("Image pull", "Ready"):
             notes[head["sentence"]["text"]] = strip["note"]
     assert {note for text, note in notes.items() if "tries again" in text} == {MEANWHILE}
     assert MEANWHILE not in {note for text, note in notes.items() if "pulling" in text}

@@ -42,9 +42,9 @@ def test_the_chapters_of_a_pod_leave_out_other_pods():
     view = views.kubelet(c, "web", by="chapter").step(8)
     _, *middle, ending = [one.title for one in view.chapters]
     assert middle == [
-        "Pod web is scheduled to node-1",
-        "node-1 pulls nginx:latest",
-        "Pod web becomes Ready",
+        "The scheduler assigns pod web to node-1",
+        "The kubelet on node-1 pulls nginx:latest",
+        "The kubelet on node-1 reports pod web Ready",
     ]
     assert ending == "Pod web is Ready on node-1"
 
@@ -53,8 +53,8 @@ def test_a_chapter_of_another_view_does_not_announce_the_next_chapter_of_a_pod()
     c = build_cluster("create deployment web --image=nginx")
     pod = views.kubelet(c, c.list("Pod", "default")[0]["metadata"]["name"])
     overview = views.architecture(c, by="chapter").replay().step()
-    assert get_head(overview)["sentence"]["what"].startswith("ReplicaSet")
-    assert "is created" not in get_head(pod)["sentence"]["what"]
+    assert get_head(overview)["sentence"]["what"].startswith("The Deployment controller creates")
+    assert "creates" not in get_head(pod)["sentence"]["what"]
 
 
 def test_a_new_container_does_not_inherit_failed_probes():
@@ -217,7 +217,7 @@ def test_a_failed_pull_names_the_new_image_and_no_doubtful_delay():
     view = views.kubelet(
         build_cluster("run web --image=nginx", "set image pod/web web=nginx:no"), "web"
     )
-    assert "Pod web fails to pull nginx:no" in [one.title for one in view.chapters]
+    assert "fails to pull nginx:no for pod web" in str([one.title for one in view.chapters])
     view.replay()
     assert not any(view.step().frame["waits"].endswith("retry delay 1 s") for _ in range(6))
     assert "nginx:no cannot be pulled" in summarize(view.cluster, view.cursor.event).problems[0]

@@ -107,7 +107,7 @@ def test_blocked_pods_are_not_undercounted():
     c = break_cluster("")
     STORIES["missing Secret"][0](c, 3)
     c.run(1)
-    assert "At least 2 pods cannot start" in " ".join(list_titles(c))
+    assert "cannot start at least 2 new pods of app" in " ".join(list_titles(c))
 
 
 def test_a_recovered_pod_is_not_drawn_as_failed_while_its_report_travels():
@@ -157,7 +157,7 @@ def test_workloads_are_not_paired_with_nodes():
     c.kubectl("run one --image=nginx")
     c.kubectl("run two --image=nginx")
     c.run(1)
-    assert "scheduled across node-1 and node-2" in " ".join(list_titles(c))
+    assert "(one and two) across node-1 and node-2" in " ".join(list_titles(c))
 
 
 def test_old_results_and_samples_of_a_load_are_not_presented_as_current_totals():
@@ -258,7 +258,7 @@ def test_powering_on_neither_kills_pods_nor_reports_them():
     c = break_cluster("stop_node control-plane", 5, "kubeadm")
     c.faults.start_node("control-plane")
     c.run(5)
-    assert "found dead" in " ".join(list_titles(c))
+    assert "dead, with code" in " ".join(list_titles(c))
     start = find_last(c, lambda one: (one.target, one.verb) == ("kubelet/control-plane", "start"))
     assert summarize_event(start)[1] == "starts"
 
@@ -286,7 +286,7 @@ def test_retries_are_told_as_attempts():
     assert "tries again to create 3 pods" in sentence["text"]
     early = [one for one in c.trace if one.detail.get("act") == "create 3"][5]
     strip = views.cluster(c).jump(early.id).state()["head"]["chapters"]
-    assert "exceeded quota" in strip["items"][strip["at"]][1]
+    assert "refuses a request" in strip["items"][strip["at"]][1]
     c = break_cluster("stop apiserver-1", 3)
     assert "tries to reconnect" in c.tell(find_last(c, lambda one: one.verb == "reconnect"))
 
@@ -398,7 +398,7 @@ def test_components_do_not_share_a_leader_lease():
 
 def test_an_old_write_is_not_presented_as_the_effect_of_a_fault():
     view = views.etcd(break_cluster("stop metrics-server", 3), by="chapter").back()
-    assert "an earlier one" in read_sentence(view)
+    assert "shows another write" in read_sentence(view)
 
 
 def test_a_failed_connection_is_not_labelled_as_a_reply():
@@ -426,7 +426,7 @@ def test_an_exit_that_a_returning_kubelet_reports_is_not_told_as_new():
     c = break_cluster("stop kubelet/node-2; kill_container web web", 60)
     c.faults.start("kubelet/node-2")
     c.run(3)
-    assert "web is found dead" in str(list_titles(c))
+    assert "finds pod web dead" in str(list_titles(c))
 
 
 def test_a_pod_has_not_been_terminating_since_it_became_unready():
@@ -444,9 +444,14 @@ def test_the_routine_errors_of_a_restarted_api_server_are_not_a_chapter():
 
 
 def test_the_cleanup_after_a_shutdown_is_not_an_eviction():
-    titles = str(list_titles(break_cluster("shutdown_node node-2", 22, "kubeadm")))
-    assert "kube-proxy" in titles
-    assert "evicted" not in titles
+    # The cluster's own pods are told only if it has no others.
+    c = Cluster(nodes=2, control_plane="kubeadm")
+    c.run(20)
+    c.faults.shutdown_node("node-2")
+    c.run(22)
+    titles = str(list_titles(c)[:-1])
+    assert "of kube-proxy" in titles
+    assert "evict" not in titles
 
 
 def test_a_breadcrumb_does_not_name_a_repair_after_its_fault():

@@ -34,7 +34,7 @@ def test_pods_without_an_owner_are_not_workloads():
     for name in "abc":
         c.kubectl(f"run {name} --image=nginx")
     c.settle()
-    assert "2 new pods of web and 3 new pods (a, b and c) are scheduled" in " ".join(list_titles(c))
+    assert "assigns 2 new pods of web and 3 new pods (a, b and c)" in " ".join(list_titles(c))
 
 
 def test_a_replacement_is_not_created_together_with_the_pod_that_preempts():
@@ -143,8 +143,8 @@ def test_the_rules_chapter_leaves_out_a_stopped_kube_proxy():
     c.faults.stop("kube-proxy/node-2")
     c.kubectl("run web --image=nginx --port=80 --expose")
     c.run(10)
-    [title] = [title for title in list_titles(c) if "its rules" in title]
-    assert title.endswith("kube-proxy updates its rules on node-1")
+    [why] = [one.why for one in views.architecture(c).chapters if "its rules" in one.why]
+    assert why.endswith("kube-proxy updates its rules on node-1.")
 
 
 def test_a_count_over_several_workloads_is_a_total():
@@ -155,7 +155,7 @@ def test_a_count_over_several_workloads_is_a_total():
     c.settle()
     titles = " ".join(list_titles(c))
     assert "2 new pods (of a and b)" in titles
-    assert "gain 2 ready endpoints in total" in titles
+    assert "adds a total of 2 ready endpoints" in titles
 
 
 def test_the_cluster_view_counts_a_pending_pod_that_has_no_card():

@@ -46,7 +46,7 @@ def test_a_restart_follows_the_liveness_probe_even_if_readiness_failed_first():
     }
     deploy(cluster, "api", 1, container)
     cluster.run(45)
-    assert_tells(views.architecture(cluster), "readiness probe|liveness probe|is restarted")
+    assert_tells(views.architecture(cluster), "readiness probe|liveness probe|kills|restarts")
 
 
 def stop_etcd_leader():
@@ -75,8 +75,7 @@ def test_a_pod_that_seems_to_fit_is_told_about_the_nominated_pod():
     cluster.run(2)
     deploy(cluster, "vip", 1, {"resources": {"requests": {"cpu": "2"}}}, priorityClassName="high")
     cluster.run(50)
-    titles = [chapter.title for chapter in views.cluster(cluster).chapters]
-    vip, low = (title for title in titles if title.startswith("No node fits"))
+    vip, low = (one.why for one in views.cluster(cluster).chapters if one.label == "No node")
     assert "reserved" not in vip
     assert "reserved for higher-priority pods" in low
 
@@ -260,7 +259,7 @@ def step_to(view, words):
 def test_the_job_controller_is_the_one_that_fails_a_job():
     cluster = start(nodes=1)
     run_job(cluster, 2, backoffLimit=1)
-    view = step_to(views.cluster(cluster, by="chapter"), "render fails (BackoffLimitExceeded)")
+    view = step_to(views.cluster(cluster, by="chapter"), "render as Failed (BackoffLimitExceeded)")
     assert view.frame["acts"] == "controller/job"
 
 

@@ -93,7 +93,7 @@ def test_a_drain_tells_the_eviction_that_it_retries():
     c.run(2)
     c.kubectl("drain node-2")
     assert_tells(
-        finish(c), "disruption budget|you evict 1 more pod of web|is removed|becomes Ready"
+        finish(c), "disruption budget|You evict 1 more pod of web|creates 1 more pod|assigns"
     )
 
 

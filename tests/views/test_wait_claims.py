@@ -34,7 +34,7 @@ def test_a_node_that_was_cut_off_has_no_pressure_to_clear():
     c.faults.heal()
     c.run(20)
     titles = " ".join(list_titles(c))
-    assert "marked Ready" in titles and "pressure" not in titles
+    assert "marks node-1 Ready" in titles and "pressure" not in titles
 
 
 def test_a_daemon_set_backs_off_from_failed_pods():
@@ -136,7 +136,7 @@ def test_a_fault_is_told_after_the_writes_that_preceded_it():
     c.run(0.05)
     c.faults.stop("etcd-1")
     c.run(1)
-    assert_tells(views.architecture(c), "You scale|created|scheduled|You stop etcd")
+    assert_tells(views.architecture(c), "You scale|creates|assigns|You stop etcd")
 
 
 def test_a_pod_is_preempted_before_it_is_replaced():
@@ -148,7 +148,9 @@ def test_a_pod_is_preempted_before_it_is_replaced():
     vip["containers"][0]["resources"] = {"requests": {"cpu": "3"}}
     vip["priorityClassName"] = "system-cluster-critical"
     c.apply({"apiVersion": "v1", "kind": "Pod", "metadata": {"name": "vip"}, "spec": vip})
-    assert_tells(step_until(views.architecture(c, by="chapter")), "preempted|of shop is created")
+    assert_tells(
+        step_until(views.architecture(c, by="chapter")), "preempts|creates 1 new pod of shop"
+    )
 
 
 def test_a_graceful_shutdown_powers_off_by_itself():
@@ -197,7 +199,7 @@ def test_a_pod_of_the_current_template_is_not_old():
     c.kubectl("scale deployment shop --replicas=3")
     c.run(30)
     titles = " ".join(list_titles(c))
-    assert "new pod" in titles and "removed" in titles and "old pod" not in titles
+    assert "new pod" in titles and "removes" in titles and "old pod" not in titles
 
 
 def test_a_force_deleted_pod_that_still_runs_is_mentioned():

@@ -282,7 +282,7 @@ HOLD_REASONS = {
     ),
     "next eviction": HoldReason(
         "Eviction",
-        "{subject} is short of {resource}, and has more pods to evict",
+        "{subject} is short of {resource}, so its kubelet may evict a pod at its next check",
         "for its next eviction check",
         "It evicts at most one pod in each check.",
         recurs=True,

@@ -120,16 +120,20 @@ def find_past_wait(cluster: ClusterLike, since_ns: int, ended_by: Event) -> Wait
     later = takewhile(lambda one: one.ns >= start_ns, reversed(log.changes))
     changes = [one for one in later if one.event <= ended_by.id][::-1]
     holds = [*(one.before for one in changes if one.before), *log.list_open(ended_by.id)]
-    ends = [(one.event, one.before) for one in changes if one.before and not one.after]
-    expired, released = [], []
-    for event in causes:
-        lasting = [one for one in holds if event.ns - one.since_ns > BRIEF_NS]
-        expired += [one for one in lasting if _expires_in(one, event)]
-        released += [one for number, one in ends if number == event.id and one in lasting]
+    # A hold that began in the second half of a pause does not explain it.
+    middle_ns = (since_ns + ended_by.ns) // 2
+    lasting = [one for one in holds if one.since_ns < middle_ns]
+    expired = [one for event in causes for one in lasting if _expires_in(one, event)]
+    numbers = {event.id for event in causes}
+    released = [
+        one.before
+        for one in changes
+        if one.event in numbers and one.before and not one.after and one.before.since_ns < middle_ns
+    ]
     if expired:
         # A short timer may follow a long one, as a container's exit follows a node's shutdown.
         hold = max(expired, key=lambda one: _count_seconds(one, since_ns))
-    elif released := [one for one in released if one.since_ns < earliest_ns]:
+    elif released:
         hold = released[0]
     else:
         return Wait(UNNAMED, "", "", since_ns, ended_by.ns)

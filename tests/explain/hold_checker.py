@@ -154,7 +154,10 @@ PREDICATES = {
     "untaint": lambda s: is_ready(s.obj) and is_tainted(s.obj),
     "toleration": lambda s: not is_deleted(s.obj) and (s.on is None or is_tainted(s.on)),
     "node deleted": lambda s: s.on is None,
-    "next eviction": lambda s: any(s.has(f"{one}Pressure") for one in ("Disk", "Memory", "PID")),
+    "next eviction": lambda s: (
+        s.hold.until_ns - s.hold.since_ns <= 10 * SECOND
+        or any(s.has(f"{one}Pressure") for one in ("Disk", "Memory", "PID"))
+    ),
     "pressure": lambda s: s.has(s.values["condition"]),
     "runtime": lambda s: s.is_stopped("runtime") and is_ready(s.obj),
     "status report": lambda s: s.has("Ready", "Unknown"),

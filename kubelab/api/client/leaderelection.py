@@ -146,7 +146,9 @@ class Candidate(Client):
                 return
             self._schedule_next_round()
             is_stale = self.alone or self.now - self.changed_ns > 2 * RETRY_SECONDS * SECOND
-            period = RETRY_SECONDS + self.round_trip_ns / SECOND
+            # A round trip that included a timeout says nothing about the next ones.
+            round_trip = self.round_trip_ns / SECOND
+            period = RETRY_SECONDS + (round_trip if round_trip < RETRY_SECONDS else 0)
             self._hold_lease("lease" * is_stale, round_up_to_tick(self.now, period, expiry_ns))
             return
         spec = lease["spec"]

@@ -208,17 +208,26 @@ class EvictionManager:
             self.kubelet.call_runtime("", 0, "image_removed", "remove_image", (name,), ())
         return bool(unused)
 
+    def on_fault(self) -> None:
+        """Record when a shortage that has just begun will be noticed."""
+        runtime = self.kubelet.runtime
+        if not self.short:
+            resource = "pids" if runtime.pids_gone else ""
+            self._hold_until_check("ephemeral-storage" if runtime.disk.full else resource)
+
+    def _hold_until_check(self, resource: str) -> None:
+        kubelet = self.kubelet
+        if resource:
+            until_ns = kubelet.find_next_report()
+            kubelet.hold(kubelet.subject, "next eviction", until_ns=until_ns, resource=resource)
+        else:
+            kubelet.release(kubelet.subject, "next eviction")
+
     def update_holds(self) -> None:
         """Record when the next eviction, or the end of a condition, is due."""
         kubelet, node = self.kubelet, self.kubelet.subject
-        if not self.met:
-            return
-        if self.short and self._select_victim("pids") is not None:
-            resource = SIGNALS[next(iter(self.since)).signal][1]
-            until_ns = kubelet.find_next_report()
-            kubelet.hold(node, "next eviction", until_ns=until_ns, resource=resource)
-        else:
-            kubelet.release(node, "next eviction")
+        has_victim = self.short and self._select_victim("pids") is not None
+        self._hold_until_check(SIGNALS[next(iter(self.since)).signal][1] if has_victim else "")
         for name, met_ns in self.met.items():
             if met_ns < kubelet.now < met_ns + self.transition_ns and not self.short:
                 until_ns = kubelet.find_next_report(met_ns + self.transition_ns)

@@ -506,6 +506,9 @@ class Kubelet(PortForwarder):
         self.eviction.update_holds()
         self.runtime_state.update_hold()
 
+    def on_fault(self) -> None:
+        self.eviction.on_fault()
+
     def is_impaired(self) -> bool:
         return not self.starting and self.node.failing
 

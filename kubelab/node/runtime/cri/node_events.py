@@ -70,12 +70,14 @@ class NodeEventsMixin(Component):
         self.disk.full = full
         self.shortage_causes["ephemeral-storage"] = self.world.current if full else None
         self.note(disk="full" if full else "free")
+        self.world.announce_fault()
 
     def take_pids(self, gone: bool = True) -> None:
         """Exhaust the node's PIDs, or make them available again."""
         self.pids_gone = gone
         self.shortage_causes["pids"] = self.world.current if gone else None
         self.note(pids="gone" if gone else "free")
+        self.world.announce_fault()
 
     def write_file(self, path: str, text: str | None) -> None:
         """Write a file on the node's disk, or remove it if `text` is None."""

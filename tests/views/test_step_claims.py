@@ -101,7 +101,9 @@ def test_a_failing_probe_is_not_told_as_a_slow_one():
     c = deploy(1)
     probe = "readinessProbe: {tcpSocket: {port: 1}}"
     c.apply(STATEFUL_SET.replace("image: redis", f"image: redis, {probe}"))
-    assert_tells(finish(c), "success or failure threshold|fails the readiness probe")
+    view = finish(c)
+    assert_tells(view, "starts pod db-0|fails the readiness probe")
+    assert "threshold" not in str(view.chapters).lower()
 
 
 def test_pods_that_stop_in_turn_do_not_share_a_step():

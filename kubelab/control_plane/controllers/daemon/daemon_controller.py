@@ -321,8 +321,8 @@ class DaemonSetController(PodOwners, PodBatches):
         )
         if is_outdated and not plan.delete:
             on = next((subject_of(pod) for pod in pods if not is_ready(pod)), None)
-            limits = {"least": max(desired - limit, 0), "surge": 0, "unavailable": limit}
-            self.hold("maxUnavailable", on=on, **limits)
+            least = max(desired - limit, 0)
+            self.hold("maxUnavailable", on=on, least=least, surge=0, unavailable=limit)
         return plan
 
     def _is_available(self, owner: Obj, pod: Obj) -> bool:

@@ -252,8 +252,13 @@ class DeploymentController(Controller):
         if not steps and rolling.filter_active(old):
             surge, unavailable = rolling.resolve_fenceposts(deployment)
             least = rolling.get_desired_replicas(deployment) - unavailable
-            limits = {"least": least, "surge": surge, "unavailable": unavailable}
-            self.hold("maxUnavailable", on=subject_of(new), **limits)
+            self.hold(
+                "maxUnavailable",
+                on=subject_of(new),
+                least=least,
+                surge=surge,
+                unavailable=unavailable,
+            )
         self._apply_steps(deployment, sets, steps)
         self._sync_rollout_status(deployment, old, new, moved=bool(steps))
 

@@ -13,8 +13,6 @@ from kubelab.explain.transitions import NETWORK, USER
 
 # The same thing happens to the same object this often, with nothing new in between.
 MAX_ROUNDS = 6
-# A wave this large may come from a workload whose pods fail as fast as it replaces them.
-BUSY_WAVE = 30
 
 
 class CycleDetector:
@@ -25,12 +23,12 @@ class CycleDetector:
         self._known: set[object] = set()
         self._rounds: Counter[object] = Counter()
         self._repeated: Milestone | None = None
-        self._sizes: Counter[int] = Counter()
-        # The wave in which the workloads were last checked, and whether one kept failing.
-        self._churn = 0, False
+        self._failed_pods = 0
+        # The workloads are checked again when this many pods have failed.
+        self._next_check = MAX_ROUNDS
 
-    def add(self, milestone: Milestone, wave: int) -> None:
-        self._sizes[wave] += 1
+    def add(self, milestone: Milestone) -> None:
+        self._failed_pods += (milestone.kind, milestone.transition.label) == ("new Pod", "Failed")
         key = milestone.subject, milestone.transition.label, milestone.transition.note
         if key not in self._known or milestone.transition.topic == USER:
             self._known.add(key)
@@ -44,14 +42,14 @@ class CycleDetector:
                 self._repeated = self._repeated or milestone
 
     def is_cycling(self, cluster: ClusterLike) -> bool:
-        wave = len(self._sizes)
-        if self._repeated or self._sizes[wave - 1] < BUSY_WAVE:
+        """Check for a repeating change, or for pods that fail as fast as they are replaced."""
+        if self._repeated or self._failed_pods < self._next_check:
             return self._repeated is not None
-        if self._churn[0] != wave:
-            problems = Problems(cluster).list_all()
-            short = (one for one in problems if one.reason in ("degraded", "rollout"))
-            self._churn = wave, any(one.root.reason == "failed" for one in short)
-        return self._churn[1]
+        for problem in Problems(cluster).list_all():
+            if problem.reason in ("degraded", "rollout") and problem.root.reason == "failed":
+                return True
+        self._next_check = 2 * self._failed_pods
+        return False
 
     def describe(self) -> str:
         """Tell the change that repeats, unless it is the replacement of failed pods."""

@@ -63,12 +63,15 @@ def write_ending(
     traffic = describe_traffic(
         story.cluster, action.id if action else 0, len(story.cluster.trace), explains=not stuck
     )
+    if not story.removals and all(map(is_system, story.changed)) and _describe_components(story):
+        # The system's pods only follow the components that the story is about.
+        results = []
     is_failure = bool(cycle or (refusal and story.written))
     if stuck:
         title, *details = outcomes.describe_failure(stuck)
         is_failure = stuck.root.reason != "paused"
         is_goal_met = any(story.is_written(get_subject(app.obj)) for app in story.arrived)
-        if is_goal_met and not story.is_written(stuck.subject):
+        if results and is_goal_met and not story.is_written(stuck.subject):
             title = f"{results.pop(0)}, but {title}"
         details += [*_list_evidence(story, stuck.root), *refusal[:1], *results[:1]]
     elif cycle:

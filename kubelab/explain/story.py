@@ -122,7 +122,7 @@ class Story:
         if not self.waves or milestone.ns > self.wave_ends_ns:
             self.waves.append(Wave([], milestone.event, pause))
         self.waves[-1].milestones.append(milestone)
-        self.cycles.add(milestone, len(self.waves))
+        self.cycles.add(milestone)
         if milestone.kind == "Service":
             self._endpoints.read(cluster, trace[milestone.event - 1])
         self.quiet_ns, self._outline = milestone.ns, None

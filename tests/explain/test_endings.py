@@ -134,6 +134,19 @@ def test_the_raft_view_ends_with_etcd():
     assert Problems(c).find_outage().reason == "no quorum"
 
 
+def test_a_cluster_that_is_being_assembled_says_what_has_started():
+    c = Cluster(nodes=1, control_plane="manual")
+    for phase in ("certs all", "kubeconfig all", "kubelet-start"):
+        c.shell("control-plane", f"kubeadm init phase {phase}")
+    c.run(15)
+    for phase, phrases in (
+        ("etcd local", "Done: etcd-1 is running|The API server|have not started yet"),
+        ("control-plane apiserver", "The API server is running|scheduler have not started yet"),
+    ):
+        c.shell("control-plane", f"kubeadm init phase {phase}")
+        assert_tells(step_until(views.architecture(c, by="chapter")), phrases)
+
+
 def test_a_cause_is_marked_as_inferred_only_if_no_component_has_recorded_it():
     c = build_cluster()
     c.kubectl("set image deployment web nginx=nginx:missing")

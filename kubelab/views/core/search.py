@@ -63,6 +63,8 @@ def finish_wave(cluster: ClusterLike) -> Search:
     """Advance until no further milestone can join the chapters that have just begun."""
     story = get_story(cluster, len(cluster.trace))
     while (due := cluster.world.next_time()) and due <= story.wave_ends_ns:
+        if story.is_cycling(cluster):
+            return
         cluster.history.step()
         story.read_until(cluster, len(cluster.trace))
         yield

@@ -6,11 +6,13 @@ if a story misses the target.
 
 from __future__ import annotations
 
+import gc
 import sys
 from statistics import median
 from time import process_time
 
 from kubelab import Cluster, views
+from kubelab.views.core.search import LONG_WAIT_NS
 from tests.explain.test_endings import ENDINGS
 from tests.views.stories import STORIES, build_cluster
 
@@ -29,8 +31,8 @@ def measure_worst_step(cluster: Cluster) -> float:
     for _ in range(20):
         start = process_time()
         is_over = view.step().chapters[-1].kind == "ending"
-        stepped = process_time()
-        twin.history.run_to(cluster.world.now)
+        stepped, now = process_time(), cluster.world.now
+        twin.history.run_to(now, quick=now - twin.world.now > LONG_WAIT_NS)
         worst = max(worst, (stepped - start) - (process_time() - stepped))
         if is_over:
             return worst
@@ -38,8 +40,12 @@ def measure_worst_step(cluster: Cluster) -> float:
 
 
 def main() -> int:
-    ratios = {}
-    for name, (act, _) in (STORIES | ENDINGS).items():
+    ratios, stories = {}, STORIES | ENDINGS
+    # A collection would charge one Step for the garbage of all earlier stories.
+    gc.disable()
+    for name in sys.argv[1:] or stories:
+        gc.collect()
+        act = stories[name][0]
         cluster = build_cluster()
         act(cluster, 3)
         ratios[name] = measure_worst_step(cluster) / median(measure_boot() for _ in range(3))

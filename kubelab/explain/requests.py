@@ -5,8 +5,12 @@ from __future__ import annotations
 from kubelab.api.clusterlike import ClusterLike
 from kubelab.explain.captions import Caption
 from kubelab.explain.lookups import LookupRecord
-from kubelab.explain.packets import Failure, list_consequences
+from kubelab.explain.packets import Failure, list_consequences, name_root_cause, shorten
+from kubelab.explain.problems import Problems
 from kubelab.sim.kernel import Event
+from kubelab.sim.reasons import Subject
+
+PROXY_ERRORS = (502, 503, 504)
 
 
 def explain_failed_request(cluster: ClusterLike, start: Event, end: Event) -> Caption | None:
@@ -17,23 +21,53 @@ def explain_failed_request(cluster: ClusterLike, start: Event, end: Event) -> Ca
         start: The event in which the client's program started.
         end: One of the program's later events.
     """
-    if not end.target.startswith("tools/") or not end.detail.get("error"):
+    detail = end.detail
+    has_failed = detail.get("error") or detail.get("status") in PROXY_ERRORS
+    if not end.target.startswith("tools/") or not has_failed:
         return None
     events = list_consequences(cluster, start, end.id)
     if end.verb == "resolved":
         lookup = next(event for event in events if event.verb == "lookup")
         return LookupRecord(cluster, lookup, end.id).describe_answer()
-    attempts = [one for one in events if one.target == start.target and "connects" in one.detail]
-    if not attempts:
-        return None
-    attempt = attempts[-1]
-    packets = [one for one in events if one.id >= attempt.id and "verdict" in one.detail]
-    if not packets or any(one.detail.get("verdict") == "answered" for one in packets):
-        return None
-    cause = Failure(cluster, packets, attempt.detail["connects"], attempt.detail["port"]).explain()
+    if not detail.get("error"):
+        outcome, cause = f"gets HTTP {detail['status']}", _explain_proxy_error(cluster, events)
+    else:
+        packets = _list_last_attempt(events, "connects")
+        if not packets or any(one.detail.get("verdict") == "answered" for one in packets):
+            return None
+        attempt = next(one.detail for one in events[::-1] if "connects" in one.detail)
+        cause = Failure(cluster, packets, attempt["connects"], attempt["port"]).explain()
+        outcome = "times out" if packets[-1].detail["verdict"] == "timeout" else "is refused"
     if cause is None:
         return None
-    is_timeout = packets[-1].detail.get("verdict") == "timeout"
-    outcome = "times out" if is_timeout else "is refused"
-    title = f"The request to {end.detail['host']} {outcome}, because {cause.title}"
-    return Caption(title, cause.why)
+    return Caption(f"The request to {detail['host']} {outcome}, because {cause.title}", cause.why)
+
+
+def _list_last_attempt(events: list[Event], key: str) -> list[Event]:
+    """Return what became of the packets since the last event with a key in its detail."""
+    since = max((one.id for one in events if key in one.detail), default=0)
+    return [one for one in events if 0 < since <= one.id and "verdict" in one.detail]
+
+
+def _explain_proxy_error(cluster: ClusterLike, events: list[Event]) -> Caption | None:
+    """Explain an error page of an Ingress or a Gateway, as opposed to one of the application."""
+    routed = next(
+        (one for one in events if "route" in one.detail and "service" in one.detail), None
+    )
+    if routed is None:
+        return None
+    service, problems = routed.detail["service"], Problems(cluster, routed.id)
+    attempts = [one.detail["asks"] for one in events if "asks" in one.detail]
+    if not attempts:
+        name, problem = f"Service {shorten(service)}", problems.find(Subject("Service", service))
+        if problem is None:
+            return None
+        if problem.reason == "missing":
+            return Caption(f"its route leads to {name}, which does not exist")
+        return Caption(f"{name} has no ready endpoints", name_root_cause(problem))
+    replies = [one for one in events if one.target == routed.target and one.verb == "answered"]
+    packets = _list_last_attempt(events, "asks")
+    if not (packets and replies and replies[-1].detail.get("error")):
+        return None
+    address, _, port = attempts[-1].rpartition(":")
+    return Failure(cluster, packets, address, int(port)).explain()

@@ -190,6 +190,23 @@ def test_a_lookup_or_request_ends_in_its_answer_or_root_cause(name):
     assert title in headline[0] and why in headline[1], headline
 
 
+@pytest.mark.parametrize(
+    ("command", "cause"),
+    [
+        ("delete service web", "503, because its route leads to Service web, which does not exist"),
+        ("set selector service web app=typo", "503, because Service web has no ready endpoints"),
+        (
+            """patch service web -p '{"spec": {"ports": [{"port": 80, "targetPort": 81}]}}'""",
+            "does not listen on port 81",
+        ),
+    ],
+)
+def test_the_error_page_of_an_ingress_is_traced_to_its_backend(command, cause):
+    view = TRAFFIC["ingress"](shop().fork())
+    title, _ = read_headline(request(run(view.cluster, command), view.options["url"], "internet"))
+    assert cause in title
+
+
 def test_a_proxys_own_request_is_not_told_as_the_clients():
     view = TRAFFIC["ingress"](shop().fork()).climb("chapter")
     assert not any("send the request to pod ingress" in one.title for one in view.chapters)

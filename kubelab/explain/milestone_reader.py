@@ -255,6 +255,8 @@ def _get_reason(decision: Decision | None, transition: Transition) -> str:
     if transition.label == "Pods unready" and decision.subject.kind != "Pod":
         return ""
     text = describe_decision(decision)
+    if transition.label == "Scheduled" and text.reason.startswith("it "):
+        return f"{transition.note} {text.reason.removeprefix('it ')}"
     if text.reason or transition.why or decision.reason.startswith("report-"):
         return text.reason
     return f"It {text.action}"

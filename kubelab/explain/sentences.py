@@ -6,17 +6,9 @@ from collections.abc import Iterable
 
 MAX_NOTE_LENGTH = 130
 SENTENCE_STARTS = (
-    "You ",
-    "The ",
-    "A ",
-    "No ",
-    "Pod ",
-    "Key ",
-    "At least ",
-    "It ",
-    "Its ",
-    "Every ",
-)
+    "You ", "Your ", "The ", "A ", "No ", "Pod ", "Key ", "It ", "Its ", "Every ", "Controller ",
+    "Scheduler ",
+)  # fmt: skip
 # A clause that starts with any other word may start with a name.
 COMMON_WORDS = (
     "a", "all", "an", "at", "claim", "container", "controller", "couldn't", "every", "exceeded",

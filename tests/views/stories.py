@@ -75,8 +75,8 @@ SECRET = {"volumes": [{"name": "keys", "secret": {"secretName": "keys"}}]}
 STORIES = {
     "create": (
         run("create deployment shop --image=redis --replicas=$N"),
-        "You create Deployment shop|Deployment controller creates ReplicaSet|ReplicaSet controller creates"
-        "|scheduler|pull redis|Ready|Done",
+        "You create Deployment shop|Deployment controller creates ReplicaSet|"
+        "ReplicaSet controller creates|scheduler|pull redis|Ready|Done",
     ),
     "scale down": (
         run("scale deployment web --replicas=1"),
@@ -370,7 +370,8 @@ def quota_lifted(n):
 # Each of these prepares a cluster of its own, and returns it just after the action.
 PREPARED_STORIES = {
     two_tiers: (
-        "login, 2 Services (db and web), StatefulSet db and|ReplicaSet|creates|init|to Service web|Done"
+        "login, 2 Services (db and web), StatefulSet db and|ReplicaSet|creates|init|"
+        "to Service web|Done"
     ),
     operator_repairs: "You delete|Controller tenants creates|removes|Ready|adds|Done",
     claims_reclaimed: "db to 1|remove|pods of db|claims|Released|removes|Done",

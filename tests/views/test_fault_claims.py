@@ -2,7 +2,7 @@
 
 import pytest
 
-from kubelab import views
+from kubelab import Cluster, views
 from kubelab.explain.summary import summarize
 from kubelab.views.architecture_view.steps import get_api_stages
 from kubelab.views.cluster_view.story import list_fault_targets

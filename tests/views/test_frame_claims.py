@@ -34,7 +34,7 @@ def test_pods_without_an_owner_are_not_workloads():
     for name in "abc":
         c.kubectl(f"run {name} --image=nginx")
     c.settle()
-    assert "assigns 2 new pods of web and 3 new pods (a, b and c)" in " ".join(list_titles(c))
+    assert "3 new pods (a, b and c) and 2 new pods of web" in " ".join(list_titles(c))
 
 
 def test_a_replacement_is_not_created_together_with_the_pod_that_preempts():

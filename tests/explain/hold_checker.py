@@ -123,7 +123,10 @@ PREDICATES = {
     "name taken": lambda s: is_deleted(s.on),
     "old claim": lambda s: s.on is not None,
     "failed daemon": lambda s: any(pod["status"]["phase"] == "Failed" for pod in s.pods),
-    "job back-off": lambda s: s.status.get("failed") and not s.has("Failed"),
+    "job back-off": lambda s: (
+        not s.has("Failed")
+        and (s.status.get("failed") or any(pod["status"]["phase"] == "Failed" for pod in s.pods))
+    ),
     "job deadline": lambda s: s.spec["activeDeadlineSeconds"] and not s.has("Complete"),
     "suspended": lambda s: s.spec.get("suspend"),
     "schedule": lambda s: s.spec["schedule"] == s.values["schedule"] and not s.spec["suspend"],

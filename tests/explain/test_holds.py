@@ -9,7 +9,7 @@ from kubelab.explain.waits import list_pending_waits
 from kubelab.sim.kernel import SECOND
 from kubelab.sim.reasons import Subject
 from tests.explain.hold_checker import PREDICATES, check_story, find_false_holds
-from tests.views.stories import CLAIM, build_cluster, manifest, resource
+from tests.views.stories import CLAIM, build_cluster, idle_scale_down, manifest, resource
 
 SLEEP = {"image": "busybox", "command": ["sleep", "9999"]}
 NEVER_READY = {"readinessProbe": {"tcpSocket": {"port": 81}}}
@@ -110,6 +110,11 @@ CASES = {
         [CRON, """patch cronjob tick -p '{"spec": {"concurrencyPolicy": "Forbid"}}'""", 120],
         "starts no Job",
         "Job default/tick-",
+    ),
+    "schedule": (
+        [CRON, 1, """patch cronjob tick -p '{"spec": {"schedule": "0 * * * *"}}'""", 9],
+        "CronJob tick runs on the schedule 0 * * * *",
+        "",
     ),
     "budget": (
         ["create pdb web --selector=app=web --min-available=3", 9],
@@ -248,6 +253,13 @@ def test_a_repair_or_deletion_ends_a_hold(reason, repair):
     c = play(build_cluster(), *CASES[reason][0], repair, 35)
     assert c.world.holds.list_open() == [] and not c.world.holds.timers
     check_story(c)
+
+
+def test_an_autoscaler_scales_down_when_its_hold_says():
+    c = play(idle_scale_down(3), 20)
+    (wait,) = list_pending_waits(c.world)
+    assert c.run_until(lambda c: c.get("deployment/web")["spec"]["replicas"] == 1, 400)
+    assert c.world.now == pytest.approx(wait.until_ns, abs=SECOND)
 
 
 def test_the_checker_notices_a_false_or_late_hold():

@@ -125,7 +125,7 @@ class CronJobController(Controller):
             self.note(next=format_timestamp(to_ns(next_time)))
             self.enqueue_after(key, wait, background=True)
             text = get(self.crons.get(key), "spec", "schedule")
-            self.hold("schedule", wait, schedule=text)
+            self.hold("schedule", wait, subject=Subject("CronJob", key), key=key, schedule=text)
 
     def _calculate_status(self, owner: Obj, jobs: list[Obj]) -> Obj:
         """Return the status with finished Jobs removed and the last successful time updated."""

@@ -113,6 +113,8 @@ def test_trace_records_the_details_of_a_transaction() -> None:
         "key": "/registry/pods/default/web",
         "change": "create",
         "woken": {"apiserver-1": 1},
+        "author": "apiserver-1",
+        "call_event": 4,
     }
     ((revision, event_id),) = bench.member.written
     assert revision == 2

@@ -1,7 +1,7 @@
 """Compare CPU time with another checkout: `python -m tests.project.bench.beside_release FOLDER`.
 
 Each measurement runs in a new process with cached bytecode. The two checkouts take turns, so that
-a busy machine slows both alike, and the fastest run of each is reported.
+a busy machine slows both alike, and the median of each is reported.
 """
 
 import argparse
@@ -10,6 +10,7 @@ import subprocess
 import sys
 import tempfile
 from pathlib import Path
+from statistics import median
 
 ROOT = Path(__file__).resolve().parents[3]
 STAGES = ("import", "import and boot", "import, boot and first picture", "300 pods")
@@ -45,9 +46,9 @@ def main():
     if not (other / "kubelab/__init__.py").is_file():
         parser.error(f"{other} is not a checkout of kubelab")
     with tempfile.TemporaryDirectory() as bytecode:
-        runs = [(measure(other, bytecode), measure(ROOT, bytecode)) for _ in range(6)]
+        runs = [(measure(other, bytecode), measure(ROOT, bytecode)) for _ in range(7)]
     for index, stage in enumerate(STAGES):
-        before, now = (min(run[side][index] for run in runs) for side in (0, 1))
+        before, now = (median(run[side][index] for run in runs) for side in (0, 1))
         print(f"{stage:32} {before:.3f} s there, {now:.3f} s here, ratio {now / before:.2f}")
 
 

@@ -161,7 +161,7 @@ def test_play_counts_down_in_the_present_and_in_a_replay(by):
 def test_a_view_opens_on_the_present_and_replays_the_action(name):
     cluster = begin("bad rollout").run(60).cluster
     view = getattr(views, name)(cluster)
-    assert "ImagePullBackOff (nginx:nope cannot be pulled)" in get_sentence(view)
+    assert "is stuck, because nginx:nope cannot be pulled" in get_sentence(view)
     assert not any(piece.way for piece in view.picture().pieces)
     assert "You set the image" in get_sentence(view.climb("chapter").replay())
 

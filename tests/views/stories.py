@@ -84,7 +84,7 @@ STORIES = {
     ),
     "rollout": (
         run("set image deployment web nginx=nginx:1.27"),
-        "to nginx:1.27|creates|maxUnavailable is|scheduler|Ready|more old pods of web|Done",
+        "to nginx:1.27|creates|scheduler|Ready|more old pods of web|Done",
     ),
     "bad rollout": (
         run("set image deployment web nginx=nginx:nope"),

@@ -20,8 +20,8 @@ def test_the_strip_goes_to_a_chapter_and_opens_it(stage):
     view = step_until(begin("rollout"))
     assert stage.show(view).layout_problems() == []
     assert stage.root.locator(".kl-strip button").count() == len(view.chapters)
-    stage.press(f"Chapter 4: {view.chapters[3].title}")
-    assert view.chapters[3].title in stage.root.locator(".kl-what").inner_text()
+    stage.press(f"Chapter 5: {view.chapters[4].title}")
+    assert view.chapters[4].title in stage.root.locator(".kl-what").inner_text()
     stage.press("Zoom in")
     assert stage.root.locator("[aria-current]").inner_text().startswith("Scheduled1/")
     stage.press("Step")

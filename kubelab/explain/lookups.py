@@ -103,7 +103,7 @@ class LookupRecord:
             return self._describe_success(end)
         if end["result"] == "NOERROR":
             title = f"{self.name} exists, but has no {start['type'].replace('+', ' or ')} record"
-            return Caption(title)
+            return Caption(title, "It has no IPv6 address." * (start["type"] == "AAAA"))
         verb = "is not found" if end["result"] == "NXDOMAIN" else "cannot be resolved"
         cause = self._explain_missing() if end["result"] == "NXDOMAIN" else self._explain_error()
         return Caption(f"{self.name} {verb}, because {cause.title}", cause.why)

@@ -170,4 +170,4 @@ def test_a_lookup_without_an_answer_says_what_is_missing(c):
     c.kubectl("scale deployment coredns -n kube-system --replicas=0")
     c.run(40)
     assert not any(step.origin for step in c.dns.resolve("shop", pod="client").steps)
-    assert "no DNS server replied" in views.dns(c, "shop").told
+    assert "because CoreDNS is down" in views.dns(c, "shop").told

@@ -195,12 +195,13 @@ class MilestoneReader:
             if obj := new or old:
                 subject = self._identify(cluster, revision, obj, is_new=old is None)
                 self._track_nomination(obj, is_deleted=new is None)
-                origin = actor, request.cause or 0, 0, source, namespace_of(obj) == SYSTEM
+                decided, is_system = request.cause or 0, namespace_of(obj) == SYSTEM
                 for one in _list_transitions(obj, old, new, author, request):
                     # The kill has been told, and the exit is no further news.
                     if not (one.label == "Exit" and decision and decision.reason.startswith(KILL)):
                         one, reason = self._qualify(one, obj), _get_reason(decision, one)
-                        yield Milestone(event.id, event.ns, one, *subject, *origin, reason)
+                        fact = Milestone(event.id, event.ns, one, *subject, actor, decided)
+                        yield fact._replace(source=source, is_system=is_system, reason=reason)
             elif write.get("expired"):
                 expiry = Transition("Expired", "{who} expire{s} with the lease")
                 yield Milestone(event.id, event.ns, expiry, "Key", key)

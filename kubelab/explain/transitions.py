@@ -222,7 +222,7 @@ def _iter_pod_transitions(old: Obj, new: Obj) -> Iterator[Transition]:
         codes = [f"exit {describe_exit(end)}" for end in ends if end and end.get("exitCode")]
         disruption = get_condition(new, "DisruptionTarget")
         reason = get(new, "status", "reason") or "".join(codes[:1]) or disruption.get("reason", "")
-        why = get(new, "status", "message") or disruption.get("message")
+        why = get(new, "status", "message") or disruption.get("message", "")
         why = why or f"The pod's restartPolicy is {get(new, 'spec', 'restartPolicy')}"
         text = "{actor} mark{v} {who} as Failed" + (" ({note})" if reason else "")
         text = "{actor} evict{v} {who}" if reason == "Evicted" else text

@@ -56,6 +56,13 @@ class Moment:
             and namespace in (None, get(kv.value, "metadata", "namespace"))
         ]
 
+    def row_of(self, kind):
+        return kind
+
+    def find(self, kind, name, namespace=""):
+        objects = self.list(kind, namespace or None)
+        return next((obj for obj in objects if obj["metadata"]["name"] == name), None)
+
     def get(self, kind: str, name: str, namespace: str = "default") -> Any:
         """Return an object, or raise KeyError if it does not exist."""
         for obj in self.list(kind):

@@ -238,7 +238,7 @@ def describe_etcd(cluster: ClusterLike) -> str:
     outages, components = Outages(cluster, len(cluster.trace)), cluster.world.components
     revision = f"revision {cluster.at(event=len(cluster.trace)).revision}"
     members = [components[name] for name in outages.members if hasattr(components[name], "raft")]
-    running = {one.name: one.raft for one in members if one.name not in outages.stopped}  # type: ignore[attr-defined]
+    running = {one.name: one.raft for one in members if one.name not in outages.stopped}
     if not running:
         return "No etcd member is running" if members else f"etcd is at {revision}"
     voters = list(max(running.values(), key=lambda raft: raft.applied).voters)

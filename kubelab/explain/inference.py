@@ -97,7 +97,7 @@ def is_rolling_out(obj: Obj) -> bool:
 def is_unobserved(obj: Obj) -> bool:
     """Check whether a workload's controller has yet to see its latest change."""
     observed = get(obj, "status", "observedGeneration")
-    return obj["kind"] != "Job" and get(obj, "metadata", "generation") != observed
+    return obj["kind"] != "Job" and bool(get(obj, "metadata", "generation") != observed)
 
 
 class Stored:
@@ -297,7 +297,7 @@ def _infer_pending(stored: Stored, pod: Obj) -> Inference:
 
 
 def _infer_container(stored: Stored, pod: Obj, status: Obj) -> Inference | None:
-    waiting = get(status, "state", "waiting") or {}
+    waiting = get(status, "state", "waiting") or Obj()
     state = waiting.get("reason", "")
     values = {"container": status["name"], "state": state, "message": get_message(waiting)}
     if "Image" in state or state == "RegistryUnavailable":

@@ -77,15 +77,13 @@ def list_troubles(problems: Problems) -> list[Problem]:
     A workload or a Service is left out if one of its pods tells the same.
     """
     pods = {get_subject(pod): pod for pod in problems.stored.list_kind("Pod") if problems.has_api}
-    groups: dict[tuple[object, ...], list[Problem]] = defaultdict(list)
+    groups: dict[tuple[bool, str, str, str], list[Problem]] = defaultdict(list)
     others = []
     for problem in problems.list_all():
         if problem.subject.kind == "Pod" and problem.subject in pods:
             pod = pods[problem.subject]
-            name, status = (
-                get_workload(pod) or name_of(pod),
-                _describe_status(problems, pod, problem),
-            )
+            name = get_workload(pod) or name_of(pod)
+            status = _describe_status(problems, pod, problem)
             root = problem.root
             place = root.subject.key if root.subject.kind == "Node" else root.reason
             groups[namespace_of(pod) == "kube-system", name, status, place].append(problem)

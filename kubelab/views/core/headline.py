@@ -5,6 +5,7 @@ from __future__ import annotations
 from typing import TYPE_CHECKING
 
 from kubelab.explain.chapter import CHAPTER, ENDING, STEP, WAIT, Chapter
+from kubelab.explain.ending import MAX_LENGTH
 from kubelab.explain.outages import find_last_link_change, list_faults_until
 from kubelab.explain.sentences import to_lower, to_upper
 from kubelab.explain.story import get_story
@@ -44,6 +45,8 @@ def describe_moment(view: View) -> dict[str, str]:
             why = f"{why} The picture shows another write.".strip()
     elif chapter is not None and chapter.kind == ENDING and chapter.end == view.cursor.event:
         what, why = chapter.title, chapter.why
+        if wait and len(what + why + wait.describe(now_ns)) < MAX_LENGTH:
+            why = f"{why} {wait.describe(now_ns)}.".strip()
     else:
         summary = summarize(view.cluster, view.cursor.event)
         troubles = summary.describe_troubles()

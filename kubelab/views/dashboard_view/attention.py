@@ -37,6 +37,7 @@ def _has_lasted(problems: Problems, problem: Problem) -> bool:
     """Check how long a pod has been unready or, if it is terminating, past its deadline."""
     obj = find_subject(problems.stored.moment, problem.subject)
     since = get(obj, "metadata", "deletionTimestamp")
-    since = since or (obj and get_condition(obj, "Ready").get("lastTransitionTime"))
+    if obj and not since:
+        since = get_condition(obj, "Ready").get("lastTransitionTime")
     is_late = bool(since) and problems.stored.now_ns - parse_timestamp(since) > STUCK_AFTER_NS
     return is_late or problem.reason == "restarts"

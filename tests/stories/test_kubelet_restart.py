@@ -51,5 +51,5 @@ def test_a_command_on_a_node_begins_a_story(c, lines):
         c.shell("node-1", command)
     c.run(70)
     chapters = views.architecture(c, by="chapter").chapters
-    assert chapters[0].kind == "action" and f"`{command}` on node-1" in chapters[0].title
+    assert chapters[0].kind == "action" and f"“{command}” on node-1" in chapters[0].title
     assert "Node NotReady" in [chapter.label for chapter in chapters]

@@ -26,7 +26,7 @@ def has_dns(case: Case) -> bool:
 def follow_dns(case: Case, failed: list[Result]) -> tuple[Answer, ...]:
     """Diagnose the cluster's DNS if it has left a lookup unanswered."""
     lookups = [one.failed_lookup for one in failed if not (one.is_denied or one.uses_other_dns)]
-    if not any(one and not one.steps[-1].origin for one in lookups):
+    if not any(not step.origin for one in lookups if one for step in one.steps):
         return ()
     if service := case.find("Service", DNS_SERVICE):
         return case.follow_unhealthy(service)

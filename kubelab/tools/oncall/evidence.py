@@ -34,7 +34,9 @@ def list_evidence(cluster: ClusterLike, root: Problem) -> list[str]:
     if probe := get(container, f"{root.values.get('probe')}Probe"):
         delay = probe.get("initialDelaySeconds", 0)
         facts.append(f"the probe starts after {delay} s and {_describe_probe(probe)}")
-        facts += filter(None, [describe_open_ports(cluster, pod)])
+        statuses = list_container_statuses(pod)
+        if any(one["name"] == name and get(one, "state", "running") for one in statuses):
+            facts += filter(None, [describe_open_ports(cluster, pod)])
     elif root.reason in ("crash back-off", "restarts", "init container", "failed"):
         if command := [*container.get("command", ()), *container.get("args", ())]:
             facts.append(f"container {name} runs: {_shorten(shlex.join(command))}")

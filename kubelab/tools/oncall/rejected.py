@@ -89,7 +89,8 @@ def _is_fixed_by(cluster: ClusterLike, owner: Obj, steps: list[Step]) -> bool:
         return _creates_all_pods(twin, owner)
     # The controller may back off for 15 minutes, so test with a dry run instead.
     twin.run(COUNTED_SECONDS)
-    return not _dry_run_pod(twin, owner, ())
+    # If it has retried meanwhile, its pods have used up a raised quota.
+    return not _dry_run_pod(twin, owner, ()) or _creates_all_pods(twin, owner)
 
 
 def _creates_all_pods(cluster: ClusterLike, owner: Obj) -> bool:

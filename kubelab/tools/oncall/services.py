@@ -168,7 +168,7 @@ def _test_service(case: Case, service: Obj, answer: Answer) -> Answer:
     failed = [result for group in groups.values() for result in group]
     answer = answer._replace(parts=answer.parts + follow_dns(case, failed))
     lookups = [one.failed_lookup for one in failed if not one.uses_other_dns]
-    if endpoints and any(lookup and lookup.steps[-1].origin for lookup in lookups):
+    if endpoints and any(one and all(step.origin for step in one.steps) for one in lookups):
         text = get(case.find("ConfigMap", "kube-system/coredns"), "data", "Corefile", default="")
         lines = [line.strip(" \t{") for line in text.splitlines() if "kubernetes" in line]
         doubts.append(
@@ -198,7 +198,7 @@ def _test_service(case: Case, service: Obj, answer: Answer) -> Answer:
 
 def _conclude(case: Case, answer: Answer, results: list[Result], doubts: list[str]) -> Answer:
     """Complete the answer for a Service to which no test request has failed."""
-    clients = {result.probe.client for result in results}
+    clients = dict.fromkeys(result.probe.client for result in results)
     if not clients:
         return answer._replace(notes=(*answer.notes, "No request could be sent."), sure=UNKNOWN)
     counts = [

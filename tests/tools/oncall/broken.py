@@ -228,7 +228,11 @@ DEFAULT = {
             "create deployment new --image=nginx",
             10,
         ],
-        ("deploy/new", "Degraded", "deployment-controller", "is forbidden"),
+        ("deploy/new", "Degraded", "deployment-controller", "cannot update resource"),
+    ),
+    "quota, while the controller still retries often": (
+        ["create quota small --hard=pods=3", 2, "scale deployment web --replicas=4", 2],
+        ("deploy/web", "Degraded", "exceeded quota: small", "raise the quota small to pods=5"),
     ),
     "stopped controller manager": (
         [stop("controller-manager"), "scale deployment web --replicas=3", 5],

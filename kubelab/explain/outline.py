@@ -140,15 +140,13 @@ class Outline:
         """Add a milestone to a draft or to a new one. A minor repeat is left out."""
         transition, is_told = one.transition, one.step in self._steps
         if transition.label == "Rules":
-            changes = [
-                x
-                for x in (*causes, *drafts[::-1])
-                if x.milestones[0].transition.label == "Endpoints"
-            ]
-            if changes and not changes[0].is_repeat:
-                changes[0].rules.append(one)
-                self._steps.add(one.step)
-                return None
+            for host in reversed(drafts):
+                is_endpoints = host.milestones[0].transition.label == "Endpoints"
+                if is_endpoints and not host.is_repeat:
+                    if set(causes) <= {host, *host.list_ancestors()}:
+                        host.rules.append(one)
+                        self._steps.add(one.step)
+                        return None
             if self._has_own_pods and not self._has_endpoints:
                 # Rules for a Service without endpoints would only interrupt the story of its pods.
                 return None

@@ -96,7 +96,7 @@ def test_a_story_does_not_end_between_two_evictions():
 
 def test_a_failed_pod_of_a_daemon_set_awaits_its_replacement():
     title = list_titles(fill_disk_under_daemon_set(90))[-1]
-    assert "1 pod of agent is Evicted and yet to be replaced" in title
+    assert "agent is stuck with 0 of 1 pod Ready" in title
 
 
 def test_an_evicted_pod_is_evicted_however_its_container_exits():

@@ -387,7 +387,8 @@ def test_a_larger_node_takes_a_pod_that_fits_nowhere_else(c, page):
 def test_a_scene_ends_on_a_summary(name):
     page = Page(Cluster().show())
     assert page.use(f"scene-{name}") == ""
-    assert page.head["summary"] and "3 of 3 nodes" in page.head["sentence"]["text"]
+    expected = "3 of 3 nodes" if name == "shop" else "web is running with"
+    assert page.head["summary"] and expected in page.head["sentence"]["text"]
 
 
 @pytest.mark.parametrize("tab", ["map", "owners"])

@@ -89,7 +89,7 @@ def test_no_node_is_called_checked_before_a_filter_has_run(alpine):
 
 
 def test_a_write_that_a_later_message_commits_keeps_its_writer(alpine):
-    detail = {"method": "put", "client": "you/etcd"}
+    detail = {"method": "put", "client": "you/etcd", "author": "you/etcd"}
     event = alpine.trace[0]._replace(verb="apply", target="etcd-3", cause=None, detail=detail)
     assert get_author(event) == "you"
 

@@ -22,6 +22,8 @@ from kubelab.sim.kernel import SECOND, parse_timestamp
 from kubelab.sim.plurals import format_count
 from kubelab.sim.reasons import Subject
 
+# An ending tells of this many apps.
+MAX_RESULTS = 3
 # The problems that keep nothing from its desired state.
 HARMLESS = ("restarts", "first consumer")
 
@@ -169,7 +171,7 @@ class Comparison:
             elif kind == "Job" and f"Job {name}" not in known:
                 clauses += self._iter_removed_job(name)
         for subject, app in gone.items():
-            if not is_system(subject) or self.is_written(subject):
+            if len(clauses) < MAX_RESULTS and (not is_system(subject) or self.is_written(subject)):
                 clauses.append(self._describe_removal(subject.kind, name_of(app.obj), app.pods))
         return clauses
 

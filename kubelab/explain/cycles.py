@@ -9,10 +9,16 @@ from kubelab.explain.milestones import HOLD, Milestone
 from kubelab.explain.problems import Problems
 from kubelab.explain.sentences import to_lower
 from kubelab.explain.titles import write_title
-from kubelab.explain.transitions import NETWORK, USER
+from kubelab.explain.transitions import NETWORK, USER, Transition
 
 # The same thing happens to the same object this often, with nothing new in between.
 MAX_ROUNDS = 6
+
+
+def _is_round(transition: Transition) -> bool:
+    """Check for a change that counts as a round. Retries do not, because they slow down."""
+    is_echo = transition.topic == NETWORK or transition.topic.startswith(HOLD)
+    return not is_echo and not transition.is_minor
 
 
 class CycleDetector:
@@ -34,9 +40,7 @@ class CycleDetector:
             self._known.add(key)
             self._rounds.clear()
             self.began, self._repeated = milestone.event, None
-        elif milestone.transition.topic != NETWORK and not milestone.transition.topic.startswith(
-            HOLD
-        ):
+        elif _is_round(milestone.transition):
             self._rounds[key] += 1
             if self._rounds[key] >= MAX_ROUNDS:
                 self._repeated = self._repeated or milestone

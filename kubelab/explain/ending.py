@@ -12,7 +12,7 @@ from typing import NamedTuple
 from kubelab.api.clusterlike import ClusterLike
 from kubelab.explain import outcomes
 from kubelab.explain.clients import EndpointHistory, describe_traffic
-from kubelab.explain.comparison import Comparison, is_system
+from kubelab.explain.comparison import MAX_RESULTS, Comparison, is_system
 from kubelab.explain.faults import name_component
 from kubelab.explain.holds import describe_hold
 from kubelab.explain.inference import get_subject
@@ -59,7 +59,7 @@ def write_ending(
     """Return the ending. `cycle` tells what keeps repeating, if the story never comes to rest."""
     stuck = next(iter(story.list_stuck()), None)
     action, refusal = story.action, _describe_refusal(story)
-    results = [*story.removals, *map(story.describe_arrival, story.arrived)]
+    results = [*story.removals, *map(story.describe_arrival, story.arrived[:MAX_RESULTS])]
     traffic = describe_traffic(
         story.cluster, action.id if action else 0, len(story.cluster.trace), explains=not stuck
     )
@@ -80,7 +80,7 @@ def write_ending(
         title = refusal[0] if story.written else f"Nothing changed, because {refusal[0]}"
         details = [*refusal[1:], *results[:1]]
     elif results := [*results, *story.iter_recreated()]:
-        title, details = results[0], results[1:3]
+        title, details = results[0], results[1:MAX_RESULTS]
         for app in story.arrived[:1] if not story.removals else ():
             if old := story.before.apps.get(get_subject(app.obj)):
                 details.insert(0, outcomes.describe_turnover(old, app))

@@ -81,6 +81,10 @@ ENDINGS = {
     "broken API": (delete_namespace_with_broken_api, "Stuck: Namespace team|v1.a.example.com"),
     "older problem": (scale_beside_a_crash_loop, "Settled: web now has 4 pods instead of 3|crash"),
     "target port": (break_target_port, "Settled|100% of the requests fail|not listening on port"),
+    "quick retries": (
+        run("create quota small --hard=pods=4", "scale deployment web --replicas=6"),
+        "Stuck: web is stuck with 4 of 6 pods Ready|exceeded quota",
+    ),
     "same size": (run("scale deployment web --replicas=3"), "Done: Nothing changed, because"),
     "deletion": (run("delete deployment web"), "Settled: Deployment web is gone|its 3 pods"),
     "nodeName": (bypass_scheduler, "Stuck: big|nodeName bypasses the scheduler|OutOfcpu"),

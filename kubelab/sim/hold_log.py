@@ -96,10 +96,11 @@ class HoldLog:
 
     def postpone(self, world: World, move: Callable[[int], int]) -> None:
         """Move the end of each hold, as a suspend moves the timers."""
-        timers = {id(hold): timer for timer, hold in self.timers.items()}
+        timers = {_get_place(hold): timer for timer, hold in self.timers.items()}
         for hold in self.list_open():
             if hold.until_ns:
-                self.put(world, hold._replace(until_ns=move(hold.until_ns)), timers.get(id(hold)))
+                moved = hold._replace(until_ns=move(hold.until_ns))
+                self.put(world, moved, timers.get(_get_place(hold)))
 
     def discard(self, event: int) -> None:
         """Free the changes up to an event."""
@@ -112,13 +113,14 @@ class HoldLog:
 
     def list_open(self, event: int | None = None) -> list[Hold]:
         """Return the holds that are open now or were open just after an event, oldest first."""
-        holds = {id(hold): hold for group in self.open.values() for hold in group}
+        holds = {_get_place(hold): hold for group in self.open.values() for hold in group}
         for change in () if event is None else self.iter_changes_back(event):
-            holds.pop(id(change.after), None)
+            if change.after is not None:
+                del holds[_get_place(change.after)]
             if change.before is not None:
-                holds[id(change.before)] = change.before
-        return sorted(holds.values(), key=_get_order)
+                holds[_get_place(change.before)] = change.before
+        return sorted(holds.values(), key=lambda hold: (hold.since_ns, _get_place(hold)))
 
 
-def _get_order(hold: Hold) -> tuple[int, Subject, str, str]:
-    return hold.since_ns, hold.subject, hold.holder, hold.slot
+def _get_place(hold: Hold) -> tuple[Subject, str, str, str]:
+    return hold.subject, hold.holder, hold.slot, hold.uid

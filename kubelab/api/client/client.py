@@ -15,9 +15,8 @@ from functools import lru_cache
 from typing import Any, NamedTuple
 
 from kubelab.api import kinds
-from kubelab.api.client import narration
+from kubelab.api.client import narration, reasons
 from kubelab.api.client.informer import Informer
-from kubelab.api.client.reasons import REASONS
 from kubelab.api.objects import EMPTY, Obj, freeze, get, namespace_of
 from kubelab.api.rest import MERGE_PATCH, SHARED, STRATEGIC_PATCH, Request, Response, build_url
 from kubelab.api.users import (
@@ -162,7 +161,7 @@ class Client(Component):
     def decide(self, subject: Subject, reason: str, actor: str = "", /, **values: object) -> None:
         """Record a decision, and derive the event's `act` from it."""
         super().decide(subject, reason, actor, **values)
-        if act := REASONS[reason].act:
+        if act := reasons.REASONS[reason].act:
             self.note(act=act.format_map(values))
 
     def request(

@@ -165,7 +165,7 @@ def test_every_reason_has_one_row_and_every_row_is_used():
     named, decided = set(), set()
     for path in Path(kubelab.__file__).parent.rglob("*.py"):
         text = path.read_text(encoding="utf-8")
-        if "decide" not in text or path.name == "reasons.py":
+        if ("decide" not in text and "HostedController" not in text) or path.name == "reasons.py":
             continue
         for node in ast.walk(ast.parse(text)):
             if isinstance(node, ast.Constant):

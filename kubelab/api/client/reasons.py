@@ -342,6 +342,9 @@ REASONS = {
         "sets the Ready condition of {key} to Unknown",
         "its last heartbeat was {current}",
     ),
+    "mark-node-as-asked": Reason(
+        "set Ready to Unknown", "sets the Ready condition of {key} to Unknown"
+    ),
     "add-taints": Reason("set taints: {taints}", "adds {taint} {added} to {key}", "{why}"),
     "remove-taints": Reason(
         "set taints: {taints}", "removes {taint} {removed} from {key}", "the cause has cleared"

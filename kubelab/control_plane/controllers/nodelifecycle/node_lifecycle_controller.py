@@ -315,7 +315,7 @@ class NodeLifecycleController(Controller):
         grace = STARTUP_GRACE_SECONDS if new else self.grace
         return self.process.now - self.seen[name_of(node)] >= grace * SECOND
 
-    def _set_unknown(self, node: Obj) -> bool:
+    def _set_unknown(self, node: Obj, reason: str = "mark-node-unknown") -> bool:
         """Set a node's conditions to Unknown, or return False if they already are."""
         now = self.process.timestamp
         node_conditions = list(conditions.get_conditions(node))
@@ -348,7 +348,7 @@ class NodeLifecycleController(Controller):
             )
         if not changed:
             return False
-        self.decide("mark-node-unknown")
+        self.decide(reason)
         unreachable = with_(node, ("status", "conditions"), node_conditions)
         self.update_status(unreachable, "on_node_unreachable", was_ready)
         return True

@@ -109,7 +109,7 @@ class NodeLoop(HostedController, NodeLifecycleController):
             self._call_monitor()
         elif (node := self.nodes.get(key)) is not None:
             # Once the new conditions reach the cache, the node is queued again for its taints.
-            if self.marked.pop(key, True) or not self._set_unknown(node):
+            if self.marked.pop(key, True) or not self._set_unknown(node, "mark-node-as-asked"):
                 self._sync_taints(node)
 
     def _call_monitor(self) -> None:

@@ -69,6 +69,10 @@ def write_ending(
     is_failure = bool(cycle or (refusal and story.written))
     if stuck:
         title, *details = outcomes.describe_failure(stuck)
+        if stuck.reason == "node lost":
+            # The pod may be running although its status says otherwise.
+            troubles = list_troubles(story.problems)
+            title = next((one.text for one in troubles if one.subject == stuck.subject), title)
         is_failure = stuck.root.reason != "paused"
         is_goal_met = any(story.is_written(get_subject(app.obj)) for app in story.arrived)
         if results and is_goal_met and not story.is_written(stuck.subject):

@@ -120,8 +120,6 @@ def describe_failure(problem: Problem) -> list[str]:
         title = explain(problem, f"{name} is stuck with {values['ready']} of {wanted} Ready")
     elif problem.reason == "job failed" and problem.cause:
         return [explain(problem, f"{name} has failed"), str(values["message"])]
-    elif problem.reason == "node lost":
-        title = explain(problem, f"{name} is unavailable")
     else:
         title = explain(problem)
     return [title, *(one.text for one in problem.chain[1:-1] if one.reason not in OBVIOUS)]

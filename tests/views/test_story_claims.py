@@ -44,7 +44,7 @@ def test_a_pod_that_starts_without_etcd_is_running():
     c.run(0.2)
     c.faults.stop("etcd-1")
     view = finish(c)
-    assert_tells(view, "pod late is running, but still reported as ContainerCreating")
+    assert_tells(view, "Pod late is running, but still reported as ContainerCreating")
     assert "running, API says ContainerCreating" in repr(view)
 
 

@@ -120,7 +120,7 @@ def test_the_real_kubectl_tells_a_story_and_the_past_does_not_stop_it(bench, ser
     kubectl("scale deployment web --replicas=5")
     kubectl("rollout status deployment web")
     assert bench.root.get_attribute("data-event") == moment and "2 new pods" in bench.sentence
-    assert "scheduled" in bench.press("Step").sentence
+    assert "The scheduler" in bench.press("Step").sentence
     bench.press("Now").page.wait_for_selector('.kl-strip [title*="3 new pods of web"]')
 
 

@@ -78,7 +78,7 @@ def test_own_lesson_steps_through_its_story_without_changing_the_cluster(tmp_pat
     titles = list(dict.fromkeys(slide.title for slide in deck))
     assert titles == ["Les pods", "Créer", "Devoirs", "À retenir"]
     (story,) = filter(None, map(list_captions, deck))
-    assert re.search("You create.*ReplicaSet.*scheduled.*Ready", " ".join(story))
+    assert re.search("You create.*ReplicaSet.*scheduler assigns.*Ready", " ".join(story))
     assert "moved by 0" in str(deck) and "Deux pods" in str(deck) and "secret" not in str(deck)
     assert "own.ipynb, cell 5: ZeroDivisionError" in capsys.readouterr().err
     assert list(tmp_path.iterdir()) == [lesson]

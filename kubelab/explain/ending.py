@@ -10,12 +10,13 @@ from __future__ import annotations
 from typing import NamedTuple
 
 from kubelab.api.clusterlike import ClusterLike
+from kubelab.api.objects import Obj, get, name_of, namespace_of
 from kubelab.explain import outcomes
 from kubelab.explain.clients import EndpointHistory, describe_traffic
 from kubelab.explain.comparison import MAX_RESULTS, Comparison, is_system
 from kubelab.explain.faults import name_component
-from kubelab.explain.holds import describe_hold
-from kubelab.explain.inference import get_subject
+from kubelab.explain.holds import describe_hold, find_subject
+from kubelab.explain.inference import get_subject, is_active
 from kubelab.explain.outages import PERMANENT, Outages
 from kubelab.explain.problems import Problem
 from kubelab.explain.sentences import join_sentences, to_upper
@@ -23,6 +24,7 @@ from kubelab.explain.summary import describe_counts, list_troubles
 from kubelab.explain.transitions import USER
 from kubelab.sim.kernel import Event
 from kubelab.sim.plurals import format_count, join_names
+from kubelab.sim.reasons import Subject
 from kubelab.sim.templates import truncate_words
 
 DONE, SETTLED, STUCK = "Done", "Settled", "Stuck"
@@ -37,6 +39,7 @@ NO_EFFECT = {
     "NetworkPolicy": "a NetworkPolicy only filters their connections",
     "PodDisruptionBudget": "a budget only limits evictions",
 }
+KEPT = "Environment variables and subPath mounts keep their values until the container restarts"
 # What a cluster cannot do while it lacks a role.
 OUTAGES = {
     "apiserver": "nothing can be changed through the API",
@@ -146,6 +149,21 @@ def _describe_other_change(story: Comparison, endpoints: EndpointHistory) -> lis
             return [f"{kind} {name} is deleted, and no pod changed"]
         if kind == "Service" and (totals := endpoints.totals.get(name)):
             return [f"Service {name} has {format_count(totals[-1][1], 'ready endpoint')}"]
+        for subject, app in story.apps.items():
+            old = story.before.apps.get(subject)
+            if old and (subject.kind, name_of(app.obj)) == (kind, name):
+                if rule := outcomes.explain_old_pods(old, app):
+                    return [f"no pod changed, because {rule}"]
+        if kind in ("ConfigMap", "Secret") and (mounts := _list_mounts(story, action, kind, name)):
+            if all(one.get("subPath") or one.get("subPathExpr") for one in mounts):
+                return [
+                    "no pod changed, because files mounted with subPath are not refreshed",
+                    KEPT,
+                ]
+            return [
+                "no pod restarts, but the kubelet refreshes the mounted files in about a minute",
+                KEPT,
+            ]
         is_edit = label != "Create" or kind not in ("ConfigMap", "Secret")
         if kind in NO_EFFECT and is_edit and not all(map(is_system, story.apps)):
             return [f"no pod changed, because {NO_EFFECT[kind]}"]
@@ -161,6 +179,31 @@ def _describe_other_change(story: Comparison, endpoints: EndpointHistory) -> lis
     if action.verb == "ask":
         return ["Nothing changed, because your request asked for nothing new", counts]
     return ["No pod changed", counts]
+
+
+def _list_mounts(story: Comparison, action: Event, kind: str, name: str) -> list[Obj]:
+    """Return the volume mounts of a ConfigMap or Secret whose data the story has changed."""
+    moments = story.cluster.at(event=action.id - 1), story.problems.stored.moment
+    mounts: list[Obj] = []
+    for pod in filter(is_active, story.problems.stored.list_kind("Pod")):
+        volumes = [
+            volume["name"]
+            for volume in get(pod, "spec", "volumes") or ()
+            for source in (volume, *get(volume, "projected", "sources", default=()))
+            if (ref := source.get("secret" if kind == "Secret" else "configMap"))
+            and name in (ref.get("name"), ref.get("secretName"))
+        ]
+        if not volumes:
+            continue
+        old, new = (
+            find_subject(one, Subject(kind, f"{namespace_of(pod)}/{name}")) for one in moments
+        )
+        if old and any(get(old, field) != get(new, field) for field in ("data", "binaryData")):
+            for container in pod["spec"]["containers"]:
+                mounts += [
+                    one for one in container.get("volumeMounts") or () if one["name"] in volumes
+                ]
+    return mounts
 
 
 def _describe_components(story: Comparison) -> list[str]:

@@ -176,6 +176,12 @@ HOLD_REASONS = {
         "for a matching volume",
         remedy="Create a PersistentVolume that matches the claim.",
     ),
+    "no match": HoldReason(
+        "No volume",
+        "{subject} fits no volume of its class: {message}",
+        "for a matching volume",
+        remedy="Create a PersistentVolume that matches, or recreate the claim to fit one.",
+    ),
     # On the PersistentVolume.
     "named volume": HoldReason(
         "No volume", "{subject} cannot be bound to {on}: {message}", "for the requested volume"

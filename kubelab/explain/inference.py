@@ -25,6 +25,7 @@ from kubelab.api.objects import (
 from kubelab.api.podstatus import is_true
 from kubelab.api.selectors import selector_from_set
 from kubelab.api.status_conditions import get_condition
+from kubelab.control_plane.controllers.volume.util import explain_mismatches
 from kubelab.explain import transitions
 from kubelab.explain.milestones import is_well_formed
 from kubelab.sim.kernel import SECOND, parse_timestamp
@@ -229,11 +230,13 @@ def _infer_claim(stored: Stored, claim: Obj) -> Inference:
     if not (name := get(claim, "spec", "storageClassName")):
         return Inference("no volume")
     row = next((one for one in stored.list_kind("StorageClass") if name_of(one) == name), None)
+    is_placed = get(claim, "metadata", "annotations", "volume.kubernetes.io/selected-node")
+    if get(row, "volumeBindingMode") == "WaitForFirstConsumer" and not is_placed:
+        return Inference("first consumer")
+    if mismatches := explain_mismatches(claim, stored.list_kind("PersistentVolume"), row):
+        return Inference("no match", {"message": mismatches})
     if row is None:
         return Inference("no class", on=Subject("StorageClass", name))
-    is_placed = get(claim, "metadata", "annotations", "volume.kubernetes.io/selected-node")
-    if row.get("volumeBindingMode") == "WaitForFirstConsumer" and not is_placed:
-        return Inference("first consumer")
     return Inference("provisioner", {"provisioner": row.get("provisioner")})
 
 

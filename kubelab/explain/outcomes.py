@@ -76,7 +76,9 @@ def describe_success(old: App | None, new: App) -> str:
         return f"{name} is running with {format_count(count, 'Ready pod')}"
     wanted = inference.count_wanted_pods(old.obj)
     is_replaced = count and not set(map(uid_of, old.active)) >= set(map(uid_of, new.active))
-    if is_replaced and get(old.obj, "spec", "template") != get(obj, "spec", "template"):
+    updated = _count_updated(obj) if explain_old_pods(old, new) else count
+    if is_replaced and updated and _has_new_template(old, new):
+        pods = pods if updated == count else f"{updated} of {pods}"
         images = [one for one in _list_images(obj) if one not in _list_images(old.obj)]
         return f"{name} now runs {join_names(images, empty='the new template')} in {pods}"
     if inference.count_wanted_pods(obj) != wanted:
@@ -88,11 +90,22 @@ def describe_success(old: App | None, new: App) -> str:
     return f"{name} is back to {pods}"
 
 
+def explain_old_pods(old: App, new: App) -> str:
+    """Name the rule that keeps a changed template from some of an app's pods, if one does."""
+    if not _has_new_template(old, new) or _count_updated(new.obj) >= len(new.active):
+        return ""
+    strategy = get(new.obj, "spec", "updateStrategy")
+    if get(strategy, "type") == "OnDelete":
+        return "the OnDelete strategy gives a pod the new template only when you delete it"
+    if partition := get(strategy, "rollingUpdate", "partition"):
+        return f"the partition keeps the old template in pods with an ordinal below {partition}"
+    return "a paused Deployment replaces no pods" if get(new.obj, "spec", "paused") else ""
+
+
 def describe_turnover(old: App, new: App) -> str:
     """Say what became of an app's pods, since an app that heals itself ends as it began."""
-    is_rollout = get(old.obj, "spec", "template") != get(new.obj, "spec", "template")
-    if is_rollout or new.obj["kind"] in ("Job", "CronJob"):
-        return ""
+    if _has_new_template(old, new) or new.obj["kind"] in ("Job", "CronJob"):
+        return explain_old_pods(old, new)
     before, after = ({uid_of(pod): pod for pod in app.active} for app in (old, new))
     lost = [pod for uid, pod in before.items() if uid not in after]
     gained = [pod for uid, pod in after.items() if uid not in before]
@@ -123,6 +136,15 @@ def describe_failure(problem: Problem) -> list[str]:
     else:
         title = explain(problem)
     return [title, *(one.text for one in problem.chain[1:-1] if one.reason not in OBVIOUS)]
+
+
+def _has_new_template(old: App, new: App) -> bool:
+    return bool(get(old.obj, "spec", "template") != get(new.obj, "spec", "template"))
+
+
+def _count_updated(obj: Obj) -> int:
+    field = "updatedNumberScheduled" if obj["kind"] == "DaemonSet" else "updatedReplicas"
+    return int(get(obj, "status", field, default=0))
 
 
 def _count_restarts(pod: Obj) -> int:

@@ -138,6 +138,7 @@ PREDICATES = {
     "no free address": lambda s: not s.status["loadBalancer"],
     "no class": lambda s: is_pending(s) and s.on is None,
     "no volume": lambda s: is_pending(s) and not s.spec.get("storageClassName"),
+    "no match": is_pending,
     "named volume": lambda s: is_pending(s) and s.spec["volumeName"] == s.hold.on.key,
     "first consumer": is_pending,
     "provisioner": is_pending,

@@ -102,6 +102,42 @@ def test_a_story_ends_in_its_answer_and_step_then_leaves_the_clock_alone(name):
     assert "end of the story" in view.step().alert and c.now == now
 
 
+@pytest.mark.parametrize(
+    ("kind", "strategy", "phrases"),
+    [
+        ("StatefulSet", {"rollingUpdate": {"partition": 1}}, "in 1 of 2 pods|ordinal below 1"),
+        ("StatefulSet", {"type": "OnDelete"}, "No pod changed, because the OnDelete strategy"),
+        ("DaemonSet", {"type": "OnDelete"}, "No pod changed, because the OnDelete strategy"),
+    ],
+)
+def test_an_ending_counts_only_the_pods_with_the_new_template(kind, strategy, phrases):
+    c, obj = build_cluster(), manifest("db", 2, kind, spec={"updateStrategy": strategy})
+    if kind == "DaemonSet":
+        del obj["spec"]["replicas"]
+    c.apply(obj)
+    c.run(20)
+    c.kubectl(f"set image {kind} db main=nginx:1.27")
+    assert_tells(step_until(views.architecture(c, by="chapter")), phrases)
+
+
+@pytest.mark.parametrize(
+    ("mount", "phrases", "color"),
+    [
+        ({"mountPath": "/conf"}, "refreshes the mounted files|Environment variables", "blue"),
+        ({"mountPath": "/conf/color", "subPath": "color"}, "subPath are not refreshed", "red"),
+    ],
+)
+def test_an_ending_says_whether_mounted_settings_are_refreshed(mount, phrases, color):
+    c, pod = build_cluster(), {"volumes": [{"name": "v", "configMap": {"name": "conf"}}]}
+    c.kubectl("create configmap conf --from-literal=color=red")
+    c.apply(manifest("app", 1, pod=pod, volumeMounts=[{"name": "v", **mount}]))
+    c.run(20)
+    c.kubectl("""patch configmap conf -p '{"data":{"color":"blue"}}'""")
+    assert_tells(step_until(views.architecture(c, by="chapter")), phrases)
+    c.run(90)
+    assert color in str(c.kubectl("exec deployment/app -- cat /conf/color"))
+
+
 class Painter:
     kinds = ("ConfigMap",)
     color = "red"

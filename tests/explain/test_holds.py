@@ -26,6 +26,12 @@ def claim(**spec):
     return resource("v1", "PersistentVolumeClaim", "data", spec=CLAIM["spec"] | spec)
 
 
+def volume(**spec):
+    fitting = {"capacity": {"storage": "1Gi"}, "accessModes": ["ReadWriteOnce"]}
+    fitting |= {"storageClassName": "manual", "hostPath": {"path": "/mnt/disk"}}
+    return resource("v1", "PersistentVolume", "disk", spec=fitting | spec)
+
+
 def job(command, **spec):
     containers = [{"name": "main", "image": "busybox", "command": command}]
     spec["template"] = {"spec": {"restartPolicy": "Never", "containers": containers}}
@@ -124,6 +130,11 @@ CASES = {
     "no matching pods": (["create service clusterip crat --tcp=80", 9], "matches app=crat", ""),
     "no class": ([claim(storageClassName="fast"), 9], "does not exist", "StorageClass fast"),
     "no volume": ([claim(storageClassName=""), 9], "no volume matches claim data", ""),
+    "no match": (
+        [volume(capacity={"storage": "5Mi"}), claim(storageClassName="manual"), 9],
+        "disk has only 5Mi of the requested 1Gi",
+        "",
+    ),
     "named volume": ([claim(volumeName="disk"), 9], "it does not exist", "PersistentVolume disk"),
     "in use": (
         [claim(), pod(USES_CLAIM), 9, "delete pvc data --wait=false", 9],
@@ -206,6 +217,22 @@ CASES = {
 
 def test_every_reason_has_a_predicate():
     assert PREDICATES.keys() == HOLD_REASONS.keys()
+
+
+@pytest.mark.parametrize(
+    ("offered", "wanted", "text"),
+    [
+        ({"volumeMode": "Block"}, {}, "disk has the volumeMode Block"),
+        ({}, {"accessModes": ["ReadWriteMany"]}, "disk offers only ReadWriteOnce"),
+        ({}, {"selector": {"matchLabels": {"a": "b"}}}, "does not match the claim's selector"),
+        ({"claimRef": {"namespace": "default", "name": "x"}}, {}, "reserved for claim x"),
+        ({"claimRef": {"namespace": "default", "name": "x", "uid": "1"}}, {}, "disk is Released"),
+    ],
+)
+def test_a_claim_is_told_why_the_volumes_of_its_class_do_not_fit(offered, wanted, text):
+    c = play(build_cluster(), volume(**offered), 2, claim(storageClassName="manual", **wanted), 2)
+    answer = c.diagnose("pvc/data").text()
+    assert text in answer and "does not exist" not in answer
 
 
 def test_nothing_holds_up_a_healthy_cluster():

@@ -57,8 +57,12 @@ class FileServer(Program):
             url = f"http://{self.host}:{self.port}/"
             process.log(f"Serving HTTP on {self.host} port {self.port} ({url}) ...")
 
+    def accepts(self, process: Process, port: int, client: str) -> bool:
+        """Check whether the server listens for connections from an IP address."""
+        return self.host not in ("127.0.0.1", "localhost") or client == process.ip
+
     def request(self, process: Process, port: int, protocol: str, payload: Any) -> Any:
-        is_foreign = self.host in ("127.0.0.1", "localhost") and process.peer[0] != process.ip
+        is_foreign = not self.accepts(process, port, process.peer[0])
         if is_foreign or not isinstance(payload, HttpRequest):
             return Refuse
         response = self._serve_path(process, unquote(payload.path.partition("?")[0]))

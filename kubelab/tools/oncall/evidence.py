@@ -10,6 +10,9 @@ from kubelab.api.objects import Obj, get, key_of, name_of, namespace_of
 from kubelab.explain.holds import find_subject
 from kubelab.explain.problems import Problem
 from kubelab.explain.transitions import list_container_statuses
+from kubelab.node.programs.fileserver import FileServer
+from kubelab.node.runtime.resource_usage import own_program
+from kubelab.node.runtime.work import LiveProgram
 from kubelab.sim.plurals import join_names
 
 MAX_LOG_LINES = 3
@@ -74,6 +77,17 @@ def describe_open_ports(cluster: ClusterLike, pod: Obj) -> str:
     ports = [key[1:] for key, one in kernel.listeners.items() if one.pod == key_of(pod)]
     names = [f"{port or 'any port'}/{protocol}" for protocol, port in sorted(set(ports))]
     return f"{name_of(pod)} listens on {join_names(names, 6, empty='no port')}"
+
+
+def is_loopback_only(cluster: ClusterLike, pod: Obj, port: int) -> bool:
+    """Check whether the server on a pod's port accepts requests only from inside the pod."""
+    runtime = cluster.world.components.get(f"runtime/{get(pod, 'spec', 'nodeName')}")
+    for container in runtime.containers.values() if runtime else ():
+        process, program = container.process, own_program(container.program)
+        if container.running and container.pod == key_of(pod) and ("TCP", port) in process.ports:
+            if isinstance(program, (FileServer, LiveProgram)):
+                return not program.accepts(process, port, "")
+    return False
 
 
 def read_log(cluster: ClusterLike, node: str, space: str, pod: str, container: str) -> list[str]:

@@ -20,7 +20,7 @@ from kubelab.sim.plurals import join_names
 from kubelab.tools.oncall.answer import CERTAIN, LIKELY, UNKNOWN, Answer, format_count
 from kubelab.tools.oncall.case import Case, format_about, format_name
 from kubelab.tools.oncall.clients import DNS_SERVICE, follow_dns, has_dns
-from kubelab.tools.oncall.evidence import describe_open_ports
+from kubelab.tools.oncall.evidence import describe_open_ports, is_loopback_only
 from kubelab.tools.oncall.probes import (
     Client,
     Probe,
@@ -229,6 +229,11 @@ def _test_endpoints(
         if f"kernel/{row['nodeName']}" in case.problems.outages.stopped:
             reasons.append(f"{name_of(pod)} is an endpoint, but {row['nodeName']} is powered off")
         client, protocol = Client(row["nodeName"]), port.get("protocol", "TCP")
+        if protocol == "TCP" and is_loopback_only(twin, pod, port["port"]):
+            reasons.append(
+                f"{name_of(pod)} listens on port {port['port']} only at its loopback address, "
+                "which a Service cannot reach (bind the server to 0.0.0.0)"
+            )
         probes[Probe(client, "connect", (address, port["port"], protocol))] = pod
         if protocol == "TCP" and key_of(service) != DNS_SERVICE:
             probes[Probe(client, "curl", (f"http://{join_host_port(address, port['port'])}",))] = (

@@ -126,6 +126,17 @@ def test_diagnosis_names_an_unreachable_node(cluster: Cluster) -> None:
     assert twin.diagnose(f"node/{node}").state == "NotReady"
 
 
+@pytest.mark.parametrize(("host", "state"), [("127.0.0.1", "Degraded"), ("0.0.0.0", "Healthy")])
+def test_a_service_cannot_reach_a_server_on_loopback(host: str, state: str) -> None:
+    c = Cluster(nodes=1)
+    c.kubectl(f"run api --image=python:3.12 --command -- python -m http.server --bind {host}")
+    c.kubectl("expose pod api --port=8000")
+    c.run(60)
+    found = c.diagnose("svc/api")
+    assert found.state == state
+    assert ("only at its loopback address" in found.text()) == (state == "Degraded")
+
+
 def test_unknown_name_gets_the_api_server_error(cluster: Cluster) -> None:
     with pytest.raises(ApiError, match='pods "nosuch" not found'):
         cluster.diagnose("nosuch")

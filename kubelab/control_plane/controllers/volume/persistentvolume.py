@@ -213,13 +213,17 @@ class PersistentVolumeController(Controller):
     def _provision_claim(self, claim: Obj) -> None:
         """Request a volume from the provisioner of the claim's class."""
         name, storage_class = rules.get_storage_class_name(claim), self._get_storage_class(claim)
-        if storage_class is None:
+        if mismatches := rules.explain_mismatches(claim, self.volumes, storage_class):
+            self.hold("no match", message=mismatches)
+        elif storage_class is None:
             self.hold("no class", on=Subject("StorageClass", name))
+        else:
+            self.hold("provisioner", provisioner=storage_class["provisioner"])
+        if storage_class is None:
             text = f'storageclass.storage.k8s.io "{name}" not found'
             self.recorder.event(claim, "Warning", "ProvisioningFailed", text)
             return
         provisioner = storage_class["provisioner"]
-        self.hold("provisioner", provisioner=provisioner)
         if provisioner.startswith("kubernetes.io/"):
             text = f"no volume plugin matched name: {provisioner}"
             self.recorder.event(claim, "Warning", "ProvisioningFailed", text)

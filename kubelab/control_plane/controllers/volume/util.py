@@ -29,6 +29,7 @@ BOUND_BY_CONTROLLER = "pv.kubernetes.io/bound-by-controller"
 PROVISIONED_BY = "pv.kubernetes.io/provisioned-by"
 PROVISIONER = "volume.kubernetes.io/storage-provisioner"
 OLD_PROVISIONER = "volume.beta.kubernetes.io/storage-provisioner"
+NO_PROVISIONER = "kubernetes.io/no-provisioner"
 SELECTED_NODE = "volume.kubernetes.io/selected-node"
 OLD_CLASS = "volume.beta.kubernetes.io/storage-class"
 DEFAULT_CLASS = "storageclass.kubernetes.io/is-default-class"
@@ -155,6 +156,47 @@ def find_matching_volume(claim: Obj, volumes: Iterable[Obj], *, delayed: bool) -
         key=lambda item: (len(item["spec"].get("accessModes") or ()), get_capacity_bytes(item)),
         default=None,
     )
+
+
+def explain_mismatches(claim: Obj, volumes: Iterable[Obj], storage_class: Obj | None) -> str:
+    """Say why no volume of a claim's class fits, if the class depends on manually created ones."""
+    if storage_class is not None and storage_class.get("provisioner") != NO_PROVISIONER:
+        return ""
+    reasons = [
+        (name_of(volume), _explain_mismatch(volume, claim))
+        for volume in sorted(
+            volumes, key=lambda one: (bool(one["spec"].get("claimRef")), name_of(one))
+        )
+        if get_storage_class_name(volume) == get_storage_class_name(claim)
+        and not (PROVISIONED_BY in annotations_of(volume) and get(volume, "spec", "claimRef"))
+    ]
+    if not all(reason for _, reason in reasons):
+        return ""
+    more = [f"{len(reasons) - 2} more cannot be used either"] if reasons[2:] else []
+    return "; ".join([*map(" ".join, reasons[:2]), *more])
+
+
+def _explain_mismatch(volume: Obj, claim: Obj) -> str:
+    phase, ref = get_storage_phase(volume), get(volume, "spec", "claimRef")
+    selector = get(claim, "spec", "selector")
+    if volume["metadata"].get("deletionTimestamp"):
+        return "is being deleted"
+    if phase in ("Released", "Failed"):
+        return f"is {phase} and still refers to its old claim"
+    if ref and not is_volume_bound_to_claim(volume, claim):
+        return f"is {'bound to' if phase == 'Bound' else 'reserved for'} claim {ref.get('name')}"
+    if get_capacity_bytes(volume) < get_requested_bytes(claim):
+        wanted = get(claim, "spec", "resources", "requests", "storage")
+        return f"has only {get(volume, 'spec', 'capacity', 'storage')} of the requested {wanted}"
+    if _get_volume_mode(volume) != _get_volume_mode(claim):
+        return f"has the volumeMode {_get_volume_mode(volume)}"
+    if _get_attributes_class(volume) != _get_attributes_class(claim):
+        return "has another volumeAttributesClassName"
+    if not _has_access_modes(volume, claim):
+        return f"offers only {', '.join(get(volume, 'spec', 'accessModes', default=NOTHING))}"
+    if selector and not compile_selector(selector).matches(labels_of(volume)):
+        return "does not match the claim's selector"
+    return ""
 
 
 def build_deletion_error(volume: Obj) -> str:

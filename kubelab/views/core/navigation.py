@@ -29,6 +29,8 @@ from kubelab.views.core.search import Search
 # The maximum number of events for one press of Step, and between two updates of the page. The
 # limits keep a large cluster responsive.
 MAX_STEP_EVENTS, MAX_EVENTS_PER_UPDATE = 8_000, 1_000
+# The problems with which a container will be restarted again.
+RESTART_REASONS = ("crash back-off", "failure threshold", "probe kills", "restarts")
 # The message that Step shows during a sweep.
 CHOOSE_RUN = "Each panel shows one outcome. Click a panel to step through its run."
 # The timeout for `until`, in simulated seconds.
@@ -357,11 +359,16 @@ class Navigation:
         remedy = f"Press {action[0]} again." if action else "Press Back for earlier steps."
         settled = f"The cluster has settled, and only periodic timers remain. {remedy}"
         is_busy = idle.is_disturbed(self.cluster.world) or not idle.is_settled(self.cluster)
-        if is_busy or list_pending_waits(self.cluster.world) or Problems(self.cluster).list_all():
+        if is_busy or list_pending_waits(self.cluster.world) or self._has_restarting_pods():
             settled = f"This view has no further step for now. {remedy}"
         if passed_ns < SECOND:
             return settled
         return f"{passed_ns / SECOND:.0f} s passed without another step. {settled}"
+
+    def _has_restarting_pods(self) -> bool:
+        """Check whether a quiet cluster may only be between two restarts of a container."""
+        chains = (problem.chain for problem in Problems(self.cluster).list_all())
+        return any(link.reason in RESTART_REASONS for chain in chains for link in chain)
 
     def _is_idle(self) -> bool:
         """Check whether no timer can change anything within `QUIET_NS`."""

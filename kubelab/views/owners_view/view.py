@@ -606,17 +606,13 @@ def describe_frame(data: dict[str, Any]) -> Words:
         Table("Owners", ("object", "owned by", "state", "labels"), tuple(rows)),
         Table("Services", ("service", "selector", "matching pods", "endpoints"), services),
     )
+    filled = tuple(table for table in tables if table.rows)
     who = data["who"]
-    description: dict[str, str] = {}
-    if who is not None:
-        done, why = who["said"]
-        description = {
-            "sentence": f"{who['subject']} {done}.",
-            "actor": who["actor"],
-            "who": who["label"],
-            "why": why,
-        }
-    return Words(alt=alt, tables=tuple(table for table in tables if table.rows), **description)
+    if who is None:
+        return Words(alt=alt, tables=filled)
+    done, why = who["said"]
+    sentence = f"{who['subject']} {done}."
+    return Words(alt, sentence, why, actor=who["actor"], who=who["label"], tables=filled)
 
 
 def format_title(data: dict[str, Any]) -> str:

@@ -17,7 +17,7 @@ from website import downloads
 HERE = Path(__file__).resolve().parent
 PYODIDE = ("pyodide.mjs", "pyodide.asm.mjs", "pyodide.asm.wasm", "python_stdlib.zip")
 # Zstandard levels. The front page's snapshot uses the slower one, which is much smaller.
-LEVEL, BEST, WINDOW = 9, 19, 26
+LEVEL, BEST, WINDOW = 9, 20, 26
 
 
 def interpreter(site: Path) -> None:
@@ -69,7 +69,10 @@ def pack(given: bytes, path: Path, level: int = LEVEL) -> None:
     """Write data compressed with Zstandard."""
     import zstandard
 
-    how = zstandard.ZstdCompressionParameters.from_level(level, window_log=WINDOW, enable_ldm=True)
+    # The highest levels search the whole window, and long-distance matching only hinders them.
+    how = zstandard.ZstdCompressionParameters.from_level(
+        level, window_log=WINDOW, enable_ldm=level < BEST
+    )
     path.write_bytes(zstandard.ZstdCompressor(compression_params=how).compress(given))
 
 

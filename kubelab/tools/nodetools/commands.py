@@ -17,18 +17,15 @@ from kubelab.tools.nodetools import (
     apt,
     crictl,
     etcdctl,
-    etcdutl,
     kubectl,
     login_commands,
-    openssl,
+    shared_commands,
     ssh,
     systemd,
 )
 from kubelab.tools.nodetools.kubeadm import command as kubeadm
 
 ASSIGNMENT = re.compile(r"[A-Za-z_]\w*=")
-SUDO = Syntax(harmless="u|user= g|group= E preserve-env=? H i|login s|shell n k v", stops_after=1)
-PAGER = Syntax("N|LINE-NUMBERS", harmless="R r S F X i e E c")
 # The programs that a real node usually has, but that kubelab refuses.
 REFUSED_PROGRAMS = (
     "add-apt-repository apt-key containerd ctr gpg hostnamectl lsb_release lsblk lscpu modinfo "
@@ -38,7 +35,7 @@ REFUSED_PROGRAMS = (
 
 def sudo(script: Any, args: list[str]) -> Any:
     """Run the command in `sudo [-u USER] [NAME=VALUE] COMMAND …`. The user is already root."""
-    options = SUDO.parse(args)
+    options = shared_commands.SUDO.parse(args)
     options.get_choice("u", ("root",))
     words = options.operands
     if not words and options.has("i", "s"):
@@ -46,12 +43,6 @@ def sudo(script: Any, args: list[str]) -> Any:
     if words and ASSIGNMENT.match(words[0]):
         return dispatch.splice_command(script, ["env", *words])
     return script.run_command(words) if words else 0
-
-
-def pager(script: Any, args: list[str]) -> Any:
-    """Implement `less` and `more` by printing everything, because there is no terminal."""
-    options = PAGER.parse(args)
-    return script.run_command(["cat", *["-n"] * ("N" in options), "--", *options.operands])
 
 
 def do_nothing(script: Any, args: list[str]) -> int:
@@ -68,6 +59,7 @@ def refuse_program(script: object, args: list[str]) -> int:
 COMMANDS: dict[str, Command] = {
     **dict.fromkeys(REFUSED_PROGRAMS.split(), refuse_program),
     **apt.COMMANDS,
+    **shared_commands.COMMANDS,
     "systemctl": systemd.systemctl,
     "journalctl": systemd.journalctl,
     "ps": systemd.ps,
@@ -78,16 +70,12 @@ COMMANDS: dict[str, Command] = {
     "pkill": partial(processes.pkill, table=systemd.NodeProcesses()),
     "killall": partial(processes.killall, table=systemd.NodeProcesses()),
     "crictl": crictl.crictl,
-    "openssl": openssl.openssl,
     "etcdctl": etcdctl.etcdctl,
-    "etcdutl": etcdutl.etcdutl,
     "kubeadm": kubeadm.kubeadm,
     "kubectl": kubectl.kubectl,
     "k": kubectl.kubectl,
     "ssh": ssh.ssh,
     "sudo": sudo,
-    "less": pager,
-    "more": pager,
     "swapoff": do_nothing,
     "modprobe": do_nothing,
     **login_commands.COMMANDS,

@@ -15,7 +15,7 @@ from kubelab.node.programs.shell import dispatch
 from kubelab.node.programs.shell.commands import builtins, flow, nodecommands, processes
 from kubelab.node.programs.shell.language import control
 from kubelab.node.programs.shell.language.script import Script
-from kubelab.tools.nodetools import commands as node_commands
+from kubelab.tools.nodetools import shared_commands
 from kubelab.tools.terminal import editor, etcdctl, kubectl, preview, ssh
 from kubelab.tools.terminal.computer import USER, Computer, get_computer
 
@@ -167,7 +167,7 @@ def open_url(script: Script, args: list[str]) -> int:
 
 def sudo(script: Script, args: list[str]) -> int:
     """Run `sudo COMMAND`. The learner may already do everything."""
-    words = node_commands.SUDO.parse(args).operands
+    words = shared_commands.SUDO.parse(args).operands
     return dispatch.splice_command(script, ["env", *words]) if words else 0
 
 
@@ -211,7 +211,7 @@ COMMANDS: dict[str, Command] = {
     **{name: partial(run_verb, name) for name in (*verbs.USAGE, *verbs.TIME_USAGE)},
     **dict.fromkeys(editor.NAMES, editor.edit),
     **dict.fromkeys(("open", "xdg-open", "firefox", "chrome"), open_url),
-    **{name: node_commands.COMMANDS[name] for name in ("less", "more", "openssl", "etcdutl")},
+    **shared_commands.COMMANDS,
     **dict.fromkeys(
         ("complete", "compdef", "compinit", "autoload"), builtins.accept_completion_setup
     ),

@@ -247,7 +247,8 @@ class LiveView:
                 commands.handle_command(self, content)
         except KeyboardInterrupt as error:
             self._is_outdated = True
-            self.reply["alert"] = str(error) or "The command was interrupted."
+            # The view keeps the message, because a served cluster sends new pictures all the time.
+            self.view.alert = self.reply["alert"] = str(error) or "The command was interrupted."
         except Exception as error:
             self._is_outdated = True
             if command in ("control", "type", "undo", "redo") or isinstance(error, Refused):

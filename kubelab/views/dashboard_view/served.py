@@ -91,7 +91,8 @@ class ServedPage:
         self._live = self._run(lambda: LiveView(dashboard(cluster), self._outbox))
         self._live.root.live = self._live
         # The revision and the second that were last pushed, and the latest story's first event.
-        self._pushed, self._story = (0, 0), 0
+        self._pushed = (0, 0)
+        self._story = self._run(lambda: get_story(cluster, len(cluster.trace)).start)
 
     def _run(self, function: Callable[[], T]) -> T:
         with self._cluster.lock:

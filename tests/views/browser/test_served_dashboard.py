@@ -152,4 +152,6 @@ def test_a_long_command_gets_a_button_that_cancels_it(bench, server):
     button.wait_for()
     button.click()
     page.wait_for_selector("text=The command was canceled")
+    wait_for_update(bench)
+    assert page.get_by_text("The command was canceled").first.is_visible()
     assert not button.is_visible() and (server.cluster.now - before).total_seconds() < 600

@@ -36,6 +36,6 @@ def test_a_label_in_the_picture_is_explained_on_hover(stage, c):
 
 
 def test_a_term_in_the_sentence_is_explained_on_a_click(stage, c):
-    stage.show(views.traffic(c, "client", "http://web/", by="chapter").replay().step())
+    stage.show(views.traffic(c, "client", "http://web/", by="decision").replay().step())
     stage.root.locator("dfn", has_text="KUBE-SEP").click()
     assert "one Service endpoint" in stage.root.get_by_role("tooltip").inner_text()

@@ -11,7 +11,7 @@ from kubelab.views.architecture_view import nodes
 from kubelab.views.architecture_view.frame import Frame
 from kubelab.views.architecture_view.layout import Layout
 from kubelab.views.architecture_view.store import Row
-from kubelab.views.core.diagram import abbreviate_kind, draw_heptagon, draw_label
+from kubelab.views.core.diagram import draw_heptagon, draw_label
 from kubelab.views.core.evidence import constant
 from kubelab.views.core.fonts import measure_text
 from kubelab.views.core.picture import GROUND, Picture, draw_path, draw_rect, format_number
@@ -144,7 +144,7 @@ def _draw_row(row: RowLook, w: float) -> str:
     if row.kind:
         style = "dashed" if row.deleted else "solid" if row.ready else "outline"
         body += draw_heptagon(14, 8.2, r=6, tone=row.tone, style=style)
-        body += draw_label(23, 12, abbreviate_kind(row.kind), 28, size=11, fill="muted")
+        body += draw_label(23, 12, row.kind, 28, size=11, fill="muted")
         x = 49
     if measure_text(row.title, 11, True) + measure_text(status, 11) > w - x - 10:
         status = status.removesuffix(" ready") if " of " in status else status

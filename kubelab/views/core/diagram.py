@@ -1,8 +1,10 @@
 """The shapes that all views share. Each shape has one meaning.
 
-API objects are heptagons, components are colored rectangles, and nodes are frames. Functions that
-return a string produce SVG markup for the body of a piece. Functions named `add_…` add whole
-pieces to a picture. All text is measured, and shortened if it would not fit.
+API objects are heptagons, components are cards, and nodes are frames. A card is gray until it
+acts, and then takes its actor's color. Red marks a failure, always with a cross or a dashed border.
+
+Functions that return a string produce SVG markup for the body of a piece. Functions named `add_…`
+add whole pieces to a picture. All text is measured, and shortened if it would not fit.
 """
 
 from __future__ import annotations
@@ -30,16 +32,7 @@ from kubelab.views.core.picture import (
 
 Point = tuple[float, float]
 
-# kubectl's short names, cut to the three letters that fit into a heptagon.
-SHORT_NAMES = {
-    "Pod": "pod", "Deployment": "dep", "ReplicaSet": "rs", "StatefulSet": "sts", "DaemonSet": "ds",
-    "Job": "job", "CronJob": "cj", "Service": "svc", "Endpoints": "ep", "EndpointSlice": "eps",
-    "Ingress": "ing", "NetworkPolicy": "np", "ConfigMap": "cm", "Secret": "sec", "Node": "no",
-    "Namespace": "ns", "PersistentVolume": "pv", "PersistentVolumeClaim": "pvc", "Event": "ev",
-    "StorageClass": "sc", "ServiceAccount": "sa", "HorizontalPodAutoscaler": "hpa", "Lease": "lea",
-    "PodDisruptionBudget": "pdb", "CustomResourceDefinition": "crd", "PriorityClass": "pc",
-}  # fmt: skip
-PILL_HEIGHT = 20
+PILL_HEIGHT = 22
 
 
 def get_tint(tone: str) -> str:
@@ -64,7 +57,7 @@ def draw_label(
     words: str,
     room: float,
     *,
-    size: float = 12,
+    size: float = 13,
     fill: str = "ink",
     anchor: str = "start",
     bold: bool = False,
@@ -89,7 +82,7 @@ def draw_paragraph(
     room: float,
     *,
     max_lines: int = 3,
-    size: float = 12,
+    size: float = 13,
     fill: str = "ink",
     anchor: str = "start",
 ) -> tuple[str, float]:
@@ -106,26 +99,20 @@ def draw_paragraph(
 
 
 def draw_heading(x: float, y: float, words: str, room: float, *, anchor: str = "start") -> str:
-    """Draw the small capitalized heading of a panel or column."""
-    return draw_label(x, y, words.upper(), room, size=11, bold=True, fill="muted", anchor=anchor)
-
-
-def abbreviate_kind(kind: str) -> str:
-    """Return up to three letters that stand for a kind."""
-    capitals = "".join(letter for letter in kind if letter.isupper())
-    return SHORT_NAMES.get(kind) or (capitals if len(capitals) > 1 else kind)[:3].lower()
+    """Draw the quiet heading of a panel or column."""
+    return draw_label(x, y, words, room, fill="muted", anchor=anchor)
 
 
 @lru_cache(maxsize=1024)
 def draw_heptagon(
-    x: float, y: float, kind: str = "", *, r: float = 14, tone: str = "api", style: str = "solid"
+    x: float, y: float, words: str = "", *, r: float = 14, tone: str = "api", style: str = "solid"
 ) -> str:
     """Draw an API object, centered on a point.
 
     Args:
         x: The center's x coordinate.
         y: The center's y coordinate.
-        kind: The object's kind. Its short name is shown if the radius is at least 13.
+        words: A name, which is written inside if it fits (see `fits_heptagon`).
         r: The radius.
         tone: The color.
         style: `solid` for an object that is ready, `outline` for one that is not, or `dashed` for
@@ -137,14 +124,43 @@ def draw_heptagon(
     markup = draw_path(
         outline,
         fill=tone if solid else "paper",
-        stroke=get_deep_shade(tone),
-        width=1 if solid else 1.5,
-        dash="3 2" if style == "dashed" else "",
+        stroke="" if solid else get_deep_shade(tone),
+        width=2 if r > 10 else 1.5,
+        dash="" if style != "dashed" else "4 3" if r > 10 else "3 2",
     )
-    if kind and r >= 13:
+    if words and fits_heptagon(words, r):
         ink = get_text_color_on(tone) if solid else get_deep_shade(tone)
-        markup += draw_text(x, y + 3.5, abbreviate_kind(kind), size=11, fill=ink, anchor="middle")
+        markup += draw_text(x, y + 4.5, words, size=12, fill=ink, anchor="middle", bold=True)
     return markup
+
+
+def fits_heptagon(words: str, r: float) -> bool:
+    """Check whether a name can be written inside a heptagon of this radius."""
+    return r >= 13 and measure_text(words, 12, True) <= 1.7 * r
+
+
+def draw_card(
+    x: float,
+    y: float,
+    w: float,
+    h: float,
+    *,
+    tone: str = "",
+    active: bool = False,
+    failed: bool = False,
+    radius: float = 8,
+) -> str:
+    """Draw the background of a component or a row.
+
+    It is gray, or pale in a `tone`. It has a border if it is `active`, and is red and dashed if it
+    has `failed`.
+    """
+    if failed:
+        return draw_rect(
+            x, y, w, h, radius=radius, fill="tint-alarm", stroke="deep-alarm", dash="5 4"
+        )
+    edge = get_deep_shade(tone or "ink") if active else ""
+    return draw_rect(x, y, w, h, radius=radius, fill=get_tint(tone), stroke=edge, width=2)
 
 
 def draw_component(
@@ -156,97 +172,71 @@ def draw_component(
     lines: Sequence[str] = (),
     active: bool = False,
     stopped: bool = False,
-    size: float = 12,
+    size: float = 13,
     bold: bool = True,
 ) -> str:
-    """Draw a component: solid while it acts, pale otherwise, and dashed with a cross if stopped.
+    """Draw a component: gray at rest, in its color while it acts, and red if it is stopped.
 
-    Each of the `lines` below the name needs 15 px.
+    The name and one of the `lines` below it need 46 px, and each further line needs 17 px.
     """
-    active = active and not stopped
-    markup = draw_rect(
-        0,
-        0,
-        w,
-        h,
-        radius=6,
-        fill="paper" if stopped else actor if active else get_tint(actor),
-        stroke=get_deep_shade("alarm" if stopped else actor),
-        width=1.5 if active or stopped else 1,
-        dash="4 3" if stopped else "",
-    )
-    ink = get_text_color_on(actor) if active else "muted" if stopped else "ink"
-    y = min(h / 2 + 4, 17) if lines or h > 40 else h / 2 + 4
-    markup += draw_label(7, y, name, w - 12, size=size, bold=bold, fill=ink)
+    tone = "alarm" if stopped else actor if active else ""
+    markup = draw_card(0, 0, w, h, tone=tone, active=active, failed=stopped, radius=min(h / 4, 8))
+    ink = get_deep_shade(tone) if tone else "ink" if bold else "muted"
+    y, inset = 19 if lines or h > 40 else h / 2 + 4.5, 12 if w > 100 else 6
+    markup += draw_label(inset, y, name, w - 2 * inset, size=size, bold=bold, fill=ink)
     for row, line in enumerate(lines, 1):
-        markup += draw_label(7, y + 15 * row, line, w - 12, size=11, fill=ink)
-    return markup + (draw_verdict(w - 2, 2, passed=False, r=6) if stopped else "")
+        markup += draw_label(
+            inset, y + 17 * row, line, w - 2 * inset, fill="ink" if tone else "muted"
+        )
+    return markup
 
 
 def draw_panel(w: float, h: float, title: str = "", *, tone: str = "", dashed: bool = False) -> str:
     """Draw a background that groups related things, with an optional heading."""
-    markup = draw_rect(
-        0,
-        0,
-        w,
-        h,
-        radius=8,
-        fill=get_tint(tone),
-        stroke=get_deep_shade(tone) if tone else "rule",
-        width=1,
-        dash="5 4" if dashed else "",
-    )
-    return markup + (draw_heading(10, 16, title, w - 20) if title else "")
+    edge = get_deep_shade(tone or "line") if dashed else ""
+    markup = draw_rect(0, 0, w, h, radius=10, fill=get_tint(tone), stroke=edge, width=1, dash="5 4")
+    return markup + (draw_heading(12, 20, title, w - 24) if title else "")
 
 
 def draw_node_frame(
     w: float, h: float, name: str, *, status: str = "", failed: bool = False
 ) -> str:
-    """Draw a node as a frame. Its name and status take up the top 22 px."""
-    markup = draw_panel(w, h, tone="alarm" if failed else "", dashed=failed)
-    status_width = min(measure_text(status, 11), w / 2 - 8)
-    markup += draw_label(8, 16, name, w - 22 - status_width, bold=True)
+    """Draw a node as a frame. Its name and status take up the top 26 px."""
+    markup = draw_rect(0, 0, w, h, radius=10, fill="paper", stroke="rule", width=1)
+    if failed:
+        markup = draw_card(0, 0, w, h, failed=True, radius=10)
+    name_width = min(measure_text(name, 14, True), w - 24 - min(measure_text(status, 12), w / 2))
+    markup += draw_label(12, 20, name, name_width, size=14, bold=True)
     if status:
-        ink = get_deep_shade("alarm") if failed else "muted"
-        markup += draw_label(w - 8, 16, status, status_width, size=11, fill=ink, anchor="end")
+        ink = "deep-alarm" if failed else "muted"
+        markup += draw_label(20 + name_width, 20, status, w - 28 - name_width, fill=ink)
     return markup
 
 
 def measure_pill(words: str, *, bold: bool = False) -> float:
     """Return the width of a pill with this text."""
-    return measure_text(words, 11, bold) + 16
+    return measure_text(words, 12, bold) + 16
 
 
 def draw_pill(
     x: float, y: float, words: str, *, tone: str = "", solid: bool = False, room: float = 400
 ) -> str:
     """Draw a short text in a rounded box whose top left corner is at a point."""
-    words = clip_text(words, room - 16, 11, solid)
+    words = clip_text(words, room - 16, 12, solid)
     w = measure_pill(words, bold=solid)
-    fill = tone if solid else get_tint(tone) if tone else "paper"
-    edge = get_deep_shade(tone) if tone else "rule"
-    ink = get_text_color_on(tone) if solid else "ink"
-    return draw_rect(x, y, w, PILL_HEIGHT, radius=10, fill=fill, stroke=edge, width=1) + draw_text(
-        x + w / 2, y + 14, words, size=11, bold=solid, fill=ink, anchor="middle"
+    fill = tone if solid else get_tint(tone) if tone else "room"
+    ink = get_text_color_on(tone) if solid else get_deep_shade(tone or "muted")
+    return draw_rect(x, y, w, PILL_HEIGHT, radius=6, fill=fill) + draw_text(
+        x + w / 2, y + 15, words, size=12, bold=solid, fill=ink, anchor="middle"
     )
 
 
 def draw_verdict(x: float, y: float, *, passed: bool, r: float = 8) -> str:
-    """Draw a check mark or a cross in a circle."""
-    k = r * 0.4
-    if passed:
-        edge = get_deep_shade("controllers")
-        body = draw_rect(-r, -r, 2 * r, 2 * r, radius=r, fill="paper", stroke=edge)
-        mark = (
-            f"M{format_number(-k)} 0L{format_number(-k / 4)} "
-            f"{format_number(k * 0.8)}L{format_number(k)} {format_number(-k * 0.8)}"
-        )
-        return translate_markup(x, y, body + draw_path(mark, stroke=edge, width=1.6))
-    a, b = format_number(-k), format_number(k)
-    body = draw_rect(-r, -r, 2 * r, 2 * r, radius=r, fill="alarm")
-    return translate_markup(
-        x, y, body + draw_path(f"M{a} {a}L{b} {b}M{b} {a}L{a} {b}", stroke="on-alarm")
-    )
+    """Draw a green check mark or a red cross, centered on a point."""
+    a, b, c = (format_number(r * share) for share in (0.62, 0.25, 0.85))
+    d = f"M-{c} 0L-{b} {a}L{c} -{a}" if passed else f"M-{a} -{a}L{a} {a}M{a} -{a}L-{a} {a}"
+    mark = draw_path(d, stroke="deep-ok" if passed else "deep-alarm", width=2.5)
+    return translate_markup(x, y, mark.replace("<path", '<path stroke-linecap="round"'))
 
 
 def draw_gate(w: float, name: str, *, passed: bool, caption: str = "") -> str:
@@ -255,17 +245,10 @@ def draw_gate(w: float, name: str, *, passed: bool, caption: str = "") -> str:
     The gate is 26 px high, or 40 px with a caption above the name.
     """
     h = 40 if caption else 26
-    edge = "edge" if passed else get_deep_shade("alarm")
-    markup = draw_rect(
-        0, 0, w, h, radius=3, fill="paper" if passed else get_tint("alarm"), stroke=edge
-    )
-    markup += draw_rect(0, 0, 4, h, radius=1, fill=edge) + draw_rect(
-        w - 4, 0, 4, h, radius=1, fill=edge
-    )
-    markup += draw_verdict(16, h / 2, passed=passed, r=7)
+    markup = draw_card(0, 0, w, h, failed=not passed) + draw_verdict(15, h / 2, passed=passed, r=7)
     if caption:
-        markup += draw_label(28, 16, caption, w - 36, size=11, fill="muted")
-    return markup + draw_label(28, h - 9, name, w - 36, bold=True)
+        markup += draw_label(28, 16, caption, w - 36, size=12, fill="muted")
+    return markup + draw_label(28, h - 8, name, w - 36, bold=True)
 
 
 def draw_meter(x: float, y: float, w: float, fraction: float, *, tone: str = "muted") -> str:
@@ -340,7 +323,7 @@ def add_arrow(
         words: The label, if there is one.
         at: The center of the label. The default is the middle of the longest segment.
         room: The maximum width of the label.
-        above: Whether the label rests on the point `at`. It may then take two lines.
+        above: Whether the label rests on the point `at`.
         facts: The facts behind the numbers in the label.
         dashed: Whether the message is a watch event.
         failed: Whether the message is an error or was dropped.
@@ -350,7 +333,7 @@ def add_arrow(
     points = _without_repeats(points)
     tone = "alarm" if failed else tone
     way = build_route_path(points)
-    line = draw_path(way, stroke=get_deep_shade(tone), width=2.5, dash="5 4" if dashed else "")
+    line = draw_path(way, stroke=get_deep_shade(tone), width=2.5, dash="4 3" if dashed else "")
     key = f"arrow/{beat}/{source}/{target}"
     picture.add(
         key,
@@ -368,18 +351,10 @@ def add_arrow(
     picture.shapes["watch" if dashed else "send"] = None
     if not words:
         return
-    room = min(room, picture.width - 2)
-    if above and measure_pill(words, bold=True) > room and " " in words:
-        lines = [clip_text(line, room - 10, 11, True) for line in words.rsplit(" ", 1)]
-        w, h = max(measure_text(line, 11, True) for line in lines) + 10, 30
-        body = draw_rect(-w / 2, -h / 2, w, h, radius=7, fill=tone) + "".join(
-            draw_text(0, y, line, size=11, bold=True, fill=get_text_color_on(tone), anchor="middle")
-            for y, line in zip((-3, 10), lines, strict=True)
-        )
-    else:
-        words = clip_text(words, room - 16, 11, True)
-        w, h = measure_pill(words, bold=True), PILL_HEIGHT
-        body = draw_pill(-w / 2, -h / 2, words, tone=tone, solid=True, room=w + 1)
+    words = clip_text(words, min(room, picture.width - 2) - 8, 12)
+    w, h = measure_text(words, 12) + 8, 16
+    body = draw_rect(-w / 2, -h / 2, w, h, fill="paper")
+    body += draw_text(0, 4, words, size=12, fill=get_deep_shade(tone), anchor="middle")
     longest = max(pairwise(points), key=lambda s: hypot(s[1][0] - s[0][0], s[1][1] - s[0][1]))
     x, y = at or _interpolate(*longest, 0.5)
     picture.add(

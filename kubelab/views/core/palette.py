@@ -1,9 +1,10 @@
 """The colors of all views, for a light and a dark theme.
 
-Each actor has the same color in every picture, and `alarm` marks failures. Drawings refer to colors
-by role, as CSS variables such as `var(--kl-api)`. In a standalone image, the variables are replaced
-by a theme's values. The actors' colors differ by at least 10 (CIEDE2000), including under three
-kinds of color blindness, and text on them has a contrast ratio of at least 4.5.
+Each actor has the same color in every picture, `alarm` marks failures and `ok` successes.
+Drawings refer to colors by role, as CSS variables such as `var(--kl-api)`. In a standalone image,
+the variables are replaced by a theme's values. The actors' colors differ by at least 10
+(CIEDE2000), including under three kinds of color blindness, and text on them has a contrast ratio
+of at least 4.5.
 """
 
 from __future__ import annotations
@@ -25,8 +26,9 @@ LIGHT = {
     "proxy": "#61196F", "on-proxy": "#FFFFFF",
     "dns": "#F7E733", "on-dns": "#1B1F24",
     "alarm": "#C62A00", "on-alarm": "#FFFFFF",
+    "ok": "#15805F", "on-ok": "#FFFFFF",
     "ink": "#1B1F24", "muted": "#57606A", "line": "#838C96", "edge": "#838C96",
-    "paper": "#FFFFFF", "soft": "#F4F6F9", "fill": "#DCE3EC", "room": "#ECEFF4", "rule": "#C9D0D9",
+    "paper": "#FFFFFF", "soft": "#F4F6F9", "fill": "#DCE3EC", "room": "#ECEFF4", "rule": "#D0D6DE",
     "mark": ".28",
 }  # fmt: skip
 
@@ -40,6 +42,7 @@ DARK = {
     "proxy": "#A8509A", "on-proxy": "#FFFFFF",
     "dns": "#FFF04A", "on-dns": "#14171C",
     "alarm": "#D23700", "on-alarm": "#FFFFFF",
+    "ok": "#4CC79B", "on-ok": "#14171C",
     "ink": "#E8EAED", "muted": "#A6AEB9", "line": "#66707D", "edge": "#66707D",
     "paper": "#14171C", "soft": "#1C2027", "fill": "#3A424E", "room": "#262B34", "rule": "#3A424E",
     "mark": ".34",
@@ -57,7 +60,7 @@ def _blend(color: str, background: str, share: float) -> str:
 
 def _add_shades(theme: dict[str, str], share: float, **deep: str) -> None:
     """Give each color a pale `tint-` for backgrounds and a `deep-` shade for text and lines."""
-    for name in (*ACTORS, "alarm"):
+    for name in (*ACTORS, "alarm", "ok"):
         theme[f"tint-{name}"] = _blend(theme[name], theme["paper"], share)
         theme[f"deep-{name}"] = deep.get(name, theme[name])
 
@@ -71,8 +74,11 @@ _add_shades(
     kubelet="#087299",
     dns="#7A6A00",
     alarm="#BE2800",
+    ok="#127355",
 )
 _add_shades(DARK, 0.16, api="#7FA1FF", controllers="#4CC79B", proxy="#D98FCD", alarm="#FF8A66")
+LIGHT["tint-etcd"] = _blend(LIGHT["etcd"], LIGHT["paper"], 0.17)
+LIGHT["tint-alarm"] = _blend(LIGHT["alarm"], LIGHT["paper"], 0.07)
 LIGHT["tint-dns"] = _blend(LIGHT["dns"], LIGHT["paper"], 0.24)
 
 # Workloads have a light and a dark color each (see workload_colors.py). None is red, which marks
@@ -88,7 +94,7 @@ _WORKLOAD_COLORS = {
 }  # fmt: skip
 *WORKLOAD_TONES, SYSTEM_TONE = _WORKLOAD_COLORS
 # The colors that have `on-`, `tint-` and `deep-` shades.
-SHADED = frozenset((*ACTORS, "alarm", *_WORKLOAD_COLORS))
+SHADED = frozenset((*ACTORS, "alarm", "ok", *_WORKLOAD_COLORS))
 
 
 def _add_workload_colors() -> None:

@@ -18,14 +18,14 @@ from kubelab.views.core.evidence import Fact, describe_source
 from kubelab.views.core.fonts import MONO
 from kubelab.views.core.palette import LIGHT, get_color_var, resolve_colors
 
-# A JupyterLab cell on a laptop shows about 830 x 520 px. This is what remains for the picture next
-# to the controls and the sentence.
-WIDTH, HEIGHT = 800, 424
+# A JupyterLab cell on a laptop shows about 830 x 560 px. This is what remains for the picture
+# between the headline and the time track.
+WIDTH, HEIGHT = 800, 330
 # A row of inputs, or of tabs, takes this much of the picture's height.
 ROW_HEIGHT = 36
 # Below this width, a view stacks its panels and may be as tall as it needs to be.
 STACK_BELOW = 720
-MIN_FONT_SIZE = 11
+MIN_FONT_SIZE = 12
 # A tooltip names at most this many sources.
 MAX_SOURCES = 4
 # The maximum number of differences to highlight between a view and its fork.
@@ -401,6 +401,6 @@ def draw_text(
     place = f' text-anchor="{anchor}"' if anchor != "start" else ""
     return (
         f'<text x="{format_number(x)}" y="{format_number(y)}" '
-        f'font-size="{format_number(size)}"{weight}{place} '
+        f'font-size="{format_number(max(size, MIN_FONT_SIZE))}"{weight}{place} '
         f'fill="{get_color_var(fill)}">{escape_text(words)}</text>'
     )

@@ -22,8 +22,7 @@ def draw_disc(x: float, y: float, actor: str, r: float = 5) -> str:
     """Draw a dot in an actor's color."""
     return (
         f'<circle cx="{format_number(x)}" cy="{format_number(y)}" r="{format_number(r)}" '
-        f'fill="{get_color_var(actor)}" '
-        f'stroke="{get_color_var("ink")}" stroke-width="1.5"/>'
+        f'fill="{get_color_var(diagram.get_deep_shade(actor))}"/>'
     )
 
 
@@ -48,12 +47,7 @@ def draw_chip(
 
 def draw_cross(x: float, y: float, r: float = 5) -> str:
     """Draw the cross that marks something as failed, rejected or stopped."""
-    n = format_number
-    return draw_path(
-        f"M{n(x - r)} {n(y - r)}L{n(x + r)} {n(y + r)}M{n(x + r)} {n(y - r)}L{n(x - r)} {n(y + r)}",
-        stroke="alarm",
-        width=2.5,
-    )
+    return diagram.draw_verdict(x, y, passed=False, r=r * 1.6)
 
 
 # For each state of a pod, the style of its heptagon and its entry in the legend.
@@ -75,12 +69,12 @@ def get_pod_symbol(state: str, status: str) -> str:
     return "made" if state == "working" and status not in ("Running", "NotReady") else state
 
 
-def draw_pod(state: str, r: float = 16, tone: str = "api") -> str:
-    """Draw a pod as a heptagon around the origin, with a mark that shows its state."""
+def draw_pod(state: str, r: float = 16, tone: str = "api", name: str = "") -> str:
+    """Draw a pod as a heptagon around the origin, with its `name` or a mark for its state."""
     tones = {"failed": "alarm", "leaving": "muted", "unknown": "muted", "stopped": "muted"}
-    kind = "Pod" if state in ("ready", "waiting") else ""
+    name = name if state in ("ready", "waiting", "made", "unreported") else ""
     body = diagram.draw_heptagon(
-        0, 0, kind, r=r, tone=tones.get(state, tone), style=POD_STATES[state][0]
+        0, 0, name, r=r, tone=tones.get(state, tone), style=POD_STATES[state][0]
     )
     k = r * 0.375
     if state == "failed":

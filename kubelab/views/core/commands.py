@@ -14,9 +14,10 @@ from kubelab.views.core import actions, by_chapter, images
 from kubelab.views.core.arguments import Misuse
 from kubelab.views.core.controls import messages
 from kubelab.views.core.controls.control import Control, join_command
-from kubelab.views.core.kind import BY_CHAPTER
+from kubelab.views.core.kind import BY_CHAPTER, SWEEP
 
 if TYPE_CHECKING:
+    from kubelab.views.core.view import View
     from kubelab.views.core.widget import LiveView
 
 Content = dict[str, Any]
@@ -146,15 +147,32 @@ def _on_leave(live: LiveView, content: Content) -> None:
 
 
 def _on_finish(live: LiveView, content: Content) -> None:
-    """Step toward the end of the story. While a search is under way, the page asks again."""
-    view = live.view
+    """Go toward the end of the story. While a search is under way, the page asks again."""
+    view, by = live.view, live.view.by
+    if by == SWEEP or view.game is not None:
+        view.step()
+        return
+    view.by = BY_CHAPTER if view.kind.has_chapters else by
+    try:
+        if view.kind.has_chapters and not view.kind.stages:
+            _finish_story(view)
+        elif view.is_past and by_chapter.locate(view)[0]:
+            view.go_to_chapter(-1)
+        else:
+            # A view with an action of its own has nothing to finish until that has run.
+            view.step(0 if view.stops.ids else 1).settle()
+    finally:
+        view.by = by
+    live.reply["resume"] = "finish"
+
+
+def _finish_story(view: View) -> None:
     for _ in range(MAX_SKIPPED_CHAPTERS):
         view.step()
         chapters, index = by_chapter.locate(view)
         if view.searched or view.alert or ENDING in [one.kind for one in chapters[index:][:1]]:
             break
     view.alert = "" if view.alert == by_chapter.THE_END else view.alert
-    live.reply["resume"] = "finish"
 
 
 def _on_stroke(live: LiveView, content: Content) -> None:
@@ -192,7 +210,7 @@ def _on_side_by_side(live: LiveView, content: Content) -> None:
 
     if live.view.origin is None:
         raise Misuse(
-            "this view does not show a fork; choose 'What if: fork from here' in its menu first"
+            "this view does not show a fork; choose 'Fork the cluster from here' in its menu first"
         )
     live.show_result(side_by_side(live.view.origin.cluster, live.view.cluster))
 

@@ -32,20 +32,6 @@ WIDTHS = (340, WIDTH, 1200)
 # Printed frames are drawn at the width of the page, so that the smallest text stays readable.
 PRINT_WIDTH = WIDTH
 
-# Buttons that need a Python kernel are hidden in a recording.
-HIDDEN_BUTTONS = (
-    "Run 10 s",
-    "Settle",
-    "Fork: what if",
-    "Rewind here",
-    "Story",
-    "Skip to the end of the story",
-    "Compare from here",
-    "Run until the condition is true",
-    "Pin this view where it is",
-    "Dock this view beside the notebook",
-)
-
 
 def iter_states(view: View, steps: int) -> Iterator[dict[str, Any]]:
     """Yield the view's state for each part of its most recent stops, and then restore its
@@ -90,8 +76,7 @@ def export_page(view: View, path: str | Path | None = None, *, steps: int = DEFA
     """
     records = record_view(view, steps=steps)
     title = escape(records[0]["steps"][-1][1]["head"]["title"])
-    hidden = ",".join(f'.kl button[aria-label="{name}"]' for name in HIDDEN_BUTTONS)
-    css = files.load_stylesheet() + f"{hidden},.kl-line:has(.kl-save){{display:none}}"
+    css = files.load_stylesheet()
     data = json.dumps(records, separators=(",", ":")).replace("<", "\\u003c")
     text = (
         f'<!DOCTYPE html>\n<html lang="en"><head><meta charset="utf-8"><title>{title}</title>'
@@ -156,7 +141,7 @@ def record_states(states: list[dict[str, Any]], by: str) -> list[list[Any]]:
             "console": None,
             "searching": False,
             "hint": "",
-            "summary": False,
+            "is_recording": True,
             # Other recordings begin in the middle of a story, so they get a slider.
             "chapters": state["head"]["chapters"] if by == BY_CHAPTER else None,
             "walk": {

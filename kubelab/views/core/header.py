@@ -42,7 +42,7 @@ def build_header(view: View, frame: dict[str, Any], words: Words) -> dict[str, A
         "position": stops.count_stops_until(cursor.focus),
         "stops": len(stops.ids),
         "walk": None if kind.has_chapters else build_progress_bar(view),
-        "chapters": headline.build_strip(view) if kind.has_chapters else None,
+        "chapters": headline.build_track(view) if kind.has_chapters else None,
         "summary": cursor.shows == STATE,
         "is_step": cursor.shows == STEP,
         "between_steps": view.is_between_steps,
@@ -87,6 +87,7 @@ def build_header(view: View, frame: dict[str, Any], words: Words) -> dict[str, A
             why = sentence["why"]
             parts = (why, traffic) if headline.find_wait(view) else (traffic, why)
             sentence["why"] = " ".join(parts).strip()
+    out["headline"] = headline.color_sentence(out["sentence"])
     game = view.game.to_json() if view.game is not None else {}
     return {**out, "question": None, "verdict": None, "score": "", **game}
 

@@ -1,7 +1,9 @@
-"""The sentence, the countdown and the chapter strip for a frame that is more than one step."""
+"""The sentence, the countdown and the time track for a frame that is more than one step."""
 
 from __future__ import annotations
 
+import re
+from collections.abc import Mapping
 from typing import TYPE_CHECKING
 
 from kubelab.explain.chapter import CHAPTER, ENDING, STEP, WAIT, Chapter
@@ -10,7 +12,7 @@ from kubelab.explain.outages import find_last_link_change, list_faults_until
 from kubelab.explain.sentences import to_lower, to_upper
 from kubelab.explain.story import get_story
 from kubelab.explain.summary import summarize
-from kubelab.explain.titles import MAX_REASON_LENGTH
+from kubelab.explain.titles import DETAILS, MAX_REASON_LENGTH
 from kubelab.explain.waits import Wait, format_duration
 from kubelab.sim.kernel import SECOND
 from kubelab.views.core import by_chapter
@@ -23,6 +25,37 @@ if TYPE_CHECKING:
 
 # Marks a step that falls within a chapter, but does not lead to what the chapter's title tells.
 MEANWHILE = "(meanwhile, another step)"
+# Requests are counted once a second, so failures that are this close form one period.
+MAX_FAILURE_GAP_SECONDS = 2.5
+
+# A sentence's subject takes its actor's color, and an opening clause that reports a failure is red.
+SUBJECT = re.compile(
+    r"(?:The |An? )?(?:(?P<scheduler>scheduler)|(?P<api>API server)|(?P<etcd>etcd(?:-\d+)?)"
+    r"|(?P<kubelet>kubelets?|containerd|(?:container )?runtime)|(?P<proxy>kube-proxy)"
+    r"|(?P<dns>CoreDNS|resolver)|(?P<controllers>controller manager|garbage collector"
+    r"|(?:[\w-]+ ){0,2}(?:controller|autoscaler)|HorizontalPodAutoscaler))(?= )"
+)
+FAILURE = re.compile(
+    r"Stuck\b|(?!No |None |You |If |When |Because )(?:[\w%/.-]+ ){1,6}?"
+    r"(?:fails?|failed|times? out|(?:is|are) (?:lost|not found|refused|stuck)|stays? Pending)"
+    r"(?=[,.:;]| because| with)"
+)
+
+
+def color_sentence(sentence: Mapping[str, str]) -> list[list[tuple[str, str]]]:
+    """Split what happened, and its reason, into spans of text with their color roles."""
+    what, why = sentence["what"], sentence["why"]
+    spans = _color_failure(what)
+    if len(spans) == 1 and (subject := SUBJECT.match(what)):
+        actor = str(subject.lastgroup)
+        before, after = what[: subject.start(actor)], what[subject.end() :]
+        spans = [(before, ""), (subject[actor], actor), (after, "")]
+    return [spans, _color_failure(why)]
+
+
+def _color_failure(text: str) -> list[tuple[str, str]]:
+    failure = FAILURE.match(text)
+    return [(failure[0], "alarm"), (text[failure.end() :], "")] if failure else [(text, "")]
 
 
 def find_wait(view: View) -> Wait | None:
@@ -85,7 +118,7 @@ def describe_later_fault(view: View) -> str:
     return f"After this step, {to_lower(cluster.tell(cluster.trace[last - 1]))}"
 
 
-def build_strip(view: View) -> dict[str, object]:
+def build_track(view: View) -> dict[str, object]:
     """Return the chapters for the page, and the view's progress through the current one."""
     chapters, index = by_chapter.locate(view)
     cursor, progress, note = view.cursor, 1.0, ""
@@ -106,17 +139,49 @@ def build_strip(view: View) -> dict[str, object]:
             progress = passed_ns / (chapter.wait.until_ns - chapter.wait.since_ns)
         elif cursor.shows == STEP and (steps := _count_steps(view, chapter, chapter.end)) > 1:
             done = min(_count_steps(view, chapter, cursor.focus), steps)
-            progress, note = done / steps, f"{done}/{steps}"
+            progress, note = done / steps, f"step {done} of {steps}"
         if cursor.shows == STEP and cursor.focus and chapter.events and not view.kind.stages:
             if not is_part_of(view.cluster.trace, cursor.focus, chapter):
                 note = MEANWHILE
+    now_ns = get_time_ns(view.cluster.trace, cursor)
+    start_ns = chapters[0].ns if chapters else now_ns
+    last_event = max([cursor.event, *(one.end for one in chapters)])
+    failures = [] if view.kind.stages else _list_failures(view, start_ns, last_event)
+    failed_ns = round(sum(end - start for start, end in failures) * SECOND)
     return {
-        "items": [[one.label, one.title, one.kind, one.start] for one in chapters],
+        "items": [_describe_stop(one, start_ns) for one in chapters],
+        "now": (now_ns - start_ns) / SECOND,
+        "failures": failures,
+        "failing": f"requests fail for {format_duration(failed_ns)}",
         "at": index,
         "progress": round(progress, 3),
         "note": note,
         "open": not view.kind.stages and not (chapters and chapters[-1].kind == ENDING),
     }
+
+
+def _describe_stop(chapter: Chapter, start_ns: int) -> list[object]:
+    """Return a chapter for the track, with its time and with how much it deserves a label."""
+    label = chapter.label
+    if chapter.kind == WAIT and (wait := chapter.wait):
+        label = f"{format_duration(wait.until_ns - wait.since_ns)}: {wait.timer.label}"
+    weight = DETAILS.index(label) if label in DETAILS else len(DETAILS)
+    seconds = (chapter.ns - start_ns) / SECOND
+    return [label, chapter.title, chapter.kind, chapter.start, seconds, weight]
+
+
+def _list_failures(view: View, start_ns: int, last_event: int) -> list[list[float]]:
+    """Return the periods in which requests failed, in seconds since the start of the story."""
+    trace, periods = view.cluster.trace, list[list[float]]()
+    loads = getattr(view.cluster.world.components.get("load"), "loads", {}).values()
+    seconds = (second for load in loads for second in load.recorder.seconds if second.failures)
+    for event in sorted(one.event for one in seconds if trace.begins < one.event <= last_event):
+        end = (trace[event - 1].ns - start_ns) / SECOND
+        if periods and end - periods[-1][1] < MAX_FAILURE_GAP_SECONDS:
+            periods[-1][1] = end
+        elif end > 0:
+            periods.append([max(end - 1, 0), end])
+    return periods
 
 
 def _count_steps(view: View, chapter: Chapter, until: int) -> int:

@@ -35,7 +35,6 @@ from kubelab.views.core.navigation import Navigation
 from kubelab.views.core.nesting import Nesting
 from kubelab.views.core.picture import WIDTH, Picture, find_changed_keys, find_removed_labels
 from kubelab.views.core.quiz import NEXT_ACTOR_QUIZ, QuizSession
-from kubelab.views.core.shapes import build_legend
 from kubelab.views.core.words import Words, mark_changed_cells, plural
 from kubelab.views.core.workload_colors import inherit_colors
 
@@ -481,7 +480,7 @@ class View(Navigation, Nesting, PublicApi):
             frame = frame or self.frame
             picture, words = self._render(frame)
             picture.alt = words.alt
-            top = header.build_header(self, frame, words) | {"legend": build_legend(picture.shapes)}
+            top = header.build_header(self, frame, words)
             top |= dispatch.describe_controls(self, frame, picture)
             if self.origin is not None:
                 top |= {

@@ -83,9 +83,6 @@ export function placePanel(root, parts) {
 }
 // If the details are below the picture, scroll to them as long as the picture remains visible.
 export function revealPanel(box, holder) {
-  const item = holder.querySelector(".kl-selected")?.getBoundingClientRect();
-  if (item)
-    holder.scrollTop += Math.max(item.bottom + 6 - holder.getBoundingClientRect().bottom, 0);
   const tall = box.getBoundingClientRect().bottom - holder.getBoundingClientRect().top;
   if (tall < window.innerHeight) box.scrollIntoView({ block: "nearest" });
 }

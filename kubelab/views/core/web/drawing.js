@@ -104,7 +104,6 @@ export function drawing(send) {
     const anew = before?.width !== after.width;
     if (anew) svg.dataset.anew = "true";
     svg.setAttribute("viewBox", `0 0 ${after.width} ${after.height}`);
-    svg.style.setProperty("--high", `${after.height}px`);
     svg.style.setProperty("--wide", `${after.width}px`);
     svg.setAttribute("role", "group");
     svg.setAttribute("aria-label", after.head.alt);

@@ -9,13 +9,14 @@ const SPEEDS = [0.25, 0.5, 1, 2, 4, 8];
 
 export function createPlayback(send) {
   let timer = null,
-    lastTick = 0;
+    lastTick = 0,
+    playing = false;
   const speed = make(
     "select",
-    { "aria-label": "Speed", title: "Speed", hidden: "" },
+    { "aria-label": "Speed" },
     ...SPEEDS.map((value) => make("option", { value, text: `${value}×`, selected: value === 1 })),
   );
-  const isPlaying = () => !speed.hidden;
+  const isPlaying = () => playing;
   const getSpeed = () => (isPlaying() ? Number(speed.value) : 1);
   function tick() {
     const now = performance.now();
@@ -23,11 +24,11 @@ export function createPlayback(send) {
     lastTick = now;
     send({ command: "tick", seconds: (ms / 1000) * getSpeed() });
   }
-  function setPlaying(playing) {
+  function setPlaying(wanted) {
     clearTimeout(timer);
     lastTick = 0;
-    speed.hidden = !playing;
-    control.textContent = playing ? "Pause" : "Play";
+    playing = wanted;
+    control.ariaLabel = control.title = playing ? "Pause" : "Play";
   }
   function toggle() {
     setPlaying(!isPlaying());
@@ -45,6 +46,6 @@ export function createPlayback(send) {
       timer = setTimeout(tick, head.between_steps ? FRAME_MS : LINGER_MS / getSpeed());
     }
   }
-  const control = button("Play", toggle, { class: "kl-play" });
+  const control = button("", toggle, { class: "kl-play", "aria-label": "Play", title: "Play" });
   return { control, speed, toggle, setPlaying, getSpeed, onPicture };
 }

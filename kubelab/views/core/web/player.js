@@ -30,6 +30,7 @@ export function recorded(records, first = false) {
     back: () => at - 1,
     first: () => 0,
     now: () => record.frames.length - 1,
+    finish: () => record.frames.length - 1,
     scrub: (m) => m.position - 1,
     jump: (m) => record.frames.findIndex((f) => f.land.head.focus === m.event),
   };

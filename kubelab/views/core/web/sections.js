@@ -3,12 +3,12 @@
 import { chain, effects, passed, reasons } from "./causes.js";
 import { facts, placePanel, revealPanel } from "./details.js";
 import { button, make, put, table } from "./dom.js";
-import { help, legend } from "./help.js";
-import { showSentence } from "./sentence.js";
+import { help } from "./help.js";
+import { fitHeadline, showSentence } from "./sentence.js";
 import { createTabs } from "./tabs.js";
 import { createTermTip, listTerms } from "./terms.js";
 
-export function buildSections({ root, parts, send }) {
+export function buildSections({ root, parts, open, send, toggle }) {
   parts.holder = make("div", { class: "kl-drawing", tabindex: "-1" }, parts.stage.svg);
   parts.tabs = createTabs(send);
   const { rows, below, undoHolder, refusal } = parts.controls;
@@ -20,7 +20,8 @@ export function buildSections({ root, parts, send }) {
     undoHolder,
   );
   parts.since = make("div", { class: "kl-since", role: "status", hidden: "" });
-  parts.playback.speed.after(parts.quiz.note, parts.since);
+  parts.tools.bar.append(parts.quiz.note);
+  parts.tools.own.append(rows.top, rows.bar);
   parts.sentence = make("div", { class: "kl-sentence", "aria-live": "polite", role: "status" });
   parts.alert = make("div", { class: "kl-alert", role: "alert" });
   for (const name of ["help", "facts", "why", "passed"])
@@ -28,18 +29,31 @@ export function buildSections({ root, parts, send }) {
   parts.story = make("pre", { class: "kl-story", tabindex: "0", hidden: "" });
   parts.tables = make("div", { class: "kl-tables" });
   parts.terms = createTermTip(root, [parts.sentence, parts.holder]);
-  root.append(
-    parts.header,
-    parts.tools.bar,
+  parts.headline = make(
+    "div",
+    { class: "kl-headline" },
     parts.quiz.box,
     parts.sentence,
     parts.alert,
-    rows.top,
+    parts.since,
+  );
+  parts.closer = button("Close", () => {
+    parts.story.hidden = parts.closer.hidden = true;
+    for (const name of ["why", "table"]) if (open[name]) toggle(name);
+    root.focus({ preventScroll: true });
+  });
+  parts.closer.className = "kl-closer";
+  root.append(
+    parts.header,
+    parts.tools.more,
+    parts.headline,
     parts.holder,
     parts.help,
+    parts.tools.bar,
     below,
     refusal.box,
     parts.facts,
+    parts.closer,
     parts.why,
     parts.passed,
     parts.story,
@@ -71,8 +85,6 @@ export function showSections({ root, parts, open, send, toggle, sizing }, head, 
   parts.quiz.show({ ...head, projector: large() }, open.revealed);
   parts.tabs.show(head);
   parts.header.hidden = !head.tabs;
-  if (head.tabs && parts.tools.place.parentNode !== parts.header)
-    parts.tabs.box.after(parts.tools.place);
   parts.since.hidden = !head.since;
   put(
     parts.since,
@@ -88,8 +100,10 @@ export function showSections({ root, parts, open, send, toggle, sizing }, head, 
   parts.sentence.ariaBusy = head.between_steps ? "true" : null;
   showSentence(parts.sentence, head);
   if (parts.alert.textContent !== head.alert) parts.alert.textContent = head.alert;
+  fitHeadline(parts.headline);
+  parts.closer.hidden = !open.why && !open.table && parts.story.hidden;
   if (root.dataset.focus !== String(head.focus)) parts.terms.hide();
-  put(parts.help, ...(open.help ? [...legend(head), ...help(), ...listTerms(root)] : []));
+  put(parts.help, ...(open.help ? [...help(), ...listTerms(root)] : []));
   refill(parts.why, open.why && [head.crumbs, head.chain, head.followed], () => [
     chain(send, head.crumbs),
     reasons(send, head.chain),
@@ -118,7 +132,6 @@ export function showSections({ root, parts, open, send, toggle, sizing }, head, 
     facts(send, head.selected, close),
   ]);
   parts.facts.hidden = !open.details;
-  sizing.limitHeight();
   placePanel(root, parts);
   if (asked && open.details) revealPanel(parts.facts, parts.holder);
   Object.assign(root.dataset, {
@@ -128,6 +141,8 @@ export function showSections({ root, parts, open, send, toggle, sizing }, head, 
     time: head.clock,
     revision: head.revision ?? "",
     mode: head.mode,
+    preview: Boolean(head.preview),
+    recording: Boolean(head.is_recording),
     stops: head.stops,
     part: head.part,
   });

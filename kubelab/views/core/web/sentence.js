@@ -1,34 +1,31 @@
-// The headline above the picture.
+// The headline above the picture: what happened, and why.
 
-import { dot, make } from "./dom.js";
+import { make } from "./dom.js";
 import { markTerms } from "./terms.js";
 
-// What happened and why, preceded by a dot in the actor's color.
-function sentence(head) {
-  const said = head.sentence;
-  const part = head.parts > 1 && head.by !== "chapter" ? ` (${head.part} of ${head.parts})` : "";
-  return [
-    make(
-      "p",
-      { class: "kl-what" },
-      ...(said.actor && head.focus && head.is_step ? [dot(said.actor)] : []),
-      make("span", {}, ...markTerms(said.what)),
-      make("span", { class: "kl-muted", text: part }),
-    ),
-    make("p", { class: "kl-because" }, ...markTerms(said.why)),
-  ];
+function colorSpans(spans) {
+  return spans.flatMap(([text, tone]) =>
+    tone
+      ? make("b", { style: `color: var(--kl-deep-${tone})` }, ...markTerms(text))
+      : markTerms(text),
+  );
 }
 
 export function showSentence(box, head) {
-  box.dataset.step = String(head.is_step);
-  box.replaceChildren(...sentence(head));
-  // Use the largest style in which the text fits, so that the picture stays where it is.
+  const [what, why] = head.headline;
+  const part = head.parts > 1 && head.by !== "chapter" ? ` (${head.part} of ${head.parts})` : "";
+  box.replaceChildren(
+    make("p", { class: "kl-what" }, ...colorSpans(what), make("small", { text: part })),
+    make("p", { class: "kl-because" }, ...colorSpans(why)),
+  );
+}
+
+// Use the largest style in which the text fits, so that the picture stays where it is.
+export function fitHeadline(box) {
   const reserved = parseFloat(getComputedStyle(box).minHeight);
   for (const size of ["large", "medium", "small"]) {
     box.dataset.size = size;
-    const headline = box.firstChild;
-    const wraps = headline.offsetHeight > 1.5 * parseFloat(getComputedStyle(headline).lineHeight);
-    if (box.offsetHeight <= reserved + 1 && !(wraps && size === "large")) break;
+    if (box.offsetHeight <= reserved + 1) return;
   }
   // Keep the height of the longest sentence, so that the picture does not move back up.
   box.style.minHeight = `${box.offsetHeight}px`;

@@ -1,12 +1,13 @@
-// Fit a view to its cell, or enlarge it for a projector.
+// Fit a view to its cell, and enlarge it for a wide window or a projector.
 
-// Widths are rounded down to a multiple of STEP_PX. Projector mode enlarges a narrower picture.
+// Widths are rounded down to a multiple of STEP_PX.
 const STEP_PX = 10,
   NARROWEST = 340,
-  SHORTEST = 520,
-  LARGER = 1.5,
-  SMALL_PROJECTOR_PX = 1000,
-  UNSTACKED_PX = 720;
+  USUAL_PX = 800,
+  WIDEST = 1240;
+// The height of the rows that grow (the headline, the picture and the track), and of the others.
+const GROWING_PX = 478,
+  FIXED_PX = 80;
 
 // `large` returns whether projector mode is on.
 export function createSizing({ root, parts, send }, large) {
@@ -16,57 +17,40 @@ export function createSizing({ root, parts, send }, large) {
     if (wanted) root.requestFullscreen?.().catch(() => {});
     else if (document.fullscreenElement === root) document.exitFullscreen?.();
   };
-  // A notebook cell on a laptop has no room to enlarge the view, so it offers full screen instead.
-  const isCramped = () =>
-    document.fullscreenElement !== root &&
-    parts.holder.clientWidth >= UNSTACKED_PX &&
-    parts.holder.clientWidth < SMALL_PROJECTOR_PX;
-  // The kernel draws the picture to fit the available width.
-  const room = () => {
-    const available = parts.holder.clientWidth;
-    // On a small projector, enlarge a little less if that keeps the panels side by side.
-    const least = available >= UNSTACKED_PX ? UNSTACKED_PX : 0;
-    const px = large() && !isCramped() ? Math.max(available / LARGER, least) : available;
-    return px ? Math.max(Math.floor(px / STEP_PX) * STEP_PX, NARROWEST) : 0;
-  };
+  // Enlarge the view as far as it fits, and return the width at which the kernel should draw.
   const scale = () => {
-    if (large() && !isCramped()) root.dataset.projector = "true";
+    if (large()) root.dataset.projector = "true";
     else delete root.dataset.projector;
-    parts.tools.fullScreen.hidden = !large() || !isCramped();
     // JupyterLab's menus and tabs take a part of the window.
     const pane = document.fullscreenElement ? null : root.closest(".jp-WindowedPanel-outer");
-    root.style.setProperty("--screen", pane ? `${pane.clientHeight - 16}px` : "100vh");
-  };
-  // Measure the rows around the picture. A form and the output only make the view longer.
-  const limitHeight = () => {
-    const { below } = parts.controls;
-    if (below.querySelector("[data-form], .kl-console > [aria-expanded=true]")) return;
-    const around = parts.holder.offsetTop + below.offsetHeight + 13;
-    root.style.setProperty("--around", `${around}px`);
-    const screen = parseFloat(
-      root.style.getPropertyValue("--screen").replace("100vh", innerHeight),
-    );
-    const height = around - 2 + parts.stage.svg.clientHeight;
-    const hasConsole = below.querySelector(".kl-console:not([hidden])") !== null;
-    root.toggleAttribute("data-short", hasConsole && height > Math.max(screen, SHORTEST));
+    const height = pane ? pane.clientHeight - 16 : innerHeight;
+    const width = parts.holder.clientWidth;
+    const zoom = Math.max(Math.min(width / USUAL_PX, (height - FIXED_PX) / GROWING_PX), 1);
+    root.style.setProperty("--zoom", zoom);
+    parts.tools.fullScreen.hidden = !large() || !pane;
+    const drawn = Math.floor(Math.round(width / zoom) / STEP_PX) * STEP_PX;
+    return width && Math.min(Math.max(drawn, NARROWEST), WIDEST);
   };
   const fit = () => {
-    scale();
-    const width = room();
-    if (!width || width === measured) return;
-    measured = width;
-    parts.sentence.style.minHeight = "";
+    const width = scale();
+    const size = width && `${width} of ${parts.holder.clientWidth}`;
+    if (!size || size === measured) return;
+    measured = size;
+    parts.headline.style.minHeight = "";
     send({ command: "fit", width });
   };
-  const sizes = new ResizeObserver(() =>
-    requestAnimationFrame(() => {
-      if (parts.holder) fit();
-    }),
-  );
+  const onResize = () => requestAnimationFrame(() => parts.holder && fit());
+  const sizes = new ResizeObserver(onResize);
   const start = () => {
-    measured = room();
-    send({ command: "here", width: measured });
+    const width = scale();
+    measured = width && `${width} of ${parts.holder.clientWidth}`;
+    send({ command: "here", width });
     sizes.observe(parts.holder);
+    addEventListener("resize", onResize);
   };
-  return { large, screen, room, scale, limitHeight, fit, start, stop: () => sizes.disconnect() };
+  const stop = () => {
+    sizes.disconnect();
+    removeEventListener("resize", onResize);
+  };
+  return { large, screen, scale, fit, start, stop };
 }

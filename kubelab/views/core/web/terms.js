@@ -1,4 +1,4 @@
-// Explain the glossary's terms wherever a view shows them: on hover, and in the legend.
+// Explain the glossary's terms wherever a view shows them: on hover, and in the help.
 
 import { listen, make } from "./dom.js";
 import { GLOSSARY } from "./glossary.js";
@@ -54,7 +54,7 @@ function defineTerms(terms) {
   });
 }
 
-// The part of the legend that defines every term in the sentence and the picture.
+// The part of the help that defines every term in the sentence and the picture.
 export function listTerms(root) {
   const shown = root.querySelectorAll(".kl-sentence p, .kl-drawing text");
   const terms = [...shown].flatMap((node) => findTerms(node.textContent));

@@ -1,50 +1,78 @@
-// The toolbar and its menu.
+// The row under the picture, with the player and the time track, and the view's one menu.
 
 import { button, entered, listen, make } from "./dom.js";
 import { scrubber } from "./slider.js";
-import { createStrip } from "./strip.js";
+import { createTrack } from "./track.js";
 
-// The view's position: the time, and badges for the past and for a fork.
-function where(head) {
-  const badge = (text) => make("span", { class: "kl-badge", text });
-  const parts = [];
-  if (head.mode === "past") parts.push(badge("past"));
-  if (head.mode === "fork" && !head.can_leave) parts.push(badge("what if"));
-  if (head.preview && !head.can_leave) parts.push(badge("preview"));
-  if (head.searching) parts.push(badge("running…"));
-  if (head.pinned) parts.push(badge("pinned"));
-  parts.push(make("span", { class: "kl-time", text: head.clock, title: head.title }));
-  if (head.projector) parts.push(make("span", { class: "kl-seed", text: `seed ${head.seed}` }));
-  return parts;
-}
+const STEP_SIZES = {
+  message: "One message",
+  decision: "One decision",
+  chapter: "One chapter",
+  outcome: "Until it settles",
+  sweep: "Compare outcomes",
+};
+const REWIND = "Rewind the cluster to here";
 
 export function controls(send, toggle, playback) {
   const tool = (text, label, act, extra = {}) =>
     button(text, act, { "aria-label": label, title: label, ...extra });
-  const back = tool("Back", "Back", () => send({ command: "back" }));
-  const step = tool("Step", "Step", () => send({ command: "step" }), { class: "kl-main" });
-  const finish = tool("End", "Skip to the end of the story", () => send({ command: "finish" }));
-  const leave = button("", () => send({ command: "leave" }), { class: "kl-badge", hidden: "" });
-  const strip = createStrip(send);
-  const zoom = button("", () => send({ command: "zoom" }), { class: "kl-zoom" });
-  const replay = button(
-    "Replay",
-    () => {
-      playback.setPlaying(true);
-      send({ command: "replay" });
-    },
-    { title: "Replay the last action" },
-  );
+  const command = (text, label, name, fields = {}, extra = {}) =>
+    tool(text, label, () => send({ command: name, ...fields }), extra);
+  const panel = (text, label, name) => tool(text, label, () => toggle(name));
+  const line = (...parts) => make("div", { class: "kl-line" }, ...parts);
+  const caption = (text) => make("span", { class: "kl-muted", text });
+  // A recording has no kernel, so it hides what needs one.
+  const live = (node) => {
+    node.dataset.live = "";
+    return node;
+  };
+
+  const track = createTrack(send);
   const walk = scrubber(send);
-  const place = make("span", { class: "kl-place" });
-  const now = tool("Now", "Now", () => send({ command: "now" }));
-  const act = tool("", "", () => send({ command: "act" }), { hidden: "" });
-  const help = tool("?", "Keys", () => toggle("help"), {
-    "aria-expanded": "false",
-    title: "Legend, keys and terms",
+  const place = make("div", { class: "kl-place" });
+  const note = make("span", { class: "kl-muted" });
+  const finish = command("End", "Skip to the end of the story", "finish");
+  const now = command("In the past · Go to now", "Now", "now", {}, { class: "kl-return" });
+  const leave = button("", () => send({ command: "leave" }), { class: "kl-return" });
+  const fullScreen = panel("Full screen", "Full screen", "fullScreen");
+  const player = make(
+    "div",
+    { class: "kl-player" },
+    place,
+    line(
+      command("‹", "Back", "back"),
+      command("Step", "Step", "step", {}, { class: "kl-main" }),
+      playback.control,
+      finish,
+    ),
+    make("div", { class: "kl-status" }, now, leave, fullScreen, note),
+  );
+  const bar = make(
+    "div",
+    { class: "kl-bar", role: "toolbar", "aria-label": "Stepping" },
+    player,
+    track.box,
+    walk.box,
+  );
+
+  const act = command("", "", "act");
+  const why = panel("Why? Show the causes", "Why?", "why");
+  const words = panel("Show as a table", "Table", "table");
+  const details = panel("Details of the selection", "Details of the selected item", "details");
+  const help = panel("Keys and terms", "Keys", "help");
+  const projector = panel("Projector mode", "Projector", "projector");
+  const timeline = command("Show the timeline", "Timeline", "select", {
+    kind: "tab",
+    name: "timeline",
+  });
+  const versus = command("Show both side by side", "Side by side", "side_by_side");
+  const pin = command("", "Pin this view where it is", "pin");
+  const replay = tool("Replay this story", "Replay", () => {
+    playback.setPlaying(true);
+    send({ command: "replay" });
   });
   const by = make("select", {
-    "aria-label": "Step by",
+    "aria-label": "Step size",
     onchange: (e) => send({ command: "climb", by: e.target.value }),
   });
   const until = make("input", {
@@ -52,148 +80,99 @@ export function controls(send, toggle, playback) {
     "aria-label": "Run until",
     placeholder: "pod/web condition=Ready",
   });
-  const rewind = tool("Rewind the cluster to here", "Rewind here", () => {
+  const runUntil = () => send({ command: "until", text: until.value });
+  entered(until, runUntil);
+  const confirmRewind = (isAsking) => {
+    rewind.dataset.sure = isAsking ? "yes" : "";
+    rewind.textContent = isAsking ? "Click again to discard what follows" : REWIND;
+  };
+  const rewind = tool(REWIND, "Rewind here", () => {
     if (rewind.dataset.sure) send({ command: "rewind" });
-    rewind.dataset.sure = rewind.dataset.sure ? "" : "yes";
-    rewind.textContent = rewind.dataset.sure
-      ? "Click again to discard all later events"
-      : "Rewind the cluster to here";
-  });
-  const why = tool("Why? Show the causes", "Why?", () => toggle("why"), {
-    "aria-expanded": "false",
-  });
-  const words = tool("Show as a table", "Table", () => toggle("table"), {
-    "aria-expanded": "false",
-  });
-  const pin = tool("Pin this view", "Pin this view where it is", () => send({ command: "pin" }), {
-    "aria-pressed": "false",
-  });
-  const projector = tool("Projector mode", "Projector", () => toggle("projector"), {
-    "aria-pressed": "false",
+    confirmRewind(!rewind.dataset.sure);
   });
   const save = (text, format) =>
-    tool(
-      text,
-      `Save as ${text}`,
-      (event) => {
-        const dark = getComputedStyle(event.target).getPropertyValue("--kl-dark") === "1";
-        send({ command: "save", format, dark });
-      },
-      { class: "kl-save" },
-    );
-  const versus = tool("Side by side", "Side by side", () => send({ command: "side_by_side" }), {
-    hidden: "",
-  });
-  const details = tool("Details", "Details of the selected item", () => toggle("details"), {
-    hidden: "",
-  });
-  const fullScreen = tool("Full screen", "Full screen", () => toggle("fullScreen"), { hidden: "" });
-  const line = (...parts) => make("div", { class: "kl-line" }, ...parts);
+    tool(text, `Save as ${text}`, (event) => {
+      const dark = getComputedStyle(event.target).getPropertyValue("--kl-dark") === "1";
+      send({ command: "save", format, dark });
+    });
+  const group = (name, ...items) => make("section", {}, make("b", { text: name }), ...items);
+  const own = make("div", { class: "kl-own" }, act);
   const list = make(
     "div",
     { class: "kl-menu", role: "group", "aria-label": "More tools" },
-    why,
-    words,
-    make("hr"),
-    line(make("span", { text: "Step by" }), by),
-    line(
-      tool("First", "First", () => send({ command: "first" })),
-      tool("My last action", "My last action", () => send({ command: "mine" })),
+    own,
+    group(
+      "Time",
+      live(line(caption("Step size"), by)),
+      line(caption("Speed"), playback.speed),
+      replay,
+      command("Go to the beginning", "First", "first"),
+      live(command("Go to my last action", "My last action", "mine")),
+      live(command("Run for 10 s", "Run 10 s", "run", { seconds: 10 })),
+      live(command("Run until it settles", "Settle", "settle")),
+      live(line(until, tool("Run", "Run until the condition is true", runUntil))),
+      live(rewind),
     ),
-    line(
-      tool("Run 10 s", "Run 10 s", () => send({ command: "run", seconds: 10 })),
-      tool("Settle", "Settle", () => send({ command: "settle" })),
+    group(
+      "Explain",
+      why,
+      live(command("Show the causes as text", "Story", "story")),
+      words,
+      details,
+      timeline,
+      live(command("Compare with this moment", "Compare from here", "compare", { on: true })),
+      live(command("Fork the cluster from here", "Fork: what if", "fork")),
+      versus,
+      help,
     ),
-    line(
-      until,
-      tool("Run", "Run until the condition is true", () =>
-        send({ command: "until", text: until.value }),
-      ),
+    group(
+      "Display",
+      projector,
+      live(pin),
+      live(command("Dock beside the notebook", "Dock this view beside the notebook", "dock")),
     ),
-    make("hr"),
-    tool("What if: fork from here", "Fork: what if", () => send({ command: "fork" })),
-    rewind,
-    tool("Compare with this moment", "Compare from here", () =>
-      send({ command: "compare", on: true }),
-    ),
-    tool("Show the story as text", "Story", () => send({ command: "story" })),
-    make("hr"),
-    line(
-      make("span", { text: "Save as" }),
-      save("SVG", "svg"),
-      save("PNG", "png"),
-      save("Animation", "animation"),
-    ),
-    make("hr"),
-    projector,
-    pin,
-    tool("Dock beside the notebook", "Dock this view beside the notebook", () =>
-      send({ command: "dock" }),
-    ),
+    live(group("Save as", save("SVG", "svg"), save("PNG", "png"), save("Animation", "animation"))),
   );
-  entered(until, () => send({ command: "until", text: until.value }));
-  const more = make(
-    "details",
-    { class: "kl-more" },
-    make("summary", { text: "⋯", "aria-label": "More", title: "More" }),
-    list,
-  );
-  // Close the menu when the user chooses an item or clicks elsewhere.
-  listen(list, "click", (event) => {
-    if (event.target.closest("button") && !event.target.dataset.sure) more.open = false;
+  const summary = make("summary", { text: "⋯", "aria-label": "More", title: "More" });
+  const more = make("details", { class: "kl-more" }, summary, list);
+  // Choosing an item closes the menu, but a number may need several clicks.
+  listen(list, "click", ({ target }) => {
+    if (!target.closest("button") || target.dataset.sure || target.closest(".kl-stepper")) return;
+    more.open = false;
+    if (list.contains(document.activeElement)) summary.focus({ preventScroll: true });
   });
-  const bar = make(
-    "div",
-    { class: "kl-bar", role: "toolbar", "aria-label": "Stepping" },
-    back,
-    step,
-    finish,
-    playback.control,
-    playback.speed,
-    strip.box,
-    zoom,
-    walk.box,
-    leave,
-    place,
-    now,
-    replay,
-    act,
-    versus,
-    details,
-    fullScreen,
-    help,
-    more,
-  );
+
   function show(head) {
-    if (by.options.length !== head.rungs.length)
-      by.replaceChildren(...head.rungs.map((text) => make("option", { value: text, text })));
+    if ([...by.options].map((one) => one.value).join() !== head.rungs.join())
+      by.replaceChildren(
+        ...head.rungs.map((value) => make("option", { value, text: STEP_SIZES[value] })),
+      );
     by.value = head.by;
-    walk.show(head);
     const hasStory = head.chapters?.items.some(([, , kind]) => kind !== "ending");
-    zoom.hidden = !hasStory || head.rungs.length < 2;
-    zoom.textContent = head.by === "chapter" ? "Zoom in" : "Zoom out";
-    zoom.title = head.by === "chapter" ? "Open this chapter into its steps" : "Step by chapter";
-    replay.hidden = !hasStory || !head.summary || head.mode === "past" || head.between_steps;
-    place.replaceChildren(...where(head));
-    finish.hidden = head.by !== "chapter" || !head.is_map || !head.console;
-    leave.hidden = !head.can_leave;
-    leave.textContent = `${head.mode === "fork" ? "what if" : head.preview ? "preview" : "close"} ×`;
-    leave.title = "Return to the view of your own cluster";
-    details.hidden = !head.selected || Boolean(head.controls?.selection);
-    details.title = head.selected?.title ?? "";
-    act.hidden = !head.action;
-    act.textContent = head.action;
-    act.setAttribute("aria-label", head.action || "none");
-    now.hidden = head.mode === "now" || head.mode === "fork";
-    versus.hidden = head.mode !== "fork" || !head.comparable;
+    replay.hidden = !hasStory || head.is_recording;
+    const states = [
+      head.searching && "running…",
+      head.pinned && "pinned",
+      head.projector && `seed ${head.seed}`,
+    ];
+    place.textContent = [head.clock, ...states.filter(Boolean)].join(" · ");
+    const isFork = head.mode === "fork";
+    const left = isFork ? "Leave the fork" : head.preview ? "Leave the preview" : "Close this view";
+    Object.assign(leave, { hidden: !head.can_leave, textContent: left });
+    now.hidden = head.mode !== "past" || head.is_recording;
+    now.textContent = head.can_leave ? "Now" : "In the past · Go to now";
+    const state = isFork ? "This is a fork" : head.preview ? "This is a preview" : "";
+    note.textContent = state || (head.chapters?.note ?? "");
+    details.hidden = !head.selected;
+    timeline.hidden = !head.tabs;
+    Object.assign(act, { hidden: !head.action, textContent: head.action, ariaLabel: head.action });
+    versus.hidden = !isFork || !head.comparable;
     rewind.hidden = head.mode !== "past";
-    if (head.mode !== "past") {
-      rewind.dataset.sure = "";
-      rewind.textContent = "Rewind the cluster to here";
-    }
-    pin.setAttribute("aria-pressed", String(Boolean(head.pinned)));
+    if (rewind.hidden) confirmRewind(false);
+    pin.ariaPressed = String(Boolean(head.pinned));
     pin.textContent = head.pinned ? "Unpin this view" : "Pin this view";
-    strip.show(head);
+    walk.show(head);
+    track.show(head);
   }
-  return { bar, show, place, finish, why, words, more, help, projector, details, fullScreen };
+  return { bar, own, show, finish, why, words, more, help, projector, details, fullScreen };
 }

@@ -65,7 +65,8 @@ export function render({ model, el, signal }) {
       send({ command: "open", name: SENT[name], open: open[name] });
     if (shown) words(shown.head);
     if (name === "projector") fit();
-    if (name === "why" && open.why) parts.why.scrollIntoView({ block: "nearest" });
+    if (["why", "table"].includes(name) && open[name])
+      parts.closer.scrollIntoView({ block: "center" });
   };
   const large = () => open.projector ?? Boolean(shown?.head.projector);
   const playback = createPlayback(send);
@@ -118,7 +119,7 @@ export function render({ model, el, signal }) {
     if (message.update) take(message.update, message.start, message.resume);
     parts.controls.receive(message, isMine);
     if (message.story) {
-      parts.story.hidden = false;
+      parts.story.hidden = parts.closer.hidden = false;
       parts.story.textContent = message.story;
     }
     if (message.download && isMine)

@@ -23,7 +23,7 @@ from html import unescape
 from kubelab.views.core.changes import flatten_value
 from kubelab.views.core.desk import get_desk
 from kubelab.views.core.evidence import OPERATIONS, describe_source
-from kubelab.views.core.picture import HEIGHT, MIN_FONT_SIZE, ROW_HEIGHT, STACK_BELOW
+from kubelab.views.core.picture import HEIGHT, MIN_FONT_SIZE, STACK_BELOW
 from kubelab.views.scheduler_view.record import load_record
 
 TEXT = re.compile(r'<text[^>]* font-size="([\d.]+)"[^>]*>(.*?)</text>', re.S)
@@ -228,10 +228,8 @@ class Audit:
             picture = state["picture"]
             original = view.options.get("original")
             problems = list(find_problems(cluster, picture, cursor.event, original=original))
-            rows = bool(state["head"]["inputs"])
-            limit = HEIGHT - rows * ROW_HEIGHT
-            if self.fit and view.width >= STACK_BELOW and picture.height > limit:
-                problems.append(f"the picture is {picture.height} px high, but {limit} px fit")
+            if self.fit and view.width >= STACK_BELOW and picture.height > HEIGHT:
+                problems.append(f"the picture is {picture.height} px high, but {HEIGHT} px fit")
             if also is not None:
                 problems += also(view, frame, picture) or ()
             self.problems += [f"{context} at event {cursor.focus}: {one}" for one in problems]

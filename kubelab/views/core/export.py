@@ -131,7 +131,6 @@ def record_states(states: list[dict[str, Any]], by: str) -> list[list[Any]]:
             "stops": len(states),
             "action": "",
             "selected": None,
-            "inputs": [],
             "strokes": False,
             "question": None,
             "rungs": [by],

@@ -14,23 +14,24 @@ from kubelab.views.core.kind import BY_CHAPTER
 from kubelab.views.core.view import View
 
 MAP = "map"
-MAIN_TABS = {
-    MAP: "Map",
-    "scheduler": "Scheduler",
-    "etcd": "etcd",
-    "dns": "DNS",
-    "traffic": "Traffic",
-}
-OTHER_TABS = {
-    "request": "Request",
-    "owners": "Owners",
-    "controllers": "Controllers",
-    "kubelet": "Kubelet",
-    "raft": "Raft",
-    "timeline": "Timeline",
-    "why": "Why",
-}
-TABS = MAIN_TABS | OTHER_TABS
+MAIN_TABS = {MAP: "Map", "scheduler": "Scheduler", "etcd": "etcd", "dns": "DNS", "node": "Node"}
+# These views are displayed under one of the main tabs.
+HOMES = {"raft": "etcd", "kubelet": "node"}
+# These views open from the object that they explain, and have a tab only while they are open.
+OTHER_TABS = ("traffic", "request", "owners", "controllers", "timeline", "why")
+TABS = (*MAIN_TABS, *HOMES, *OTHER_TABS)
+
+
+def list_tabs(tab: str, home: str) -> list[dict[str, object]]:
+    """Describe the row of tabs. `home` is the tab to which closing another view returns."""
+    tabs: list[dict[str, object]] = [
+        {"name": name, "label": label, "target": name, "is_current": name == HOMES.get(tab, tab)}
+        for name, label in MAIN_TABS.items()
+    ]
+    if tab in OTHER_TABS:
+        label, title = f"{tab.capitalize()} ×", "Close this view and go back"
+        tabs += [{"name": tab, "label": label, "title": title, "target": home, "is_current": True}]
+    return tabs
 
 
 def open_tab(cluster: ClusterLike, tab: str, cursor: Cursor) -> View:
@@ -54,6 +55,7 @@ def open_tab(cluster: ClusterLike, tab: str, cursor: Cursor) -> View:
         "request": partial(_open_request, selected=name if kind == "Pod" else ""),
         "kubelet": partial(views.kubelet, pod=name if kind == "Pod" else None),
     }
+    openers["node"] = openers["kubelet"]
     view = (openers.get(tab) or getattr(views, tab))(cluster)
     narrowed = answers.choose_tab_view(cluster, tab, cursor)
     return view.change(**narrowed[1]) if narrowed else view

@@ -7,6 +7,7 @@ The workbench itself is a view of the map, whose methods move all of them.
 from __future__ import annotations
 
 from dataclasses import replace
+from functools import partial
 from typing import Any
 
 from kubelab.api.clusterlike import ClusterLike
@@ -17,7 +18,7 @@ from kubelab.views.cluster_view import frame as board
 from kubelab.views.cluster_view.shown import LANDS_NS
 from kubelab.views.core import by_chapter
 from kubelab.views.core.arguments import require_one_of
-from kubelab.views.core.controls import additions, workloads
+from kubelab.views.core.controls import additions
 from kubelab.views.core.controls.control import Control, Value
 from kubelab.views.core.cursor import Cursor
 from kubelab.views.core.desk import lock_of
@@ -26,12 +27,11 @@ from kubelab.views.core.landing import are_alike
 from kubelab.views.core.picture import Picture
 from kubelab.views.core.view import View
 from kubelab.views.dashboard_view.attention import list_problems
+from kubelab.views.dashboard_view.links import list_links
 from kubelab.views.dashboard_view.saving import build_save_form
-from kubelab.views.dashboard_view.tabs import MAIN_TABS, MAP, OTHER_TABS, TABS, open_tab
+from kubelab.views.dashboard_view.tabs import MAP, OTHER_TABS, TABS, list_tabs, open_tab
 
-EXPLAINED_KINDS = ("Pod", "Service", "Node", "component", *workloads.KINDS)
-NARROWING_TABS = ("scheduler", "etcd", "request", "kubelet")
-MAX_PROBLEMS = 12
+NARROWING_TABS = ("scheduler", "etcd", "request", "kubelet", "node")
 
 
 def dashboard(
@@ -64,9 +64,9 @@ def dashboard(
 class Workbench(View):
     """A view of the map that displays one of its tabs."""
 
-    _internal = ("steps_by_chapter", "tab")
+    _internal = ("home", "steps_by_chapter", "tab")
 
-    tab = MAP
+    tab = home = MAP
     steps_by_chapter = False
     # The view of each tab that has been open, and the selection for which it was opened.
     _views: dict[str, tuple[View, object]] | None = None
@@ -97,6 +97,7 @@ class Workbench(View):
                     if (last.kind, last.end) == (ENDING, view.cursor.event):
                         view.cursor = by_chapter.get_cursor(view, last)
         self.tab, view.is_tab, view.alert = tab, True, ""
+        self.home = self.home if tab in OTHER_TABS else tab
         view.deselect_deleted()
         if view.inner is not None and not view.inner.is_preview:
             view.show_inside(None)
@@ -144,33 +145,14 @@ class Workbench(View):
             self.settle()
 
     def describe_tabs(self) -> dict[str, object]:
-        tabs = [list(MAIN_TABS.items()), list(OTHER_TABS.items())]
-        return {"kind": KIND.name, "tab": self.tab, "tabs": tabs}
+        return {"kind": KIND.name, "tab": self.tab, "tabs": list_tabs(self.tab, self.home)}
 
     def list_shared_controls(self, shown: View) -> list[Control]:
         if not hasattr(shown.cluster, "kubectl"):
             return []
-        header = additions.WAIT, additions.build_add_menu(shown), build_save_form(shown)
-        controls = [replace(one, place="header") for one in header]
-        if self.tab != MAP:
-            return controls
-        if selection := shown.desk.selection:
-            why = self._build_explanation("why", "Why?", *selection)
-            return [*controls, why] if selection[0] in EXPLAINED_KINDS else controls
-        problems = [
-            self._build_explanation(f"problem-{index}", one["text"], one["kind"], one["name"])
-            for index, one in enumerate(list_problems(shown.cluster, shown.cursor.event))
-        ]
-        label, entries = f"Needs attention: {len(problems)}", problems[:MAX_PROBLEMS]
-        menu = Control("problems", label, "menu", fields=entries, style="danger", place="selection")
-        return [*controls, menu] if problems else controls
-
-    def _build_explanation(self, name: str, label: str, kind: str, item: str) -> Control:
-        def explain(view: View, _: str) -> None:
-            view.desk.selection = kind, item
-            self.select("tab", "why")
-
-        return Control(name, label, apply=explain, place="selection")
+        add = replace(additions.build_add_menu(shown), place="header", style="plain")
+        links = list_links(shown, self.tab, partial(self.select, "tab"))
+        return [add, *links, additions.WAIT, build_save_form(shown)]
 
 
 def build_frame(cluster: ClusterLike, cursor: Cursor, options: dict[str, Any]) -> dict[str, Any]:

@@ -11,11 +11,18 @@ IDLE = """async root => {
 NEXT_KEY = """target => {
   const active = document.activeElement;
   if (active === target) return null;
+  if (active.closest(".kl-open-menu")) return target.closest(".kl-open-menu") ? "Tab" : "Escape";
   const isAhead = active.compareDocumentPosition(target) & Node.DOCUMENT_POSITION_FOLLOWING;
   if ([active, target].every(one => one.matches("g[data-name]")))
     return isAhead ? "ArrowDown" : "ArrowUp";
   return isAhead ? "Tab" : "Shift+Tab";
 }"""
+CLOSED_MENU = (
+    "xpath=ancestor::details[not(@open)]/summary"
+    " | ancestor::*[contains(@class, 'kl-entries')]/parent::*[@class='kl-dropdown']/button"
+)
+IS_BEHIND_MENU = """target => Boolean(document.activeElement.closest(".kl-open-menu"))
+  && !target.closest(".kl-open-menu")"""
 
 
 class Bench:
@@ -34,35 +41,59 @@ class Bench:
         assert text.startswith("="), text
         return json.loads(text[1:])
 
-    def _reach(self, target):
+    def _reach(self, element):
         if not self.root.evaluate("root => root.contains(document.activeElement)"):
             self.root.focus()
-        element = target.element_handle(timeout=20_000)
         for _ in range(200):
             if (key := element.evaluate(NEXT_KEY)) is None:
                 return
             self.page.keyboard.press(key)
-        raise AssertionError(f"the keyboard does not reach {target}")
+        raise AssertionError(f"the keyboard does not reach {element}")
+
+    def _reveal(self, target):
+        """Open the menus that hold a control, from the outermost one."""
+        if target.evaluate(IS_BEHIND_MENU):
+            self.page.keyboard.press("Escape")
+        while (opener := target.locator(CLOSED_MENU).first).count():
+            self._hit(opener.element_handle())
+
+    def _hit(self, element, key="Enter"):
+        if self.keyboard:
+            self._reach(element)
+            self.page.keyboard.press(key)
+        else:
+            element.click(timeout=30_000)
 
     def _activate(self, target, key="Enter"):
-        menu = target.locator("xpath=ancestor::details[not(@open)]/summary")
-        for each in [menu, target] if menu.count() else [target]:
-            if self.keyboard:
-                self._reach(each)
-                self.page.keyboard.press(key)
-            else:
-                each.click(timeout=30_000)
+        self._reveal(target)
+        self._hit(target.element_handle(timeout=20_000), key)
         return self.wait()
 
     def press(self, label):
-        """Press a button, opening its menu first if necessary."""
+        """Press a button, opening its menus first if necessary."""
         buttons = self.root.get_by_role("button", name=label, exact=True)
         if not buttons.count():
             buttons = self.root.get_by_role("button", name=label, exact=True, include_hidden=True)
-        return self._activate(buttons.first)
+        # Opening a menu moves its entries, which may change which button is the first.
+        buttons.first.evaluate("button => button.dataset.target = ''")
+        target = self.root.locator("[data-target]")
+        self._reveal(target)
+        element = target.element_handle()
+        element.evaluate("button => delete button.dataset.target")
+        self._hit(element)
+        return self.wait()
 
     def tab(self, label):
-        return self._activate(self.root.locator(f'.kl-tabs button:text-is("{label}")'))
+        """Open a tab, or the pane `Keys` or `Members` of the etcd tab."""
+        if label not in ("Keys", "Members"):
+            return self._activate(self.root.locator(f'.kl-tabs button:text-is("{label}")'))
+        pane = self.tab("etcd").root.locator(f'.kl-placed > button:text-is("{label}")')
+        return self._activate(pane) if pane.count() else self
+
+    def list_menu(self):
+        """Return the labels in the menu that is open."""
+        entries = ".kl-open-menu > .kl-entries > :not(.kl-note)"
+        return [text.split("\n")[0] for text in self.root.locator(entries).all_inner_texts()]
 
     def finish(self):
         return self.press("Skip to the end of the story")
@@ -79,7 +110,10 @@ class Bench:
         """Press, set or fill in and submit a control."""
         control = self.find(name)
         kind = control.get_attribute("data-type", timeout=20_000)
-        if kind in ("button", "form"):
+        if key := control.evaluate("field => field.closest('[data-piece]')?.dataset.piece"):
+            if kind != "toggle" or value is None or control.is_checked() != bool(value):
+                self._activate(self.root.locator(f'g[data-key="{key}"]'))
+        elif kind in ("button", "form"):
             self._activate(control)
         else:
             self._set(control, value)
@@ -93,13 +127,14 @@ class Bench:
 
     def _set(self, field, value):
         kind, keys = field.get_attribute("data-type", timeout=20_000), self.page.keyboard
+        self._reveal(field)
         if kind == "toggle":
             if value is None or field.is_checked() != bool(value):
                 self._activate(field, "Space")
         elif not self.keyboard:
             (field.select_option if kind == "choice" else field.fill)(str(value))
         elif kind in ("choice", "range"):
-            self._reach(field)
+            self._reach(field.element_handle())
             if kind == "choice":
                 options = field.locator("option").all_text_contents()
                 distance = options.index(field.input_value()) - options.index(str(value))
@@ -109,7 +144,7 @@ class Bench:
             for _ in range(abs(distance)):
                 keys.press("ArrowUp" if distance > 0 else "ArrowDown")
         else:
-            self._reach(field)
+            self._reach(field.element_handle())
             keys.press("Control+a")
             keys.insert_text(str(value))
 

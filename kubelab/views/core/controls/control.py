@@ -48,9 +48,17 @@ class Control:
         previews: Whether a range runs its commands on a fork while it is dragged.
         submits: The name of a text field. If the user has edited it, this button submits that
             field instead, as Enter would.
-        place: The row: `bar`, `top`, `selection` or `header`.
-        at: The key of a piece and an offset, to place the control on the picture instead. A
-            negative x aligns it with the right edge of the piece.
+        style: `primary` for a solid blue button, `link` for a blue text button, `strong` for a
+            bold note, and `plain` for a menu without an arrow. A button or toggle with the style
+            `piece` is not drawn. Instead, a click or Enter on the piece that `at` names uses it.
+            That piece needs a kind, a name and a label, and is never selected.
+        width: On the picture, the width of the whole control, with its label and readout.
+            Elsewhere, the width of its field.
+        place: The menu that holds the control: `more` for ⋯, or `selection` for that of the
+            selected item. The workbench's `header` is its row of tabs.
+        at: The key of a piece and an offset, to put the control on the picture instead, where it
+            is 26 px high. A negative x aligns its right edge with that of the piece. An empty key
+            stands for the whole picture.
     """
 
     name: str
@@ -74,7 +82,7 @@ class Control:
     keeps_failure: bool = False
     shows_output: bool = False
     previews: bool = False
-    place: str = "bar"
+    place: str = "more"
     at: tuple[str, float, float] | None = None
     submits: str = ""
 

@@ -21,7 +21,7 @@ from kubelab.views.core.controls.control import (
 from kubelab.views.core.controls.journal import Journal, get_journal
 from kubelab.views.core.controls.objects import list_selection_controls
 from kubelab.views.core.kind import BY_CHAPTER, SWEEP
-from kubelab.views.core.picture import Picture
+from kubelab.views.core.picture import Picture, Piece
 
 if TYPE_CHECKING:
     from kubelab.views.core.view import View
@@ -64,11 +64,14 @@ def describe_controls(view: View, frame: dict[str, Any], picture: Picture) -> di
     rows: dict[str, list[dict[str, object]]] = {}
     for control in controls:
         if control.at is None:
-            rows.setdefault(control.place, []).append(control.to_json())
-        elif piece := picture.piece(control.at[0]):
-            _, dx, dy = control.at
-            at = [round(piece.x + dx + (piece.w if dx < 0 else 0)), round(piece.y + dy), dx < 0]
-            rows.setdefault("picture", []).append(control.to_json() | {"at": at})
+            place = control.place if control.place in ("selection", "header") else "more"
+            rows.setdefault(place, []).append(control.to_json())
+        elif position := _locate(control, picture):
+            rows.setdefault("picture", []).append(control.to_json() | position)
+    # The likeliest question comes first, and the rare controls last.
+    rows.get("selection", []).sort(
+        key=lambda one: (one.get("style") != "link", one["name"] == "selected-more")
+    )
     has_commands = any(one.run is not None or one.hint for one in owner.drawn_controls.values())
     journal.forget_rewound()
     console = {
@@ -83,11 +86,20 @@ def describe_controls(view: View, frame: dict[str, Any], picture: Picture) -> di
         "copies": hasattr(owner.cluster, "terminal"),
     }
     return {
-        "inputs": rows.pop("bar", []),
         "controls": rows,
         "console": console if has_commands or owner.has_acted else None,
         "preview": bool(preview),
     }
+
+
+def _locate(control: Control, picture: Picture) -> dict[str, object]:
+    """Return where a control is on the picture, or nothing if its piece is not drawn."""
+    key, dx, dy = control.at or ("", 0, 0)
+    piece = picture.piece(key) if key else Piece("", 0, 0, "", w=picture.width)
+    if piece is None:
+        return {}
+    at = [round(piece.x + dx + (piece.w if dx < 0 else 0)), round(piece.y + dy), dx < 0]
+    return {"at": at, "piece": key} if control.style == "piece" else {"at": at}
 
 
 def find_control(view: View, name: str) -> Control | None:
@@ -98,8 +110,10 @@ def apply_setting(view: View, control: Control, value: Value) -> View:
     """Use a control that runs no command, and return the view that shows the result."""
     view.alert = ""
     if control.apply is not None:
+        top = view.outermost
         control.call(control.apply, value, view)
-        return view
+        # The control may have replaced its own view with another tab.
+        return view if view.outermost is top else top
     if view.kind.use is None:
         raise Misuse(f"the {view.kind.name} view has no control named {control.name!r} right now")
     text = json.dumps(control.fill_form(value)) if control.type == "form" else format_value(value)

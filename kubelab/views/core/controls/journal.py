@@ -234,7 +234,9 @@ class Journal:
             session.wait_for_input()
         update = session.poll()
         self.prompt = "$ " if session.is_idle else update.prompt or ""
-        self.editor, self.last_command, self.last_output = update.editor, "", ""
+        self.editor, self.last_command = update.editor, (text or "") if kind == "feed" else ""
+        # The terminal echoes a line before its output.
+        self.last_output = update.output.partition("\n")[2] if kind == "feed" else update.output
         self.screen = "" if update.clear else self.screen
         self._print(update.output)
         return update.output, update.status

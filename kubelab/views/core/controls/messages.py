@@ -15,6 +15,9 @@ if TYPE_CHECKING:
 
 Content = dict[str, Any]
 
+# The command line has room for about this many characters of a command and its output.
+LINE_LENGTH = 95
+
 
 def on_control(live: LiveView, content: Content) -> None:
     """Use a control. In the phases `open`, `hint` and `drag`, the cluster does not change."""
@@ -59,7 +62,8 @@ def on_type(live: LiveView, content: Content) -> None:
     journal.type(str(content.get("kind")), None if text is None else str(text))
     dispatch.show_action(view, start)
     live.show_result(view)
-    live.reply["shows_output"] = True
+    output = journal.last_output.strip()
+    live.reply["shows_output"] = "\n" in output or len(journal.last_command + output) > LINE_LENGTH
 
 
 def on_complete(live: LiveView, content: Content) -> None:

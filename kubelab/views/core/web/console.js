@@ -1,11 +1,8 @@
 // The command line. It shows what a control will run and what has run, and accepts typed commands.
 
 import { LineEditor } from "../../terminal_view/line_editor.js";
-import { button, listen, make } from "./dom.js";
+import { listen, make } from "./dom.js";
 import { isNotebookKey } from "./notebook_keys.js";
-
-// A longer command is shown in two smaller lines.
-const LONG_COMMAND = 76;
 
 export function createConsole(send) {
   const screen = make("div");
@@ -25,21 +22,16 @@ export function createConsole(send) {
   const overlay = make("div", { class: "kl-command-row" }, line, note);
   editor.input.after(overlay);
   editor.input.placeholder = " ";
-  const expander = button("Output", () => expand(expander.ariaExpanded !== "true"), {
-    "aria-expanded": "false",
-  });
-  const copy = button("Copy as cell", () => send({ command: "copy" }), {
-    title: "Copy this session as a notebook cell that reproduces it",
-  });
-  const box = make("div", { class: "kl-console", hidden: "" }, screen, expander, copy);
+  const box = make("div", { class: "kl-console", hidden: "" }, screen);
   listen(screen, "keydown", (event) => {
-    if (event.key === "Escape") expand(false);
+    if (event.key === "Escape") collapse();
     else if (!isNotebookKey(event)) event.stopPropagation();
   });
-  function expand(isOpen) {
-    expander.ariaExpanded = String(isOpen);
-    editor.scrollToEnd();
-    if (isOpen) box.scrollIntoView({ block: "nearest" });
+  // The output floats above the picture until Escape or a click elsewhere.
+  const collapse = () => box.removeAttribute("data-open");
+  function expand() {
+    box.setAttribute("data-open", "");
+    editor.output.scrollTop = editor.output.scrollHeight;
   }
   function paint() {
     if (!state) return;
@@ -48,9 +40,8 @@ export function createConsole(send) {
       : state.preview
         ? [state.preview, "nothing has changed yet"]
         : [state.command, state.output];
-    const invitation = state.accepts_typing ? "Use a control, or type a command" : "";
+    const invitation = state.accepts_typing ? "Type a command" : "";
     line.textContent = text.replace(/\s*\n\s*/g, " ↵ ") || invitation;
-    line.dataset.long = String(text.length > LONG_COMMAND);
     screen.title = text;
     if (note.textContent !== remark) note.textContent = remark;
     overlay.dataset.shows = hint ? "hint" : text ? "command" : "invitation";
@@ -61,7 +52,6 @@ export function createConsole(send) {
     if (!state) return;
     editor.show({ prompt: state.prompt });
     editor.input.disabled = !state.accepts_typing;
-    copy.hidden = !state.copies || !state.undo;
     paint();
   }
   function setHint(text) {
@@ -74,12 +64,12 @@ export function createConsole(send) {
       editor.print(message.screen);
       if (state?.command) editor.remember(state.command);
     }
-    if (message.shows_output) expand(true);
+    if (message.shows_output !== undefined) (message.shows_output ? expand : collapse)();
     if (message.completion) onCompleted?.(message.completion);
   }
   // The editor's own handlers would keep a closed view alive.
   function close() {
     screen.onclick = editor.input.oninput = editor.input.onpaste = editor.input.onkeydown = null;
   }
-  return { box, show, setHint, receive, close };
+  return { box, show, setHint, receive, expand, collapse, close };
 }

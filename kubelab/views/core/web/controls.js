@@ -1,14 +1,21 @@
 // Place a view's controls, send what the user does with them, and show the replies.
+//
+// Controls are on the picture, in the menu of the selected item, or in one of two elements that the
+// page lays out: `shared` for the workbench's row of tabs, and `more` for the ⋯ menu.
 
 import { createConsole } from "./console.js";
-import { SVG, button, listen, make } from "./dom.js";
+import { SVG, listen, make } from "./dom.js";
 import { buildControl, syncControls } from "./fields.js";
 import { createForm } from "./form.js";
+import { createMenuBox } from "./popover.js";
 import { createRefusal } from "./refusal.js";
+
+// A wider piece gets its menu at the pointer.
+const WIDE_PIECE_PX = 200;
 
 // A control on the picture is part of the SVG, so that it moves and scales with it.
 function buildPlacedControl(first, host) {
-  const control = buildControl(first, host);
+  const control = buildControl({ ...first, width: 0 }, host);
   const holder = make("div", { class: "kl-controls kl-placed" }, control.node);
   const node = document.createElementNS(SVG, "foreignObject");
   node.append(holder);
@@ -16,22 +23,25 @@ function buildPlacedControl(first, host) {
   function update(spec) {
     const [x, y, isRight] = spec.at;
     const width = isRight ? x : host.getWidth() - x;
-    for (const entry of Object.entries({ x: isRight ? 0 : x, y: y - 1, width, height: 24 }))
+    for (const entry of Object.entries({ x: isRight ? 0 : x, y, width, height: 26 }))
       node.setAttribute(...entry);
+    if (spec.piece) node.dataset.piece = spec.piece;
     holder.style.justifyContent = isRight ? "end" : "start";
+    control.node.style.width = spec.width ? `${spec.width}px` : "";
     control.update(spec);
   }
   update(first);
-  return { node, update };
+  return { ...control, node, update };
 }
 
 export function createControls({ root, send, toggle }, svg, connection) {
+  const menus = createMenuBox(root);
   const form = createForm();
   const refusal = createRefusal(root, send);
   const commandLine = createConsole(send);
   const ask = ({ name }, value, phase) => ({ command: "control", name, value, phase });
   const host = {
-    use: (spec, value) => send(ask(spec, value)),
+    use: (spec, value) => (spec.act ? spec.act() : send(ask(spec, value))),
     open: (spec) => send(ask(spec, "", "open")),
     change(spec, value) {
       const isLive = spec.type === "range" && (spec.previews || !spec.runs);
@@ -39,63 +49,75 @@ export function createControls({ root, send, toggle }, svg, connection) {
       connection.sendLatest(ask(spec, value, isLive ? "drag" : "hint"));
     },
     hint: (text) => form.box.hidden && commandLine.setHint(text),
+    openMenu: menus.open,
     isBusy: connection.isBusy,
     getWidth: () => svg.viewBox.baseVal.width,
   };
-  const makeRow = (name, label) =>
-    make("div", { class: `kl-controls ${name}`, role: "group", "aria-label": label });
-  const rows = {
-    top: makeRow("kl-top", "Experiment"),
-    bar: makeRow("kl-inputs", "Controls"),
-    header: makeRow("kl-shared", "Cluster"),
-    selection: make("span", { class: "kl-contents" }),
-  };
-  const syncs = Object.entries(rows).map(([place, row]) => [place, syncControls(row, host)]);
+  const shared = make("div", { class: "kl-shared", role: "group", "aria-label": "Cluster" });
+  const more = make("div", { class: "kl-controls kl-entries" });
   const layer = svg.appendChild(document.createElementNS(SVG, "g"));
   layer.dataset.layer = "controls";
+  const [syncShared, syncMore] = [shared, more].map((box) => syncControls(box, host));
   const syncPlaced = syncControls(layer, host, buildPlacedControl);
-  const title = button("", () => toggle("details"), { class: "kl-subject" });
-  const deselect = button("×", () => send({ command: "select", kind: "" }), {
-    class: "kl-deselect",
-    "aria-label": "Clear the selection",
-    title: "Clear the selection",
-  });
-  const selection = makeRow("kl-selection", "Selected item");
-  selection.append(title, rows.selection, deselect);
-  const undo = button("Undo", () => send({ command: "undo" }), { "data-input": "undo" });
-  const redo = button("Redo", () => send({ command: "redo" }), { "data-input": "redo" });
-  const below = make("div", { class: "kl-below" }, rows.bar, selection, form.box, commandLine.box);
-  const undoHolder = make("div", { class: "kl-controls" });
+  root.append(menus.box, form.box, refusal.box);
   let subject = "",
-    edited = "null";
+    edited = "null",
+    selectionMenu = null,
+    clicked = null;
 
+  function onPiece(event) {
+    const piece = event.target.closest("g[data-name]");
+    if (!piece || (event.type === "keydown" && event.key !== "Enter")) return;
+    const control = layer.querySelector(`[data-piece="${CSS.escape(piece.dataset.key)}"]`);
+    clicked = control ? null : { piece, x: event.clientX, y: event.clientY };
+    if (!control) return;
+    event.stopImmediatePropagation();
+    event.preventDefault();
+    control.querySelector("[data-input]").click();
+  }
+  for (const type of ["click", "keydown"]) svg.addEventListener(type, onPiece, true);
+  function openSelectionMenu({ piece, x, y }) {
+    if (!selectionMenu || !piece.matches(".kl-selected, [data-kind=mosaic]")) return;
+    const box = piece.getBoundingClientRect();
+    menus.open(selectionMenu, piece, x && box.width > WIDE_PIECE_PX ? new DOMRect(x, y) : box);
+  }
+  const offer = (name, label, act, title) => ({ type: "button", name, label, act, title });
+  function describeSelection({ selected, controls }) {
+    if (!controls?.selection) return [];
+    const label = selected?.title ?? "Cluster";
+    const fields = [{ type: "note", name: "subject", label }, ...controls.selection];
+    const text = selected?.yaml ? "Details and YAML" : "Details";
+    const at = fields.length - Number(fields.at(-1).name === "selected-more");
+    fields.splice(
+      at,
+      0,
+      offer("details", text, () => toggle("details")),
+    );
+    return [{ type: "menu", name: "selection", label, fields }];
+  }
   function show(head) {
-    const placed = { ...head.controls, bar: head.inputs };
-    for (const [place, sync] of syncs) {
-      sync(placed[place]);
-      rows[place].hidden = !placed[place]?.length;
-    }
-    syncPlaced(placed.picture);
-    selection.hidden = rows.selection.hidden;
-    title.hidden = deselect.hidden = !head.selected;
-    title.textContent = head.selected?.title ?? "";
-    title.title = `Details of ${title.textContent}`;
-    title.ariaLabel = title.textContent;
-    // If space is short, the name matters more than the kind.
-    if (head.selected && title.scrollWidth > title.clientWidth)
-      title.textContent = head.selected.title.replace(`${head.selected.kind} `, "");
-    // A form belongs to the item and the tab for which it was opened.
+    const { undo, redo, copies } = head.console ?? {};
+    const offerCommand = (command, label, action) =>
+      offer(command, label, () => send({ command }), action && `${label}: ${action}`);
+    // Redo appears to the left, so that Undo stays under the pointer.
+    const history = [
+      redo && offerCommand("redo", "Redo", redo),
+      head.console && { ...offerCommand("undo", "Undo", undo), disabled: !undo },
+    ];
+    const session = [
+      head.console && offer("output", "Show the commands' output", commandLine.expand),
+      copies && undo && offerCommand("copy", "Copy as cell"),
+    ];
+    if (!head.tabs && shared.parentNode !== commandLine.box) commandLine.box.append(shared);
+    syncShared([...(head.controls?.header ?? []), ...history].filter(Boolean));
+    const entries = [...describeSelection(head), ...(head.controls?.more ?? []), ...session];
+    selectionMenu = syncMore(entries.filter(Boolean)).get("menu/selection")?.menu;
+    syncPlaced(head.controls?.picture);
+    // A form or a menu belongs to the item and the tab for which it was opened.
     const next = JSON.stringify([head.tab, head.selected?.kind, head.selected?.name]);
     if (next !== subject && form.box.dataset.form !== "editor") closeForm();
+    if (next !== subject) menus.close();
     subject = next;
-    if (!head.console?.undo && document.activeElement === undo) root.focus({ preventScroll: true });
-    undo.disabled = !head.console?.undo;
-    undo.title = undo.disabled ? "" : `Undo: ${head.console.undo}`;
-    if (!head.console?.redo && document.activeElement === redo) root.focus({ preventScroll: true });
-    redo.hidden = !head.console?.redo;
-    redo.title = redo.hidden ? "" : `Redo: ${head.console.redo}`;
-    // Redo appears to the left, so that Undo stays under the pointer.
-    if (!undo.parentNode) (head.tabs ? undoHolder : commandLine.box).append(redo, undo);
     commandLine.show(head);
     showEditor(head.console?.editor ?? null);
   }
@@ -128,6 +150,10 @@ export function createControls({ root, send, toggle }, svg, connection) {
   function receive(message, isMine) {
     commandLine.receive(message);
     if (!isMine) return;
+    if (clicked && !connection.isBusy()) {
+      openSelectionMenu(clicked);
+      clicked = null;
+    }
     if (message.form)
       form.open(message.form, {
         onSubmit: (values) => host.use(message.form, values),
@@ -139,5 +165,15 @@ export function createControls({ root, send, toggle }, svg, connection) {
     if (message.cell) showCell(message.cell);
     if (message.refusal) refusal.show(message.refusal);
   }
-  return { rows, below, undoHolder, title, refusal, show, receive, close: commandLine.close };
+  function onPointerDown(event) {
+    menus.closeIfOutside(event);
+    if (!event.composedPath().includes(commandLine.box)) commandLine.collapse();
+  }
+  document.addEventListener("pointerdown", onPointerDown, true);
+  function close() {
+    document.removeEventListener("pointerdown", onPointerDown, true);
+    for (const type of ["click", "keydown"]) svg.removeEventListener(type, onPiece, true);
+    commandLine.close();
+  }
+  return { shared, more, commandLine: commandLine.box, refusal, show, receive, close };
 }

@@ -3,7 +3,7 @@
 import { button, entered, listen, make } from "./dom.js";
 
 // `host` has `use(spec, value)`, `change(spec, value)` for an unfinished value, `hint(text)`,
-// `open(spec)` for a form, and `isBusy()`.
+// `open(spec)` for a form, `openMenu(menu)` and `isBusy()`.
 export function buildControl(first, host) {
   let spec = first;
   const built = (BUILDERS[spec.type] ?? buildText)(() => spec, host);
@@ -14,7 +14,7 @@ export function buildControl(first, host) {
   if (!["menu", "stepper"].includes(spec.type)) offerHint(field, host, () => spec.hint);
   function update(next) {
     spec = next;
-    if (spec.title) node.title = spec.title;
+    if (spec.title || node.title) node.title = spec.title || "";
     if (spec.style) node.dataset.style = spec.style;
     else delete node.dataset.style;
     if (field !== node) field.setAttribute("aria-label", spec.label || spec.title || spec.name);
@@ -23,7 +23,7 @@ export function buildControl(first, host) {
     built.update(spec);
   }
   update(spec);
-  return { node, update, read: built.read ?? (() => field.value) };
+  return { ...built, update, read: built.read ?? (() => field.value) };
 }
 
 // Keep one element for each control, so that an update takes away neither the focus nor a click.
@@ -43,7 +43,10 @@ export function syncControls(box, host, build = buildControl) {
     });
     held = next;
     if (hadFocus && !box.contains(document.activeElement))
-      box.closest(".kl")?.focus({ preventScroll: true });
+      (box.querySelector(".kl-open-menu button") ?? box.closest(".kl"))?.focus({
+        preventScroll: true,
+      });
+    return held;
   };
 }
 
@@ -62,13 +65,16 @@ function setOptions(list, options = []) {
 function buildButton(get, host) {
   const node = button("", () => {
     const { type, submits } = get();
-    const field = submits && node.parentNode.querySelector(`[data-input="${submits}"]`);
+    const field = submits && node.closest(".kl").querySelector(`[data-input="${submits}"]`);
     if (type === "form") host.open(get());
     else if (field && field.value !== field.dataset.applied)
       host.use({ name: submits }, field.value);
     else host.use(get(), "");
   });
-  function update({ label, title }) {
+  function update({ label, title, disabled = false }) {
+    if (disabled && document.activeElement === node)
+      node.closest(".kl").focus({ preventScroll: true });
+    node.disabled = disabled;
     if (node.textContent !== label) node.textContent = label;
     if (label.length < 2 && title) node.setAttribute("aria-label", title);
   }
@@ -130,8 +136,11 @@ function buildRange(get, host) {
   const field = make("input", { type: "range" });
   const readout = make("output");
   let isDragging = false;
+  const fill = () =>
+    field.style.setProperty("--share", (field.value - field.min) / (field.max - field.min || 1));
   listen(field, "input", () => {
     isDragging = true;
+    fill();
     if (!get().text || host.submit || (get().runs && !get().previews))
       readout.textContent = field.value;
     host.change(get(), field.value);
@@ -146,6 +155,7 @@ function buildRange(get, host) {
     if (!isDragging && !(host.isBusy() && field.isConnected))
       Object.assign(field, { min, max, step, value });
     readout.textContent = text ?? field.value;
+    fill();
     field.setAttribute("aria-valuetext", readout.textContent);
   }
   return { node: captioned(field, readout), field, update };
@@ -184,43 +194,23 @@ function buildStepper(get, host) {
 }
 
 function buildMenu(_, host) {
-  const summary = make("summary");
-  const list = make("div", { class: "kl-entries" });
-  const node = make("details", { class: "kl-dropdown" }, summary, list);
+  const opener = button("", () => host.openMenu(menu), {
+    "aria-haspopup": "dialog",
+    "aria-expanded": "false",
+  });
+  const list = make("div", { class: "kl-controls kl-entries" });
+  const menu = { opener, list };
   const sync = syncControls(list, host);
-  const close = () => {
-    node.open = false;
-    summary.focus({ preventScroll: true });
-  };
-  listen(list, "click", (event) => event.target.closest("button") && close());
-  listen(node, "focusout", ({ relatedTarget }) => {
-    if (relatedTarget && !node.contains(relatedTarget)) node.open = false;
-  });
-  // Open toward the middle of the view, because a notebook clips whatever leaves it.
-  listen(summary, "click", () => {
-    const [at, frame] = [node, node.closest(".kl")].map((one) => one.getBoundingClientRect());
-    const above = at.top - Math.max(frame.top, 0);
-    const below = Math.min(frame.bottom, innerHeight) - at.bottom;
-    node.dataset.side = above > below ? "above" : "below";
-    list.style.maxHeight = `${Math.max(above, below) - 8}px`;
-    list.style.maxWidth = `${frame.width - 16}px`;
-    list.style.setProperty("--room", `${frame.right - at.left - 8}px`);
-  });
-  listen(node, "keydown", (event) => {
-    const move = { ArrowDown: 1, ArrowUp: -1 }[event.key];
-    if (!node.open || !(move || event.key === "Escape")) return;
-    event.preventDefault();
-    event.stopPropagation();
-    const entries = [...list.querySelectorAll("button")];
-    const index = Math.max(entries.indexOf(event.target) + move, -1) % entries.length;
-    if (move) entries.at(index)?.focus();
-    else close();
-  });
   function update({ label, fields }) {
-    if (summary.textContent !== label) summary.textContent = label;
+    if (opener.textContent !== label) opener.textContent = label;
     sync(fields);
   }
-  return { node, update };
+  return {
+    node: make("span", { class: "kl-dropdown" }, opener, list),
+    field: opener,
+    menu,
+    update,
+  };
 }
 
 const BUILDERS = {

@@ -1,11 +1,12 @@
-// A small form. It takes the place of the rows under the picture, so that it covers nothing.
+// A small form. It floats above the picture, next to whatever opened it.
 
 import { button, listen, make } from "./dom.js";
 import { buildControl } from "./fields.js";
 import { isNotebookKey } from "./notebook_keys.js";
+import { findVisible, placeBox } from "./popover.js";
 
 export function createForm() {
-  const box = make("div", { class: "kl-controls kl-form", role: "group", hidden: "" });
+  const box = make("div", { class: "kl-popover kl-controls kl-form", role: "dialog", hidden: "" });
   let opener = null,
     cancel = null;
   function close() {
@@ -13,8 +14,7 @@ export function createForm() {
     box.hidden = true;
     box.replaceChildren();
     delete box.dataset.form;
-    if (hadFocus)
-      (opener?.isConnected ? opener : box.closest(".kl")).focus({ preventScroll: true });
+    if (hadFocus) (findVisible(opener) ?? box.closest(".kl")).focus({ preventScroll: true });
   }
   function open(spec, { onSubmit, onChange, onCancel }) {
     const read = () =>
@@ -35,17 +35,19 @@ export function createForm() {
       make(
         "span",
         { class: "kl-form-buttons" },
-        button(spec.text ?? "Apply", submit, { "data-style": "main", "data-submit": "" }),
-        button("×", cancel, { "aria-label": "Cancel", title: "Cancel" }),
+        button("Cancel", cancel),
+        button(spec.text ?? "Apply", submit, { "data-style": "primary", "data-submit": "" }),
       ),
     );
     Object.assign(box, { hidden: false, ariaLabel: title });
     box.dataset.form = spec.name;
+    const root = box.closest(".kl");
+    const anchor = root !== opener && root.contains(opener) && findVisible(opener);
+    placeBox(box, (anchor || root.querySelector(".kl-sentence")).getBoundingClientRect());
     const first = box.querySelector("input, select, textarea, button");
     if (first.type === "textarea") first.setSelectionRange(0, 0);
     else first.select?.();
     first.focus({ preventScroll: true });
-    box.scrollIntoView({ block: "nearest" });
   }
   listen(box, "keydown", (event) => {
     if (!isNotebookKey(event)) event.stopPropagation();

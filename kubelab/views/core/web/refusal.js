@@ -1,9 +1,10 @@
 // The error of a refused action, in a bubble next to its control.
 
 import { button, make } from "./dom.js";
+import { findVisible, placeBox } from "./popover.js";
 
 export function createRefusal(root, send) {
-  const box = make("div", { class: "kl-refusal", role: "alert", hidden: "" });
+  const box = make("div", { class: "kl-popover kl-refusal", role: "alert", hidden: "" });
   function hide() {
     if (box.contains(document.activeElement)) root.focus({ preventScroll: true });
     box.hidden = true;
@@ -12,12 +13,12 @@ export function createRefusal(root, send) {
   function findAnchor({ command, name }) {
     const control = root.querySelector(`[data-input="${CSS.escape(name ?? command)}"]`);
     const candidates = [
-      command === "control" && root.querySelector("[data-submit]"),
-      control?.closest(".kl-dropdown") ?? control,
+      command === "control" && root.querySelector(".kl-form"),
+      command === "control" && name.startsWith("selected-") && root.querySelector(".kl-selected"),
+      control,
       root.querySelector(".kl-console"),
-      root.querySelector(".kl-bar"),
     ];
-    return candidates.find((one) => one && one.getClientRects().length > 0);
+    return candidates.find((one) => one && findVisible(one) === one) ?? root;
   }
   function show({ text, offers, request }) {
     const choices = offers.map(([label, where]) =>
@@ -29,15 +30,7 @@ export function createRefusal(root, send) {
       ...(choices.length ? [make("div", { class: "kl-controls" }, ...choices)] : []),
     );
     box.hidden = false;
-    const anchor = findAnchor(request);
-    const [at, row, frame] = [anchor, anchor.closest(".kl-form") ?? anchor, root].map((one) =>
-      one.getBoundingClientRect(),
-    );
-    const isAbove = row.top - frame.top > box.offsetHeight + 90;
-    const left = Math.min(at.left - frame.left, frame.width - box.offsetWidth - 10);
-    const top = isAbove ? row.top - box.offsetHeight - 6 : row.bottom + 4;
-    box.style.left = `${Math.max(left, 6)}px`;
-    box.style.top = `${top - frame.top + root.scrollTop}px`;
+    placeBox(box, findAnchor(request).getBoundingClientRect());
     choices[0]?.focus({ preventScroll: true });
   }
   return { box, show, hide };

@@ -11,17 +11,11 @@ import { createTermTip, listTerms } from "./terms.js";
 export function buildSections({ root, parts, open, send, toggle }) {
   parts.holder = make("div", { class: "kl-drawing", tabindex: "-1" }, parts.stage.svg);
   parts.tabs = createTabs(send);
-  const { rows, below, undoHolder, refusal } = parts.controls;
-  parts.header = make(
-    "div",
-    { class: "kl-header", hidden: "" },
-    parts.tabs.box,
-    rows.header,
-    undoHolder,
-  );
+  const { shared, more, commandLine } = parts.controls;
+  parts.header = make("div", { class: "kl-header", hidden: "" }, parts.tabs.box, shared);
   parts.since = make("div", { class: "kl-since", role: "status", hidden: "" });
   parts.tools.bar.append(parts.quiz.note);
-  parts.tools.own.append(rows.top, rows.bar);
+  parts.tools.own.append(more);
   parts.sentence = make("div", { class: "kl-sentence", "aria-live": "polite", role: "status" });
   parts.alert = make("div", { class: "kl-alert", role: "alert" });
   for (const name of ["help", "facts", "why", "passed"])
@@ -50,8 +44,7 @@ export function buildSections({ root, parts, open, send, toggle }) {
     parts.holder,
     parts.help,
     parts.tools.bar,
-    below,
-    refusal.box,
+    commandLine,
     parts.facts,
     parts.closer,
     parts.why,
@@ -112,13 +105,12 @@ export function showSections({ root, parts, open, send, toggle, sizing }, head, 
   put(parts.passed, ...(open.why ? passed(send, head, () => toggle("passed"), open.passed) : []));
   // Where a click brings up controls, the details would cover the experiment, so they wait.
   const hasBar = Boolean(head.controls?.selection);
-  if (asked) open.details ||= !(hasBar && (head.is_map || head.tabs));
+  if (asked) open.details = !hasBar;
   open.details &&= Boolean(head.selected);
   refill(parts.tables, open.table && head.tables, () =>
     head.tables.flatMap((t) => [make("h4", { text: t.caption }), table(t.columns, t.rows)]),
   );
   for (const [name, tool] of [
-    ["details", parts.controls.title],
     ["why", parts.tools.why],
     ["table", parts.tools.words],
     ["help", parts.tools.help],

@@ -1,22 +1,18 @@
-// The tabs of the workbench. Those that are used less often are in a menu.
+// The tabs of the workbench. A view that has no tab of its own gets one while it is open.
 
 import { make } from "./dom.js";
 import { syncControls } from "./fields.js";
 
 export function createTabs(send) {
   const box = make("div", { class: "kl-tabs", role: "group", "aria-label": "Views" });
-  const use = ({ tab }) => send({ command: "select", kind: "tab", name: tab });
+  const use = ({ target }) => send({ command: "select", kind: "tab", name: target });
   const sync = syncControls(box, { use, hint() {} });
-  function show(head) {
-    const toButton = ([tab, label]) => ({ type: "button", name: `tab-${tab}`, tab, label });
-    const [main, others] = (head.tabs ?? [[], []]).map((group) => group.map(toButton));
-    const current = others.find(({ tab }) => tab === head.tab);
-    const menu = { type: "menu", name: "tabs", label: current?.label ?? "More", fields: others };
-    sync(head.tabs ? [...main, { ...menu, style: current && "current" }] : []);
-    for (const tab of box.querySelectorAll("button")) {
-      tab.dataset.tab = tab.dataset.input.slice("tab-".length);
-      tab.ariaPressed = String(tab.dataset.tab === head.tab);
-    }
+  function show({ tabs = [] }) {
+    sync(tabs.map((tab) => ({ type: "button", ...tab, name: `tab-${tab.name}` })));
+    tabs.forEach(({ name, is_current }, at) => {
+      box.children[at].dataset.tab = name;
+      box.children[at].ariaPressed = String(is_current);
+    });
   }
   return { box, show };
 }

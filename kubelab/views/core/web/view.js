@@ -139,7 +139,7 @@ export function render({ model, el, signal }) {
   document.addEventListener(
     "pointerdown",
     (event) => {
-      for (const menu of root.querySelectorAll(":is(.kl-more, .kl-dropdown)[open]"))
+      for (const menu of root.querySelectorAll(".kl-more[open]"))
         if (!event.composedPath().includes(menu)) menu.open = false;
     },
     { signal },

@@ -1,0 +1,84 @@
+"""The controls that lead from one view of the workbench to another."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from dataclasses import replace
+
+from kubelab.api.objects import get
+from kubelab.api.status_conditions import get_condition
+from kubelab.explain.past import find_object
+from kubelab.sim.links import get_role
+from kubelab.views.core.controls import objects, workloads
+from kubelab.views.core.controls.control import Control, make_menu
+from kubelab.views.core.view import View
+from kubelab.views.dashboard_view.attention import list_problems
+from kubelab.views.dashboard_view.tabs import MAP
+
+MAX_PROBLEMS = 12
+# The views that explain a kind of object or a component's role, and the label of each entry.
+VIEWS = {
+    **dict.fromkeys(workloads.KINDS, (("controllers", "Show the controllers at work"),)),
+    "Pod": (("node", "Show its life on the node"), ("request", "Follow a request from it")),
+    "Service": (("request", "Follow a request to it"),),
+    "load": (("traffic", "How are the requests doing?"),),
+    "scheduler": (("scheduler", "How does it decide?"),),
+    "etcd": (("etcd", "What does it store?"), ("raft", "Show its members' logs")),
+    "apiserver": (("timeline", "Who talks to it?"),),
+    "controller-manager": (("controllers", "What are the controllers doing?"),),
+    "operator": (("controllers", "What is it doing?"),),
+    "coredns": (("dns", "How is a name looked up?"),),
+    "kube-proxy": (("request", "How is a request routed?"),),
+    **dict.fromkeys(("kubelet", "runtime"), (("node", "How does it run a pod?"),)),
+}
+
+
+def list_links(shown: View, tab: str, switch_to: Callable[[str], object]) -> list[Control]:
+    """Return the selection's links, and the list of problems or the switch between two panes."""
+
+    def link(name: str, label: str, target: str, item: tuple[str, str] | None = None) -> Control:
+        def follow(view: View, _: str) -> None:
+            view.desk.selection = item or view.desk.selection
+            switch_to(target)
+
+        return Control(name, label, apply=follow, place="selection")
+
+    kind, name = shown.desk.selection or ("", "")
+    targets = VIEWS.get(get_role(name) if kind == "component" else kind, ())
+    if question := _choose_question(shown, kind, name):
+        targets = (("why", question), *targets)
+    links = [link(target, label, target) for target, label in targets if target != tab]
+    controls = [*(replace(one, style="link") for one in links[:1]), *links[1:]]
+    if tab in ("etcd", "raft"):
+        controls.append(Control("pane-divider", "|", "note", at=("", -72, 0)))
+        for pane, label, x in (("etcd", "Keys", -81), ("raft", "Members", -1)):
+            switch = replace(link(f"pane-{pane}", label, pane), style="link", at=("", x, 0))
+            controls.append(replace(switch, type="note", style="strong") if pane == tab else switch)
+    elif tab == MAP and (problems := list_problems(shown.cluster, shown.cursor.event)):
+        entries = [
+            link(f"problem-{index}", one["text"], "why", (one["kind"], one["name"]))
+            for index, one in enumerate(problems[:MAX_PROBLEMS])
+        ]
+        controls.append(make_menu("problems", f"Needs attention: {len(problems)}", *entries))
+    return controls
+
+
+def _choose_question(shown: View, kind: str, name: str) -> str:
+    """Return what a learner is most likely to ask about an item in its present state."""
+    if kind == "component":
+        return "Why is it stopped?" if objects.is_stopped(shown.cluster, name) else ""
+    if kind not in ("Pod", "Node", "Service", *workloads.KINDS):
+        return ""
+    obj = find_object(shown.cluster.at(event=shown.cursor.event), kind, name)
+    if kind not in ("Pod", "Node"):
+        return "Which pods does it select?" if kind == "Service" else "What does it own?"
+    if obj is None or get(obj, "status", "phase") in ("Succeeded", "Failed"):
+        return "What happened to it?"
+    if get(obj, "metadata", "deletionTimestamp"):
+        return "Why is it still here?"
+    node = get(obj, "spec", "nodeName")
+    if kind == "Pod" and not node:
+        return "Why is it Pending?"
+    if get_condition(obj, "Ready").get("status") != "True":
+        return "Why is it not Ready?"
+    return f"Why is it on {node}?" if node else "What has happened to it?"

@@ -25,7 +25,7 @@ from pathlib import Path
 
 from kubelab.learn import slides
 from kubelab.learn.playground import practice
-from kubelab.views.core import export, page
+from kubelab.views.core import page
 from kubelab.views.terminal_view import view as terminal_view
 from website import course, downloads, frame, later, manual, memory, stories
 from website import front as front_page
@@ -58,10 +58,7 @@ def write_assets(site: Path) -> None:
         ):
             shutil.copy(source, site)
     write(site / "view.mjs", page.load_player())
-    hidden = ",".join(
-        f'[data-recorded] .kl button[aria-label="{name}"]' for name in export.HIDDEN_BUTTONS
-    )
-    style = frame.colors() + page.load_stylesheet() + f"{hidden}{{display:none}}\n"
+    style = frame.colors() + page.load_stylesheet()
     write(site / "site.css", style + (HERE / "web/site.css").read_text("utf-8"))
 
 

@@ -133,7 +133,7 @@ def build(site: Path) -> None:
         _write(site / f"stories/{name}.json", records)
         state = view.state()
         _write(site / f"views/{name}.svg", state["picture"].svg())
-        body = f'<p class="lead">{escape(about)}</p><div id="view" data-recorded></div>'
+        body = f'<p class="lead">{escape(about)}</p><div id="view"></div>'
         body += f'<script type="module" src="../story.mjs?{name}"></script>'
         _write(site / f"views/{name}.html", frame.page(title, body, root="../"))
         cards.append(

@@ -87,7 +87,6 @@ function showView(model, onCommand) {
 async function showRecording() {
   const { records, statuses } = await (await fetch("recording.json")).json();
   if (isLive()) return;
-  byId("view").dataset.recorded = "";
   showView(recorded(records, true));
   const root = byId("view").querySelector(".kl");
   new MutationObserver(() => {
@@ -111,7 +110,6 @@ async function goLive() {
   await cluster.ready;
   const status = await cluster.ask("tick");
   const model = await cluster.open({ width: byId("view").clientWidth });
-  delete byId("view").dataset.recorded;
   showView(model, (command) => clock.onViewCommand(command));
   document.documentElement.dataset.kubelab = "live";
   showStatus(status);

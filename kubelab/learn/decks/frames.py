@@ -91,13 +91,11 @@ def _capture(view: View) -> Frame:
     state = view.state()
     head = state["head"]
     chapters, index = by_chapter.locate(view) if view.by == BY_CHAPTER else ([], 0)
-    # A chapter's second sentence counts its steps, which a slide cannot open.
-    has_reason = head["is_step"] or head["summary"]
     return {
         "label": chapters[index].label if index < len(chapters) else "",
         "clock": head["clock"],
         "what": head["sentence"]["what"],
-        "why": head["sentence"]["why"] if has_reason else "",
+        "why": head["sentence"]["why"],
         "svg": state["picture"].svg(),
         "alt": head["alt"],
     }

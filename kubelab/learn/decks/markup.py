@@ -11,6 +11,8 @@ from itertools import accumulate
 
 from kubelab.learn.decks.execution import to_data_url
 from kubelab.learn.decks.records import Frame, Question
+from kubelab.views.core.headline import color_sentence
+from kubelab.views.core.still import format_spans
 
 LOCAL_LINK = re.compile(r"!?\[([^\]]+)\]\((?!https?:)[^)]+\)")
 # Longer listings would be too small to read from the back of a room.
@@ -120,16 +122,21 @@ def render_question(question: Question, correct: int | None = None) -> str:
     return f'<p>{escape(question["text"])}</p><ol type="{numbering}">{rows}</ol>'
 
 
+def _render_spans(spans: list[tuple[str, str]]) -> str:
+    return "".join(
+        format_spans([span]) if span[1] else _render_code_spans(span[0]) for span in spans
+    )
+
+
 def render_frames(frames: list[Frame]) -> str:
-    """Render a view's frames, each under the names of the chapters that have happened so far."""
+    """Render a view's frames, each above a track with the chapters that have happened so far."""
     html, strip = "", ""
     for frame in frames:
         strip += f"<li>{escape(frame['label'])}</li>" if frame["label"] and frames[1:] else ""
         image = render_image(to_data_url(frame["svg"].encode(), "image/svg+xml"), frame["alt"])
+        what, why = (_render_spans(spans) for spans in color_sentence(frame["what"], frame["why"]))
         html += (
-            f"<figure><nav><ol>{strip}</ol><time>{escape(frame['clock'])}</time></nav>{image}"
-            f"<figcaption><b>{_render_code_spans(frame['what'])}</b> "
-            f"{_render_code_spans(frame['why'])}</figcaption>"
-            "</figure>"
+            f"<figure><figcaption><b>{what}</b> {why}</figcaption>{image}"
+            f"<nav><time>{escape(frame['clock'])}</time><ol>{strip}</ol></nav></figure>"
         )
     return html

@@ -32,6 +32,7 @@ PARTS = "chart|code|diagram|figure|list|manifest|output|rule|table"
 # in a lesson of any language, whereas the other phrases are recognized only in English.
 INSTRUCTION = re.compile(
     r"\*\*(Back|Check|Delete|End|Hint|Play|Replay|Step|Submit|Undo|Zoom in|\?)\*\*"
+    r"|\*\*(⋯|Step size|Keys and terms)\*\*"
     r"|\b(?:[Rr]un (?:the|a) cell|the (?:next|exercise) cell|Click|by clicking|[Dd]rag the)\b"
     r"|\b(?:To follow along|the controls around)\b"
 )

@@ -21,7 +21,7 @@ from kubelab.views.core.stages import MAX_STOPS, list_stage_chapters
 if TYPE_CHECKING:
     from kubelab.views.core.navigation import Navigation
 
-THE_END = "This is the end of the story. Change something to begin another, or press Replay."
+THE_END = "This is the end of the story. Change something to begin another, or choose ⋯ › Replay."
 
 
 def list_chapters(view: Navigation, *, is_unbroken: bool = False) -> list[Chapter]:

@@ -8,14 +8,13 @@ nor the cluster.
 from __future__ import annotations
 
 import json
-from base64 import b64encode
 from collections.abc import Iterator
 from html import escape
 from pathlib import Path
 from typing import Any
 
 from kubelab.sim import storage
-from kubelab.views.core import by_chapter
+from kubelab.views.core import by_chapter, still
 from kubelab.views.core import page as files
 from kubelab.views.core.arguments import Misuse
 from kubelab.views.core.desk import lock_of
@@ -27,10 +26,12 @@ from kubelab.views.core.view import View
 DEFAULT_STEPS, DEFAULT_FRAMES = 200, 8
 
 # A page is recorded at each of these widths. It shows the widest that fits, and only scales up.
-WIDTHS = (340, WIDTH, 1200)
+WIDTHS = (340, WIDTH)
 
 # Printed frames are drawn at the width of the page, so that the smallest text stays readable.
 PRINT_WIDTH = WIDTH
+# A list of causes cannot be unfolded on paper.
+NO_CAUSES = {"chain": ()}
 
 
 def iter_states(view: View, steps: int) -> Iterator[dict[str, Any]]:
@@ -174,24 +175,19 @@ def sheet(view: View, path: str | Path | None = None, *, frames: int = DEFAULT_F
         >>> views.sheet(views.cluster(c), frames=2)[:15]
         '<!DOCTYPE html>'
     """
-    items = []
     view = _require_view(view)
     width, view.width = view.width, PRINT_WIDTH
     try:
         states = list(iter_states(view, frames))
     finally:
         view.width = width
-    for number, state in enumerate(states, 1):
-        head = state["head"]
-        data = b64encode(state["picture"].svg().encode()).decode()
-        items.append(
-            f"<li><p><b>{number}.</b> {escape(head['clock'])} "
-            f"{escape(head['sentence']['text'])}</p>"
-            f'<img alt="{escape(head["alt"])}" src="data:image/svg+xml;base64,{data}"></li>'
-        )
+    items = [
+        f"<li><b>{number}.</b>{still.render_html(state | {'head': state['head'] | NO_CAUSES}, '')}"
+        for number, state in enumerate(states, 1)
+    ]
     css = "ol{list-style:none;padding:0;display:grid;gap:14px 28px;"
     css += "grid-template-columns:repeat(auto-fit,minmax(min(100%,760px),1fr))}"
-    css += "li{break-inside:avoid;font:15px sans-serif}img{width:100%;border:1px solid #B6BEC8}"
+    css += "li{break-inside:avoid;font:15px sans-serif}"
     text = (
         '<!DOCTYPE html>\n<html lang="en"><head><meta charset="utf-8"><title>Frames</title>'
         f"<style>{css}</style></head><body><ol>{''.join(items)}</ol></body></html>\n"

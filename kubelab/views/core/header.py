@@ -87,7 +87,7 @@ def build_header(view: View, frame: dict[str, Any], words: Words) -> dict[str, A
             why = sentence["why"]
             parts = (why, traffic) if headline.find_wait(view) else (traffic, why)
             sentence["why"] = " ".join(parts).strip()
-    out["headline"] = headline.color_sentence(out["sentence"])
+    out["headline"] = headline.color_sentence(out["sentence"]["what"], out["sentence"]["why"])
     game = view.game.to_json() if view.game is not None else {}
     return {**out, "question": None, "verdict": None, "score": "", **game}
 

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Mapping
 from typing import TYPE_CHECKING
 
 from kubelab.explain.chapter import CHAPTER, ENDING, STEP, WAIT, Chapter
@@ -42,9 +41,8 @@ FAILURE = re.compile(
 )
 
 
-def color_sentence(sentence: Mapping[str, str]) -> list[list[tuple[str, str]]]:
+def color_sentence(what: str, why: str) -> list[list[tuple[str, str]]]:
     """Split what happened, and its reason, into spans of text with their color roles."""
-    what, why = sentence["what"], sentence["why"]
     spans = _color_failure(what)
     if len(spans) == 1 and (subject := SUBJECT.match(what)):
         actor = str(subject.lastgroup)
@@ -164,7 +162,7 @@ def _describe_stop(chapter: Chapter, start_ns: int) -> list[object]:
     """Return a chapter for the track, with its time and with how much it deserves a label."""
     label = chapter.label
     if chapter.kind == WAIT and (wait := chapter.wait):
-        label = f"{format_duration(wait.until_ns - wait.since_ns)}: {wait.timer.label}"
+        label = f"{format_duration(wait.until_ns - wait.since_ns)}: {to_lower(wait.timer.label)}"
     weight = DETAILS.index(label) if label in DETAILS else len(DETAILS)
     seconds = (chapter.ns - start_ns) / SECOND
     return [label, chapter.title, chapter.kind, chapter.start, seconds, weight]

@@ -23,8 +23,7 @@ from kubelab.views.core.export import iter_states
 from kubelab.views.core.fonts import wrap_text
 from kubelab.views.core.kind import BY_CHAPTER
 from kubelab.views.core.palette import DARK, LIGHT, get_color_var
-from kubelab.views.core.picture import LINES, Picture, Piece, draw_text
-from kubelab.views.core.shapes import draw_disc
+from kubelab.views.core.picture import LINES, Picture, Piece, draw_text, escape_text
 from kubelab.views.core.view import View
 
 THEMES = {"light": LIGHT, "dark": DARK}
@@ -203,7 +202,7 @@ def _count_story_steps(view: View) -> int:
 def _compose(states: list[dict[str, Any]], caption: bool) -> list[Picture]:
     """Add a margin and the caption to each picture, and give all of them the same size."""
     width = max(state["picture"].width for state in states)
-    captions = [_draw_caption(state["head"]["sentence"], width) for state in states]
+    captions = [_draw_caption(state["head"]["headline"], width) for state in states]
     top = max(height for _, height in captions) if caption else 0
     height = top + max(state["picture"].height for state in states)
     pictures = []
@@ -216,15 +215,20 @@ def _compose(states: list[dict[str, Any]], caption: bool) -> list[Picture]:
     return pictures
 
 
-def _draw_caption(sentence: dict[str, str], width: float) -> tuple[str, float]:
-    markup, y = draw_disc(7, 10, sentence["actor"], 6), -4
-    for line in wrap_text(sentence["what"], width - 22, 15, True):
-        y += 19
-        markup += draw_text(22, y, line, size=15, bold=True)
-    for line in wrap_text(sentence["why"], width - 22, 13):
-        y += 18
-        markup += draw_text(22, y, line, size=13, fill="muted")
-    return markup, y + 12
+def _draw_caption(headline: list[list[tuple[str, str]]], width: float) -> tuple[str, float]:
+    markup, y = "", -5
+    for spans, size, fill in zip(headline, (19, 14), ("ink", "muted"), strict=True):
+        lines, is_bold = "", fill == "ink"
+        for line in wrap_text("".join(text for text, _ in spans), width, size, is_bold):
+            y += size + 5
+            lines += draw_text(0, y, line, size=size, fill=fill, bold=is_bold)
+        start, bracket, rest = lines.partition(">")
+        for text, tone in spans:
+            if tone:
+                color, name = get_color_var(f"deep-{tone}"), escape_text(text)
+                rest = rest.replace(name, f'<tspan fill="{color}">{name}</tspan>', 1)
+        markup += start + bracket + rest
+    return markup, y + 16
 
 
 def _check_arguments(

@@ -90,7 +90,7 @@ class Kind:
     explain: Callable[[Any, Cursor, dict[str, Any]], str] | None = None
     # Whether the view always opens on a summary of the present, for which `frame` gets no focus.
     summarizes: bool = False
-    # A picture with its own time axis has a slider instead of the chapter strip.
+    # A picture with its own time axis has a slider instead of the time track.
     has_chapters: bool = True
     # Assigns a stop to the view's own chapters. By default, the view tells the cluster's story.
     stages: Callable[[Any, Event, dict[str, Any]], Stages] | None = None

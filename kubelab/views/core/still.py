@@ -10,26 +10,49 @@ from base64 import b64encode
 from html import escape
 from typing import Any
 
+from kubelab.views.core.palette import LIGHT
+from kubelab.views.core.picture import FONT
 
-def render_bundle(state: dict[str, Any]) -> dict[str, str]:
+STILL_NOTE = "This is a still picture. Run the cell to get Step and the other controls."
+
+
+def render_bundle(state: dict[str, Any], note: str = STILL_NOTE) -> dict[str, str]:
     """Render both forms as a MIME bundle."""
-    return {"text/plain": render_text(state), "text/html": render_html(state)}
+    return {"text/plain": render_text(state), "text/html": render_html(state, note)}
 
 
-def render_html(state: dict[str, Any]) -> str:
-    """Render the picture and its text as HTML that even an untrusted notebook displays."""
+def render_html(state: dict[str, Any], note: str = STILL_NOTE) -> str:
+    """Render the headline and the picture as HTML that even an untrusted notebook displays.
+
+    The note takes the place of the player.
+    """
     head = state["head"]
     data = b64encode(state["picture"].svg().encode()).decode()
+    what, why = (format_spans(spans) for spans in head["headline"])
     chain = "".join(
         f"<li>{escape(link['clock'])} {format_sentence(link)}</li>" for link in head["chain"]
     )
-    why = f"<details><summary>Why?</summary><ol>{chain}</ol></details>" if chain else ""
+    causes = f"<details><summary>Why?</summary><ol>{chain}</ol></details>" if chain else ""
     return (
-        f'<div style="max-width: 960px"><div><b>{escape(head["title"])}</b> · '
-        f"{escape(format_status_line(head))}"
-        f'</div><img alt="{escape(head["alt"])}" src="data:image/svg+xml;base64,{data}" '
-        f'style="max-width: 100%; border: 1px solid #B6BEC8">'
-        f"<p>{format_sentence(head['sentence'])}</p>{why}</div>"
+        f'<div style="max-width: 804px; padding: 8px 12px; border: 1px solid {LIGHT["rule"]}; '
+        f"border-radius: 10px; background-color: {LIGHT['paper']}; color: {LIGHT['muted']}; "
+        f'font-family: {FONT}; font-size: 13px; line-height: 1.35">'
+        f'<div style="font-size: 19px; font-weight: bold; color: {LIGHT["ink"]}">{what}</div>'
+        f'<div style="font-size: 14px; margin-bottom: 10px">{why}</div>'
+        f'<img alt="{escape(head["alt"])}" src="data:image/svg+xml;base64,{data}" '
+        'style="max-width: 100%; margin: 0">'
+        f'<div style="font-weight: bold; color: {LIGHT["deep-api"]}">{note}</div>'
+        f"<div>{escape(head['title'])} · {escape(format_status_line(head))}</div>{causes}</div>"
+    )
+
+
+def format_spans(spans: list[tuple[str, str]]) -> str:
+    """Format a line of the headline, with its actor or its failure in color."""
+    return "".join(
+        f'<span style="color: {LIGHT[f"deep-{tone}"]}">{escape(text)}</span>'
+        if tone
+        else escape(text)
+        for text, tone in spans
     )
 
 

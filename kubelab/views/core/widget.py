@@ -53,7 +53,7 @@ def show(view: View) -> dict[str, str]:
     live = _connect(view)
     reruns.track_output(live)
     if live.still is None:
-        live.still = Still(live.widget, lambda: still.render_bundle(live.state))
+        live.still = Still(live.widget, lambda: still.render_bundle(live.state, note=""))
     else:
         live.state = live.view.state()
     return live.still.show()

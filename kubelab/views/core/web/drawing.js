@@ -21,7 +21,6 @@ function dress(group, piece) {
     if (piece[name] !== undefined) group.dataset[name] = piece[name];
   }
   if (piece.ring) group.dataset.changed = "true";
-  if (piece.glides) group.dataset.glides = "true";
   if (piece.name) {
     group.setAttribute("role", "button");
     const label = piece.label || [piece.kind, piece.name, piece.state].filter(Boolean).join(" ");
@@ -34,7 +33,8 @@ export function drawing(send) {
   const svg = document.createElementNS(SVG, "svg");
   const layers = [GROUND, LINES, THINGS, LABELS].map(() => document.createElementNS(SVG, "g"));
   svg.append(...layers);
-  const groups = {};
+  const groups = {},
+    motion = createMotion(layers);
   let head = {},
     whole = null,
     visible = null;
@@ -92,7 +92,8 @@ export function drawing(send) {
       if (group.dataset.kind === kind && group.dataset.name === name) group.dataset.hover = "true";
     }
   }
-  function draw(picture) {
+  // `slow` stretches the animations. Without it, nothing moves.
+  function draw(picture, slow) {
     const before = visible,
       after = applyScrolling(picture, positions),
       selected = picture.head.selected;
@@ -100,15 +101,15 @@ export function drawing(send) {
     const { drawn, moved, gone } = difference(before, after);
     const fresh = new Set(drawn);
     head = after.head;
-    // If the width has changed, lay the pieces out again instead of animating them.
-    const anew = before?.width !== after.width;
-    if (anew) svg.dataset.anew = "true";
+    // Another width or another view is laid out anew, so its pieces have not moved.
+    const isAnimated = slow && before?.width === after.width && before.head.kind === head.kind;
     svg.setAttribute("viewBox", `0 0 ${after.width} ${after.height}`);
     svg.style.setProperty("--wide", `${after.width}px`);
     svg.setAttribute("role", "group");
     svg.setAttribute("aria-label", after.head.alt);
     for (const key of gone) {
-      groups[key]?.remove();
+      if (isAnimated && groups[key] && before.pieces[key].glides) motion.leave(groups[key], slow);
+      else groups[key]?.remove();
       delete groups[key];
     }
     for (const key of new Set([...drawn, ...moved])) {
@@ -122,6 +123,7 @@ export function drawing(send) {
           group.appendChild(document.createElementNS(SVG, "title")).textContent =
             `From ${piece.source}`;
       }
+      if (isAnimated && !piece.way) motion.enter(group, before.pieces[key], piece, slow);
       dress(group, piece);
     }
     const differs = new Set(after.head.differs ?? []);
@@ -145,9 +147,6 @@ export function drawing(send) {
     const all = selectable();
     if (all.length && !all.some((g) => g.getAttribute("tabindex") === "0"))
       all[0].setAttribute("tabindex", "0");
-    if (!anew) return;
-    svg.getBoundingClientRect();
-    delete svg.dataset.anew;
   }
-  return { svg, draw, hover, ...createMotion(layers) };
+  return { svg, draw, hover, ...motion };
 }

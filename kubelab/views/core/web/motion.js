@@ -1,10 +1,11 @@
-// Animate the messages of a step before its effects appear.
+// Animate the messages of a step, and then the pieces that move, appear or disappear.
 
 import { SVG } from "./dom.js";
 
 // The duration of one beat. It is shorter if there are several, to keep a step within about 0.8 s.
 const beatMs = (beats) => (beats > 1 ? 270 : 380);
 export const LABELS = 3;
+const GLIDE_MS = 450;
 
 // Return the progress of a beat's messages at a given time, from 0 to 1.
 export function progress(ms, beat, beats) {
@@ -15,6 +16,33 @@ const eased = (t) => t * t * (3 - 2 * t);
 
 export function createMotion(layers) {
   let motion = null;
+  const running = new Set();
+  function animate(group, keyframes, slow, onEnd) {
+    const animation = group.animate(keyframes, {
+      duration: GLIDE_MS * slow,
+      easing: "ease-in-out",
+    });
+    const ended = animation.finished.catch(() => {}).then(() => running.delete(ended) && onEnd?.());
+    running.add(ended);
+  }
+  // Move a piece from where it was, or fade it in if it is new.
+  function enter(group, from, to, slow) {
+    const format = ({ x, y }) => `translate(${x}px, ${y}px)`;
+    if (!from) animate(group, { opacity: [0, 1] }, slow);
+    else if (to.glides && format(from) !== format(to)) {
+      const isOnItsWay = group.getAnimations().length > 0;
+      const start = isOnItsWay ? getComputedStyle(group).transform : format(from);
+      animate(group, { transform: [start, format(to)] }, slow);
+    }
+  }
+  // Fade a piece out. In the meantime, it no longer stands for anything.
+  function leave(group, slow) {
+    for (const name of group.getAttributeNames())
+      if (name !== "transform") group.removeAttribute(name);
+    group.ariaHidden = "true";
+    animate(group, { opacity: [1, 0] }, slow, () => group.remove());
+  }
+  const whenStill = (then) => (running.size ? Promise.all(running).then(then) : then());
   // Finish the current animation, and show its result immediately.
   function rest() {
     const last = motion;
@@ -82,5 +110,5 @@ export function createMotion(layers) {
     for (const tip of group.querySelectorAll(".tip"))
       tip.setAttribute("visibility", t < 1 ? "hidden" : "visible");
   }
-  return { travel, rest };
+  return { travel, rest, enter, leave, whenStill };
 }

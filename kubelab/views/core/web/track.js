@@ -4,23 +4,23 @@ import { make, put } from "./dom.js";
 
 // The least distance between two stops and between two labels, and the usual distance between the
 // stops of a story that is not over yet.
-const STOP_GAP = 14,
+const STOP_GAP = 24,
   LABEL_GAP = 14,
   USUAL_GAP = 108;
 const MAX_NAMED = 6;
 
 // Place stops from left to right so that no labels overlap. `below` is the width of a stop's name,
 // and `above` is that of the note on the stretch that leads to it.
-function packStops(stops) {
-  let x = -STOP_GAP,
+function packStops(stops, gap) {
+  let x = -gap,
     taken = -LABEL_GAP;
-  const places = stops.map(({ below, above }, index) => {
-    x += Math.max(STOP_GAP, above && above + LABEL_GAP / 2);
-    if (below || !index) x = Math.max(x, taken + LABEL_GAP + Math.max(below, STOP_GAP) / 2);
+  const places = stops.map(({ below, above, wait }, index) => {
+    x += Math.max(wait ? 2 * gap : gap, above && above + LABEL_GAP / 2);
+    if (below || !index) x = Math.max(x, taken + LABEL_GAP + Math.max(below, gap) / 2);
     if (below) taken = x + below / 2;
     return x;
   });
-  return { places, overhang: Math.max(taken - x, STOP_GAP / 2) };
+  return { places, overhang: Math.max(taken - x, gap / 2) };
 }
 
 // Return the stops' positions on a track, without the labels of least rank if there is no room.
@@ -30,14 +30,16 @@ export function layOutStops(given, width, isOpen) {
     { index, side: "below", rank: stop.rank },
     { index, side: "above", rank: stop.noteRank },
   ]);
-  const room = width - (isOpen ? 2 * STOP_GAP : 0);
+  const room = width - (isOpen ? STOP_GAP : 0);
+  // On a phone, the stops move closer together, to leave room for a few labels.
+  const gap = Math.min(STOP_GAP, (0.6 * room) / stops.length);
   for (const { index, side } of labels.sort((a, b) => b.rank - a.rank)) {
     if (side === "below" && stops.filter((stop) => stop.below).length >= MAX_NAMED) continue;
     stops[index][side] = given[index][side];
-    const { places, overhang } = packStops(stops);
+    const { places, overhang } = packStops(stops, gap);
     if (places.at(-1) + overhang > room) stops[index][side] = 0;
   }
-  const { places, overhang } = packStops(stops);
+  const { places, overhang } = packStops(stops, gap);
   const span = places.at(-1) - places[0];
   const longest = room - overhang - places[0];
   const wanted = isOpen ? Math.min(longest, USUAL_GAP * (stops.length - 1)) : longest;
@@ -64,7 +66,9 @@ function listStops({ items, at, now }) {
       continue;
     }
     const isLandmark = !index || index === items.length - 1 || kind === "action" || wait;
-    stops.push({ ...chapter, wait, rank: index === at ? 400 : weight + (isLandmark ? 100 : 0) });
+    // Among equals, the later stop is closer to the outcome.
+    const rank = weight + (isLandmark ? 100 : 0) + index / items.length;
+    stops.push({ ...chapter, wait, rank: index === at ? 400 : rank });
     wait = null;
   }
   if (wait || at >= items.length) stops.push({ wait, time: now, rank: 0 });
@@ -120,7 +124,7 @@ export function createTrack(send) {
     }
     put(box, ...stops.flatMap((stop) => [stop.stretch, stop.node]), marker);
     for (const stop of stops) {
-      stop.below = stop.title ? Math.max(stop.name.offsetWidth, 3 * STOP_GAP) : 0;
+      stop.below = stop.title ? Math.max(stop.name.offsetWidth, 2 * STOP_GAP) : 0;
       stop.above = stop.note.offsetWidth;
     }
     stops = layOutStops(stops, box.clientWidth, open);

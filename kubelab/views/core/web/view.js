@@ -10,6 +10,7 @@ import { watchKeys } from "./keyboard.js";
 import { keepKeys } from "./notebook_keys.js";
 import { createPlayback } from "./playback.js";
 import { quiz } from "./quiz.js";
+import { revealView } from "./reveal.js";
 import { buildSections, showSections } from "./sections.js";
 import { createSizing } from "./sizing.js";
 import { controls } from "./toolbar.js";
@@ -22,7 +23,8 @@ export function render({ model, el, signal }) {
   const root = make("div", { class: "kl", tabindex: "0", role: "group" });
   const calm = matchMedia("(prefers-reduced-motion: reduce)");
   let shown = null,
-    asked = false;
+    asked = false,
+    isNew = true;
   const connection = openConnection(model, {
     onMessage: (message, isMine) => heard(message, isMine),
     onBusy: (isBusy) =>
@@ -98,14 +100,15 @@ export function render({ model, el, signal }) {
     if (next.head.focus !== shown?.head.focus || next.head.part !== shown?.head.part)
       open.revealed = false;
     shown = next;
+    const slow = calm.matches ? 0 : Number(root.dataset.slow || 1) / playback.getSpeed();
     const land = () => {
-      parts.stage.draw(next);
-      delete root.dataset.moving;
+      parts.stage.draw(next, slow);
+      parts.stage.whenStill(() => shown === next && delete root.dataset.moving);
     };
-    if (start && !calm.matches) {
-      root.dataset.moving = "true";
-      parts.stage.draw({ ...before, head: next.head });
-      parts.stage.travel(next, Number(root.dataset.slow || 1) / playback.getSpeed(), land);
+    root.dataset.moving = "true";
+    if (start && slow) {
+      parts.stage.draw({ ...before, head: next.head }, slow);
+      parts.stage.travel(next, slow, land);
     } else land();
     words(next.head);
     // Step has not found the next stop yet. Continue the search while the page shows time passing.
@@ -118,6 +121,8 @@ export function render({ model, el, signal }) {
   const heard = (message, isMine) => {
     if (message.update) take(message.update, message.start, message.resume);
     parts.controls.receive(message, isMine);
+    if (isNew) revealView(root, model);
+    isNew = false;
     if (message.story) {
       parts.story.hidden = parts.closer.hidden = false;
       parts.story.textContent = message.story;

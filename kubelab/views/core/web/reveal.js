@@ -1,0 +1,33 @@
+// Bring a new view into sight after Shift+Enter, which in JupyterLab scrolls on to the next cell.
+
+// JupyterLab keeps following the next cell while the output grows, so one scroll is not enough.
+const DELAYS_MS = [0, 150, 400, 900];
+
+const getIndex = (cell) => Number(cell?.dataset.windowedListIndex);
+const getPrompt = (cell) => cell.querySelector(".jp-InputPrompt")?.textContent ?? "";
+const getCount = (cell) => Number(getPrompt(cell).match(/\d+/)?.[0]);
+
+// Shift+Enter activates the next cell. Run All activates the last one, and also runs it.
+function wasRunAlone(cell, pane, cellCount) {
+  const next = pane.querySelector(".jp-Cell.jp-mod-active");
+  if (getIndex(next) !== getIndex(cell) + 1) return false;
+  const hasRunToo = getPrompt(next).includes("*") || getCount(next) === getCount(cell) + 1;
+  return getIndex(next) < cellCount - 1 || !hasRunToo;
+}
+
+export function revealView(root, model) {
+  const [cell, pane] = [".jp-Cell", ".jp-WindowedPanel-outer"].map((one) => root.closest(one));
+  if (!cell || !pane || cell.querySelector(".kl") !== root) return;
+  if (!wasRunAlone(cell, pane, model.widget_manager?.context?.model?.cells?.length)) return;
+  // The reader may have scrolled elsewhere while the cell was running.
+  const [box, visible] = [cell, pane].map((one) => one.getBoundingClientRect());
+  if (box.bottom < visible.top - visible.height || box.top > visible.bottom) return;
+  const watch = new AbortController();
+  for (const type of ["wheel", "keydown", "pointerdown"])
+    addEventListener(type, () => watch.abort(), { capture: true, signal: watch.signal });
+  for (const delay of DELAYS_MS)
+    setTimeout(() => {
+      if (!watch.signal.aborted) root.scrollIntoView({ block: "nearest" });
+      if (delay === DELAYS_MS.at(-1)) watch.abort();
+    }, delay);
+}

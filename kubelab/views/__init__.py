@@ -13,10 +13,10 @@ from typing import TYPE_CHECKING
 from kubelab.sim.lazy import export_lazily
 
 if TYPE_CHECKING:
+    from kubelab.views.architecture_view.cluster import cluster
     from kubelab.views.architecture_view.view import architecture
     from kubelab.views.charts import chart, series
     from kubelab.views.chronicle import story
-    from kubelab.views.cluster_view.view import cluster
     from kubelab.views.controllers_view.view import controllers
     from kubelab.views.core.export import export_page as export
     from kubelab.views.core.export import sheet
@@ -67,7 +67,7 @@ export_lazily(
     {
         "architecture": "architecture_view.view",
         "chart": "charts",
-        "cluster": "cluster_view.view",
+        "cluster": "architecture_view.cluster",
         "controllers": "controllers_view.view",
         "dashboard": "dashboard_view.view",
         "dns": "request_view.dns",

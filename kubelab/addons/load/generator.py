@@ -16,6 +16,7 @@ request is traced in full. Requests that reach a Python app run its code (see `a
 
 from __future__ import annotations
 
+import re
 from collections import deque
 from collections.abc import Iterator
 from contextlib import contextmanager, suppress
@@ -475,8 +476,12 @@ class LoadGenerator(Component):
             load=name,
             second=load.ticks,
             flows=_find_busiest_flows(load, second, failed_edges),
+            host=re.split("[:/?]", load.spec.url.split("://", 1)[-1])[0],
             **to_record(second),
         )
+        if second.failures:
+            commonest = max(second.failures, key=lambda failure: failure[1])[0]
+            self.note(failure=load.recorder.failures[commonest].error)
         if load.problem:
             self.note(problem=load.problem)
         recorder = load.recorder

@@ -1,4 +1,4 @@
-"""The map's own controls: power switches, and a bar for when nothing is selected."""
+"""The map's own controls: power switches, lists of objects, and the menus of components."""
 
 from __future__ import annotations
 
@@ -9,30 +9,47 @@ from functools import partial
 from kubelab.sim.links import get_role
 from kubelab.views.architecture_view.frame import Frame
 from kubelab.views.architecture_view.layout import MAX_DETAILED_NODES
+from kubelab.views.architecture_view.network import rank_services
 from kubelab.views.core.controls import additions, objects
-from kubelab.views.core.controls.control import Control, join_command
+from kubelab.views.core.controls.control import Control, join_command, make_menu
 from kubelab.views.core.controls.traffic import list_running_loads
 from kubelab.views.core.descriptions import describe_component
 from kubelab.views.core.view import View
+from kubelab.views.core.words import plural
 from kubelab.views.etcd_members import Members
 
-# With more nodes than this, their headers have no room for a switch.
-MAX_SWITCHES = 3
+# A menu lists this many objects. The others can be found by name.
+MAX_LISTED = 40
 CONTROL_PLANE = ("etcd", "apiserver", "controller-manager", "scheduler")
 
 
 def list_controls(view: View, data: Frame) -> list[Control]:
-    """Return the power switches, and fill the bar unless the selection has controls of its own."""
-    names = [node["name"] for node in data["nodes"]] if len(data["nodes"]) <= MAX_SWITCHES else []
-    switches = [
-        _build_switch(name, is_on=f"kernel/{name}" not in data["stopped"]) for name in names
+    """Return the power switches, and the ways to select what the picture has no room for."""
+    controls = [
+        _build_switch(node["name"], is_on=f"kernel/{node['name']}" not in data["stopped"])
+        for node in data["nodes"]
+        if node["detailed"] and data["has_switches"]
     ]
-    selection = view.desk.selection
-    if selection and (selection[0] == "component" or objects.find_target(view, *selection)):
-        return switches
-    return switches + [
-        replace(one, place="selection") for one in _iter_general_controls(view, data)
+    if others := [("Service", one["name"]) for one in rank_services(data)[1:]]:
+        menu = _build_selection_menu("services", plural(len(others), "more Service"), others)
+        controls.append(replace(menu, at=("more-services", -1, 0), style="link"))
+    items = [
+        (row["kind"], row["name"]) for row in data["objects"] if row["kind"] and not row["depth"]
     ]
+    items += [("component", one["name"]) for one in data["components"]["add-ons"]]
+    controls.append(_build_selection_menu("objects", "Select an object", items))
+    controls.append(Control("find", "Find by name", "text", width=100, apply=_find))
+    return [*controls, *_iter_general_controls(view)]
+
+
+def _build_selection_menu(name: str, label: str, items: list[tuple[str, str]]) -> Control:
+    def build_entry(kind: str, item: str) -> Control:
+        title = f"{kind} {item.removeprefix('default/')}".removeprefix("component ")
+        return Control(
+            f"{name}-{kind}-{item}", title, apply=lambda view, _: view.select(kind, item)
+        )
+
+    return make_menu(name, label, *(build_entry(*item) for item in items[:MAX_LISTED]))
 
 
 def _build_switch(node: str, *, is_on: bool) -> Control:
@@ -43,41 +60,31 @@ def _build_switch(node: str, *, is_on: bool) -> Control:
         is_on,
         title=f"Power of {node}",
         run=lambda on: join_command("start_node" if on else "stop_node", node),
-        at=(f"node/{node}", -1, 1),
+        at=(f"power/{node}", 0, 0),
+        style="piece",
     )
 
 
-def _iter_general_controls(view: View, data: Frame) -> Iterator[Control]:
-    cluster, snapshot = view.cluster, objects.get_snapshot(view)
-    if not any(snapshot.list(kind, "default") for kind in ("Deployment", "CronJob")) and all(
-        pod["metadata"].get("namespace") == "kube-system" for pod in snapshot.list("Pod")
-    ):
-        form = additions.build_app_form(view)
-        yield replace(form, name="first-app", label="Add an app…", style="main")
-        yield Control("invitation", "or start from", "note")
-        yield from additions.list_scenes()
-    else:
-        text = "Click an app, a pod, a node or a component to change it."
-        yield Control("invitation", text, "note", style="fill")
-    if len(data["nodes"]) > MAX_DETAILED_NODES:
-        yield Control("find", "Find a node or pod", "text", width=100, apply=_find)
-    yield from objects.list_repairs(cluster)
-    if list_running_loads(cluster):
+def _iter_general_controls(view: View) -> Iterator[Control]:
+    yield from objects.list_repairs(view.cluster)
+    if list_running_loads(view.cluster):
         yield Control("stop-traffic", "Stop traffic", run="stop_load")
-    if not view.outermost.describe_tabs():
+    if hasattr(view.cluster, "kubectl") and not view.outermost.describe_tabs():
         yield additions.WAIT
         yield additions.build_add_menu(view)
 
 
 def _find(view: View, text: str) -> None:
-    """Select the node or pod with the shortest name that contains a text."""
-    nodes = view.frame["nodes"]
-    items = [("Node", node["name"]) for node in nodes]
-    items += [("Pod", pod["name"]) for node in nodes for pod in node["pods"]]
+    """Select the object with the shortest name that contains a text."""
+    data = view.frame
+    items = [("Node", node["name"]) for node in data["nodes"]]
+    items += [("Pod", pod["name"]) for node in data["nodes"] for pod in node["pods"]]
+    items += [("Pod", pod["name"]) for pod in data["tray"]]
+    items += [(row["kind"], row["name"]) for row in data["objects"] if row["kind"]]
     if matches := [item for item in items if text.strip().lower() in item[1]]:
         view.select(*min(matches, key=lambda item: len(item[1])))
     else:
-        view.alert = f"No node or pod has {text!r} in its name."
+        view.alert = f"Nothing has {text!r} in its name."
 
 
 def describe_selection(view: View, kind: str, name: str, standard: list[Control]) -> list[Control]:

@@ -5,10 +5,8 @@ from __future__ import annotations
 from typing import Any
 
 from kubelab.api.clusterlike import ClusterLike
-from kubelab.api.objects import Obj, get
-from kubelab.api.podresources import parse_amounts, to_node_units
+from kubelab.api.objects import Obj, get, key_of, name_of
 from kubelab.api.status_conditions import get_condition
-from kubelab.control_plane.controllers.narration import ACTORS
 from kubelab.explain.index import Index, index_of
 from kubelab.explain.outages import Outages
 from kubelab.explain.past import find_object, split_name
@@ -18,23 +16,19 @@ from kubelab.sim.kernel import Event, World
 from kubelab.sim.links import get_role
 from kubelab.sim.plurals import get_natural_sort_key
 from kubelab.sim.reasons import get_reason
-from kubelab.views.architecture_view import steps, store
-from kubelab.views.architecture_view.flows import find_flows, is_finished_request
+from kubelab.views.architecture_view import steps, store, traffic
+from kubelab.views.architecture_view.control_loop import describe_control_loop
 from kubelab.views.architecture_view.layout import MAX_DETAILED_NODES
-from kubelab.views.capacity import get_requests
-from kubelab.views.cluster_view.frame import get_pod_state
-from kubelab.views.cluster_view.nodes import UNLISTED
+from kubelab.views.architecture_view.pod_rows import CONTROL_PLANE, describe_pods
 from kubelab.views.core.cursor import Cursor
 from kubelab.views.core.desk import get_desk
 from kubelab.views.core.evidence import Fact, cite, cite_object, compute
-from kubelab.views.core.fonts import get_workload_name
 from kubelab.views.core.stand_ins import get_stand_in_names
-from kubelab.views.core.workload_colors import WorkloadColors, get_workload_colors
+from kubelab.views.core.workload_colors import get_workload_colors
 
 Frame = dict[str, Any]
 
 ZONE = "topology.kubernetes.io/zone"
-CONTROL_PLANE = ("controller-manager", "scheduler", "apiserver", "etcd")
 ADD_ONS = (
     "operator",
     "outside",
@@ -53,37 +47,59 @@ def _get_event_topic(event: Event) -> str:
     is_election = "leads" in detail or (get_reason(detail) in ("lead", "stop-leading"))
     if is_election or ("role" in detail and event.target.startswith("etcd")):
         return f"role/{event.target}"
-    return "request" if is_finished_request(event) else ""
+    return "request" if traffic.is_finished_request(event) else ""
 
 
 def build_frame(cluster: ClusterLike, cursor: Cursor, options: dict[str, Any]) -> Frame:
-    """Return the data for the moment and the step that a cursor points to."""
-    trace = cluster.trace
+    """Return the data for the moment and the step that a cursor points to.
+
+    With the option `events`, the step is a whole chapter or decision, which consists of those
+    events. With `requests`, nodes show what their pods request.
+    """
+    trace, is_whole = cluster.trace, bool(options.get("events"))
     index = index_of(cluster, "architecture", _get_event_topic)
-    event = trace[cursor.focus - 1] if cursor.focus else None
-    messages = steps.get_step_messages(trace, event) if event else []
+    numbers = options.get("events") or ([cursor.focus] if cursor.focus else [])
+    events = [trace[number - 1] for number in numbers]
+    event = events[0] if events else None
+    messages = steps.get_step_messages(trace, event, is_whole=is_whole) if event else []
     server, stages = steps.get_api_stages(trace, event, messages) if event else ("", {})
+    hops = [steps.describe_hop(trace, message, is_brief=is_whole) for message in messages]
+    requests = traffic.list_recent_requests(trace, index, cursor.event)
+    involved = [hop[end]["value"] for hop in hops for end in ("sender", "receiver")]
+    for one in events:
+        if get_role(one.target) == get_role(events[0].target):
+            involved += steps.get_initiator(one), steps.get_event_handler(one)["value"]
     data: Frame = {
         "focus": cursor.focus,
+        "is_whole": is_whole,
+        "shows_requests": bool(options.get("requests")),
+        "has_switches": hasattr(cluster, "faults"),
         "components": _list_components(cluster, index, cursor.event),
         "acts": steps.get_event_handler(event) if event else None,
-        "controller": ACTORS.get(str(event.detail.get("controller")), "") if event else "",
-        "hops": [steps.describe_hop(trace, message) for message in messages],
+        "involved": list(dict.fromkeys(involved)),
+        "controller": steps.get_controller_name(event) if event else "",
+        "hops": hops,
         "stages": {server: stages},
-        "flows": find_flows(trace, index, cursor.event),
-        **_read_state(cluster, index, cursor.event, event),
+        "stored": store.describe_writes(cluster, events),
+        "flows": traffic.find_flows(requests),
+        "clients": traffic.describe_clients(requests),
+        **_read_state(cluster, index, cursor.event, events, options),
     }
     if leaderless := _list_leaderless(data, index, cursor.event):
         data["leaderless"] = leaderless
     if stand_ins := get_stand_in_names(cluster, cursor.event):
         data["stand_ins"] = stand_ins
-    if event and steps.is_write(event) and (subject := store.find_subject(cluster, event)[0]):
+    if event is None:
+        return data
+    if not steps.is_write(event):
+        if _is_unstored_report(cluster, event, cursor.event):
+            data["why"] = "The API keeps the earlier status until the kubelet's report is stored."
+        return data
+    if not is_whole and (subject := store.find_subject(cluster, event)[0]):
         data["sentence"], data["why"] = steps.describe_write(cluster, event, subject[0], subject[2])
-    elif event and _is_unstored_report(cluster, event, cursor.event):
-        data["why"] = "The API keeps the earlier status until the kubelet's report is stored."
     # While its messages travel, a write is shown with the state that it is about to change.
-    if event and steps.is_write(event) and messages and cursor.event == event.id:
-        data["before"] = _read_state(cluster, index, event.id - 1, event)
+    if messages and (is_whole or cursor.event == event.id):
+        data["before"] = _read_state(cluster, index, event.id - 1, events, options)
     return data
 
 
@@ -111,12 +127,21 @@ def _list_leaderless(data: Frame, index: Index, moment: int) -> list[str]:
 
 def get_in_transit_frame(data: Frame) -> Frame | None:
     """Return the frame to show while a step's messages are still traveling."""
-    return {**data, **data.get("before", {}), "hops": [], "acts": None} if data["hops"] else None
+    if not data["hops"]:
+        return None
+    return {**data, **data.get("before", {}), "hops": [], "acts": None, "stored": None}
 
 
-def _read_state(cluster: ClusterLike, index: Index, moment: int, event: Event | None) -> Frame:
-    snapshot = cluster.at(event=moment)
-    pods, outages = snapshot.list("Pod"), Outages(cluster, moment)
+def _read_state(
+    cluster: ClusterLike, index: Index, moment: int, events: list[Event], options: dict[str, Any]
+) -> Frame:
+    snapshot, event = cluster.at(event=moment), events[0] if events else None
+    pods, read_at = _list_pods(cluster, moment, events if options.get("events") else [])
+    outages = Outages(cluster, moment)
+
+    def cite_pod(pod: Obj, *field: str) -> Fact:
+        return cite_object(pod, *field, event=read_at.get(key_of(pod), 0))
+
     stopped = outages.stopped
     subject, written = store.find_subject(cluster, event) if event else (None, None)
     has_happened = event is not None and event.id <= moment
@@ -128,28 +153,26 @@ def _read_state(cluster: ClusterLike, index: Index, moment: int, event: Event | 
     if event and has_happened and steps.is_write(event) and written is None:
         rows = [store.build_plain_key_row(event), *rows]
 
-    pods_by_node: dict[str, list[Obj]] = {}
-    for pod in pods:
-        pods_by_node.setdefault(pod["spec"].get("nodeName", ""), []).append(pod)
-    nodes = sorted(
-        snapshot.list("Node"), key=lambda node: get_natural_sort_key(node["metadata"]["name"])
-    )
-    names = [node["metadata"]["name"] for node in nodes]
+    nodes = sorted(snapshot.list("Node"), key=lambda node: get_natural_sort_key(name_of(node)))
+    names = [name_of(node) for node in nodes]
+    pod_rows = describe_pods(pods, outages, colors, tree)
+    pods_by_node: dict[str, list[Frame]] = {name: [] for name in (*names, "")}
+    for row in pod_rows:
+        pods_by_node.get(row["node"], pods_by_node[""]).append(row)
     if len(names) > MAX_DETAILED_NODES:
-        names = [_choose_node(cluster, names, pods, event, subject)]
-    pending = [
-        pod for pod in pods_by_node.get("", ()) if not pod["metadata"].get("deletionTimestamp")
-    ]
-    own = [pod for pod in pending if _is_for_main_scheduler(pod, cluster.world)]
+        down = [one for one in names if f"kubelet/{one}" in stopped or outages.is_cut_off(one)]
+        names = [_choose_node(cluster, [*down, *names], pods, event, subject)]
     node_rows = [
-        _describe_node(node, pods_by_node.get(name, []), outages, colors, detailed=name in names)
+        _describe_node(node, pods_by_node[name], outages) | {"detailed": name in names}
         for node in nodes
-        for name in [node["metadata"]["name"]]
+        for name in [name_of(node)]
     ]
-    for key, node in outages.list_unlisted_pods(pods):
-        for row in node_rows:
-            if row["name"] == node:
-                row["pods"].append(_describe_unlisted_pod(key, colors))
+    if options.get("requests"):
+        # Imported here, because only the cluster view needs it.
+        from kubelab.views.architecture_view.requests import add_requests
+
+        add_requests(node_rows, nodes, pods, stopped, cite_pod)
+    own = [pod for pod in pods if _is_in_queue(pod, cluster.world)]
     last_write = index.find_last("write", moment)
     return {
         "isolated": outages.list_isolated(),
@@ -164,15 +187,42 @@ def _read_state(cluster: ClusterLike, index: Index, moment: int, event: Event | 
         "selection": [kind, selected],
         "selected_pods": tree.list_pods_of(selection),
         "subject": f"{subject[1]}/{subject[2]}" if subject and subject[0] == "Pod" else "",
+        "subjects": [pod for one in events if (pod := store.get_pod_name(one))],
+        "service": store.find_service(tree),
+        **describe_control_loop(tree, selection, colors, moment),
         "stopped": sorted(stopped - outages.unstarted),
         **_describe_missing_parts(outages, nodes),
-        "unscheduled": compute("count", *(cite_object(pod, "spec", "nodeName") for pod in own)),
-        **({"has_other_pods": True} if len(own) < len(pending) else {}),
+        "unscheduled": compute("count", *(cite_pod(pod, "spec", "nodeName") for pod in own)),
+        "tray": pods_by_node[""],
         "nodes": node_rows,
+        "services": traffic.list_services(snapshot),
     }
 
 
-def _is_for_main_scheduler(pod: Obj, world: World) -> bool:
+def _list_pods(
+    cluster: ClusterLike, moment: int, told: list[Event]
+) -> tuple[list[Obj], dict[str, int]]:
+    """List the pods, with those that a step creates or binds as the step left them.
+
+    The scheduler binds the first pods while the last ones are still being created, but that belongs
+    to the next step. Also return the event after which each of those pods was read.
+    """
+    pods = {key_of(pod): pod for pod in cluster.at(event=moment).list("Pod")}
+    read_at = {
+        store.get_pod_name(one): one.id for one in told if steps.is_write(one) and one.id < moment
+    }
+    read_at = {
+        key: at for key, at in read_at.items() if get(pods.get(key), "status", "phase") == "Pending"
+    }
+    for key, event in read_at.items():
+        pods[key] = find_object(cluster.at(event=event), "Pod", key) or pods[key]
+    return list(pods.values()), read_at
+
+
+def _is_in_queue(pod: Obj, world: World) -> bool:
+    """Check whether a pod waits for the cluster's own scheduler."""
+    if pod["spec"].get("nodeName") or pod["metadata"].get("deletionTimestamp"):
+        return False
     wanted = pod["spec"].get("schedulerName") or "default-scheduler"
     if wanted == "default-scheduler":
         return True
@@ -229,9 +279,7 @@ def _choose_node(
     return next((name for name in candidates if name in names), names[0])
 
 
-def _describe_node(
-    node: Obj, pods: list[Obj], outages: Outages, colors: WorkloadColors, *, detailed: bool
-) -> Frame:
+def _describe_node(node: Obj, pods: list[Frame], outages: Outages) -> Frame:
     name = node["metadata"]["name"]
     is_ready = get_condition(node, "Ready").get("status") == "True"
     # The API server still reports Ready until the node lifecycle controller notices the outage.
@@ -242,6 +290,8 @@ def _describe_node(
         short = [f"off, API says {reported}", f"off, API: {reported}", "off"]
     elif outages.is_cut_off(name):
         status, short = f"cut off, API says {reported}", [f"cut off, API: {reported}", "cut off"]
+    if short and not is_ready:
+        short[:-1] = [f"{short[-1]} · NotReady"]
     has_failed, is_cordoned = status != "Ready", bool(get(node, "spec", "unschedulable"))
     effects = {
         taint["key"].rpartition("/")[2]: taint.get("effect", "")
@@ -254,8 +304,8 @@ def _describe_node(
         # The kubelet reports the condition before the node lifecycle controller adds its taint.
         status = f"Ready, {', '.join(pressures)}"
         short = [status, "Ready, pressure"]
-    pods = sorted(pods, key=lambda pod: str(pod["metadata"].get("creationTimestamp")))
-    row = {
+    runtime = str(get(node, "status", "nodeInfo", "containerRuntimeVersion", default=""))
+    return {
         "name": name,
         "status": status,
         "short_statuses": short,
@@ -263,20 +313,10 @@ def _describe_node(
         "restrictions": _describe_restrictions(effects, is_cordoned=is_cordoned),
         "failed": has_failed,
         "zone": get(node, "metadata", "labels", ZONE, default=""),
-        "detailed": detailed,
+        "runtime": runtime.partition(":")[0] or "runtime",
         "facts": [cite_object(node, "metadata", "name")],
-        "pods": [_describe_pod(pod, outages, colors) for pod in pods],
+        "pods": pods,
     }
-    if detailed:
-        running = [p for p in pods if get(p, "status", "phase") not in ("Succeeded", "Failed")]
-        runtime = str(get(node, "status", "nodeInfo", "containerRuntimeVersion", default=""))
-        row |= {
-            "runtime": runtime.partition(":")[0] or "runtime",
-            "requested": compute("CPU requests", *(cite_object(pod, "spec") for pod in running)),
-            "allocatable": compute("millicores", cite_object(node, "status", "allocatable", "cpu")),
-            "shares": _compute_shares(node, running, colors),
-        }
-    return row
 
 
 def _list_pressures(node: Obj) -> list[str]:
@@ -294,78 +334,6 @@ def _describe_restrictions(effects: dict[str, str], *, is_cordoned: bool) -> lis
     full = ", ".join(f"{key}:{effects[key]}" for key in keys)
     wordings = [f"taint {full}", f"taint {', '.join(keys)}", "tainted"]
     return [*(f"cordoned, {one}" for one in wordings), "cordoned"] if is_cordoned else wordings
-
-
-def _compute_shares(
-    node: Obj, pods: list[Obj], colors: WorkloadColors
-) -> dict[str, dict[str, float]]:
-    """Return the share of a node's CPU and memory that is requested, by workload color."""
-    totals = to_node_units(parse_amounts(get(node, "status", "allocatable")))
-    shares: dict[str, dict[str, float]] = {"cpu": {}, "memory": {}}
-    for pod in pods:
-        tone = colors.get_tone("Pod", f"{pod['metadata']['namespace']}/{pod['metadata']['name']}")
-        for resource, amount in get_requests(pod).items():
-            if amount and resource in shares and totals.get(resource):
-                shares[resource][tone] = shares[resource].get(tone, 0) + amount / totals[resource]
-    return shares
-
-
-def _find_hosted_component(pod: Obj, world: World) -> str:
-    """Return the component that runs in a pod and has its own box, or an empty string."""
-    if pod["metadata"]["namespace"] != "kube-system":
-        return ""
-    node, labels = pod["spec"]["nodeName"], pod["metadata"].get("labels") or {}
-    if labels.get("k8s-app") == "kube-proxy" and not get(pod, "metadata", "deletionTimestamp"):
-        return f"kube-proxy/{node}"
-    if labels.get("tier") != "control-plane":
-        return ""
-    # Only a cluster that kubeadm set up needs this.
-    from kubelab.node.kubeadm.processes import locate_manifest
-
-    slot = getattr(world.components.get(f"runtime/{node}"), "control_plane_slot", "") or node
-    manifest = slot, f"{labels.get('component')}.yaml"
-    names = (name for name in world.components if name.startswith(CONTROL_PLANE))
-    return next((name for name in names if locate_manifest(name) == manifest), "")
-
-
-def _describe_pod(pod: Obj, outages: Outages, colors: WorkloadColors) -> Frame:
-    metadata, node = pod["metadata"], pod["spec"]["nodeName"]
-    name = f"{metadata['namespace']}/{metadata['name']}"
-    state, word = outages.correct_pod(name, node, *get_pod_state(pod))
-    is_coredns = get(pod, "metadata", "labels", "k8s-app") == "kube-dns"
-    component = f"coredns/{metadata['name']}" if is_coredns else ""
-    hosts = _find_hosted_component(pod, outages.cluster.world)
-    if (component or hosts) in outages.stopped and state not in ("unknown", "failed", "leaving"):
-        state, word = "failed", "stopped"
-    elif state == "working" and word == "Running":
-        state, word = "unready", "not ready"
-    return {
-        "name": name,
-        "title": metadata["name"],
-        "state": state,
-        "status": get(pod, "status", "podIP", default=word) if state == "ready" else word,
-        "component": component,
-        "hosts": hosts,
-        "tone": colors.get_tone("Pod", name),
-        # The name of a static pod ends with the name of its node.
-        "workload": get_workload_name(metadata["name"].removesuffix(f"-{node}")),
-    }
-
-
-def _describe_unlisted_pod(key: str, colors: WorkloadColors) -> Frame:
-    title = split_name(key)[1]
-    return {
-        "name": key,
-        # A StatefulSet's replacement has the same name, and needs a box of its own.
-        "key": f"unlisted/{key}",
-        "title": title,
-        "state": "unreported",
-        "status": UNLISTED,
-        "component": "",
-        "hosts": "",
-        "tone": colors.get_tone("Pod", key),
-        "workload": get_workload_name(title),
-    }
 
 
 def _list_components(cluster: ClusterLike, index: Index, moment: int) -> dict[str, list[Frame]]:

@@ -11,10 +11,11 @@ from collections.abc import Callable
 from typing import TypedDict
 
 from kubelab.api.clusterlike import ClusterLike
+from kubelab.control_plane.controllers.narration import ACTORS
 from kubelab.explain.actions import REJECTION_CODES, is_user_action
 from kubelab.explain.milestones import read_object
 from kubelab.explain.transitions import summarize_update
-from kubelab.explain.writers import iter_causes, list_messages
+from kubelab.explain.writers import get_author, get_decision, iter_causes, list_messages
 from kubelab.sim.kernel import SECOND, Event
 from kubelab.sim.links import get_role
 from kubelab.sim.trace import Trace
@@ -26,6 +27,14 @@ BACKGROUND_KINDS = ("Lease", "Event")
 BACKGROUND_KEYS = ("/registry/leases/", "/registry/events/", "/registry/masterleases/", "compact_")
 # Decisions that a component takes from its work queue, shortly after a message filled the queue.
 QUEUED = ("sync", "schedule_one")
+# What a whole step calls a watch event, and a request for a subresource.
+BRIEF_LABELS = {
+    "watch": "watch",
+    "binding": "bind",
+    "status": "report status",
+    "scale": "scale",
+    "eviction": "evict",
+}
 
 
 class Hop(TypedDict):
@@ -167,16 +176,21 @@ def get_display_name(component: str) -> str:
     return "a pod" if role == "door" else role
 
 
-def get_step_messages(trace: Trace, event: Event) -> list[Event]:
-    """Return the messages that a step draws, in the order in which they were delivered."""
+def get_step_messages(trace: Trace, event: Event, *, is_whole: bool = False) -> list[Event]:
+    """Return the messages that a step draws, in the order in which they were delivered.
+
+    A step that `is_whole` begins with the watch event that woke its actor.
+    """
     if is_write(event):
-        return list_messages(trace, event)
+        decision = get_decision(event) if is_whole else None
+        earlier = get_step_messages(trace, trace[decision.event - 1]) if decision else []
+        return [one for one in earlier if one.verb == "watched"] + list_messages(trace, event)
     if event.verb in QUEUED and event.cause:
         cause = trace[event.cause - 1]
         event = cause if event.ns - cause.ns <= SECOND else event
     if event.target in (event.actor, "faults"):
         return []
-    if event.verb == "watched" and event.cause:
+    if event.verb == "watched" and event.cause and not is_whole:
         cause = trace[(_find_original_message(trace, event).cause or event.id) - 1]
         if cause.verb == "watch_response":
             return [cause, event]
@@ -201,7 +215,7 @@ def _find_original_message(trace: Trace, event: Event) -> Event:
 
 def get_api_stages(trace: Trace, event: Event, messages: list[Event]) -> tuple[str, dict[str, str]]:
     """Return the API server that handled a step, and the outcome of each stage that it ran."""
-    if any(message.verb == "watched" for message in messages):
+    if messages and messages[-1].verb == "watched":
         return _find_original_message(trace, messages[-1]).actor, {"watch cache": "used"}
     if not is_error_response(event) and not any(one.verb == "request" for one in messages):
         return "", {}
@@ -238,9 +252,26 @@ def get_event_handler(event: Event) -> Fact:
     return cite(event, "pod" if in_pod and event.detail.get("pod") else "target")
 
 
-def describe_hop(trace: Trace, event: Event) -> Hop:
+def get_initiator(event: Event) -> str:
+    """Name who asked for a write or a call to a runtime, or else who handles an event."""
+    if is_write(event):
+        return get_author(event)
+    if get_role(event.actor) == "kubelet" and get_role(event.target) == "runtime":
+        return event.actor
+    return str(get_event_handler(event)["value"])
+
+
+def get_controller_name(event: Event) -> str:
+    """Name the controller that acts in an event or asked for its write, if one did."""
+    decision = get_decision(event)
+    return ACTORS.get(decision.actor if decision else str(event.detail.get("controller")), "")
+
+
+def describe_hop(trace: Trace, event: Event, *, is_brief: bool = False) -> Hop:
     """Describe a message by its ends and a short label."""
     label, fields = _get_message_label(event)
+    if is_brief:
+        label = BRIEF_LABELS.get(label.partition(":")[0].rpartition("/")[2], label)
     return {
         "sender": cite(_find_original_message(trace, event), "actor"),
         "receiver": get_event_handler(event),
@@ -272,7 +303,7 @@ def _get_message_label(event: Event) -> tuple[str, tuple[str, ...]]:
     if verb == "response":
         return f"{detail.get('code', '')} {detail.get('reason', 'response')}".strip(), ("code",)
     if verb == "txn":
-        return f"txn: {detail['change']}" if detail.get("change") else "txn", ()
+        return "remove" if detail.get("change") == "delete" else "store", ()
     if verb == "cri_answered":
         return f"{_to_camel_case(str(detail.get('call', '')))} returns".strip(), ()
     if verb == "packet":

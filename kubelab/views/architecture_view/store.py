@@ -1,4 +1,4 @@
-"""The objects that the map shows inside etcd: workloads, what they use and a step's subject."""
+"""The stored objects behind the map: workloads, what they use and the subject of a step."""
 
 from __future__ import annotations
 
@@ -7,15 +7,15 @@ from collections.abc import Iterator
 from typing import TypedDict
 
 from kubelab.api.clusterlike import ClusterLike, SnapshotLike
-from kubelab.api.objects import Obj, get
+from kubelab.api.objects import Obj, get, labels_of
 from kubelab.api.status_conditions import get_condition
 from kubelab.explain.past import find_object
 from kubelab.sim.kernel import Event
 from kubelab.sim.plurals import get_natural_sort_key
 from kubelab.sim.tree import VIEW_CACHE_LIMIT, memoize_by_identity
+from kubelab.views.architecture_view.pod_rows import get_pod_state
 from kubelab.views.architecture_view.steps import is_write
-from kubelab.views.cluster_view.frame import get_pod_state
-from kubelab.views.core.evidence import Fact, cite, cite_object, compute
+from kubelab.views.core.evidence import Fact, cite, cite_object, compute, count_events
 from kubelab.views.core.facts import list_other_owners
 from kubelab.views.core.palette import SYSTEM_TONE
 from kubelab.views.core.words import plural
@@ -26,7 +26,8 @@ MAX_CHILDREN = 30
 # If the user has no more objects than this, none is folded into its owner.
 MAX_UNFOLDED = 6
 # Pods are listed separately, because the nodes need them too.
-KINDS = ("Deployment", "StatefulSet", "DaemonSet", "CronJob", "Job", "ReplicaSet", "Service")
+WORKLOAD_KINDS = ("Deployment", "StatefulSet", "DaemonSet", "CronJob", "Job", "ReplicaSet")
+KINDS = (*WORKLOAD_KINDS, "Service")
 # These come after the workloads, and those that every cluster has are left out.
 SUPPORTING_KINDS = ("Namespace", "ConfigMap", "PersistentVolumeClaim", "ResourceQuota")
 KINDS_BY_CONTROLLER = {kind.lower(): kind for kind in KINDS} | {
@@ -57,8 +58,8 @@ class Row(TypedDict):
     folded: bool
 
 
-class Hidden(TypedDict):
-    """The caption for the objects that have no row, and their number."""
+class Caption(TypedDict):
+    """A text about some objects, and their number."""
 
     text: str
     count: Fact
@@ -86,6 +87,39 @@ def find_subject(cluster: ClusterLike, event: Event) -> tuple[Identity | None, O
     if detail.get("kind") and detail.get("name"):
         return (detail["kind"], detail.get("namespace") or "", detail["name"]), None
     return None, None
+
+
+def get_pod_name(event: Event) -> str:
+    """Return the pod that an event is about as `namespace/name`, or an empty string."""
+    key = str(event.detail.get("key", ""))
+    if key.startswith("/registry/pods/"):
+        return key.removeprefix("/registry/pods/")
+    return str(event.detail.get("pod") or "")
+
+
+def describe_writes(cluster: ClusterLike, events: list[Event]) -> Caption | None:
+    """Say in a few words what the writes of a step change in etcd."""
+    if not events or not is_write(events[0]):
+        return None
+    change, subject = events[0].detail["change"], find_subject(cluster, events[0])[0]
+    folder = str(events[0].detail.get("key")).rpartition("/")[0]
+    alike = {
+        event.detail["key"]: event.id
+        for event in events
+        if event.detail.get("change") == change and event.detail["key"].startswith(folder)
+    }
+    count, kind = count_events(alike.values()), subject[0] if subject else "key"
+    things = plural(count["value"], "pod" if kind == "Pod" else kind)
+    text = {"create": f"+ {things}", "delete": f"− {things}"}.get(change, f"updates {things}")
+    return {"text": text, "count": count}
+
+
+def find_service(tree: ObjectTree) -> str:
+    """Return the Service that a step is about, or an empty string."""
+    kind, namespace, name = tree.subject or ("", "", "")
+    if kind == "EndpointSlice" and tree.subject in tree.objects:
+        name = labels_of(tree.objects[tree.subject]).get("kubernetes.io/service-name", "")
+    return f"{namespace}/{name}" if kind in ("Service", "EndpointSlice", "Endpoints") else ""
 
 
 def _decode_object(value: object) -> Obj | None:
@@ -147,26 +181,26 @@ class ObjectTree:
             self.children.get(None, ()),
             key=lambda one: (
                 one not in lineage,
-                _is_system_object(one),
+                is_system_object(one),
                 one[0] in SUPPORTING_KINDS,
                 one[0] == "Service",
                 get_natural_sort_key(one[2]),
             ),
         )
         main = (one for one in self.objects if one[0] not in SUPPORTING_KINDS)
-        is_small = sum(not _is_system_object(one) for one in main) <= MAX_UNFOLDED
+        is_small = sum(not is_system_object(one) for one in main) <= MAX_UNFOLDED
         rows: list[Row] = []
         for root in roots:
-            if root in wanted or (is_small and not _is_system_object(root)):
+            if root in wanted or (is_small and not is_system_object(root)):
                 rows += self._iter_family(root, 0, wanted)
             else:
-                rows.append({**_get_row(self.objects[root]), "folded": root in self.children})
+                rows.append({**get_row(self.objects[root]), "folded": root in self.children})
         for row in rows:
             row["tone"] = colors.get_tone(row["kind"], row["name"])
         return rows
 
     def _iter_family(self, identity: Identity, depth: int, wanted: set[Identity]) -> Iterator[Row]:
-        row = _get_row(self.objects[identity]).copy()
+        row = get_row(self.objects[identity]).copy()
         row["depth"], row["highlighted"] = min(depth, 2), identity == self.subject
         if identity == self.deleted:
             row["deleted"], row["status"], row["facts"] = True, "deleted", []
@@ -174,21 +208,21 @@ class ObjectTree:
         children = self.children.get(identity, [])
         if len(children) > MAX_CHILDREN:
             children = sorted(
-                children, key=lambda one: (one not in wanted, _get_row(self.objects[one])["ready"])
+                children, key=lambda one: (one not in wanted, get_row(self.objects[one])["ready"])
             )
         for child in children[:MAX_CHILDREN]:
             yield from self._iter_family(child, depth + 1, wanted)
         if rest := self._count(children[MAX_CHILDREN:]):
             yield {**_build_text_row(rest["text"], [rest["count"]]), "depth": min(depth + 1, 2)}
 
-    def count_hidden(self, rows: list[Row]) -> Hidden | None:
+    def count_hidden(self, rows: list[Row]) -> Caption | None:
         """Count the user's objects that are folded into their owners."""
         shown = {(row["kind"], *row["name"].rpartition("/")[::2]) for row in rows}
         return self._count(
-            [one for one in self.objects if one not in shown and not _is_system_object(one)]
+            [one for one in self.objects if one not in shown and not is_system_object(one)]
         )
 
-    def _count(self, hidden: list[Identity]) -> Hidden | None:
+    def _count(self, hidden: list[Identity]) -> Caption | None:
         if not hidden:
             return None
         count = compute(
@@ -214,7 +248,7 @@ def _is_built_in(obj: Obj) -> bool:
     return namespace.startswith("kube-") or name == "kube-root-ca.crt"
 
 
-def _is_system_object(identity: Identity) -> bool:
+def is_system_object(identity: Identity) -> bool:
     return identity[1] == "kube-system" or identity[2] == "kubernetes"
 
 
@@ -289,7 +323,7 @@ def _count_restarts(pod: Obj) -> Fact:
     return compute("sum", *(count for count in counts if isinstance(count["value"], int)))
 
 
-_get_row = memoize_by_identity(_build_row, VIEW_CACHE_LIMIT)
+get_row = memoize_by_identity(_build_row, VIEW_CACHE_LIMIT)
 
 
 def _summarize_job(job: Obj) -> tuple[str, list[Fact]]:

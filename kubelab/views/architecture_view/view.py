@@ -8,10 +8,9 @@ from kubelab.api.clusterlike import ClusterLike
 from kubelab.sim.links import get_role
 from kubelab.sim.plurals import join_names
 from kubelab.views.architecture_view import controls
-from kubelab.views.architecture_view.drawing import draw
+from kubelab.views.architecture_view.drawing import build_layout, draw
+from kubelab.views.architecture_view.fleet import place_tiles
 from kubelab.views.architecture_view.frame import Frame, build_frame, get_in_transit_frame
-from kubelab.views.architecture_view.layout import Layout
-from kubelab.views.architecture_view.nodes import place_tiles
 from kubelab.views.architecture_view.steps import build_step_filter
 from kubelab.views.core.kind import Side
 from kubelab.views.core.picture import Picture
@@ -58,6 +57,10 @@ def describe_frame(data: Frame) -> Words:
         f"{plural(len(pods), 'pod')}."
     )
     alt += "".join(f" From {sender} to {receiver}: {label}." for sender, receiver, label in hops)
+    if data["tray"]:
+        alt += f" Without a node: {plural(len(data['tray']), 'pod')}."
+    if clients := data["clients"]:
+        alt += f" {clients['title']}: {clients['note']}."
     if data["stopped"]:
         alt += f" Stopped: {join_names(data['stopped'])}."
     if data.get("unstarted"):
@@ -99,7 +102,16 @@ def describe_frame(data: Frame) -> Words:
         Table(
             "Pods",
             ("pod", "node", "status"),
-            tuple((pod["name"], node, pod["status"]) for pod, node in pods),
+            tuple((pod["name"], node, pod["status"]) for pod, node in pods)
+            + tuple((pod["name"], "none", pod["status"]) for pod in data["tray"]),
+        ),
+        Table(
+            "Services",
+            ("service", "address", "ready endpoints"),
+            tuple(
+                (one["name"], one["address"], str(one["count"]["value"]))
+                for one in data["services"]
+            ),
         ),
     )
     return Words(
@@ -112,11 +124,10 @@ def describe_frame(data: Frame) -> Words:
 
 def find_node_at(data: Frame, picture: Picture, key: str, x: float, y: float) -> tuple[str, str]:
     """Return the node nearest to a click in a zone of a very large cluster."""
-    for _, zone, tiles in place_tiles(data, Layout(data, picture.width).boxes["fleet"]):
-        if zone.key == key:
-            node, _ = min(
-                tiles, key=lambda one: abs(one[1].cx - zone.x - x) + abs(one[1].cy - zone.y - y)
-            )
+    fleet = build_layout(data, picture.width).fleet
+    for zone, _, tiles in place_tiles(data, fleet) if fleet else ():
+        if f"zone/{zone}" == key:
+            node, _ = min(tiles, key=lambda one: abs(one[1].cx - x) + abs(one[1].cy - y))
             return "Node", node["name"]
     return "", ""
 
@@ -126,7 +137,9 @@ def split_by_line(data: Frame, picture: Picture, side: Side) -> tuple[list[str],
     names = {node["name"] for node in data["nodes"]}
     names |= {one["name"] for group in data["components"].values() for one in group} - {"kubeadm"}
     groups: tuple[list[str], list[str]] = ([], [])
-    for name, piece in {one.name: one for one in picture.pieces if one.name in names}.items():
+    for name, piece in {
+        one.name: one for one in picture.pieces if one.name in names and one.kind != "switch"
+    }.items():
         groups[side(piece.x + piece.w / 2, piece.y + piece.h / 2)].append(name)
     return groups
 

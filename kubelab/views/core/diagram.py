@@ -182,7 +182,7 @@ def draw_component(
     tone = "alarm" if stopped else actor if active else ""
     markup = draw_card(0, 0, w, h, tone=tone, active=active, failed=stopped, radius=min(h / 4, 8))
     ink = get_deep_shade(tone) if tone else "ink" if bold else "muted"
-    y, inset = 19 if lines or h > 40 else h / 2 + 4.5, 12 if w > 100 else 6
+    y, inset = 19 if lines or h > 40 else h / 2 + 4.5, 12 if w > 70 else 6
     markup += draw_label(inset, y, name, w - 2 * inset, size=size, bold=bold, fill=ink)
     for row, line in enumerate(lines, 1):
         markup += draw_label(

@@ -47,8 +47,8 @@ class DecisionEffects:
         )
         # In a cluster that is only observed, the decision is the write itself.
         self.writes = [stop] if _is_write(first) else []
-        # The last decision that belongs to this step.
-        self.newest = stop
+        # The decisions that belong to this step.
+        self.decisions = [stop]
         self.done = False
         self._own, self._seen = {stop}, stop
         self.update(trace)
@@ -67,7 +67,7 @@ class DecisionEffects:
             if is_decision(event):
                 if self.alike is not None and self.alike(trace, first, event):
                     self._own.add(event.id)
-                    self.newest = event.id
+                    self.decisions.append(event.id)
             elif event.cause in self._own and event.verb not in BOUNDARY_VERBS:
                 self._own.add(event.id)
             received = event.detail.get("request_event") or event.detail.get("call_event")
@@ -99,7 +99,7 @@ class DecisionEffects:
     @property
     def last(self) -> int:
         """The ID of the last event so far that the step must show."""
-        return max([self.newest, *self.writes[-1:]])
+        return max([self.decisions[-1], *self.writes[-1:]])
 
 
 def are_alike(trace: Any, one: Event, other: Event) -> bool:
@@ -155,18 +155,6 @@ def find_decision_for_write(trace: Trace, event: Event) -> int:
     request, decision = get_request(trace, event), get_decision(event)
     numbers = (event.id, request.cause if request else 0, decision.event if decision else 0)
     return next((number for number in numbers if number and is_decision(trace[number - 1])), 0)
-
-
-def is_in_same_step(trace: Any, decision: int, focus: int) -> bool:
-    """Check whether a decision shares its step with an equivalent decision at or before `focus`."""
-    event = trace[decision - 1]
-    for at in range(focus - 1, max(focus - 1 - MAX_SEARCHED_EVENTS, -1), -1):
-        one = trace[at]
-        if event.ns - one.ns > NODE_GROUPING_WINDOW_NS:
-            break
-        if one.verb == event.verb and is_decision(one) and are_alike(trace, one, event):
-            return True
-    return False
 
 
 def _is_write(event: Event) -> bool:

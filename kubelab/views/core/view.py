@@ -30,7 +30,6 @@ from kubelab.views.core.kind import (
     draw_frame,
     get_detail_levels,
 )
-from kubelab.views.core.landing import is_part_of
 from kubelab.views.core.navigation import Navigation
 from kubelab.views.core.nesting import Nesting
 from kubelab.views.core.picture import WIDTH, Picture, find_changed_keys, find_removed_labels
@@ -424,19 +423,30 @@ class View(Navigation, Nesting, PublicApi):
             return frame
 
     def _build_frame(self, cursor: Cursor, *, has_step: bool) -> dict[str, Any]:
+        options = self.options
         if self.kind.summarizes and not has_step:
             cursor = cursor._replace(focus=0, since=cursor.event, told=0)
-        return self.kind.frame(self.cluster, cursor, self.options)
+        elif self.kind.summarizes and cursor.shows == CHAPTER:
+            # The picture shows the events that the headline tells.
+            events = [one for one in self._list_told_events() if one <= cursor.event]
+            cursor, options = (
+                cursor._replace(focus=max(events, default=0)),
+                {**options, "events": events},
+            )
+        return self.kind.frame(self.cluster, cursor, options)
+
+    def _list_told_events(self) -> tuple[int, ...]:
+        chapters, index = by_chapter.locate(self)
+        return chapters[index].events if index < len(chapters) else ()
 
     def _shows_messages(self) -> bool:
         """Check whether the last step belongs to the moment shown."""
         if self.cursor.shows != CHAPTER:
             return self.cursor.shows != STATE
+        if self.kind.summarizes:
+            return bool(self._list_told_events())
         chapters, index = by_chapter.locate(self)
-        focus = self.cursor.focus
-        if index == len(chapters) or self.moment(focus) < chapters[index].start:
-            return False
-        return not self.kind.summarizes or is_part_of(self.cluster.trace, focus, chapters[index])
+        return index < len(chapters) and self.moment(self.cursor.focus) >= chapters[index].start
 
     def _compute_sweep(self) -> dict[str, Any]:
         """Return the outcomes of the sweep. They are computed once for each moment."""

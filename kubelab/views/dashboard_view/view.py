@@ -13,9 +13,8 @@ from typing import Any
 from kubelab.api.clusterlike import ClusterLike
 from kubelab.explain.chapter import ENDING, STEP
 from kubelab.views.architecture_view.drawing import draw
+from kubelab.views.architecture_view.stops import LANDS_NS, make_stop_filter
 from kubelab.views.architecture_view.view import KIND as ARCHITECTURE
-from kubelab.views.cluster_view import frame as board
-from kubelab.views.cluster_view.shown import LANDS_NS
 from kubelab.views.core import by_chapter
 from kubelab.views.core.arguments import require_one_of
 from kubelab.views.core.controls import additions
@@ -179,7 +178,7 @@ KIND = replace(
     title=format_title,
     frame=build_frame,
     draw=draw,
-    matters=board.make_stop_filter,
+    matters=make_stop_filter,
     lands_ns=LANDS_NS,
     alike=are_alike,
 )

@@ -1,0 +1,281 @@
+"""Draw the top of the map: you, the control plane's components and the API server."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+
+from kubelab.sim.links import get_role
+from kubelab.views.architecture_view import pods
+from kubelab.views.architecture_view.frame import Frame
+from kubelab.views.architecture_view.layout import Box, Layout
+from kubelab.views.architecture_view.pieces import (
+    add_component,
+    draw_outline,
+    get_state,
+    is_lit,
+)
+from kubelab.views.core import diagram
+from kubelab.views.core.diagram import draw_card, draw_label, draw_verdict, get_deep_shade
+from kubelab.views.core.evidence import Fact, compute, constant
+from kubelab.views.core.fonts import clip_end, clip_text, measure_text
+from kubelab.views.core.palette import get_actor
+from kubelab.views.core.picture import GROUND, Picture, draw_path, draw_rect, draw_text
+
+TITLES = {
+    "controller-manager": "Controller manager",
+    "scheduler": "Scheduler",
+    "etcd": "etcd",
+    "apiserver": "API server",
+}
+STAGES = ("authentication", "authorization", "admission", "validation", "watch cache")
+# Every cluster has these add-ons, so they get a card only while they matter.
+QUIET_ADD_ONS = ("kubeadm", "metrics-server")
+REPLICA_SIZE = 20
+
+
+def list_cards(data: Frame) -> list[str]:
+    """Return the roles that get a card in the top row."""
+    add_ons = ["add-ons"] if _list_add_ons(data) else []
+    return ["you", "controller-manager", "scheduler", *add_ons, "etcd"]
+
+
+def _list_add_ons(data: Frame) -> list[str]:
+    """List the add-ons that matter, starting with the one that the card names."""
+    names = [one["name"] for one in data["components"]["add-ons"]]
+    groups = (data["involved"], data["selection"][1:], data["stopped"])
+    notable = [name for group in groups for name in names if name in group]
+    return list(dict.fromkeys([*notable, *(one for one in names if one not in QUIET_ADD_ONS)]))
+
+
+def draw_control_plane(picture: Picture, layout: Layout, data: Frame) -> None:
+    you, also = layout.cards["you"], ("you/etcd", "faults")
+    is_active = is_lit(data, ("you", *also))
+    body = diagram.draw_component(you.w, you.h, "You", "you", lines=["kubectl"], active=is_active)
+    add_component(picture, data, you, "you", body, also=also)
+    _draw_controller_manager(picture, layout.cards["controller-manager"], data)
+    _draw_scheduler(picture, layout.cards["scheduler"], data)
+    if "add-ons" in layout.cards:
+        _draw_add_ons(picture, layout.cards["add-ons"], data)
+    _draw_etcd(picture, layout.cards["etcd"], data)
+    _draw_api_server(picture, layout.bar, data)
+
+
+def _list_replicas(data: Frame, role: str) -> list[str]:
+    return [one["name"] for one in data["components"][role]]
+
+
+def _find_trouble(data: Frame, role: str) -> str:
+    """Say why no replica of a component can do its job, or return an empty string."""
+    names = _list_replicas(data, role)
+    states = [get_state(data, name) for name in names]
+    if not names:
+        return ""
+    if "running" not in states:
+        return min(states, key=("idle without its Lease", "stopped", "not started").index)
+    running = [name for name in names if get_state(data, name) == "running"]
+    if all(name in data["no_quorum"] for name in running):
+        return "no quorum"
+    return "cut off" if all(name in data["isolated"] for name in running) else ""
+
+
+def _add_card(
+    picture: Picture,
+    box: Box,
+    data: Frame,
+    role: str,
+    *,
+    title: str = "",
+    note: str = "",
+    extra: str = "",
+    facts: Sequence[Fact] = (),
+) -> None:
+    """Add a component with its replicas. Its trouble, if it has any, replaces the `note`."""
+    names, trouble = _list_replicas(data, role), _find_trouble(data, role)
+    title = data.get("stand_ins", {}).get(role) or title or TITLES[role]
+    tone = get_actor(role) if is_lit(data, names) else ""
+    radius, is_bar = min(box.h / 2, 12) if box.h < 30 else 8, role == "apiserver"
+    body = draw_card(0, 0, box.w, box.h, tone=tone, active=bool(tone) and not is_bar, radius=radius)
+    ink, note_ink = (get_deep_shade(tone), "ink") if tone else ("ink", "muted")
+    if trouble == "not started":
+        body, ink, note_ink = draw_outline(box.w, box.h, radius), "muted", "muted"
+    elif trouble:
+        body = draw_card(0, 0, box.w, box.h, failed=True, radius=radius)
+        ink = note_ink = "deep-alarm"
+    chips = len(names) * (REPLICA_SIZE + 3) if len(names) > 1 else 0
+    if is_bar:
+        words = f"{title}: {trouble}" if trouble else title
+        x, anchor = (12, "start") if extra else (box.w / 2, "middle")
+        body += draw_label(x, 16.5, words, box.w - 2 * chips, bold=True, fill=ink, anchor=anchor)
+    else:
+        body += draw_label(12, 19, title, box.w - 20 - chips, bold=True, fill=ink)
+        body += draw_label(12, 37, trouble or note, box.w - 18, fill=note_ink)
+    if len(names) == 1:
+        add_component(picture, data, box, names[0], body + extra, facts=facts, layer=GROUND)
+        return
+    key, stands_for = f"group/{role}", tuple(names)
+    fields = {"stands_for": stands_for, "facts": tuple(facts), "layer": GROUND}
+    picture.put(key, box.x, box.y, box.w, box.h, body + extra, **fields)
+    for at, replica in enumerate(data["components"][role]):
+        x = box.right - 6 - chips + at * (REPLICA_SIZE + 3)
+        chip = Box(x, box.y + (2 if is_bar else 4), REPLICA_SIZE, REPLICA_SIZE)
+        _add_replica(picture, chip, data, replica, at + 1)
+
+
+def _add_replica(picture: Picture, box: Box, data: Frame, replica: Frame, number: int) -> None:
+    """Add one of several replicas as a numbered circle, which is filled if it is the leader."""
+    name, tone = replica["name"], get_deep_shade(get_actor(replica["name"]))
+    state, middle = get_state(data, name), box.w / 2
+    leads = replica["leader"] is not None and state != "stopped"
+    is_out = state == "stopped" or name in data["isolated"]
+    edge = "deep-alarm" if is_out else tone if leads or is_lit(data, [name]) else "edge"
+    body = draw_rect(
+        0,
+        0,
+        box.w,
+        box.h,
+        radius=middle,
+        fill=edge if leads else "paper",
+        stroke=edge,
+        dash="3 2" if is_out or state == "not started" else "",
+    )
+    if state == "stopped":
+        body += draw_verdict(middle, middle, passed=False, r=6)
+    else:
+        ink = "paper" if leads else "ink"
+        body += draw_text(middle, 14.5, str(number), size=12, fill=ink, anchor="middle", bold=leads)
+    facts = [constant(number), *([replica["leader"]] if leads else [])]
+    add_component(picture, data, box, name, body, state="leader" if leads else "", facts=facts)
+
+
+def _describe_replicas(data: Frame, role: str) -> str:
+    """Name a replica that is stopped or cut off while the others carry on."""
+    for name in _list_replicas(data, role):
+        if get_state(data, name) == "stopped" or name in data["isolated"]:
+            short = name if role == "etcd" else "a replica"
+            return f"{short} is {'stopped' if name in data['stopped'] else 'cut off'}"
+    return ""
+
+
+def _draw_controller_manager(picture: Picture, box: Box, data: Frame) -> None:
+    role, controller, count = "controller-manager", data["controller"], data["workloads"]
+    is_acting = is_lit(data, _list_replicas(data, role))
+    title = controller[:1].upper() + controller[1:] if is_acting else ""
+    note = data["reconciled"] if is_acting else _describe_replicas(data, role)
+    if data["workload"] and not note and not _find_trouble(data, role):
+        _add_card(picture, box, data, role, title=title)
+        _add_workload(
+            picture, Box(box.x + 8, box.y + 24, box.w - 16, 18), data, is_acting=is_acting
+        )
+        return
+    idle = f"{count['value']} workloads are ready" if count["value"] else "no workload yet"
+    _add_card(picture, box, data, role, title=title, note=note or idle, facts=[count])
+
+
+def _add_workload(picture: Picture, row: Box, data: Frame, *, is_acting: bool) -> None:
+    """Add the line that compares a workload's pods with those that it wants."""
+    workload, earlier = data["workload"], data.get("before", {}).get("workload")
+    text, facts = workload["text"], workload["facts"]
+    if earlier and earlier["name"] == workload["name"] and earlier["has"] and workload["has"]:
+        before, now = earlier["has"]["value"], workload["has"]["value"]
+        text = text.replace(f"has {now}", f"has {before} → {now}") if before != now else text
+        facts = [*facts, earlier["has"]]
+    name = clip_end(
+        workload["name"].partition("/")[2], max(row.w - measure_text(text, 13) - 16, 30), 13
+    )
+    words = clip_text(f"{name}: {text}", row.w - 8, 13)
+    w, dots = measure_text(words, 13) + 8, workload["dots"]
+    body = f'<rect width="{w:.0f}" height="18" fill="transparent"/>'
+    body += draw_text(4, 13, words, fill="ink" if is_acting else "muted")
+    for at, style in enumerate(dots if w + 15 * len(dots) <= row.w else ()):
+        x = row.w - 15 * (len(dots) - at - 0.5)
+        body += diagram.draw_heptagon(x, 9, r=6.5, tone=workload["tone"], style=style)
+    picture.put(
+        "workload",
+        row.x,
+        row.y,
+        w,
+        row.h,
+        body,
+        kind=workload["kind"],
+        name=workload["name"],
+        state=workload["text"],
+        label=f"{workload['kind']} {words}",
+        facts=tuple(facts),
+    )
+
+
+def _draw_scheduler(picture: Picture, box: Box, data: Frame) -> None:
+    count, waiting = data["unscheduled"], data["tray"]
+    note = _describe_replicas(data, "scheduler") or "no pod is waiting"
+    if waiting:
+        note = f"{count['value']} waiting" if count["value"] else "none is its own"
+    rejected = [pod["rejection"] for pod in waiting if pod["rejection"]]
+    extra, facts = "", [count]
+    if rejected and not _find_trouble(data, "scheduler"):
+        facts.append(compute("count", *rejected))
+        note, words = "", f"{len(rejected)} {'fits' if len(rejected) == 1 else 'fit'} no node"
+        extra = draw_label(12, 37, words, 110, fill="deep-alarm")
+    _add_card(picture, box, data, "scheduler", note=note, extra=extra, facts=facts)
+    left = min(124, box.w - 44)
+    top = 24 if len(_list_replicas(data, "scheduler")) > 1 else 3
+    area = Box(box.x + left, box.y + top, box.w - left - 6, box.h - top - 3)
+    pods.draw_waiting_pods(picture, area, data, waiting)
+
+
+def _draw_add_ons(picture: Picture, box: Box, data: Frame) -> None:
+    """Draw one card for the other API clients. It names the one that takes part in the step."""
+    name, *others = _list_add_ons(data)
+    # A real control plane program must not look like the simulated one beside it.
+    title = name.replace("outside/kube-", "real kube-").split("/", 1)[-1]
+    is_stopped = name in data["stopped"]
+    note = {"operator": "your controller", "outside": "your program"}.get(get_role(name), "add-on")
+    note = "stopped" if is_stopped else f"and {len(others)} more" if others else note
+    body = diagram.draw_component(
+        box.w,
+        box.h,
+        title,
+        get_actor(name),
+        lines=[note],
+        active=is_lit(data, [name]),
+        stopped=is_stopped,
+    )
+    add_component(picture, data, box, name, body, also=others, facts=[constant(note)])
+
+
+def _draw_etcd(picture: Picture, box: Box, data: Frame) -> None:
+    names, revision = _list_replicas(data, "etcd"), data["last_write"]
+    note, facts = "", [revision] if revision else []
+    if stored := data["stored"]:
+        note, facts = stored["text"], [stored["count"]]
+    note = note or _describe_replicas(data, "etcd")
+    note = note or (f"revision {revision['value']}" if revision else "empty")
+    extra = ""
+    if len(names) == 1 and measure_text(note, 13) < box.w - 56:
+        edge = "deep-etcd" if is_lit(data, names) else "line"
+        x = box.w - 38
+        discs = (f"M{x:.0f} {y}a13 4.5 0 0 0 26 0a13 4.5 0 0 0 -26 0" for y in (31, 23, 15))
+        fill = "tint-etcd" if is_lit(data, names) else "soft"
+        extra = "".join(draw_path(disc, fill=fill, stroke=edge, width=1.2) for disc in discs)
+    _add_card(picture, box, data, "etcd", note=note, extra=extra, facts=facts)
+
+
+def _draw_api_server(picture: Picture, box: Box, data: Frame) -> None:
+    """Draw the API server as a bar, which opens into the stages that a step is about."""
+    names = _list_replicas(data, "apiserver")
+    outcomes: dict[str, str] = next(iter(data["stages"].values()), {})
+    stages = [stage for stage in STAGES if stage in outcomes]
+    if data["selection"][1] in names and not stages:
+        stages = list(STAGES)
+    elif data["is_whole"]:
+        stages = stages if "failed" in outcomes.values() else []
+    x, extra = box.w - 12 - (len(names) > 1) * len(names) * (REPLICA_SIZE + 3), ""
+    for stage in reversed(stages if not _find_trouble(data, "apiserver") else []):
+        outcome = outcomes.get(stage)
+        x -= measure_text(stage, 12) + 34
+        if x < 100:
+            break
+        ink = "deep-alarm" if outcome == "failed" else "ink" if outcome else "muted"
+        extra += draw_text(x + 28, 16.5, stage, size=12, fill=ink)
+        if outcome in ("passed", "failed"):
+            extra += draw_verdict(x + 17, 12, passed=outcome == "passed", r=6)
+    _add_card(picture, box, data, "apiserver", extra=extra)

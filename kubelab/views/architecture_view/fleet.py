@@ -1,0 +1,129 @@
+"""Draw all nodes of a large cluster as tiles, by zone, with a dot for each pod."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from math import ceil
+
+from kubelab.sim.plurals import get_natural_sort_key
+from kubelab.views.architecture_view.frame import Frame
+from kubelab.views.architecture_view.layout import Box, fit_grid, split_row
+from kubelab.views.architecture_view.nodes import label_node, list_names
+from kubelab.views.architecture_view.pieces import choose_wording
+from kubelab.views.core.diagram import draw_panel, draw_verdict, get_deep_shade
+from kubelab.views.core.evidence import compute, constant
+from kubelab.views.core.picture import GROUND, Picture, draw_path, draw_text, format_number
+from kubelab.views.core.words import plural
+
+# Beyond this many nodes, a zone is a single piece, so that the page stays small.
+MAX_TILE_PIECES = 120
+MAX_ZONES = 4
+
+Tile = tuple[Frame, Box]
+
+
+def place_tiles(data: Frame, fleet: Box) -> Iterator[tuple[str, Box, list[Tile]]]:
+    """Yield each zone's name and box, with a box for each of its nodes, relative to the zone."""
+    zones: dict[str, list[Frame]] = {}
+    for node in sorted(data["nodes"], key=lambda node: get_natural_sort_key(node["zone"])):
+        zones.setdefault(node["zone"], []).append(node)
+    if len(zones) > min(MAX_ZONES, fleet.w // 100):
+        zones = {"": data["nodes"]}
+    # A zone is as wide as its share of the nodes, on top of a minimum for its title.
+    weights = [len(members) + len(data["nodes"]) / 2 for members in zones.values()]
+    for (zone, members), box in zip(zones.items(), split_row(fleet, weights), strict=True):
+        w, h = box.w - 14, box.h - 34
+        # Choose the number of columns that gives the largest tiles, slightly wider than high.
+        columns = max(
+            range(1, min(len(members), 200) + 1),
+            key=lambda n: min(w / n / 1.4, h / ceil(len(members) / n)),
+        )
+        pitch_x, pitch_y = min(w / columns, 110), min(h / ceil(len(members) / columns), 72)
+        gap = 3 if pitch_y > 16 else 1 if pitch_y > 4 else 0.3
+        cells = (divmod(at, columns) for at in range(len(members)))
+        tiles = [
+            Box(8 + column * pitch_x, 28 + row * pitch_y, pitch_x - gap, pitch_y - gap)
+            for row, column in cells
+        ]
+        yield zone, box, list(zip(members, tiles, strict=True))
+
+
+def draw_fleet(picture: Picture, fleet: Box, data: Frame) -> None:
+    as_pieces = len(data["nodes"]) <= MAX_TILE_PIECES
+    for zone, box, tiles in place_tiles(data, fleet):
+        count = compute("count", *(node["facts"][0] for node, _ in tiles))
+        failed = compute("count", *(node["facts"][0] for node, _ in tiles if node["failed"]))
+        title = " · ".join(filter(None, (zone, plural(count["value"], "node"))))
+        wordings, ink = [title, zone or title], "muted"
+        if failed["value"]:
+            down = f"{failed['value']} down"
+            wordings, ink = [f"{title} · {down}", f"{zone} · {down}", down], "deep-alarm"
+        title = choose_wording(wordings, box.w - 20, 13)
+        body = draw_panel(box.w, box.h) + draw_text(10, 19, title, fill=ink)
+        fields = {} if as_pieces else {"kind": "mosaic", "name": title, "label": title}
+        body += "" if as_pieces else _draw_tiles(tiles, data)
+        facts = (count, failed, constant(zone))
+        picture.put(
+            f"zone/{zone}", box.x, box.y, box.w, box.h, body, layer=GROUND, facts=facts, **fields
+        )
+        for node, tile in tiles if as_pieces else ():
+            picture.put(
+                f"tile/{node['name']}",
+                box.x + tile.x,
+                box.y + tile.y,
+                tile.w,
+                tile.h,
+                _draw_tiles([(node, Box(0, 0, tile.w, tile.h))], data),
+                kind="Node",
+                name=node["name"],
+                state=node["status"],
+                label=label_node(node),
+                stands_for=() if node["detailed"] else list_names(node),
+                facts=tuple(node["facts"]),
+            )
+
+
+def _draw_tiles(tiles: list[Tile], data: Frame) -> str:
+    """Draw nodes as small frames with a dot for each pod, using one path for each style."""
+    frames: dict[tuple[float, str, str], list[str]] = {}
+    dots: dict[tuple[str, float], list[str]] = {}
+    crosses = ""
+    for node, tile in tiles:
+        x, y, w, h = map(format_number, (tile.x, tile.y, tile.w, tile.h))
+        style = (1 if tile.h > 6 else 0.4), "paper", "rule"
+        if node["failed"]:
+            style = 1.5, "tint-alarm", "deep-alarm"
+            crosses += draw_verdict(tile.cx, tile.cy, passed=False, r=max(tile.h / 3, 3))
+        elif node["detailed"]:
+            style = 1.5, "paper", "ink"
+        frames.setdefault(style, []).append(f"M{x} {y}h{w}v{h}h-{w}z")
+        if node["restrictions"] and not node["failed"]:
+            side = format_number(min(tile.h / 2, 9))
+            corner = f"M{x} {y}m{w} {h}h-{side}l{side} -{side}z"
+            frames.setdefault((2, "deep-etcd", ""), []).append(corner)
+        inset = min(3, tile.h / 8)
+        pitch = fit_grid(len(node["pods"]), tile.w - 2 * inset, tile.h - 2 * inset, largest=9)
+        columns = max(int((tile.w - 2 * inset) // pitch), 1)
+        for at, pod in enumerate(node["pods"]):
+            tone = (
+                "rule" if node["failed"] or pod["name"].startswith("kube-system/") else pod["tone"]
+            )
+            # A pod that is not ready is smaller and a failing one larger, so that color is not the
+            # only difference.
+            size = pitch * (0.82 if pod["state"] in ("ready", "unreported") else 0.5)
+            if pod["state"] == "failed":
+                tone, size = "alarm", max(pitch * 1.2, 4)
+            elif pod["name"] in data["subjects"]:
+                tone = "ink"
+            row, column = divmod(at, columns)
+            center = tile.x + inset + (column + 0.5) * pitch, tile.y + inset + (row + 0.5) * pitch
+            dot = f"M{format_number(center[0])} {format_number(center[1])}h.01"
+            dots.setdefault((get_deep_shade(tone), round(size, 1)), []).append(dot)
+    body = "".join(
+        draw_path("".join(outlines), fill=fill, stroke=edge, width=width)
+        for (width, fill, edge), outlines in sorted(frames.items())
+    )
+    markup = "".join(
+        draw_path("".join(points), stroke=tone, width=size) for (tone, size), points in dots.items()
+    )
+    return f'{body}<g stroke-linecap="round">{markup}</g>{crosses}'

@@ -1,0 +1,150 @@
+"""Describe pods for a drawing: their state, their color and the name to write on them."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING, Any
+
+from kubelab.api.objects import Obj, get
+from kubelab.api.podstatus import PodSummary, is_true
+from kubelab.api.status_conditions import get_condition
+from kubelab.explain.outages import Outages
+from kubelab.sim.kernel import World
+from kubelab.sim.tree import VIEW_CACHE_LIMIT, memoize_by_identity
+from kubelab.views.core.evidence import cite_object
+from kubelab.views.core.fonts import get_workload_name
+from kubelab.views.core.workload_colors import WorkloadColors
+
+if TYPE_CHECKING:
+    from kubelab.views.architecture_view.store import ObjectTree
+
+PodRow = dict[str, Any]
+
+CONTROL_PLANE = ("controller-manager", "scheduler", "apiserver", "etcd")
+# Suffixes of the kubectl statuses that indicate a failing container.
+FAILURE_SUFFIXES = ("BackOff", "Error", "Killed", "CannotRun")
+UNLISTED = "still running, API says deleted"
+REVISION = "deployment.kubernetes.io/revision"
+
+
+def _build_row(pod: Obj) -> PodRow:
+    metadata, summary = pod["metadata"], PodSummary(pod)
+    state, word = _get_state(pod, summary.label)
+    return {
+        "name": f"{metadata.get('namespace', '')}/{metadata['name']}",
+        "short": metadata["name"],
+        "node": get(pod, "spec", "nodeName", default=""),
+        "state": state,
+        "word": word,
+        "owner": next((ref.get("name") for ref in metadata.get("ownerReferences") or ()), ""),
+        "ip": get(pod, "status", "podIP", default=""),
+        "restarts": summary.restarts,
+    }
+
+
+_get_row = memoize_by_identity(_build_row, VIEW_CACHE_LIMIT)
+
+
+def build_pod_row(pod: Obj) -> PodRow:
+    """Return the data that is drawn for a pod, including its node and its kubectl status."""
+    return _get_row(pod).copy()
+
+
+def get_pod_state(pod: Obj) -> tuple[str, str]:
+    """Return a pod's state for drawing, and its status in one word."""
+    row = _get_row(pod)
+    return row["state"], row["word"]
+
+
+def _get_state(pod: Obj, word: str) -> tuple[str, str]:
+    phase = get(pod, "status", "phase", default="Pending")
+    if pod["metadata"].get("deletionTimestamp"):
+        return ("unknown" if word == "Unknown" else "leaving"), word
+    if not get(pod, "spec", "nodeName"):
+        return "waiting", word
+    if phase == "Succeeded":
+        return "stopped", word
+    reason = word.removeprefix("Init:")
+    if phase == "Failed" or reason.endswith(FAILURE_SUFFIXES) or reason.startswith(("Err", "Inv")):
+        return "failed", word
+    return ("ready" if is_true(pod.get("status"), "Ready") else "working"), word
+
+
+def describe_pods(
+    pods: list[Obj], outages: Outages, colors: WorkloadColors, tree: ObjectTree
+) -> list[PodRow]:
+    """Describe the stored pods, oldest first, and those that still run after their deletion."""
+    oldest_first = sorted(pods, key=lambda pod: str(pod["metadata"].get("creationTimestamp")))
+    rows = [_describe_pod(pod, outages) for pod in oldest_first]
+    for key, node in outages.list_unlisted_pods(pods):
+        row = {"name": key, "short": key.partition("/")[2], "node": node, "state": "unreported"}
+        row |= dict.fromkeys(("owner", "ip", "component", "hosts", "rejection"), "")
+        # A StatefulSet's replacement has the same name, and needs a piece of its own.
+        rows.append(
+            {**row, "key": f"unlisted/{key}", "word": UNLISTED, "status": UNLISTED, "restarts": 0}
+        )
+    namespaces = {row["name"].partition("/")[0] for row in rows} - {"kube-system"}
+    for row in rows:
+        # The name of a static pod ends with the name of its node.
+        workload = get_workload_name(row["short"].removesuffix(f"-{row['node']}"))
+        prefix = row["name"].removesuffix(row["short"]) if len(namespaces) > 1 else ""
+        row |= {"title": row["short"], "workload": workload, "caption": prefix + workload}
+        row["tone"] = colors.get_tone("Pod", row["name"])
+    _mark_versions(rows, tree)
+    return rows
+
+
+def _describe_pod(pod: Obj, outages: Outages) -> PodRow:
+    row = build_pod_row(pod)
+    state, word = row["state"], row["word"]
+    if row["node"]:
+        state, word = outages.correct_pod(row["name"], row["node"], state, word)
+    is_coredns = get(pod, "metadata", "labels", "k8s-app") == "kube-dns" and bool(row["node"])
+    component = f"coredns/{row['short']}" if is_coredns else ""
+    hosts = _find_hosted_component(pod, outages.cluster.world) if row["node"] else ""
+    if (component or hosts) in outages.stopped and state not in ("unknown", "failed", "leaving"):
+        state, word = "failed", "stopped"
+    status = "not ready" if (state, word) == ("working", "Running") else word
+    is_rejected = (
+        state == "waiting" and get_condition(pod, "PodScheduled").get("reason") == "Unschedulable"
+    )
+    return row | {
+        "state": state,
+        "word": word,
+        "status": row["ip"] or word if state == "ready" else status,
+        "component": component,
+        "hosts": hosts,
+        "rejection": cite_object(pod, "metadata", "name") if is_rejected else "",
+    }
+
+
+def _find_hosted_component(pod: Obj, world: World) -> str:
+    """Return the component that runs in a pod and is drawn separately, or an empty string."""
+    if pod["metadata"]["namespace"] != "kube-system":
+        return ""
+    node, labels = pod["spec"]["nodeName"], pod["metadata"].get("labels") or {}
+    if labels.get("k8s-app") == "kube-proxy" and not get(pod, "metadata", "deletionTimestamp"):
+        return f"kube-proxy/{node}"
+    if labels.get("tier") != "control-plane":
+        return ""
+    # Only a cluster that kubeadm set up needs this.
+    from kubelab.node.kubeadm.processes import locate_manifest
+
+    slot = getattr(world.components.get(f"runtime/{node}"), "control_plane_slot", "") or node
+    manifest = slot, f"{labels.get('component')}.yaml"
+    names = (name for name in world.components if name.startswith(CONTROL_PLANE))
+    return next((name for name in names if locate_manifest(name) == manifest), "")
+
+
+def _mark_versions(rows: list[PodRow], tree: ObjectTree) -> None:
+    """Label the pods of a Deployment as `old` or `new` while several ReplicaSets have pods."""
+    versions: dict[str, dict[str, list[PodRow]]] = {}
+    for row in rows:
+        namespace = row["name"].partition("/")[0]
+        owner = tree.objects.get(("ReplicaSet", namespace, row["owner"]))
+        if revision := get(owner, "metadata", "annotations", REVISION):
+            workload = versions.setdefault(f"{namespace}/{row['workload']}", {})
+            workload.setdefault(str(revision).zfill(9), []).append(row)
+    for workload in (one for one in versions.values() if len(one) > 1):
+        for revision, members in workload.items():
+            for row in members:
+                row["version"] = "new" if revision == max(workload) else "old"

@@ -1,0 +1,58 @@
+"""What the pods of each node request and use, which the cluster view adds to the map."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from typing import Any
+
+from kubelab.api.objects import Obj, get
+from kubelab.api.status_conditions import get_condition
+from kubelab.views.capacity import format_amount, get_node_allocations, get_node_usage
+from kubelab.views.core.evidence import Fact, cite_object, compute
+from kubelab.views.core.palette import get_actor
+
+
+def add_requests(
+    rows: list[dict[str, Any]],
+    nodes: list[Obj],
+    pods: list[Obj],
+    stopped: set[str],
+    cite_pod: Callable[..., Fact],
+) -> None:
+    """Add the requests, the usage and the stored status to the row of each node."""
+    allocations, usage = get_node_allocations(nodes, pods), get_node_usage(pods)
+    running = [pod for pod in pods if get(pod, "status", "phase") not in ("Succeeded", "Failed")]
+    for row, node in zip(rows, nodes, strict=True):
+        name, ready = row["name"], get_condition(node, "Ready").get("status", "False")
+        room, used = allocations.get(name, {}), usage.get(name, {})
+        row["state"] = {"True": "ready", "Unknown": "unknown"}.get(str(ready), "failed")
+        row["word"] = "Ready" if ready == "True" else "NotReady"
+        row["word"] += ",SchedulingDisabled" if get(node, "spec", "unschedulable") else ""
+        row["bars"] = [
+            {
+                "resource": resource,
+                "share": round(one.share, 4),
+                "text": " of ".join(format_amount(resource, n) for n in (one.asked, one.total)),
+                "used": round(used.get(resource, 0) / (one.total or 1), 4),
+                "uses": format_amount(resource, used.get(resource, 0)),
+            }
+            for resource in ("cpu", "memory")
+            if (one := room.get(resource)) is not None
+        ]
+        row["parts"] = [
+            {
+                "name": f"{part}/{name}",
+                "label": part,
+                "actor": get_actor(part),
+                "stopped": f"{part}/{name}" in stopped,
+            }
+            for part in ("kubelet", "kube-proxy")
+        ]
+        if row["detailed"]:
+            specs = (
+                cite_pod(pod, "spec") for pod in running if pod["spec"].get("nodeName") == name
+            )
+            row["requested"] = compute("CPU requests", *specs)
+            row["allocatable"] = compute(
+                "millicores", cite_object(node, "status", "allocatable", "cpu")
+            )

@@ -1,0 +1,160 @@
+"""Read the Services, their endpoints, and the requests that clients have just made.
+
+Requests come from single programs, such as `curl`, and from the ticks of running loads.
+"""
+
+from __future__ import annotations
+
+from itertools import islice, takewhile
+from typing import TypedDict
+
+from kubelab.api.clusterlike import SnapshotLike
+from kubelab.api.objects import Obj, get, key_of, labels_of
+from kubelab.explain.index import Index
+from kubelab.sim.kernel import SECOND, Event
+from kubelab.sim.trace import Trace
+from kubelab.views.core.evidence import Fact, cite, cite_object, compute
+
+# A request stays visible for this long after it has finished.
+WINDOW_NS = 2 * SECOND
+MAX_REQUESTS = 50
+DNS_SERVICE = "kube-system/kube-dns"
+
+
+class Flow(TypedDict):
+    """Requests from one pod to another. If no pod answered, the server's value is empty."""
+
+    client: Fact
+    server: Fact
+    failed: bool
+
+
+class Clients(TypedDict):
+    """The latest request, or the latest second of a load, which then has a `load` name."""
+
+    load: str
+    title: str
+    note: str
+    host: str
+    failed: bool
+    fails_lookup: bool
+    facts: list[Fact]
+
+
+class Service(TypedDict):
+    """A Service, and the pods that are its ready endpoints."""
+
+    name: str
+    address: str
+    endpoints: list[str]
+    count: Fact
+    is_external: bool
+
+
+def is_finished_request(event: Event) -> bool:
+    if event.target == "load":
+        return "flows" in event.detail
+    is_failed_lookup = event.verb == "resolved" and event.detail.get("program") == "curl"
+    is_over = "answered_by" in event.detail or (is_failed_lookup and "error" in event.detail)
+    return is_over and event.target.startswith("tools/") and not event.detail.get("for_load")
+
+
+def list_recent_requests(trace: Trace, index: Index, moment: int) -> list[Event]:
+    """Return the events in which requests have just finished, newest first."""
+    numbers = islice(index.iter_backward("request", moment), MAX_REQUESTS)
+    events = (trace[number - 1] for number in numbers)
+    return list(takewhile(lambda event: trace[moment - 1].ns - event.ns <= WINDOW_NS, events))
+
+
+def _has_failed(request: Event) -> bool:
+    return bool(request.detail.get("error")) or (request.detail.get("status") or 0) >= 500
+
+
+def find_flows(requests: list[Event]) -> list[Flow]:
+    """Return a flow for each pair of pods between which a request has just finished."""
+    flows: dict[tuple[str, str], Flow] = {}
+    for event in requests:
+        if event.target == "load":
+            found: list[Flow] = [
+                {
+                    "client": cite(event, "flows", row, 0),
+                    "server": cite(event, "flows", row, 1),
+                    "failed": failed,
+                }
+                for row, (*_, failed) in enumerate(event.detail["flows"])
+            ]
+        else:
+            client, server = cite(event, "pod"), cite(event, "answered_by")
+            found = [{"client": client, "server": server, "failed": _has_failed(event)}]
+        for flow in found:
+            flows.setdefault((flow["client"]["value"], flow["server"]["value"]), flow)
+    return list(flows.values())
+
+
+def describe_clients(requests: list[Event]) -> Clients | None:
+    """Summarize the newest of some requests, or a load that fails."""
+    if not requests:
+        return None
+    latest = {event.detail.get("load"): event for event in reversed(requests)}
+    event = next((one for one in latest.values() if one.detail.get("errors")), requests[0])
+    detail = event.detail
+    if event.target == "load":
+        title, failed = "Clients", bool(detail["errors"])
+        facts = [cite(event, "requests"), cite(event, "errors")]
+        note = f"{detail['requests']} a second, OK" if detail["requests"] else "no reply yet"
+        note = f"{detail['errors']} of {detail['requests']} fail" if failed else note
+    else:
+        title, failed = str(detail.get("pod") or "Client").rpartition("/")[2], _has_failed(event)
+        facts = [cite(event, "status")]
+        note = f"gets HTTP {detail['status']}" if detail.get("status") else "connects"
+        note = "gets no reply" if detail.get("error") else note
+    return {
+        "load": str(detail.get("load", "")),
+        "title": title,
+        "note": note,
+        "host": str(detail.get("host") or detail.get("name") or ""),
+        "failed": failed,
+        "fails_lookup": detail.get("failure") == "dns" or event.verb == "resolved",
+        "facts": facts,
+    }
+
+
+def list_services(snapshot: SnapshotLike) -> list[Service]:
+    """List the user's Services, after that of the cluster's DNS if it has no ready endpoint."""
+    slices: dict[str, list[Obj]] = {}
+    for one in snapshot.list("EndpointSlice"):
+        name = labels_of(one).get("kubernetes.io/service-name")
+        slices.setdefault(f"{one['metadata'].get('namespace')}/{name}", []).append(one)
+    services: list[Service] = []
+    # The oldest Service is usually the one that clients use.
+    for obj in sorted(
+        snapshot.list("Service"),
+        key=lambda one: str(one["metadata"].get("resourceVersion")).zfill(20),
+    ):
+        name = key_of(obj)
+        if name == "default/kubernetes" or (name.startswith("kube-") and name != DNS_SERVICE):
+            continue
+        lists = [cite_object(one, "endpoints") for one in slices.get(name, ())]
+        rows = [row for fact in lists for row in fact["value"] or ()]
+        ready = [row for row in rows if get(row, "conditions", "ready") is not False]
+        external = get(obj, "spec", "externalName")
+        service: Service = {
+            "name": name,
+            "address": str(external or get(obj, "spec", "clusterIP", default="")),
+            "endpoints": [
+                f"{obj['metadata']['namespace']}/{get(row, 'targetRef', 'name')}" for row in ready
+            ],
+            "count": compute("ready endpoints", *lists),
+            "is_external": bool(external),
+        }
+        if name != DNS_SERVICE:
+            services.append(service)
+        elif not ready:
+            services.insert(0, service)
+    return services
+
+
+def is_addressed(service: Service, host: str) -> bool:
+    """Check whether a host name or an IP address can stand for a Service."""
+    namespace, _, name = service["name"].partition("/")
+    return host in (name, service["address"]) or f"{host}.".startswith(f"{name}.{namespace}.")

@@ -1,8 +1,9 @@
 """The DNS and traffic views, which follow a lookup or a request through the network.
 
-`dns.py` and `traffic.py` define the views. `lookups.py` and `hops.py` read the trace, `scene.py`
-adds the Service and its pods, and the `…_drawing.py` modules draw the result. `rules.py` explains
-kube-proxy's rules, and `play.py` asks the learner to predict each step.
+`dns.py` and `traffic.py` define the views, and a lookup continues into its request. `lookups.py`
+and `hops.py` read the trace, `records.py` and `scene.py` add the Services and their pods, and the
+`…_drawing.py` modules draw the result. `rules.py` explains kube-proxy's rules, and `play.py` asks
+the learner to predict each step.
 
 Upstream: comparable to `dig +search +showsearch`, `iptables-save` and `conntrack -L`.
 """

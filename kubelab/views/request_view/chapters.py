@@ -2,11 +2,12 @@
 
 from __future__ import annotations
 
-from typing import Any
-
 from kubelab.api.clusterlike import ClusterLike
 from kubelab.sim.kernel import Event
 from kubelab.views.core.stages import Stages
+
+# The verbs of the events in which a request starts.
+PROGRAMS = ("curl", "connect")
 
 
 def _list_causes_since(cluster: ClusterLike, event: Event, verbs: tuple[str, ...]) -> list[Event]:
@@ -17,15 +18,24 @@ def _list_causes_since(cluster: ClusterLike, event: Event, verbs: tuple[str, ...
     return chain
 
 
-def get_lookup_stages(cluster: ClusterLike, event: Event, options: dict[str, Any]) -> Stages:
+def is_in_request(cluster: ClusterLike, event: Event) -> bool:
+    """Check whether an event is part of a request, other than its lookup."""
+    verbs = [one.verb for one in _list_causes_since(cluster, event, PROGRAMS)]
+    stage = next((verb for verb in verbs if verb in ("lookup", "resolved")), "")
+    return verbs[-1] in PROGRAMS and stage != "lookup" and event.verb != "resolved"
+
+
+def get_lookup_stages(cluster: ClusterLike, event: Event) -> Stages:
     chain = _list_causes_since(cluster, event, ("lookup",))
     if event.verb == "lookup":
         label = "resolv.conf"
     elif event.verb == "resolved":
-        label = "Result"
+        label = "Address" if event.detail.get("connects") else "Result"
     else:
         label = f"Query {1 + sum(bool(cause.detail.get('next')) for cause in chain[1:])}"
-    return Stages(chain[-1].id, [label])
+    # The lookup of a request has the same subject as the rest of it.
+    start = cluster.trace[(chain[-1].cause or chain[-1].id) - 1]
+    return Stages(start.id if start.verb in PROGRAMS else chain[-1].id, [label])
 
 
 def get_request_stages(cluster: ClusterLike, event: Event, parts: int) -> Stages:
@@ -37,4 +47,4 @@ def get_request_stages(cluster: ClusterLike, event: Event, parts: int) -> Stages
         label = "Server"
     else:
         label = "Network" if event.detail.get("kind") == "request" else "Response"
-    return Stages(_list_causes_since(cluster, event, ("curl", "connect"))[-1].id, [label] * parts)
+    return Stages(_list_causes_since(cluster, event, PROGRAMS)[-1].id, [label] * parts)

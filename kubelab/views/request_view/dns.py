@@ -7,14 +7,12 @@ Upstream: comparable to `cat /etc/resolv.conf` and `dig +search +showsearch NAME
 
 from __future__ import annotations
 
-from collections.abc import Callable
 from ipaddress import ip_address
 from itertools import takewhile
 from typing import Any
 
 from kubelab.api.clusterlike import ClusterLike
-from kubelab.api.objects import EMPTY, Obj, get, labels_of, name_of
-from kubelab.api.status_conditions import is_ready
+from kubelab.api.objects import EMPTY, Obj, get
 from kubelab.explain.captions import Caption
 from kubelab.explain.lookups import LookupRecord, describe_response, explain_name_server
 from kubelab.explain.outages import list_stopped_components
@@ -26,22 +24,27 @@ from kubelab.sim.kernel import Event
 from kubelab.sim.plurals import join_names
 from kubelab.views.core.arguments import Misuse, parse_pod_name, require_one_of, require_string
 from kubelab.views.core.cursor import Cursor
-from kubelab.views.core.evidence import cite, cite_object
+from kubelab.views.core.evidence import cite
 from kubelab.views.core.palette import get_label
+from kubelab.views.core.stages import Stages
 from kubelab.views.core.view import Kind, View
 from kubelab.views.core.words import Table, Words, plural
 from kubelab.views.core.workload_colors import get_workload_tone
 from kubelab.views.entries import describe_hop
-from kubelab.views.request_view import play
-from kubelab.views.request_view.chapters import get_lookup_stages
-from kubelab.views.request_view.coredns_drawing import CoreDnsPod
+from kubelab.views.request_view import play, traffic
+from kubelab.views.request_view.chapters import (
+    PROGRAMS,
+    get_lookup_stages,
+    get_request_stages,
+    is_in_request,
+)
 from kubelab.views.request_view.dns_controls import (
     build_controls,
     build_selection_controls,
     list_clients,
 )
 from kubelab.views.request_view.dns_drawing import draw, explain_order
-from kubelab.views.request_view.hops import describe_refusal, read_hops
+from kubelab.views.request_view.hops import OUTSIDE, describe_drop, describe_refusal, read_hops
 from kubelab.views.request_view.lookups import (
     TYPES,
     Lookup,
@@ -53,12 +56,13 @@ from kubelab.views.request_view.lookups import (
     new_query,
     start_lookup,
 )
-from kubelab.views.request_view.query_path import find_arrow, read_path
+from kubelab.views.request_view.query_path import find_arrow, get_recorded, read_path
+from kubelab.views.request_view.records import list_records, list_servers
 from kubelab.views.request_view.scene import Moment, build_scene, find_host
-from kubelab.views.request_view.shapes import describe_drop
 
-# The table lists at most this many of a query's hops.
+# The tables list at most this many of a query's hops, and of the Services.
 MAX_HOPS = 10
+MAX_SERVICES = 100
 DNS_PORT = 53
 
 
@@ -75,12 +79,13 @@ def dns(
 ) -> View:
     """Show a DNS lookup from a pod, query by query.
 
-    The picture shows the pod's resolv.conf, its queries in order, and the plugins, objects and
-    records in CoreDNS. Click the network box to see the hops of the current query.
+    The picture shows the pod's queries in order, next to the records that CoreDNS has. Click the
+    DNAT box to see the hops of the current query.
 
     Args:
         cluster: The cluster.
-        name: The name to look up. By default, the view follows the lookups that pods make.
+        name: The name to look up. By default, the view follows the lookups that pods make, and
+            continues into their requests.
         pod: The pod that does the lookup.
         namespace: The namespace of the pod, if its name does not include one.
         type: The record type. For `PTR`, the name can be an IP address.
@@ -109,6 +114,7 @@ def dns(
             "pod": parse_pod_name(pod, namespace),
             "type": record,
             "hide": play,
+            "requests": not name,
         },
         by=by,
         play=play,
@@ -116,15 +122,56 @@ def dns(
     )
 
 
-def build_step_filter(
-    cluster: ClusterLike, by: str, options: dict[str, Any]
-) -> Callable[[Event], bool]:
-    """Return the test for the events that are steps of this view."""
-    return LookupStepFilter(cluster, by, options)
+class StepFilter(traffic.RequestStepFilter):
+    """Selects the steps of lookups and, if the view continues into them, of requests."""
+
+    def __init__(self, cluster: ClusterLike, by: str, options: dict[str, Any]) -> None:
+        super().__init__(cluster, by, options)
+        self.is_lookup_step = LookupStepFilter(cluster, by, options)
+
+    def __call__(self, event: Event) -> bool:
+        is_request_step = super().__call__(event)
+        return self.is_lookup_step(event) or is_request_step
+
+    def _is_wanted(self, event: Event) -> bool:
+        options, detail = self.options, event.detail
+        if not options.get("requests") or not detail.get("pod") or event.actor == "load":
+            return False
+        host = detail.get("host") or traffic.parse_host_port(detail.get("url", ""))[0]
+        is_named = host == options.get("name") or is_address(host)
+        return not options.get("name") or (detail["pod"] == options["pod"] and is_named)
+
+
+def count_parts(cluster: ClusterLike, event: Event, options: dict[str, Any]) -> int:
+    """Count the parts of an event. Only in a request is each rule a step."""
+    parts = traffic.count_parts(cluster, event, options)
+    return parts if parts == 1 or is_in_request(cluster, event) else 1
+
+
+def get_stages(cluster: ClusterLike, event: Event, options: dict[str, Any]) -> Stages:
+    if is_in_request(cluster, event):
+        return get_request_stages(cluster, event, count_parts(cluster, event, options))
+    return get_lookup_stages(cluster, event)
 
 
 def build_frame(cluster: ClusterLike, cursor: Cursor, options: dict[str, Any]) -> dict[str, Any]:
-    """Return the state of the lookup at the cursor."""
+    """Return the state of the lookup at the cursor, and of the request that follows it."""
+    if not (cursor.focus and is_in_request(cluster, cluster.trace[cursor.focus - 1])):
+        return _build_lookup_frame(cluster, cursor, options)
+    start = find_root(cluster, cursor.focus, PROGRAMS)
+    end = find_root(cluster, cursor.focus, ("resolved", *PROGRAMS))
+    assert start is not None and end is not None
+    options = {**options, "pod": start.detail.get("pod") or OUTSIDE, "expanded": False}
+    request = traffic.build_frame(cluster, cursor, options)
+    data = _build_lookup_frame(
+        cluster, cursor._replace(focus=0 if end == start else end.id), options
+    )
+    return data | {"focus": cursor.focus, "request": request, "scene": request["scene"]}
+
+
+def _build_lookup_frame(
+    cluster: ClusterLike, cursor: Cursor, options: dict[str, Any]
+) -> dict[str, Any]:
     root = find_root(cluster, cursor.focus, ("lookup",))
     # The cluster may have changed since the lookup, so the objects are those of its last step.
     event = cursor.focus if root else cursor.event
@@ -140,7 +187,7 @@ def build_frame(cluster: ClusterLike, cursor: Cursor, options: dict[str, Any]) -
         "asked": root is not None,
         "focus": cursor.focus,
         "address": get(service, "spec", "clusterIP", default=""),
-        "servers": _list_servers(moment, event, stopped),
+        "servers": list_servers(moment, event, stopped),
         "earlier": []
         if options.get("draft")
         else group_earlier_lookups(cluster, root.id if root is not None else cursor.event),
@@ -153,7 +200,10 @@ def build_frame(cluster: ClusterLike, cursor: Cursor, options: dict[str, Any]) -
         "known": "",
         "facts": [],
         "arrow": None,
+        # The hops of the request that follows the lookup, or of the query if they were asked for.
         "scene": None,
+        "request": None,
+        "shows_file": bool(options.get("file")),
         "sentence": "",
         # The result of the stage that ends with this step, as a title and its reason.
         "stage": None,
@@ -171,7 +221,7 @@ def build_frame(cluster: ClusterLike, cursor: Cursor, options: dict[str, Any]) -
         _read_pod(data, find_object(moment, "Pod", data["pod"]) or EMPTY)
         if f"kernel/{data['node']}" in stopped:
             data["is_node_off"] = True
-        return data | _choose_tones(cluster, data)
+        return data | _read_records(cluster, moment, data)
     _read_start(data, cluster, moment, root)
     lookup = Lookup(cluster, root, cursor.focus)
     focus = cluster.trace[cursor.focus - 1]
@@ -191,35 +241,21 @@ def build_frame(cluster: ClusterLike, cursor: Cursor, options: dict[str, Any]) -
             focus=cursor.focus,
             request="query",
         )
-    return data | _choose_tones(cluster, data)
+    return data | _read_records(cluster, moment, data)
 
 
-def _choose_tones(cluster: ClusterLike, data: dict[str, Any]) -> dict[str, object]:
-    """Return the workload colors of the client and of the endpoints that CoreDNS read."""
+def _read_records(cluster: ClusterLike, moment: Moment, data: dict[str, Any]) -> dict[str, object]:
+    """Return the records that CoreDNS has, and the workload colors of the pods."""
     source = get(data["path"]["recorded"], "source", "value") or {}
     namespace = source.get("service", "").partition("/")[0]
     return {
+        "records": list_records(moment, source),
         "tone": get_workload_tone(cluster, data["pod"]),
         "tones": {
             name: get_workload_tone(cluster, f"{namespace}/{name}", "api")
             for name, _, _ in source.get("endpoints", ())
         },
     }
-
-
-def _list_servers(moment: Moment, event: int, stopped: set[str]) -> list[CoreDnsPod]:
-    return [
-        CoreDnsPod(
-            name=name_of(pod),
-            ready=is_ready(pod) and f"coredns/{name_of(pod)}" not in stopped,
-            stopped=f"coredns/{name_of(pod)}" in stopped,
-            address=get(pod, "status", "podIP", default=""),
-            node=get(pod, "spec", "nodeName", default=""),
-            fact=cite_object(pod, "metadata", "name", event=event, kind="Pod"),
-        )
-        for pod in moment.list("Pod", "kube-system")
-        if labels_of(pod).get("k8s-app") == "kube-dns"
-    ]
 
 
 def _read_conf(data: dict[str, Any], conf: Obj) -> None:
@@ -372,7 +408,7 @@ def _describe_step(data: dict[str, Any], cluster: ClusterLike, event: Event) -> 
             return f"The upstream server {upstream} has answered {arrow['words']} to CoreDNS."
         if arrow["target"] == "upstream" and detail["verdict"] == "delivered":
             return f"The query arrives at the upstream server {upstream}."
-    recorded = {field: fact["value"] for field, fact in data["path"]["recorded"].items()}
+    recorded = get_recorded(data["path"])
     is_arrival = event.target.startswith("kernel/") and detail.get("verdict") == "answered"
     if is_arrival and "rcode" in recorded:
         return (
@@ -384,13 +420,15 @@ def _describe_step(data: dict[str, Any], cluster: ClusterLike, event: Event) -> 
 
 def describe_frame(data: dict[str, Any]) -> Words:
     """Return the sentence, the alt text and the tables of a frame."""
+    if data["request"] is not None:
+        return traffic.describe_frame(data["request"])
     name, pod = data["name"] or "a name", data["pod"]
     if not data["asked"]:
         ready = plural(sum(server["ready"] for server in data["servers"]), "CoreDNS pod")
         text = f"Pod {pod} has not looked up {name} yet."
-        advice = "Press Step to ask." if data["name"] else "Enter one, or choose a scene."
+        advice = "Press Step to ask." if data["name"] else "Press Look up."
         if not (data["name"] or data["client"]):
-            text, advice = "A lookup needs a running pod.", "Choose a scene below."
+            text, advice = "A lookup needs a running pod.", "Press Look up to start one."
         elif data.get("is_node_off"):
             text = f"Pod {pod} cannot look up {name} because {data['node']} is powered off."
             advice = "Use a running pod."
@@ -416,7 +454,10 @@ def describe_frame(data: dict[str, Any]) -> Words:
         actor, who = "dns", " ".join(sentence.split()[:5])
     tables = tuple(table for table in _build_tables(data) if table.rows)
     result = Caption(*data["stage"]) if data["stage"] else None
-    return Words(alt=alt, sentence=sentence, actor=actor, who=who, tables=tables, result=result)
+    why = "This field is immutable, so Apply recreates the object." if data["draft"] else ""
+    return Words(
+        alt=alt, sentence=sentence, why=why, actor=actor, who=who, tables=tables, result=result
+    )
 
 
 def _build_tables(data: dict[str, Any]) -> list[Table]:
@@ -430,7 +471,7 @@ def _build_tables(data: dict[str, Any]) -> list[Table]:
         )
         for query in data["questions"]
     )
-    recorded = {field: fact["value"] for field, fact in data["path"]["recorded"].items()}
+    recorded = get_recorded(data["path"])
     records = zip(recorded.get("answers", ()), map(str, recorded.get("ttls", ())), strict=True)
     endpoints = tuple(
         (name, address, "ready" if ready else "not ready")
@@ -442,6 +483,7 @@ def _build_tables(data: dict[str, Any]) -> list[Table]:
         Table("Queries", ("name", "type", "response", "records", "answered by"), queries),
         Table("Records", ("record", "TTL"), tuple(records)),
         Table("Endpoints", ("pod", "address", "state"), endpoints),
+        Table("Services", ("Service", "stands for"), tuple(data["records"].items())[:MAX_SERVICES]),
         Table("Hops", ("where", "what", "addresses"), hops),
         Table("Earlier lookups", ("name", "result", "how often"), history),
     ]
@@ -449,10 +491,9 @@ def _build_tables(data: dict[str, Any]) -> list[Table]:
 
 def build_frame_before(data: dict[str, Any]) -> dict[str, Any] | None:
     """Return the frame to show while the step's packet travels, or None if nothing travels."""
-    scene = data["scene"]
-    if (scene or data)["arrow"] is None:
-        return None
-    return {**data, "arrow": None, "scene": scene and {**scene, "arrow": None}}
+    if data["scene"] is not None:
+        return traffic.build_frame_before(data)
+    return data["arrow"] and {**data, "arrow": None, "hops": []}
 
 
 def get_title(data: dict[str, Any]) -> str:
@@ -471,8 +512,8 @@ def apply_input(view: View, name: str, value: str) -> View:
 
 def on_pick(view: View, kind: str, name: str) -> bool:
     """Handle a click on an earlier lookup, on the network box, or on the name of a Service."""
-    if kind == "tab" and name in ("hops", "lookup"):
-        view.options = {**view.options, "expanded": name == "hops"}
+    if (kind, name) == ("tab", "hops"):
+        view.options = {**view.options, "expanded": True}
         view.refresh()
         return True
     if kind == "lookup":
@@ -495,7 +536,8 @@ KIND = Kind(
     build_frame,
     draw,
     describe_frame,
-    build_step_filter,
+    StepFilter,
+    count_parts,
     action=("Ask", start_lookup),
     controls=build_controls,
     selection_controls=build_selection_controls,
@@ -503,6 +545,6 @@ KIND = Kind(
     play=play.RESOLVER,
     pick=on_pick,
     before=build_frame_before,
-    stages=get_lookup_stages,
+    stages=get_stages,
     panels={"hop": describe_hop},
 )

@@ -7,29 +7,31 @@ preview a new object on a fork. The options of the fork's view hold the draft: `
 
 from __future__ import annotations
 
-from collections.abc import Callable, Sequence
+import json
+from collections.abc import Callable
+from contextlib import suppress
 from dataclasses import replace
 from functools import lru_cache, partial
 from ipaddress import ip_address
 from typing import Any
+from weakref import WeakKeyDictionary
 
 from kubelab.api.clusterlike import ClusterLike
+from kubelab.api.errors import ApiError
 from kubelab.api.objects import (
     EMPTY,
     Obj,
     controller_of,
     get,
     key_of,
-    labels_of,
     name_of,
     namespace_of,
 )
-from kubelab.api.status_conditions import is_ready
 from kubelab.explain.past import find_object
-from kubelab.network.addresses import is_address
+from kubelab.network.addresses import is_address, join_host_port
 from kubelab.views.core.arguments import Misuse, parse_pod_name, require_one_of
-from kubelab.views.core.controls.control import Control, join_command, make_field
-from kubelab.views.core.fonts import get_workload_name
+from kubelab.views.core.controls.control import Control, apply_manifest, join_command, make_field
+from kubelab.views.core.fonts import get_workload_name, measure_text
 from kubelab.views.core.view import View
 from kubelab.views.pod_edits import (
     Patch,
@@ -40,15 +42,30 @@ from kubelab.views.pod_edits import (
     format_kubectl,
     format_patch,
 )
-from kubelab.views.request_view import dns_scenes
-from kubelab.views.request_view.lookups import TYPES, inject_lookup
+from kubelab.views.request_view.lookups import TYPES, start_lookup
+from kubelab.views.request_view.query_path import get_recorded
+from kubelab.views.request_view.records import list_remedies
+from kubelab.views.request_view.shapes import place_control
 
 MAX_NDOTS, MAX_SUGGESTIONS, MAX_NAME_LENGTH = 15, 60, 254
 DNS_POLICIES = ("Default", "ClusterFirst", "ClusterFirstWithHostNet", "None")
+CLIENT_IMAGE = "registry.k8s.io/e2e-test-images/jessie-dnsutils:1.3"
+COREDNS = "kube-system/coredns"
+# The label and the egress rules of each NetworkPolicy that the view offers.
+POLICIES = {
+    "deny-egress": ("Deny all egress from {}", []),
+    "allow-dns": (
+        "Allow egress to port 53",
+        [{"ports": [{"port": 53, "protocol": one} for one in ("UDP", "TCP")]}],
+    ),
+}
+RESTORED = "this pod's owner would restore it; choose Client, then A new client"
+# The latest remedy that each view has tried on a fork, and the situation in which it did.
+_REMEDIES: WeakKeyDictionary[View, tuple[object, str]] = WeakKeyDictionary()
 
 
 def build_controls(view: View, data: dict[str, Any]) -> list[Control]:
-    """Return the lookup's controls above the picture, and those of the cluster below it."""
+    """Return the lookup's controls in the client's card, and those of the cluster."""
     return DnsControls(view, data).build()
 
 
@@ -57,11 +74,11 @@ def build_selection_controls(
 ) -> list[Control]:
     """Make the standard controls repeat the lookup, unless they may take its client away."""
     options = view.options
-    if (
-        kind not in ("Service", "NetworkPolicy", "Pod")
-        or name == options["pod"]
-        or not options.get("name")
-    ):
+    is_involved = kind in ("Service", "NetworkPolicy", "Pod") or (kind, name) == (
+        "Deployment",
+        COREDNS,
+    )
+    if not is_involved or name == options["pod"] or not options.get("name"):
         return standard
     lookup = _format_lookup(options["pod"], options["name"], options["type"], has_tools=False)
 
@@ -97,7 +114,6 @@ def _find_successor(cluster: ClusterLike, key: str) -> str:
     return key if key in clients else next(alike, key)
 
 
-@lru_cache(maxsize=64)
 def _format_lookup(pod: str, name: str, record_type: str, *, has_tools: bool) -> str:
     if not has_tools:
         return join_command("resolve", pod, name, record_type)
@@ -117,6 +133,46 @@ def _parse_name(text: str) -> dict[str, str]:
     return {"name": name}
 
 
+def _add_client(namespace: str, name: str) -> list[str]:
+    """Return the commands that start a pod with DNS tools, and its namespace if necessary."""
+    space = {"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": namespace}}
+    overrides = json.dumps({"spec": {"terminationGracePeriodSeconds": 1}})
+    run = format_kubectl(
+        namespace, "run", name, f"--image={CLIENT_IMAGE}", f"--overrides={overrides}"
+    )
+    first = [] if namespace == "default" else [apply_manifest(space)]
+    return [*first, "settle", f"{run} --command -- sleep infinity", "settle"]
+
+
+@lru_cache(maxsize=16)
+def _add_policy(name: str, namespace: str) -> str:
+    return apply_manifest(
+        {
+            "apiVersion": "networking.k8s.io/v1",
+            "kind": "NetworkPolicy",
+            "metadata": {"name": name, "namespace": namespace},
+            "spec": {"podSelector": {}, "policyTypes": ["Egress"], "egress": POLICIES[name][1]},
+        }
+    )
+
+
+def _try_remedies(view: View, query: dict[str, str], names: list[str]) -> str:
+    """Return the first of some names that the pod's own resolver finds on a fork, if any."""
+    trace = view.cluster.trace
+    situation = trace[len(trace) - 1], view.cursor.event, query, names
+    if view not in _REMEDIES or _REMEDIES[view][0] != situation:
+        remedy = ""
+        # The pod may be gone, and a cluster with a learner's own class may refuse to be copied.
+        with suppress(ValueError, TypeError, ApiError):
+            dns = view.cluster.fork(view.cursor.event if view.is_past else None).dns
+            working = (
+                one for one in names if dns.resolve(one, query["type"], query["pod"]).answers
+            )
+            remedy = next(working, "")
+        _REMEDIES[view] = situation, remedy
+    return _REMEDIES[view][1]
+
+
 _build_field = partial(make_field, width=170)
 
 
@@ -129,7 +185,8 @@ class DnsControls:
         self.moment = shown.cluster.at(event=shown.cursor.event)
         self.clients = list_clients(self.moment.list("Pod"))
         self.own = [key for key in self.clients if not key.startswith("kube-system/")]
-        pod = data["pod"] if data["pod"] in self.clients else next(iter(self.own), data["pod"])
+        pod = data["pod"] if data["pod"] in self.clients else next(iter(self.own), "")
+        pod = pod or self._choose_client_name("default")
         self.pod, self.namespace = self.clients.get(pod, EMPTY), pod.partition("/")[0]
         self.services: list[Obj] = self.moment.list("Service")
         self.names = self._suggest_names()
@@ -140,59 +197,92 @@ class DnsControls:
         }
 
     def build(self) -> list[Control]:
-        scenes = [self._build_scene(name) for name in dns_scenes.SCENES]
-        if not self.pod:
-            return [Control("start", "Start from a scene:", "note"), *scenes]
         pods = tuple(dict.fromkeys([*self.own[:MAX_SUGGESTIONS], self.query["pod"]]))
-        top = [
-            self._build_setting("name", "Name", "text", self.names, 220),
-            self._build_setting("type", "Type", "choice", TYPES, 80),
-            self._build_setting(
-                "pod", "From pod", "text" if self.own[MAX_SUGGESTIONS:] else "choice", pods, 180
-            ),
-        ]
-        if self.view.game is not None:
-            return top
-        ndots = self.data["ndots"]
-        below = [
-            Control(
+        kind = "text" if self.own[MAX_SUGGESTIONS:] else "choice"
+        card = {
+            "pod": self._build_setting(Control("pod", "Pod", kind, options=pods)),
+            "name": self._build_setting(Control("name", "looks up", "text", options=self.names)),
+        }
+        others = [self._build_setting(Control("type", "Record type", "choice", options=TYPES))]
+        if self.draft:
+            card["action"] = Control(
+                "apply",
+                "Apply",
+                style="primary",
+                run=self._apply_draft,
+                hint=self.data["preview"],
+                then=self._show,
+            )
+            reset = Control(
+                "reset", "Reset", style="link", apply=lambda view, _: view.end_preview()
+            )
+            others.append(replace(reset, at=("queries", -124, 0)))
+        elif self.view.game is None:
+            look_up = Control(
+                "look-up", "Look up", run=self._look_up(), then=self._show, submits="name"
+            )
+            action = self._suggest_action()
+            card["action"] = replace(action or look_up, style="primary")
+            others += [look_up] if action else []
+            others += self._list_cluster_changes(action)
+        if self.pod and self.view.game is None:
+            ndots = self.data["ndots"]
+            card["ndots"] = Control(
                 "ndots",
                 "ndots",
                 "range",
-                value=ndots,
+                ndots,
+                str(ndots),
                 max=max(ndots, 8),
-                text=str(ndots),
-                width=110,
                 apply=self._set_ndots,
-            ),
-            Control("client", "Client", "menu", fields=self._list_client_changes()),
-        ]
-        if self.draft:
-            below += [
-                Control(
-                    "immutable", "This field is immutable, so Apply recreates the object.", "note"
-                ),
-                Control(
-                    "apply",
-                    "Apply",
-                    style="main",
-                    run=self._apply_draft,
-                    hint=self.data["preview"],
-                    then=self._show,
-                ),
-                Control("reset", "Reset", apply=lambda view, _: view.end_preview()),
-            ]
-        else:
-            top.append(
-                Control("look-up", "Look up", run=self._look_up(), then=self._show, submits="name")
             )
-            below += [
-                Control("service", "Service", "menu", fields=self._list_service_changes()),
-                Control("policy", "NetworkPolicy", "menu", fields=self._list_policies()),
-                *self._build_scale(),
-                Control("scenes", "Scenes", "menu", fields=tuple(scenes)),
-            ]
-        return [*(replace(one, place="top") for one in top), *below]
+            others.append(Control("client", "Client", "menu", fields=self._list_client_changes()))
+        placed = [place_control(control, slot, self.view.width) for slot, control in card.items()]
+        return [*placed, *self._offer_details(), *others]
+
+    def _offer_details(self) -> list[Control]:
+        """Offer resolv.conf, or the way back from it or from a query's hops."""
+
+        def show(view: View, _: str) -> None:
+            shown = view.inner if self.draft and view.inner else view
+            shown.options = {**shown.options, "file": not is_open, "expanded": False}
+
+        is_open = self.data["shows_file"] or self.data["scene"] is not None
+        if self.data["request"] is not None or not self.pod:
+            return []
+        label = "Show the queries" if is_open else "Show resolv.conf"
+        at = ("queries", -1, 0) if self.data["scene"] is None else ("home", 4, 26)
+        return [Control("details", label, style="link", at=at, apply=show)]
+
+    def _suggest_action(self) -> Control | None:
+        """Return what to try after a lookup: a name that works, or a request."""
+        data, service = self.data, self._find_service()
+        if not (self.pod and data["result"]) or data["request"] is not None:
+            return None
+        if data["answers"]:
+            is_host = self.query["type"] in ("A", "AAAA")
+            port = get(service, "spec", "ports", 0, "port", default=80)
+            return (
+                self._build_request("request", "Send a request", data["name"], port)
+                if is_host
+                else None
+            )
+        if data["result"] != "NXDOMAIN":
+            return next(iter(self._offer_request(service, "Use its ClusterIP")), None)
+        names = list_remedies(data["records"], data["name"])
+        if not (remedy := names and _try_remedies(self.view, self.query, names)):
+            return None
+        label = f"Try {remedy}" if measure_text(remedy, 13, True) < 110 else "Try its namespace"
+        return Control(
+            "remedy",
+            label if remedy == names[0] else "Try its full name",
+            run=self._look_up(name=remedy),
+            then=partial(self._show, name=remedy),
+        )
+
+    def _choose_client_name(self, namespace: str) -> str:
+        taken = [name_of(pod) for pod in self.moment.list("Pod", namespace)]
+        return f"{namespace}/{choose_free_name('client', taken)}"
 
     def _suggest_names(self) -> list[str]:
         services = sorted(self.services, key=lambda one: name_of(one).startswith("kube"))
@@ -202,38 +292,24 @@ class DnsControls:
         ]
         return [*names, "www.example.com", "www.example.com."]
 
-    def _look_up(self, **changes: str) -> str:
+    def _look_up(self, **changes: str) -> list[str]:
+        """Return the commands for the lookup, which start its pod first if there is none."""
         query = self.query | changes
         image = get(self.clients.get(query["pod"]), "spec", "containers", 0, "image", default="")
+        is_new = not self.pod and query["pod"] == self.query["pod"]
         # For a PTR record, nslookup expects an address rather than a name.
-        has_tools = "dnsutils" in image and query["type"] != "PTR"
-        return _format_lookup(query["pod"], query["name"], query["type"], has_tools=has_tools)
+        has_tools = (is_new or "dnsutils" in image) and query["type"] != "PTR"
+        lookup = _format_lookup(query["pod"], query["name"], query["type"], has_tools=has_tools)
+        return [*(_add_client(*query["pod"].split("/")) if is_new else ()), lookup]
 
-    def _show(self, view: View, start: int, /, **changes: str) -> None:
+    def _show(self, view: View, start: int, /, **changes: object) -> None:
         query = self.query | changes
+        query |= {"pod": _find_successor(view.cluster, str(query["pod"]))}
         view.desk.selection = None
-        view.change(**query | {"pod": _find_successor(view.cluster, query["pod"])}).now()
+        view.change(**query, file=False, expanded=False).now()
 
     def _build_change(self, name: str, label: str, *commands: str) -> Control:
-        return Control(name, label, run=[*commands, "settle", self._look_up()], then=self._show)
-
-    def _build_scene(self, name: str) -> Control:
-        label, host = dns_scenes.SCENES[name]
-        query = {"pod": "default/client", "name": host, "type": "A"}
-
-        def list_commands(_: str) -> list[str]:
-            commands = dns_scenes.build_scene(name, self.view.cluster.moment())
-            if query["pod"] in self.clients:
-                return [*commands, self._look_up(**query)]
-            return [*commands, _format_lookup(query["pod"], host, "A", has_tools=True)]
-
-        return Control(
-            f"scene-{name}",
-            label,
-            run=list_commands,
-            hint="kubectl create -f - <<'EOF' …",
-            then=partial(self._show, **query),
-        )
+        return Control(name, label, run=[*commands, "settle", *self._look_up()], then=self._show)
 
     def _with_lookup(
         self, control: Control, plan: Callable[..., tuple[list[str], dict[str, str]]]
@@ -244,23 +320,19 @@ class DnsControls:
         def list_commands(*value: str, **fields: str) -> list[str]:
             nonlocal changes
             commands, changes = plan(*value, **fields)
-            return [*commands, self._look_up(**changes)]
+            return [*commands, *self._look_up(**changes)]
 
         return replace(
             control, run=list_commands, then=lambda view, start: self._show(view, start, **changes)
         )
 
-    def _build_setting(
-        self, name: str, label: str, kind: str, options: Sequence[str], width: int
-    ) -> Control:
+    def _build_setting(self, control: Control) -> Control:
         def parse(value: str) -> dict[str, str]:
             if name == "type":
                 return {"type": require_one_of(value, TYPES, "type")}
             return _parse_name(value) if name == "name" else {"pod": parse_pod_name(value, None)}
 
-        control = Control(
-            name, label, kind, value=self.query[name], options=tuple(options), width=width
-        )
+        name, control = control.name, replace(control, value=self.query[control.name])
         if self.view.game is not None:
             # A lookup would reveal the answers, so this only changes the view's options.
             return control
@@ -285,7 +357,7 @@ class DnsControls:
         cluster = twin.cluster
         if draft["commands"]:
             twin.change(pod=_find_successor(cluster, query["pod"]))
-        cluster.await_answer(inject_lookup(cluster, twin.options))
+        cluster.await_answer(start_lookup(cluster, twin.options))
         twin.follow(None)
 
     @staticmethod
@@ -307,25 +379,21 @@ class DnsControls:
                 twin.terminal(command, pause=0)
             pod = _find_successor(twin, pod)
         elif controller_of(self.pod):
-            raise Misuse("this pod's owner would restore it; choose Client, then A new client")
-        return [*commands, self._look_up(pod=pod)]
+            raise Misuse(RESTORED)
+        return [*commands, *self._look_up(pod=pod)]
 
     def _list_client_changes(self) -> tuple[Control, ...]:
         def edit(patch: Patch) -> None:
             if controller_of(self.pod) and not find_workload(self.pod):
-                raise Misuse("this pod's owner would restore it; choose Client, then A new client")
+                raise Misuse(RESTORED)
             self._preview([build_edit_command(self.pod, patch)[1], "settle"])
 
         def set_policy(view: View, policy: str, server: str) -> None:
             edit({"dnsPolicy": policy, "dnsConfig": {"nameservers": server.split() or None}})
 
         def add_client(namespace: str) -> tuple[list[str], dict[str, str]]:
-            name = choose_free_name(
-                "client", [name_of(pod) for pod in self.moment.list("Pod", namespace)]
-            )
-            return [*dns_scenes.add_client(namespace, name), "settle"], {
-                "pod": f"{namespace}/{name}"
-            }
+            pod = self._choose_client_name(namespace)
+            return _add_client(namespace, pod.rpartition("/")[2]), {"pod": pod}
 
         spec = self.pod["spec"]
         policy = Control(
@@ -369,13 +437,25 @@ class DnsControls:
     def _find_service(self) -> Obj | None:
         """Find the Service that answered the lookup, or else the one that its name suggests."""
         name, namespace, *_ = f"{self.query['name']}.{self.namespace}".split(".")
-        key = (
-            get(self.data["path"]["recorded"], "source", "value", "service")
-            or f"{namespace}/{name}"
-        )
+        key = get(get_recorded(self.data["path"]), "source", "service") or f"{namespace}/{name}"
         return next((one for one in self.services if key_of(one) == key), None)
 
-    def _list_service_changes(self) -> tuple[Control, ...]:
+    def _list_cluster_changes(self, action: Control | None) -> list[Control]:
+        service = self._find_service()
+        label = f"Request {name_of(service or EMPTY)} by its ClusterIP"
+        is_offered = not self.pod or (action is not None and action.name == "request-ip")
+        changes = (
+            *(() if is_offered else self._offer_request(service, label)),
+            *(self._list_edits(service) if service else ()),
+            *self._list_new_services(),
+        )
+        return [
+            Control("service", "Service", "menu", fields=changes),
+            Control("policy", "NetworkPolicy", "menu", fields=self._list_policies()),
+            *self._list_coredns_changes(),
+        ]
+
+    def _list_new_services(self) -> tuple[Control, ...]:
         def create(kind: str, flag: str, name: str) -> tuple[list[str], dict[str, str]]:
             return [
                 format_kubectl(self.namespace, "create", "service", kind, name, flag),
@@ -390,10 +470,7 @@ class DnsControls:
         wanted = _build_field(
             "name", f"Name in {self.namespace}", self.query["name"].partition(".")[0]
         )
-        service = self._find_service()
         return (
-            *(self._offer_request(service) if service else ()),
-            *(self._list_edits(service) if service else ()),
             self._with_lookup(
                 form("new-service", "A new Service…", fields=(wanted,)),
                 partial(create, "clusterip", "--tcp=80"),
@@ -404,74 +481,28 @@ class DnsControls:
             ),
         )
 
-    def _offer_request(self, service: Obj) -> list[Control]:
+    def _build_request(self, name: str, label: str, host: str, port: int) -> Control:
+        url = f"http://{join_host_port(host, port)}/".replace(":80/", "/")
+        command = join_command("send_requests", self.query["pod"], url, 1)
+        return Control(name, label, run=command, then=partial(self._show, requests=True))
+
+    def _offer_request(self, service: Obj | None, label: str) -> list[Control]:
         """Offer a request that needs no lookup, to tell a DNS failure from a broken Service."""
         address = get(service, "spec", "clusterIP", default="")
         port = get(service, "spec", "ports", 0, "port")
         if not port or not is_address(address):
             return []
-        host = f"[{address}]" if ":" in address else address
-        curl = join_command("curl", "-sSI", "-m", 3, f"http://{host}:{port}/")
-        return [
-            Control(
-                "request-ip",
-                f"Request {name_of(service)} by its ClusterIP",
-                run=f"{format_kubectl(self.namespace, 'exec', name_of(self.pod))} -- {curl}",
-                keeps_failure=True,
-                shows_output=True,
-            )
-        ]
+        return [self._build_request("request-ip", label, address, port)]
 
     def _list_edits(self, service: Obj) -> list[Control]:
-        name, spec, kubectl = (
-            name_of(service),
-            service["spec"],
-            partial(format_kubectl, namespace_of(service)),
-        )
-        delete = self._build_change(
-            "delete-service", f"Delete {name}", kubectl("delete", "service", name)
-        )
+        name, spec = name_of(service), service["spec"]
         if not spec.get("selector"):
-            return [delete]
-        pods = [
-            pod
-            for pod in self.clients.values()
-            if namespace_of(pod) == namespace_of(service)
-            and spec["selector"].items() <= labels_of(pod).items()
-        ]
-        probe = "spec", "containers", 0, "readinessProbe", "exec", "command"
-        switchable = [
-            pod for pod in pods if list(get(pod, *probe) or ()) == dns_scenes.READINESS_COMMAND
-        ]
-        items = []
-        for state, tool in (("unready", "touch"), ("ready", "rm")):
-            for pod in [one for one in switchable if is_ready(one) == (state == "unready")][-1:]:
-                command = f"{kubectl('exec', name_of(pod))} -- {tool} {dns_scenes.UNREADY_FILE}"
-                items.append(
-                    self._build_change(state, f"Make {name_of(pod)} {state}", command, "skip 5s")
-                )
-        if pods and (workload := find_workload(pods[0])):
-            scale = partial(kubectl, "scale", workload[0].lower(), workload[1])
-            form = Control(
-                "replicas",
-                f"Scale {workload[1]}…",
-                "form",
-                text="Scale",
-                fields=(_build_field("replicas", "Replicas", str(len(pods))),),
-            )
-            items.append(
-                self._with_lookup(
-                    form, lambda replicas: ([scale(f"--replicas={replicas}"), "settle"], {})
-                )
-            )
-        is_headless, publishes = (
-            spec.get("clusterIP") == "None",
-            bool(spec.get("publishNotReadyAddresses")),
-        )
+            return []
+        is_headless = spec.get("clusterIP") == "None"
+        publishes = bool(spec.get("publishNotReadyAddresses"))
         patch = {"spec": {"clusterIP": None if is_headless else "None", "clusterIPs": None}}
         publish = format_patch({"spec": {"publishNotReadyAddresses": not publishes}})
         return [
-            *items,
             Control(
                 "headless",
                 f"Give {name} a ClusterIP" if is_headless else f"Make {name} headless",
@@ -482,55 +513,36 @@ class DnsControls:
             self._build_change(
                 "publish",
                 f"{'Hide' if publishes else 'Publish'} unready pods",
-                kubectl("patch", "service", name, "-p", publish),
+                format_kubectl(namespace_of(service), "patch", "service", name, "-p", publish),
             ),
-            delete,
         ]
 
-    def _list_policies(self) -> tuple[Control, ...]:
+    def _list_policies(self) -> list[Control]:
         namespace = self.namespace
         existing = [name_of(one) for one in self.moment.list("NetworkPolicy", namespace)]
+        controls = [
+            self._build_change(name, label.format(namespace), _add_policy(name, namespace))
+            for name, (label, _) in POLICIES.items()
+            if name not in existing
+        ]
+        return controls + [
+            self._build_change(
+                f"delete-policy-{name}",
+                f"Delete {name}",
+                format_kubectl(namespace, "delete", "networkpolicy", name),
+            )
+            for name in existing
+        ]
 
-        labels = {
-            "deny-egress": f"Deny all egress from {namespace}",
-            "allow-dns": "Allow egress to port 53",
-        }
-        return (
-            *(
-                self._build_change(name, label, dns_scenes.add_policy(name, namespace))
-                for name, label in labels.items()
-                if name not in existing
-            ),
-            *(
-                self._build_change(
-                    f"delete-policy-{name}",
-                    f"Delete {name}",
-                    format_kubectl(namespace, "delete", "networkpolicy", name),
-                )
-                for name in existing
-            ),
-        )
-
-    def _build_scale(self) -> list[Control]:
-        def scale(count: str) -> tuple[list[str], dict[str, str]]:
-            return [
-                format_kubectl(
-                    "kube-system", "scale", "deployment", "coredns", f"--replicas={count}"
-                ),
-                "settle",
-            ], {}
-
-        count = get(
-            find_object(self.moment, "Deployment", "kube-system/coredns"), "spec", "replicas"
-        )
+    def _list_coredns_changes(self) -> list[Control]:
+        count = get(find_object(self.moment, "Deployment", COREDNS), "spec", "replicas")
         if count is None:
             return []
-
-        def show(view: View, start: int) -> None:
-            # Closing the selection's row would move the stepper away between two clicks.
-            selection = view.desk.selection
-            self._show(view, start)
-            view.desk.selection = selection
-
+        scale = partial(format_kubectl, "kube-system", "scale", "deployment", "coredns")
         stepper = Control("coredns", "CoreDNS pods", "stepper", value=count, max=max(count, 10))
-        return [replace(self._with_lookup(stepper, scale), then=show)]
+        return [
+            self._with_lookup(stepper, lambda to: ([scale(f"--replicas={to}"), "settle"], {})),
+            Control(
+                "corefile", "Corefile", apply=lambda view, _: view.select("ConfigMap", COREDNS)
+            ),
+        ]

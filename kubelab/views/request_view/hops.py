@@ -124,6 +124,19 @@ def get_gate_key(gate: PolicyVerdict, client: str) -> str:
     return "gate/client" if is_clients else "gate/server"
 
 
+def shorten_policy_names(decision: PolicyVerdict) -> str:
+    """Return the names of a gate's policies without their namespace."""
+    return ", ".join(key.rpartition("/")[2] for key in decision["policy"].split(" and "))
+
+
+def describe_drop(decision: PolicyVerdict, packet: str) -> str:
+    """Explain why a NetworkPolicy dropped a packet."""
+    return (
+        f"NetworkPolicy {shorten_policy_names(decision)} drops the {packet} because no "
+        f"{decision['direction']} rule for pod {decision['pod'].rpartition('/')[2]} allows it."
+    )
+
+
 def describe_refusal(event: Event) -> str:
     """Describe the arrival of a refusal from another node. Return "" for any other event."""
     detail = event.detail

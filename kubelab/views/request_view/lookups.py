@@ -18,6 +18,7 @@ from kubelab.sim.kernel import Event
 from kubelab.views.core.arguments import Misuse
 from kubelab.views.core.evidence import Fact, cite, compute
 from kubelab.views.core.words import plural
+from kubelab.views.request_view.records import get_service_label
 
 TYPES = ("A", "AAAA", "SRV", "PTR", "CNAME")
 MILESTONES = ("lookup", "answered", "resolved")
@@ -108,12 +109,7 @@ class LookupStepFilter:
         return event.detail.get("name") == options["name"] and client in (options["pod"], "")
 
 
-def start_lookup(cluster: ClusterLike, options: dict[str, Any]) -> None:
-    """Start the lookup that the Ask button steps through."""
-    inject_lookup(cluster, options)
-
-
-def inject_lookup(cluster: ClusterLike, options: dict[str, Any]) -> int:
+def start_lookup(cluster: ClusterLike, options: dict[str, Any]) -> int:
     """Start a lookup without advancing the simulation, and return the token of its result."""
     pod, name = options["pod"], options.get("name")
     if name is None:
@@ -208,6 +204,9 @@ class Lookup:
         self._sent: dict[int, list[int]] = {}
         # The query that each event belongs to.
         self._owners: dict[int, int | None] = {root.id: None}
+        # The queries that were about the Service that the name seems to mean.
+        self._label = get_service_label(str(root.detail.get("name")))
+        self._relevant: list[int] = []
         self._read_resolver(root)
         for index in range(root.id, focus):
             event = cluster.trace[index]
@@ -261,6 +260,8 @@ class Lookup:
             answered = (index for index, query in enumerate(self.queries) if query["answers"])
             # Without any records, a name that exists says more than those that do not.
             existing = (at for at, query in enumerate(self.queries) if query["rcode"] == "NOERROR")
+            if detail["result"] == "NXDOMAIN":
+                self.current = next(iter(self._relevant), self.current)
             self.current = next(answered, next(existing, self.current))
 
     def _close(self, index: int, event: Event) -> None:
@@ -282,20 +283,23 @@ class Lookup:
             query["facts"].append(count)
         if response is not None and origin:
             query["reason"] = _describe_origin(response)
+            source = response.detail.get("source") or {}
+            if "service" in source or source.get("name", "").endswith(f"/{self._label}"):
+                self._relevant.append(index)
 
 
 def _describe_origin(response: Event) -> str:
-    detail = response.detail
+    detail, source = response.detail, response.detail.get("source") or {}
+    if "cached" in detail:
+        return "unknown (cached)" if detail["rcode"] == "NXDOMAIN" else "cached"
     if detail.get("origin") == "upstream":
-        return "cached" if "cached" in detail else "upstream"
-    if "cached" in detail and not detail.get("plugin"):
-        return "cached"
-    missing = (detail.get("source") or {}).get("missing", "")
-    return {
-        "namespace": "no such namespace",
-        "service": "no such Service",
-        "form": "not a Service name",
-    }.get(missing, "")
+        return "unknown upstream" if detail["rcode"] == "NXDOMAIN" else "upstream"
+    if source.get("missing") == "service":
+        return str(source["name"]).replace("/", " has no ")
+    if "total" in source and detail["rcode"] == "NXDOMAIN" and "ports" not in source:
+        return "no such ready pod" if "hostname" in source else "no ready pod"
+    reasons = {"namespace": "no such namespace", "form": "not a Service name"}
+    return reasons.get(source.get("missing", ""), "")
 
 
 def _classify_end(event: Event) -> str:

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
-from typing import TypedDict
+from typing import Any, TypedDict
 
 from kubelab.sim.kernel import Event
 from kubelab.views.core.evidence import Fact, cite
@@ -84,6 +84,11 @@ def read_path(
         elif detail.get("verdict") in ("lost", "timeout") and not path["server"]:
             path["is_lost"] = True
     return path
+
+
+def get_recorded(path: QueryPath) -> dict[str, Any]:
+    """Return the values that CoreDNS recorded for a query, without their sources."""
+    return {field: fact["value"] for field, fact in path["recorded"].items()}
 
 
 def _read_departure(path: QueryPath, event: Event) -> None:

@@ -32,7 +32,7 @@ from kubelab.views.request_view.hops import (
 
 MAX_PODS = 4
 # Remarks for an endpoint that its EndpointSlice lists as ready, although it may not answer.
-DELETED, NODE_OFF = STALE_REMARKS = "pod is deleted", "node is off"
+DELETED, NODE_OFF, REMOVED = STALE_REMARKS = "pod is deleted", "node is off", "stale rule"
 # The read-only store that `cluster.at` returns.
 Moment = Any
 
@@ -74,6 +74,8 @@ class Scene(TypedDict):
     picked_by: str
     hops: list[Hop]
     gates: list[PolicyVerdict]
+    # The messages of all hops so far, and that of the step shown.
+    trail: list[Arrow]
     arrow: Arrow | None
     focus: int
     # The following fields are filled in by the view.
@@ -207,6 +209,7 @@ def build_scene(
         picked_by=f"{choice['event']}/{choice['part']}" if choice else "",
         hops=hops,
         gates=gates,
+        trail=[],
         arrow=None,
         focus=focus,
         counts={},
@@ -234,8 +237,10 @@ def build_scene(
     _add_backends(scene, moment, events)
     for name in (pod, *(row["name"] for row in scene["backends"])):
         scene["tones"][name] = get_workload_tone(cluster, name, "api")
+    arrows = [_find_arrow(scene, hop, cluster.trace[hop["event"] - 1], request) for hop in hops]
+    scene["trail"] = list(filter(None, arrows))
     if hops and hops[-1]["event"] == focus:
-        scene["arrow"] = _find_arrow(scene, cluster.trace[focus - 1], request)
+        scene["arrow"] = arrows[-1]
     return scene
 
 
@@ -247,7 +252,7 @@ def _add_backends(scene: Scene, moment: Moment, events: Sequence[Event]) -> None
         if any(event.detail.get("to") == f"kernel/{OUTSIDE}" for event in events[:1]):
             host["node"], host["ready"] = OUTSIDE, True
         if scene["service"]:
-            scene["remarks"][target] = "not an endpoint anymore"
+            scene["remarks"][target] = REMOVED
         scene["backends"] = [host, *scene["backends"][: MAX_PODS - 1]]
     proxied = next((event for event in reversed(events) if event.detail.get("asks")), None)
     if proxied is not None:
@@ -264,9 +269,9 @@ def _add_backends(scene: Scene, moment: Moment, events: Sequence[Event]) -> None
             scene["remarks"][parse_packet_hosts(hop["before"])[0]] = hop["what"]
 
 
-def _find_arrow(scene: Scene, event: Event, request: str) -> Arrow | None:
-    """Return the message of the last hop, if both of its ends are in the picture."""
-    hop, detail = scene["hops"][-1], event.detail
+def _find_arrow(scene: Scene, hop: Hop, event: Event, request: str) -> Arrow | None:
+    """Return the message of a hop, if both of its ends are in the picture."""
+    detail = event.detail
     if "packet" not in detail:
         return None
     packet, origin = cite(event, "packet"), cite_origin(event)
@@ -287,7 +292,7 @@ def _find_arrow(scene: Scene, event: Event, request: str) -> Arrow | None:
     )
     backend = (places[source], origin) if source in places and not client else None
     blocked = next((gate for gate in scene["gates"] if not gate["passed"]), None)
-    if blocked is not None and blocked["fact"]["event"] == event.id:
+    if blocked is not None and blocked["fact"]["event"] == event.id and hop["bad"]:
         sender = backend or (client if blocked["direction"] == "egress" else here or came_from)
         receiver: tuple[str, Fact] | None = (
             get_gate_key(blocked, scene["client"]),
@@ -312,7 +317,8 @@ def _find_arrow(scene: Scene, event: Event, request: str) -> Arrow | None:
         receiver = ("client", packet) if destination == scene["client"] else None
     if sender is None or receiver is None or sender[0] == receiver[0]:
         return None
-    response = next((one for one in reversed(scene["hops"]) if one["does"] == "answers"), None)
+    responses = (one for one in reversed(scene["hops"]) if one["does"] == "answers")
+    response = next((one for one in responses if one["event"] <= event.id), None)
     words = request if is_request else (response and response["says"]) or "reply"
     is_refusal = not is_request and detail["kind"] == "refused"
     return Arrow(

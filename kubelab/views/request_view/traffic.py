@@ -9,7 +9,6 @@ Upstream: comparable to `iptables-save`, `conntrack -L` and `tcpdump` on a node.
 
 from __future__ import annotations
 
-from collections.abc import Callable
 from itertools import islice
 from typing import Any
 from urllib.parse import urlsplit
@@ -30,13 +29,12 @@ from kubelab.views.core.controls.control import Control, join_command
 from kubelab.views.core.cursor import Cursor
 from kubelab.views.core.evidence import Fact, cite, compute
 from kubelab.views.core.palette import get_label
-from kubelab.views.core.picture import Picture
 from kubelab.views.core.view import Kind, View
 from kubelab.views.core.words import Table, Words, plural
 from kubelab.views.entries import describe_hop, get_last_rule_change
 from kubelab.views.request_view import play
-from kubelab.views.request_view.chapters import get_request_stages
-from kubelab.views.request_view.hops import OUTSIDE, describe_refusal, read_gates
+from kubelab.views.request_view.chapters import PROGRAMS, get_request_stages
+from kubelab.views.request_view.hops import OUTSIDE, describe_drop, describe_refusal, read_gates
 from kubelab.views.request_view.lookups import (
     describe_event,
     describe_rcode,
@@ -53,10 +51,9 @@ from kubelab.views.request_view.scene import (
     find_host,
     list_endpoints,
 )
-from kubelab.views.request_view.shapes import describe_drop
+from kubelab.views.request_view.shapes import place_control
 from kubelab.views.request_view.traffic_drawing import draw_scene
 
-PROGRAMS = ("curl", "connect")
 # The bars count at most this many of the latest responses.
 MAX_RESPONSES = 10_000
 BATCH_SIZE = 100
@@ -160,13 +157,6 @@ def _is_in_lookup(event: Event, cause_is_in_lookup: bool) -> bool:
     return event.verb == "lookup" or (cause_is_in_lookup and event.verb != "resolved")
 
 
-def build_step_filter(
-    cluster: ClusterLike, by: str, options: dict[str, Any]
-) -> Callable[[Event], bool]:
-    """Return the test for the events that are steps of this view."""
-    return RequestStepFilter(cluster, by, options)
-
-
 def count_parts(cluster: ClusterLike, event: Event, options: dict[str, Any]) -> int:
     """Count the parts of an event: one for each rule that matched, and one for the verdict."""
     rules = event.detail.get("rules") or ()
@@ -256,6 +246,8 @@ def build_frame(cluster: ClusterLike, cursor: Cursor, options: dict[str, Any]) -
             data["sentence"] = describe_event(cluster, event, options["pod"])
         if stage := explain_failed_request(cluster, root, event):
             data["stage"] = list(stage)
+        elif event == result and not data["failed"]:
+            data["stage"] = list(_describe_response(data, scene))
         elif event.verb == "transmit" and (stage := _describe_choice(scene)):
             data["stage"], data["sentence"] = list(stage), cluster.tell(event)
     summary: dict[str, object] = {
@@ -359,6 +351,15 @@ def _describe_choice(scene: Scene) -> Caption | None:
     return Caption(title, why) if service and not scene["is_node_port"] else Caption(title)
 
 
+def _describe_response(data: dict[str, Any], scene: Scene) -> Caption:
+    title = f"The request to {data['host']} gets {scene['result'].replace('A reply', 'a reply')}"
+    why = "It went to an IP address, so it needed no DNS." if not scene["lookup"] else ""
+    if scene["picked"] and scene["service"]:
+        service = scene["service"].removeprefix("default/")
+        why += f" The rules on {scene['node']} chose an endpoint of Service {service}."
+    return Caption(title, why.strip())
+
+
 def _describe_target(scene: Scene, moment: Moment) -> dict[str, str]:
     """Describe the destination of a request that does not go to a Service."""
     if scene["service"] or not scene["address"]:
@@ -422,7 +423,7 @@ def describe_frame(data: dict[str, Any]) -> Words:
     pod, url = data["pod"], data["url"] or "anything"
     if not data["sent"]:
         alt = f"{pod} has not requested {url} yet."
-        hint = "Press Step to send it." if data["url"] else "Enter a URL below, then press Step."
+        hint = "Press Step to send it." if data["url"] else "Enter a URL, then press Step."
         if data.get("is_node_off"):
             alt = f"{pod} cannot request {url} because {data['node']} is powered off."
             hint = "Use a running pod."
@@ -465,12 +466,8 @@ def build_frame_before(data: dict[str, Any]) -> dict[str, Any] | None:
     scene = data["scene"]
     if scene["arrow"] is None:
         return None
-    return {**data, "scene": {**scene, "arrow": None, "hops": scene["hops"][:-1]}}
-
-
-def draw(data: dict[str, Any], width: float) -> Picture:
-    """Draw a frame for a page of the given width."""
-    return draw_scene(data["scene"], width)
+    earlier = {"arrow": None, "hops": scene["hops"][:-1], "trail": scene["trail"][:-1]}
+    return {**data, "scene": scene | earlier}
 
 
 def get_title(data: dict[str, Any]) -> str:
@@ -482,11 +479,12 @@ def build_inputs(view: View, data: dict[str, Any]) -> list[Control]:
     """Return the controls for the URL and the client, and the button that sends many requests."""
     pod = view.options["pod"]
     batch = join_command("send_requests", pod, data["url"], BATCH_SIZE)
-    return [
-        Control("url", "Request", "text", data["url"], width=200),
-        Control("pod", "From pod", "text", pod, width=200),
-        Control("hundred", f"Send {BATCH_SIZE}", run=batch),
-    ]
+    controls = {
+        "pod": Control("pod", "Pod", "text", pod),
+        "name": Control("url", "requests", "text", data["url"]),
+        "action": Control("hundred", f"Send {BATCH_SIZE}", run=batch),
+    }
+    return [place_control(control, slot, view.width) for slot, control in controls.items()]
 
 
 def apply_input(view: View, name: str, value: str) -> View:
@@ -501,9 +499,9 @@ KIND = Kind(
     "traffic",
     get_title,
     build_frame,
-    draw,
+    lambda data, width: draw_scene(data["scene"], width),
     describe_frame,
-    build_step_filter,
+    RequestStepFilter,
     count_parts,
     ("Send", start_request),
     controls=build_inputs,

@@ -1,510 +1,299 @@
-"""Draw a request: the client and its node's rules, the pods that can answer, and the hops so
-far.
-"""
+"""Draw a request: the client, the rules on its node, and the endpoints that can answer."""
 
 from __future__ import annotations
 
-from typing import NamedTuple
-
 from kubelab.views.core.diagram import (
-    Point,
-    draw_component,
+    draw_card,
     draw_heading,
     draw_heptagon,
     draw_label,
-    draw_link,
-    draw_meter,
     draw_node_frame,
     draw_panel,
     draw_paragraph,
     draw_verdict,
-    get_deep_shade,
-    get_tint,
 )
-from kubelab.views.core.evidence import compute, constant
-from kubelab.views.core.fonts import measure_text, shorten_name
+from kubelab.views.core.evidence import constant
+from kubelab.views.core.fonts import shorten_host_name, shorten_name
 from kubelab.views.core.picture import GROUND, STACK_BELOW, Picture, draw_rect
+from kubelab.views.core.scrolling import add_scrolling_list
 from kubelab.views.core.words import plural
-from kubelab.views.request_view.hops import OUTSIDE, Hop, get_gate_key, get_packet_patterns
-from kubelab.views.request_view.scene import (
-    STALE_REMARKS,
-    Backend,
-    Scene,
-    describe_unready,
-    select_visible,
+from kubelab.views.request_view.hops import (
+    OUTSIDE,
+    describe_drop,
+    get_gate_key,
+    get_packet_patterns,
 )
+from kubelab.views.request_view.scene import STALE_REMARKS, Backend, Scene, describe_unready
 from kubelab.views.request_view.shapes import (
-    GATE_HEIGHT,
-    PICTURE_HEIGHT,
-    Box,
+    GATE_WIDTH,
+    GUTTER,
     add_gate,
     add_message,
-    describe_drop,
-    draw_card,
+    add_trail,
+    get_top,
+    start_picture,
 )
 
-MAX_HOPS = 6
-POD_HEIGHT = 32
-ENDPOINT_HEIGHT = 30
-# The distance between the client's node and the pods, which has room for a gate or a label.
-GAP = 150
-
-
-class Layout(NamedTuple):
-    """The areas of the picture."""
-
-    stacked: bool
-    node: Box
-    client: Box
-    proxy: Box
-    egress: Box
-    rules: Box
-    backends: Box
-    hops: Box
-    packet: Box
-
-
-def _lay_out(width: float, scene: Scene) -> Layout:
-    is_outside = scene["pod"] == OUTSIDE
-    if width < STACK_BELOW:
-        half = (width - 26) / 2
-        top = 72 if is_outside else 0
-        nodes = {row["node"] for row in scene["backends"]}
-        height = max(28 * len(nodes) + POD_HEIGHT * len(scene["backends"]) + 14, 100)
-        return Layout(
-            stacked=True,
-            node=Box(0, top, width, 352 - top),
-            client=Box(8, 4 if is_outside else 26, half, 62),
-            proxy=Box(half + 18, 98 if is_outside else 26, half, 40),
-            egress=Box(half + 18, 98, half, GATE_HEIGHT),
-            rules=Box(8, 146, width - 16, 198),
-            backends=Box(30, 416, width - 30, height),
-            packet=Box(0, 424 + height, width, 134),
-            hops=Box(0, 566 + height, width, 134),
-        )
-    right = round((width - GAP) * 0.66)
-    left = round(right * 0.37)
-    start = left + 16 if is_outside else 0
-    split = round(width * 0.59)
-    return Layout(
-        stacked=False,
-        node=Box(start, 0, right - start, 246),
-        client=Box(8, 26, left, 62),
-        proxy=Box(right - left - 8, 198, left, 40) if is_outside else Box(8, 198, left, 40),
-        egress=Box(8, 144, left, GATE_HEIGHT),
-        rules=Box(left + 28, 26, right - left - 36, 166 if is_outside else 212),
-        backends=Box(right + GAP, 0, width - right - GAP, 246),
-        hops=Box(0, 254, split, PICTURE_HEIGHT - 254),
-        packet=Box(split + 8, 254, width - split - 8, PICTURE_HEIGHT - 254),
-    )
+CLIENT_WIDTH, CLIENT_HEIGHT = 124, 104
+RULES_HEIGHT, RULE_PITCH = 180, 23
+POD_HEIGHT, POD_PITCH = 52, 56
+# How far the request and the response are from the middle of their common route.
+SPREAD = 8
 
 
 def draw_scene(scene: Scene, width: float) -> Picture:
     """Draw a request for a page of the given width."""
-    picture = Picture(height=PICTURE_HEIGHT, width=width)
-    layout = _lay_out(width, scene)
-    _add_client(picture, scene, layout)
-    _add_rules(picture, scene, layout.rules)
-    _add_backends(picture, scene, layout.backends)
-    _add_gates(picture, scene, layout)
-    _add_hops(picture, scene, layout.hops)
-    _add_packet(picture, scene, layout.packet)
-    _add_arrow(picture, scene, layout)
+    picture = start_picture(scene["pod"], scene["tones"][scene["pod"]], width)
+    top, is_outside = get_top(width), scene["pod"] == OUTSIDE
+    if width < STACK_BELOW:
+        node = (0, top + 130 * is_outside, width, 366 - 130 * is_outside)
+        rules, client = (GUTTER, top + 158, width - GUTTER - 8), (GUTTER, top + 26)
+        pods = GUTTER, top + 420, width - GUTTER
+        gates = {"client": (width - 136, top + 58), "server": (width - 136, top + 372)}
+    else:
+        edge = round((width - 140) * 0.68)
+        node = (184 * is_outside, top, edge - 184 * is_outside, 236)
+        rules, client = (196, top + 28, edge - 208), (8, top + 40)
+        pods = edge + 140, top, width - edge - 140
+        gates = {"client": (6, top + 166)}
+    name = shorten_host_name(scene["node"], 170, 14, True)
+    picture.put(
+        "home",
+        *node,
+        draw_node_frame(*node[2:], name or ("a node" if is_outside else "not scheduled")),
+        layer=GROUND,
+        kind="Node" if name else "",
+        name=scene["node"],
+        label=f"Node {scene['node']}",
+    )
+    _add_client(picture, scene, *client)
+    _add_rules(picture, scene, *rules)
+    _add_proxy(picture, scene, node[0] + 12, node[1] + node[3] - 25, node[2] - 24)
+    _add_backends(picture, scene, *pods)
+    for key, gate in {get_gate_key(one, scene["client"]): one for one in scene["gates"]}.items():
+        pod = next((one for one in picture.pieces[::-1] if one.name == gate["pod"]), None)
+        y = pod.y + 6 if pod and pod.key.startswith("pod/") else top + 90
+        add_gate(picture, key, gate, *gates.get(key[5:], (pods[0] - GATE_WIDTH - 2, y)))
+    _add_packet(picture, scene, 0, picture.height + 10 if width < STACK_BELOW else top + 240)
+    _add_path(picture, scene)
     return picture
 
 
-def _add_client(picture: Picture, scene: Scene, layout: Layout) -> None:
-    node, box = scene["node"], layout.node
+def _add_client(picture: Picture, scene: Scene, x: float, y: float) -> None:
+    name, middle = scene["pod"].rpartition("/")[2], CLIENT_WIDTH / 2
     is_outside = scene["pod"] == OUTSIDE
-    body = draw_node_frame(box.w, box.h, node or ("a node" if is_outside else "not scheduled"))
-    picture.put(
-        "home", *box, body, "node", layer=GROUND, kind="Node", name=node, label=f"Node {node}"
-    )
-    box, name = layout.client, scene["pod"].rpartition("/")[2]
-    x = 10 if is_outside else 38
-    body = draw_card(box.w, box.h) + (
-        ""
-        if is_outside
-        else draw_heptagon(20, 21, "Pod", tone=scene["tones"].get(scene["pod"], "api"))
-    )
-    body += draw_label(x, 18, shorten_name(name, box.w - x - 4, 12, True), box.w - x - 4, bold=True)
-    body += draw_label(x, 33, scene["client"], box.w - x - 4, size=11, fill="muted")
-    body += draw_label(7, 53, scene["lookup"], box.w - 12, size=11, fill=get_deep_shade("dns"))
+    body = draw_heptagon(middle, 28, r=26, tone=scene["tones"][scene["pod"]])
+    if is_outside:
+        body = draw_card(0, 0, CLIENT_WIDTH, CLIENT_HEIGHT)
+        body += draw_label(middle, 34, "outside", CLIENT_WIDTH, fill="muted", anchor="middle")
+    short = shorten_name(name, CLIENT_WIDTH, 13, True)
+    body += draw_label(middle, 70, short, CLIENT_WIDTH, bold=True, anchor="middle")
+    for baseline, words in ((86, scene["client"]), (101, scene["lookup"])):
+        body += draw_label(
+            middle, baseline, words, CLIENT_WIDTH, size=12, fill="muted", anchor="middle"
+        )
     picture.put(
         "client",
-        *box,
+        x,
+        y,
+        CLIENT_WIDTH,
+        CLIENT_HEIGHT,
         body,
-        "object",
         kind="" if is_outside else "Pod",
         name="" if is_outside else scene["pod"],
         label=f"Client {name}",
         stands_for=get_packet_patterns(scene["client"]),
     )
-    box, rules = layout.proxy, layout.rules
-    role = "cannot update rules" if scene["is_outdated"] else "only writes the rules"
-    if not layout.stacked and box.right < rules.x:
-        line = draw_link([(box.right, box.center[1]), (rules.x, box.center[1])], dashed=True)
-        picture.add("proxy/link", 0, 0, line, layer=GROUND)
+
+
+def _add_rules(picture: Picture, scene: Scene, x: float, y: float, w: float) -> None:
+    """Draw the Service as what it is on this node: rules, with a row for each that has matched."""
+    hops = [
+        one for one in scene["hops"] if (one["actor"], one["where"]) == ("proxy", scene["node"])
+    ]
+    is_rejected, service = any(hop["bad"] for hop in hops), scene["service"]
+    title, note = "No Service", "No rule applies until the client has an address."
+    if service:
+        title = f"Service {service.removeprefix('default/')}"
+        address = "node port" if scene["is_node_port"] else scene["address"]
+        note = f"{address} · {plural(len(scene['endpoints']), 'endpoint')}"
+    elif scene["address"]:
+        may_match = scene["is_outdated"] or scene["picked"]
+        note = f"{scene['address']} is not a Service's address"
+        note += " in the API." if may_match else ", so it is not rewritten."
+    body = draw_panel(w, RULES_HEIGHT, tone="alarm" if is_rejected else "", dashed=True)
+    body += draw_label(w, -8, "rules on every node", 130, size=12, fill="muted", anchor="end")
+    body += draw_label(12, 22, title, w - 24, size=14, bold=True)
+    text, height = draw_paragraph(12, 40, note, w - 24, fill="muted")
+    picture.put(
+        "rules",
+        x,
+        y,
+        w,
+        RULES_HEIGHT,
+        body + text,
+        layer=GROUND,
+        kind="Service" if service else "",
+        name=service,
+        state="failed" if is_rejected else "ready",
+        label=f"{title}, as rules on every node: {note}",
+        facts=(scene["endpoint_count"],),
+        stands_for=(f"kernel/{scene['node']}",),
+    )
+
+    def add_row(index: int, top: float) -> None:
+        hop = hops[index]
+        is_current = hop is scene["hops"][-1] and hop["event"] == scene["focus"]
+        words, ink = hop["says"].partition(" (")[0], "deep-proxy" if is_current else "ink"
+        row = draw_rect(0, 0, w - 16, RULE_PITCH - 2, radius=5, fill="paper")
+        if is_current:
+            row = draw_card(0, 0, w - 16, RULE_PITCH - 2, tone="proxy", active=True, radius=5)
+        if hop["bad"]:
+            row, ink = row + draw_verdict(w - 28, 10, passed=False, r=7), "deep-alarm"
+        picture.put(
+            f"hop/{hop['event']}/{hop['part']}",
+            x + 8,
+            top,
+            w - 16,
+            RULE_PITCH - 2,
+            row + draw_label(8, 15, words, w - 28, fill=ink),
+            kind="hop",
+            name=f"{hop['event']}/{hop['part']}",
+            state="failed" if hop["bad"] else "picked" if hop["leads"] else "ready",
+            event=hop["event"],
+            label=f"{hop['what']} {hop['says']}",
+            facts=tuple(hop["facts"]),
+        )
+
+    area = x + 8, y + 33 + height, w - 16, RULES_HEIGHT - 37 - height
+    add_scrolling_list(
+        picture, "hops", area, count=len(hops), row_height=RULE_PITCH, add_row=add_row, reveal=99
+    )
+
+
+def _add_proxy(picture: Picture, scene: Scene, x: float, y: float, w: float) -> None:
+    is_outdated, node = scene["is_outdated"], scene["node"]
+    words = f"{scene['proxy']} {'cannot update' if is_outdated else 'only writes'} these rules"
+    ink = "deep-alarm" if is_outdated else "muted"
     picture.put(
         "proxy",
-        *box,
-        draw_component(box.w, box.h, scene["proxy"], "proxy", lines=[role]),
-        "component",
+        x + w - 250,
+        y,
+        250,
+        20,
+        draw_label(250, 15, words, 250, size=12, fill=ink, anchor="end"),
         kind="component" if node else "",
         name=f"kube-proxy/{node}" if node else "",
         event=scene["rules_written"] or None,
-        label=f"{scene['proxy']} writes the Service rules. No packet passes through it.",
+        label=f"{words}. No packet passes through it.",
     )
 
 
-def _add_rules(picture: Picture, scene: Scene, box: Box) -> None:
-    """Draw the Service as the node's rules implement it, with the endpoint that they chose."""
-    rules = [hop for hop in scene["hops"] if hop["actor"] == "proxy"]
-    rejection = next((hop for hop in rules if hop["bad"]), None)
-    is_active = (
-        bool(rules) and rules[-1] is scene["hops"][-1] and rules[-1]["event"] == scene["focus"]
-    )
-    edge = (
-        get_deep_shade("alarm") if rejection else get_deep_shade("proxy") if is_active else "rule"
-    )
-    title = "API state; rules may differ" if scene["is_outdated"] else "Service rules in the kernel"
-    body = draw_card(box.w, box.h, edge) + draw_heading(10, 17, title, box.w - 20)
-    service, endpoints = scene["service"], scene["endpoints"]
-    if service:
-        body += draw_heptagon(24, 42, "Service")
-        body += draw_label(44, 39, service.removeprefix("default/"), box.w - 52, size=13, bold=True)
-        count = plural(len(endpoints), "endpoint")
-        address = "node port" if scene["is_node_port"] else scene["address"]
-        body += draw_label(44, 54, f"{address} · {count}", box.w - 50, size=11, fill="muted")
-        remark = "" if endpoints or scene["picked"] else "The Service has no endpoints."
-        if rejection:
-            if endpoints and not any(row["ready"] for row in endpoints):
-                remark = "No endpoint is ready."
-            remark = f"{remark} The rule {rejection['says']}.".strip()
-            endpoints = []
-    elif scene["address"]:
-        remark = f"{scene['address']} is not the IP address of a Service"
-        may_match = scene["is_outdated"] or scene["picked"]
-        remark += " in the API." if may_match else ", so it is not rewritten."
-    else:
-        remark = "No rule applies until the client sends a packet to an IP address."
-    ink = get_deep_shade("alarm") if rejection else "muted"
-    body += draw_paragraph(10, 84 if service else 44, remark, box.w - 20, max_lines=4, fill=ink)[0]
-    picked = scene["picked"]
-    is_stale = bool(service and picked) and all(row["address"] != picked for row in endpoints)
-    if is_stale:
-        endpoints = [Backend(name="", address=picked, node="", ready=True, count=0), *endpoints]
-    visible = select_visible(endpoints, picked, min(4, int(box.h - 72) // ENDPOINT_HEIGHT))
-    facts = [scene["endpoint_count"]]
-    if len(visible) < len(endpoints):
-        facts.append(compute("difference", facts[0], constant(len(visible) - is_stale)))
-        y = 72 + ENDPOINT_HEIGHT * len(visible)
-        body += draw_label(
-            12, y, f"and {facts[1]['value']} more", box.w - 24, size=11, fill="muted"
-        )
-    picture.put(
-        "rules",
-        *box,
-        body,
-        kind="Service" if service else "",
-        name=service,
-        state="failed" if rejection else "ready",
-        label=f"Rules for Service {service}. {remark}".strip() if service else remark,
-        facts=tuple(facts),
-        stands_for=(f"kernel/{scene['node']}",),
-    )
-    for index, row in enumerate(visible):
-        place = Box(box.x + 8, box.y + 62 + ENDPOINT_HEIGHT * index, box.w - 16, 26)
-        _add_endpoint(picture, scene, row, place, is_stale=is_stale and index == 0)
+def _add_backends(picture: Picture, scene: Scene, x: float, y: float, w: float) -> None:
+    rows, endpoints = scene["backends"], scene["endpoints"]
+    title = "Endpoints" if scene["service"] else "Destination"
+    facts = scene["endpoint_count"], constant(len(rows))
+    if "proxy" in scene["remarks"].values() or any(hop["asks"] for hop in scene["hops"]):
+        title = "The proxy and its backends"
+    elif len(rows) < len(endpoints):
+        title = f"{len(rows)} of {len(endpoints)} endpoints"
+    elif endpoints and not any(row["ready"] for row in endpoints):
+        title = "No endpoint is ready."
+    body = draw_heading(2, 10, title, w)
+    if not rows:
+        words = "The Service has no endpoints." if scene["address"] else "Not known yet."
+        if scene["failed"] and not scene["address"]:
+            words = "The name was not resolved, so the client never connected."
+        body += draw_card(0, 18, w, 76, failed=bool(scene["address"] or scene["failed"]))
+        body += draw_paragraph(12, 42, words, w - 24)[0]
+    picture.put("backends", x, y, w, 94, body, layer=GROUND, facts=facts)
+    for index, row in enumerate(rows):
+        _add_backend(picture, scene, row, x, y + 18 + POD_PITCH * index, w)
 
 
-def _add_endpoint(
-    picture: Picture, scene: Scene, row: Backend, box: Box, *, is_stale: bool
+def _add_backend(
+    picture: Picture, scene: Scene, row: Backend, x: float, y: float, w: float
 ) -> None:
-    is_picked = row["address"] == scene["picked"]
-    count = scene["counts"].get(row["name"])
-    remarks = ["picked"] if is_picked else []
-    remarks += ["stale"] if is_stale else [] if row["ready"] else [describe_unready(row)]
-    remarks += [f"answered {count['value']}×"] if count else []
-    address_width = min(measure_text(row["address"], 11, is_picked), box.w * 0.6)
-    room = box.w - address_width - 20
-    if measure_text(" · ".join(remarks), 11) > room:
-        remarks = remarks[-1:]
-    body = draw_rect(
-        0,
-        0,
-        box.w,
-        box.h,
-        radius=5,
-        fill=get_tint("proxy") if is_picked else "soft",
-        stroke=get_deep_shade("proxy") if is_picked else "rule",
-        width=1.8 if is_picked else 1,
-        dash="" if row["ready"] else "4 3",
-    )
-    y = 15 if count else 17
-    ink = "ink" if row["ready"] else "muted"
-    body += draw_label(7, y, row["address"], address_width, size=11, bold=is_picked, fill=ink)
-    body += draw_label(box.w - 7, y, " · ".join(remarks), room, size=11, anchor="end", fill=ink)
-    if count:
-        total = sum(fact["value"] for fact in scene["counts"].values())
-        body += draw_meter(7, 19, box.w - 14, count["value"] / total, tone="proxy")
-    picture.put(
-        f"endpoint/{row['address']}",
-        *box,
-        body,
-        kind="hop" if is_picked else "",
-        name=scene["picked_by"] if is_picked else "",
-        state="picked" if is_picked else "",
-        label=f"Endpoint {row['address']} {', '.join(remarks)}".strip(),
-        facts=(count,) if count else (),
-    )
-
-
-def _add_backends(picture: Picture, scene: Scene, box: Box) -> None:
-    if not scene["backends"]:
-        words = "The API lists no endpoints for the Service."
-        if not scene["address"]:
-            words = "The destination is not known yet."
-            if scene["failed"]:
-                words = "The name was not resolved, so the client never connected."
-        body = draw_panel(box.w, box.h, dashed=True)
-        body += draw_paragraph(
-            box.w / 2, box.h / 2 - 8, words, box.w - 24, fill="muted", anchor="middle"
-        )[0]
-        picture.put("backends/none", *box, body, layer=GROUND)
-        return
-    by_node: dict[str, list[Backend]] = {}
-    for row in scene["backends"]:
-        by_node.setdefault(row["node"], []).append(row)
-    # With only a few pods, there is room to spread them out.
-    spare = box.h - 28 * len(by_node) - POD_HEIGHT * len(scene["backends"])
-    padding = min(spare // len(scene["backends"]), 12)
-    y = box.y
-    for node, rows in by_node.items():
-        height = 24 + (POD_HEIGHT + padding) * len(rows)
-        status = "client's node" if node and node == scene["node"] != OUTSIDE else ""
-        title = "outside the cluster" if node == OUTSIDE else node or "no known pod"
-        is_node = node not in ("", OUTSIDE)
-        picture.put(
-            f"node/{node}",
-            box.x,
-            y,
-            box.w,
-            height,
-            draw_node_frame(box.w, height, title, status=status if scene["pod"] != OUTSIDE else ""),
-            layer=GROUND,
-            kind="Node" if is_node else "",
-            name=node if is_node else "",
-            label=f"Node {node}" if is_node else title,
-        )
-        for index, row in enumerate(rows):
-            top = y + 21 + (POD_HEIGHT + padding) * index
-            place = Box(box.x + 6, top, box.w - 12, POD_HEIGHT + max(padding - 4, 0))
-            _add_backend(picture, scene, row, place)
-        y += height + 4
-
-
-def _add_backend(picture: Picture, scene: Scene, row: Backend, box: Box) -> None:
-    address, name = row["address"], row["name"].rpartition("/")[2]
+    address, name, key = row["address"], row["name"].rpartition("/")[2], f"pod/{row['address']}"
     remark = scene["remarks"].get(address, describe_unready(row) if name else "")
-    key = f"pod/{address}"
-    if key in picture.keys:
-        # Pods on the host network share their node's address.
-        key += f"/{row['name']}"
-    is_stale = remark in STALE_REMARKS
-    is_target = address == scene["picked"] or (address in scene["remarks"] and not is_stale)
-    middle, room = box.h / 2, box.w - 38
+    reached = [one["target"] for one in scene["trail"] if one["target"].startswith("pod/")]
+    is_picked, count = address == scene["picked"], scene["counts"].get(row["name"])
+    has_failed = remark in STALE_REMARKS or (scene["failed"] and [key] == reached[-1:])
+    is_active = is_picked or key in reached
+    tone = scene["tones"][row["name"]]
     body = draw_card(
-        box.w, box.h, "ink" if is_target else "rule", dashed=not (name or row["ready"])
+        0, 0, w, POD_HEIGHT, tone=tone * is_active, active=is_active, failed=has_failed
     )
-    if name:
-        body += draw_heptagon(
-            18,
-            middle + 1,
-            "Pod",
-            r=13,
-            tone=scene["tones"].get(row["name"], "api"),
-            style="solid" if row["ready"] and not is_stale else "outline",
-        )
-    x, room = (35, room) if name else (8, box.w - 12)
-    body += draw_label(
-        x, middle - 2, shorten_name(name, room, 12, True) or address, room, bold=True
-    )
-    line = " · ".join(filter(None, [address if name else "", remark]))
-    line = line if measure_text(line, 11) <= room else remark or address
-    body += draw_label(x, middle + 12, line, room, size=11, fill="ink" if remark else "muted")
+    style = "solid" if row["ready"] and remark not in STALE_REMARKS else "outline"
+    body += draw_heptagon(22, 27, tone=tone, style=style if name else "dashed")
+    remarks = ["picked" * is_picked, remark, f"answered {count['value']}×" if count else ""]
+    # Once a pod has answered, its count says more than its latest reply.
+    remarks = [one for one in remarks if one and not (count and one.startswith("replies"))]
+    place = "outside the cluster" if row["node"] == OUTSIDE else row["node"] or "no such pod"
+    room, top = w - 50, 16 if remarks else 23
+    title = shorten_name(name, room, 13, True) or address
+    details = f"{address} · {shorten_host_name(place, room / 2, 12)}" if name else place
+    body += draw_label(44, top, title, room, bold=True)
+    body += draw_label(44, top + 15, details, room, size=12, fill="muted")
+    ink = "deep-alarm" if has_failed else "ink"
+    body += draw_label(44, top + 30, " · ".join(remarks), room, size=12, fill=ink)
+    facts = [fact for hop in scene["hops"] if hop["pod"] for fact in hop["facts"]]
     picture.put(
-        key,
-        *box,
+        # Pods on the host network share their node's address.
+        f"{key}/{row['name']}" if key in picture.keys else key,
+        x,
+        y,
+        w,
+        POD_HEIGHT,
         body,
-        "object" if row["ready"] else "object-unready",
         kind="Pod" if name else "",
         name=row["name"] if name else "",
-        state="ready" if row["ready"] else "working",
-        label=f"Pod {name}" if name else address,
-        facts=tuple(fact for hop in scene["hops"] if hop["pod"] for fact in hop["facts"]),
+        state="failed" if has_failed else "ready" if row["ready"] else "working",
+        label=", ".join([f"Pod {name}" if name else address, *remarks]),
+        facts=(*facts, count) if count else tuple(facts),
         stands_for=get_packet_patterns(address),
     )
 
 
-def _add_gates(picture: Picture, scene: Scene, layout: Layout) -> None:
-    """Draw the client's gate and the latest other one, each next to the pod that the policy
-    selects.
-    """
-    gates = {get_gate_key(gate, scene["client"]): gate for gate in scene["gates"]}
-    for key, decision in gates.items():
-        pod = next((piece for piece in picture.pieces if piece.name == decision["pod"]), None)
-        if key == "gate/client":
-            add_gate(picture, key, decision, *layout.egress[:3])
-        elif layout.stacked:
-            add_gate(
-                picture, key, decision, layout.egress.x, layout.backends.y - 44, layout.egress.w
-            )
-        else:
-            y = pod.y + pod.h / 2 if pod is not None and pod.key != "client" else 40
-            add_gate(picture, key, decision, layout.backends.x - GAP + 22, y - 20, GAP - 20)
-
-
-def _add_hops(picture: Picture, scene: Scene, box: Box) -> None:
-    body = draw_panel(box.w, box.h, "Latest hops" if len(scene["hops"]) > MAX_HOPS else "Hops")
-    is_involved = scene["service"] == "default/kubernetes" or any(
-        hop["where"] == "control-plane" for hop in scene["hops"]
-    )
-    note = "" if is_involved else "Control plane: not on this path."
-    body += draw_label(box.w - 10, 16, note, box.w - 120, size=11, fill="muted", anchor="end")
-    if not scene["hops"]:
-        body += draw_label(
-            10, 42, "No packet has been sent to the server.", box.w - 20, fill="muted"
-        )
-    picture.put("hops", *box, body, layer=GROUND)
-    for index, hop in enumerate(scene["hops"][-MAX_HOPS:]):
-        is_current = hop is scene["hops"][-1] and hop["event"] == scene["focus"]
-        picture.put(
-            f"hop/{hop['event']}/{hop['part']}",
-            box.x + 4,
-            box.y + 22 + 18 * index,
-            box.w - 8,
-            18,
-            _draw_hop(hop, box.w - 8, is_current=is_current),
-            kind="hop",
-            name=f"{hop['event']}/{hop['part']}",
-            state="failed" if hop["bad"] else "ready",
-            event=hop["event"],
-            label=f"{hop['where']}: {hop['what']} {hop['says'] if hop['rule'] else ''}".strip(),
-            facts=tuple(hop["facts"]),
-        )
-
-
-def _draw_hop(hop: Hop, w: float, *, is_current: bool) -> str:
-    body = draw_rect(0, 0, w, 18, radius=4, fill="paper" if is_current else "soft")
-    if hop["bad"]:
-        body += draw_verdict(11, 9, passed=False, r=6)
-    else:
-        body += draw_rect(7, 5, 8, 8, radius=4, fill="proxy" if hop["actor"] == "proxy" else "edge")
-    body += draw_label(22, 13, shorten_name(hop["where"], 62, 11), 62, size=11, fill="muted")
-    x, words = 88.0, hop["what"]
-    if hop["rule"]:
-        # The hash in a chain's name, and the odds of a choice, are in the sentence.
-        chain = f"{words[:9]}…" if words.startswith(("KUBE-SVC-", "KUBE-SEP-")) else words
-        words = hop["says"].partition(" (")[0]
-        if w > 400:
-            ink = get_deep_shade("proxy") if hop["actor"] == "proxy" else "ink"
-            body += draw_label(x, 13, chain, 98, size=11, mono=True, fill=ink)
-            x += 104
-    elif hop["does"] == "dropped":
-        words = "does not tell the client"
-    elif hop["bad"] and measure_text(words, 11, is_current) > w - x - 4:
-        words = words.partition(":")[0]
-    ink = get_deep_shade("alarm") if hop["bad"] else "ink"
-    return body + draw_label(x, 13, words, w - x - 4, size=11, bold=is_current, fill=ink)
-
-
-def _add_packet(picture: Picture, scene: Scene, box: Box) -> None:
-    """Draw the packet's current addresses, or the result once the request has ended."""
-    blocked = next((gate for gate in scene["gates"] if not gate["passed"]), None)
+def _add_packet(picture: Picture, scene: Scene, x: float, y: float) -> None:
+    """Draw the packet's current addresses, or what the client reports once it has ended."""
     hop = next((hop for hop in reversed(scene["hops"]) if " > " in hop["after"]), None)
-    room, facts = box.w - 20, list(scene["result_facts"])
-    if scene["result"]:
-        body = draw_panel(box.w, box.h, "Result", tone="alarm" if scene["failed"] else "")
-        body += draw_verdict(box.w - 16, 14, passed=not scene["failed"], r=7)
-        words, height = draw_paragraph(10, 38, scene["result"], room, max_lines=3 if blocked else 6)
-        body += words
-        if blocked is not None:
-            words = describe_drop(blocked, "packet" if scene["address"] else "DNS query")
-            body += draw_paragraph(
-                10, 42 + height, words, room, size=11, fill=get_deep_shade("alarm")
-            )[0]
-    else:
-        body = draw_panel(box.w, box.h, "Packet")
-        ends = (
-            zip(hop["before"].split(" > "), hop["after"].split(" > "), strict=False) if hop else ()
-        )
-        for index, (before, after) in enumerate(ends):
-            y, is_changed = 26 + 52 * index, before != after
-            edge = get_deep_shade("proxy") if is_changed else "rule"
-            body += draw_rect(8, y, box.w - 16, 46, radius=6, fill="paper", stroke=edge, width=1)
-            body += draw_label(
-                16, y + 16, ("source", "destination")[index], 70, size=11, fill="muted"
-            )
-            if is_changed:
-                old = f"was {before}"
-                body += draw_label(
-                    box.w - 16, y + 16, old, room - 90, size=11, fill=edge, anchor="end"
-                )
-            body += draw_label(16, y + 36, after, room - 12, size=14, mono=True, bold=is_changed)
-        if hop is None:
-            body += draw_label(10, 42, "The packet's addresses appear here.", room, fill="muted")
-        else:
-            facts += hop["facts"]
-    picture.put("packet", *box, body, facts=tuple(facts))
-
-
-def _add_arrow(picture: Picture, scene: Scene, layout: Layout) -> None:
-    arrow = scene["arrow"]
-    if arrow is None:
+    if hop is None and not scene["result"]:
         return
-    pieces = [picture.piece(arrow["source"]), picture.piece(arrow["target"])]
-    ends = [(piece.key, Box(piece.x, piece.y, piece.w, piece.h)) for piece in pieces if piece]
-    # Routes are defined in the direction of the request.
-    order = {"client": 0, "rules": 1, "pod": 2, "gate": 3}
-    forward = sorted(ends, key=lambda end: order[end[0].partition("/")[0]])
-    find_route = _route_stacked if layout.stacked else _route_across
-    points, at, room = find_route(layout, forward[0][1], forward[1][1])
-    for piece in picture.pieces:
-        covers = abs(piece.y + piece.h / 2 - at[1]) < 30 and piece.x < at[0] < piece.x + piece.w
-        if piece.kind == "NetworkPolicy" and covers:
-            at = at[0], piece.y + piece.h + 13
-    add_message(picture, arrow, points if forward == ends else points[::-1], "you", at, room)
+    words, body, facts = scene["result"], "", scene["result_facts"]
+    if words:
+        body = draw_verdict(10, 14, passed=not scene["failed"])
+        if not scene["address"]:
+            words += "".join(f" {describe_drop(gate, 'DNS query')}" for gate in scene["gates"])
+    elif hop is not None:
+        words = f"Packet from {hop['after'].replace(' > ', ' to ')}"
+        changed = [end for end in hop["before"].split(" > ") if end not in hop["after"].split()]
+        words += "".join(f", rewritten from {end}" for end in changed)
+        facts = hop["facts"]
+    inset, lines = 26 if body else 2, 5 if picture.width < STACK_BELOW else 1
+    text, height = draw_paragraph(inset, 19, words, picture.width - inset, max_lines=lines)
+    picture.put(
+        "packet",
+        x,
+        y,
+        picture.width,
+        height + 8,
+        body + text,
+        kind="hop" if hop else "",
+        name=f"{hop['event']}/{hop['part']}" if hop else "",
+        label=words,
+        facts=tuple(facts),
+    )
 
 
-def _route_across(layout: Layout, start: Box, end: Box) -> tuple[list[Point], Point, float]:
-    """Return a route between two pieces, and the position and maximum width of its label."""
-    client, rules = layout.client, layout.rules
-    if end == layout.egress:
-        x = client.x + 20
-        return [(x, client.bottom), (x, end.y)], (x + 70, client.bottom + 28), 124
-    y = client.bottom + 28
-    to_rules = [(client.x + 20, client.bottom), (client.x + 20, y), (rules.x, y)]
-    if end == rules:
-        return to_rules, ((client.x + rules.x + 14) / 2, y), rules.x - client.x - 50
-    x = layout.node.right + 8
-    lead = [(rules.right, y), (x, y)]
-    if start == client:
-        lead = to_rules + lead
-    elif start != rules:
-        lead = [(start.x, start.center[1]), (x, start.center[1])]
-    points = [*lead, (x, end.center[1]), (end.x, end.center[1])]
-    return points, (x + GAP / 2 - 2, end.center[1]), GAP - 30
-
-
-def _route_stacked(layout: Layout, start: Box, end: Box) -> tuple[list[Point], Point, float]:
-    """Return a route between two pieces in the layout for narrow screens."""
-    client, rules = layout.client, layout.rules
-    x, y = 16, layout.egress.center[1]
-    if end == layout.egress:
-        return [(x, client.bottom), (x, y), (end.x, y)], (90, y), 120
-    if end == rules:
-        return [(x + 8, client.bottom), (x + 8, rules.y)], (96, y + 8), 130
-    lead = [(x, start.bottom)] if start in (client, rules) else [(start.x, start.center[1])]
-    points = [*lead, (x, lead[0][1]), (x, end.center[1]), (end.x, end.center[1])]
-    return points, (90, layout.backends.y - 24), 120
+def _add_path(picture: Picture, scene: Scene) -> None:
+    """Draw the way there and back so far, and the message of the current step."""
+    arrow = scene["arrow"]
+    trail = {(one["source"], one["target"]): one for one in scene["trail"]}
+    if arrow is not None:
+        trail.pop((arrow["source"], arrow["target"]), None)
+        add_message(picture, arrow, "you", SPREAD)
+    for (source, target), one in trail.items():
+        add_trail(
+            picture, source, target, "muted", failed=one["failed"], spread=SPREAD, message=one
+        )

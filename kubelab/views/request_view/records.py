@@ -1,0 +1,77 @@
+"""What CoreDNS has to answer with: its pods, and a record for each Service."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from typing import Any, TypedDict
+
+from kubelab.api.objects import get, key_of, labels_of, name_of
+from kubelab.api.status_conditions import is_ready
+from kubelab.network.resolvconf import CLUSTER_DOMAIN
+from kubelab.views.core.evidence import Fact, cite_object
+from kubelab.views.request_view.scene import Moment
+
+
+class CoreDnsPod(TypedDict):
+    """A CoreDNS pod."""
+
+    name: str
+    # Whether the API lists the pod as ready and its server is running.
+    ready: bool
+    stopped: bool
+    address: str
+    node: str
+    fact: Fact
+
+
+def list_servers(moment: Moment, event: int, stopped: set[str]) -> list[CoreDnsPod]:
+    return [
+        CoreDnsPod(
+            name=name_of(pod),
+            ready=is_ready(pod) and f"coredns/{name_of(pod)}" not in stopped,
+            stopped=f"coredns/{name_of(pod)}" in stopped,
+            address=get(pod, "status", "podIP", default=""),
+            node=get(pod, "spec", "nodeName", default=""),
+            fact=cite_object(pod, "metadata", "name", event=event, kind="Pod"),
+        )
+        for pod in moment.list("Pod", "kube-system")
+        if labels_of(pod).get("k8s-app") == "kube-dns"
+    ]
+
+
+def list_records(moment: Moment, source: Mapping[str, Any]) -> dict[str, str]:
+    """Return what the name of each Service stands for.
+
+    CoreDNS answers from its own copy of the Services, which may be out of date. For the Service
+    that a query was about, what CoreDNS recorded as its `source` therefore replaces the API's.
+    """
+    records = {
+        key_of(one): get(one, "spec", "externalName") or get(one, "spec", "clusterIP", default="")
+        for one in moment.list("Service")
+    }
+    if source.get("missing") == "service":
+        records.pop(source["name"], None)
+    elif "service" in source:
+        records[source["service"]] = source.get("external_name") or source["cluster_ip"]
+    return {key: "headless" if value == "None" else value for key, value in records.items()}
+
+
+def get_service_label(name: str) -> str:
+    """Return the first label of a DNS name, after the port and protocol of an SRV name."""
+    return next((label for label in name.lower().split(".") if not label.startswith("_")), "")
+
+
+def find_namesakes(records: Mapping[str, str], name: str) -> list[str]:
+    """Return the Services, in any namespace, that a name seems to mean."""
+    suffix = f"/{get_service_label(name)}"
+    return [key for key in records if key.endswith(suffix)]
+
+
+def list_remedies(records: Mapping[str, str], name: str) -> list[str]:
+    """Return the names that might find the Service that a name seems to mean, shortest first."""
+    port = "".join(f"{label}." for label in name.split(".") if label.startswith("_"))
+    return [
+        f"{port}{get_service_label(name)}.{key.partition('/')[0]}{suffix}"
+        for key in find_namesakes(records, name)[:1]
+        for suffix in ("", f".svc.{CLUSTER_DOMAIN}.")
+    ]

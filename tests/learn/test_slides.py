@@ -32,7 +32,7 @@ def write_lesson(path, *cells):
 
 
 def list_captions(slide):
-    return re.findall(r"<figcaption><b>(.*?)</b>", slide.body)
+    return re.findall(r"<figcaption><b>(.*?)</b>", re.sub(r"</?span.*?>", "", slide.body))
 
 
 @pytest.mark.native

@@ -16,7 +16,8 @@ SVG = "{http://www.w3.org/2000/svg}"
 
 
 def texts(path):
-    return " ".join(text.text or "" for text in ElementTree.parse(path).iter(f"{SVG}text"))
+    labels = ElementTree.parse(path).iter(f"{SVG}text")
+    return " ".join("".join(label.itertext()) for label in labels)
 
 
 @pytest.mark.parametrize("kind", ["architecture", "etcd", "scheduler", "timeline"])

@@ -5,8 +5,11 @@ from __future__ import annotations
 import re
 from base64 import b64decode
 
+import pytest
+
 from kubelab import views
 from kubelab.views.core import still
+from kubelab.views.core.headline import color_sentence
 from tests.views.stand_in import story
 
 
@@ -51,3 +54,23 @@ def test_who_acts_is_named_once() -> None:
         == "<b>API &lt;server.</b> a &gt; b"
     )
     assert still.format_sentence({"who": "", "text": "<b>"}) == "&lt;b&gt;"
+
+
+@pytest.mark.parametrize(
+    ("what", "colored"),
+    [
+        ("The ReplicaSet controller creates 2 pods.", {"ReplicaSet controller": "controllers"}),
+        ("The kubelet restarts the container that failed.", {"kubelet": "kubelet"}),
+        ("Every request fails, because CoreDNS has no pods.", {"Every request fails": "alarm"}),
+        ("No request fails.", {}),
+        ("Pod scheduler is Ready.", {}),
+    ],
+)
+def test_the_headline_colors_its_actor_or_its_failure(what, colored):
+    spans, _ = color_sentence(what, "")
+    assert "".join(text for text, _ in spans) == what
+    assert {text: tone for text, tone in spans if tone} == colored
+
+
+def test_a_still_says_where_its_buttons_are():
+    assert "Run the cell to get Step" in still.render_html(views.etcd(story()).state())

@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 
-const { applied, difference, command } = await import(process.env.VIEW_JS);
+const { applied, difference, command, layOutStops } = await import(process.env.VIEW_JS);
 
 const piece = (key, x = 0, body = "") => ({ key, x, y: 0, body });
 const whole = (...pieces) => ({
@@ -95,4 +95,20 @@ test("keys stand for the commands of the stage, and Tab and Escape stay free", (
   ]);
   assert.equal(command("Tab"), null);
   assert.equal(command("Escape"), null);
+});
+
+test("a crowded track drops its least important labels, and no labels overlap", () => {
+  const given = Array.from({ length: 12 }, (_, rank) => ({
+    below: 70,
+    above: 0,
+    rank,
+    noteRank: 0,
+  }));
+  for (const width of [330, 600, 1000]) {
+    const stops = layOutStops(given, width, false);
+    const named = stops.filter((stop) => stop.below);
+    assert.ok(named.length >= 2 && named.at(-1).rank === 11);
+    assert.ok(named.every((stop, at) => !at || stop.x - named[at - 1].x >= 70));
+    assert.ok(stops[0].x >= 0 && stops.at(-1).x + 35 <= width + 0.01);
+  }
 });

@@ -23,7 +23,7 @@ if TYPE_CHECKING:
     from kubelab.views.core.view import View
 
 # Marks a step that falls within a chapter, but does not lead to what the chapter's title tells.
-MEANWHILE = "(meanwhile, another step)"
+MEANWHILE = "meanwhile"
 # Requests are counted once a second, so failures that are this close form one period.
 MAX_FAILURE_GAP_SECONDS = 2.5
 
@@ -32,10 +32,10 @@ SUBJECT = re.compile(
     r"(?:The |An? )?(?:(?P<scheduler>scheduler)|(?P<api>API server)|(?P<etcd>etcd(?:-\d+)?)"
     r"|(?P<kubelet>kubelets?|containerd|(?:container )?runtime)|(?P<proxy>kube-proxy)"
     r"|(?P<dns>CoreDNS|resolver)|(?P<controllers>controller manager|garbage collector"
-    r"|(?:[\w-]+ ){0,2}(?:controller|autoscaler)|HorizontalPodAutoscaler))(?= )"
+    r"|(?:(?!You |Pod )[\w-]+ ){0,2}(?:controller|autoscaler)|HorizontalPodAutoscaler))(?= )"
 )
 FAILURE = re.compile(
-    r"Stuck\b|(?!No |None |You |If |When |Because )(?:[\w%/.-]+ ){1,6}?"
+    r"Stuck\b|(?!No |None |You |If |When |Because )(?:(?!that |which |whose )[\w%/.-]+ ){1,6}?"
     r"(?:fails?|failed|times? out|(?:is|are) (?:lost|not found|refused|stuck)|stays? Pending)"
     r"(?=[,.:;]| because| with)"
 )

@@ -1,8 +1,4 @@
-"""Chips, pod symbols, changed fields and the legend. See diagram.py for the main shapes.
-
-Each symbol that needs an explanation has an entry in `LEGEND`, and a picture lists the entries
-that it uses.
-"""
+"""Chips, pod symbols and changed fields. See diagram.py for the main shapes."""
 
 from __future__ import annotations
 
@@ -14,7 +10,6 @@ from kubelab.views.core.picture import (
     draw_rect,
     draw_text,
     format_number,
-    translate_markup,
 )
 
 
@@ -156,122 +151,3 @@ def draw_share_bar(
             width=1,
         )
     return out
-
-
-def _draw_arrow(tone: str, dash: str = "") -> str:
-    body = draw_path("M1 11H26", stroke=tone, width=2, dash=dash)
-    return body + draw_path("M33 11L24 6V16Z", fill=tone)
-
-
-def _draw_small_pod(state: str) -> str:
-    return translate_markup(18, 11, draw_pod(state, 10))
-
-
-# The symbols that a picture can list in `shapes`, each with its width, markup and meaning.
-LEGEND: dict[str, tuple[int, str, str]] = {
-    "object": (22, diagram.draw_heptagon(11, 12, r=9), "an API object, in its workload's color"),
-    "object-unready": (22, diagram.draw_heptagon(11, 12, r=9, style="outline"), "not ready"),
-    "object-pending": (
-        22,
-        diagram.draw_heptagon(11, 12, r=9, style="dashed"),
-        "pending",
-    ),
-    "object-leaving": (
-        22,
-        diagram.draw_heptagon(11, 12, r=9, tone="muted", style="dashed"),
-        "terminating",
-    ),
-    "static": (
-        34,
-        translate_markup(6, 6, diagram.draw_component(26, 14, "", "scheduler"))
-        + diagram.draw_heptagon(7, 7, r=6, tone="system"),
-        "a component, and the pod in which it runs",
-    ),
-    "tainted": (
-        26,
-        draw_rect(1, 3, 24, 16, radius=0, stroke="rule")
-        + draw_path("M25 19h-9l9 -9z", fill="deep-etcd"),
-        "a cordoned or tainted node",
-    ),
-    "flow": (
-        30,
-        "".join(draw_rect(x, 8, 6, 6, radius=3, fill="deep-controllers") for x in (1, 12, 23)),
-        "requests between pods, in red if they fail",
-    ),
-    "unreported": (
-        30,
-        diagram.draw_heptagon(11, 11, r=7)
-        + draw_rect(1, 2, 28, 18, stroke="alarm", width=1, dash="3 2"),
-        "still running, although the API says that it is not ready or is terminating",
-    ),
-    "partition": (
-        10,
-        draw_path("M5 1V21", stroke="alarm", width=2.5, dash="4 2"),
-        "a network partition",
-    ),
-    "component": (
-        30,
-        translate_markup(1, 3, diagram.draw_component(28, 16, "", "kubelet")),
-        "a component",
-    ),
-    "node": (30, translate_markup(1, 2, diagram.draw_panel(28, 18)), "a node"),
-    "passed": (20, diagram.draw_verdict(10, 11, passed=True), "passed"),
-    "rejected": (20, diagram.draw_verdict(10, 11, passed=False), "rejected or stopped"),
-    "record": (
-        26,
-        draw_rect(1, 3, 24, 16, radius=3, fill="paper", stroke="edge")
-        + draw_rect(4, 7, 12, 2, fill="edge"),
-        "an object: desired and current state",
-    ),
-    **{
-        f"pod-{state}": (36, _draw_small_pod(state), said)
-        for state, (_, said) in POD_STATES.items()
-    },
-    "left": (18, draw_disc(9, 11, "ink", 6), "a node that has passed the filters so far"),
-    "fell": (
-        22,
-        draw_rect(2, 3, 16, 16, radius=4, fill="paper", stroke="alarm", width=2.5),
-        "a node that a filter rejected",
-    ),
-    "filter": (
-        10,
-        draw_path("M5 1V21", stroke="edge", width=2),
-        "a filter that each node must pass",
-    ),
-    "score": (
-        40,
-        draw_rect(1, 5, 18, 12, radius=2, fill="fill", stroke="ink", width=1)
-        + draw_rect(19, 5, 18, 12, radius=2, fill="scheduler", stroke="ink", width=1),
-        "the score, by plugin",
-    ),
-    "rule": (
-        26,
-        draw_rect(1, 3, 24, 16, radius=3, fill="paper", stroke="ink", width=2),
-        "a DNAT rule",
-    ),
-    "revision": (
-        26,
-        draw_rect(1, 3, 24, 16, radius=3, fill="etcd", stroke="ink"),
-        "an etcd revision",
-    ),
-    "share": (34, draw_share_bar(1, 8, 32, 0.45), "the share of CPU that pods request"),
-    "send": (34, _draw_arrow("ink"), "a request"),
-    "watch": (34, _draw_arrow("api", "5 4"), "a watch event"),
-    "timer": (
-        26,
-        draw_disc(13, 11, "paper", 6) + draw_path("M13 1A10 10 0 1 1 3 11", stroke="ink", width=3),
-        "the time until the election timeout, or until the leader's next heartbeat",
-    ),
-    "owns": (30, draw_path("M1 11H29", stroke="edge", width=2), "owns"),
-    "selects": (30, draw_path("M1 11H29", stroke="ink", dash="5 4"), "selects by label"),
-    "stop": (
-        20,
-        draw_path("M4 5L16 17M16 5L4 17", stroke="alarm", width=2.5),
-        "stopped, failed or dropped",
-    ),
-}
-
-
-def build_legend(shapes: dict[str, None]) -> list[list[str | int]]:
-    """Return the legend rows for the symbols that a picture uses."""
-    return [[*LEGEND[name]] for name in LEGEND if name in shapes]

@@ -23,7 +23,7 @@ from kubelab.views.core.widget import LiveView
 from tests.views.browser.lab import FLAGS
 
 # The width and height of the window. A view on a phone may be taller than the screen.
-SCREENS = {"cell": (830, 520), "phone": (360, 740), "projector": (1280, 720), "wide": (1240, 720)}
+SCREENS = {"cell": (830, 560), "phone": (360, 740), "projector": (1280, 720), "wide": (1240, 720)}
 # All of the notebook that JupyterLab shows in a window of 1280 by 720.
 SCREENS["bench"] = (830, 590)
 BROWSERS = ("chromium-headless-shell", "chromium", "chromium-browser", "google-chrome")
@@ -90,6 +90,14 @@ LAYOUT_PROBLEMS = """(root, {minSize, maxHeight}) => {
           problems.push(`${name} is covered by the label of a message`);
     });
   }
+  const labels = [...root.querySelectorAll(".kl-track span")].filter(one => one.offsetWidth);
+  labels.forEach((label, index) => {
+    const box = label.getBoundingClientRect();
+    if (outside(box, frame, 0)) problems.push(`"${label.textContent}" leaves the track`);
+    for (const other of labels.slice(index + 1))
+      if (overlap(box, other.getBoundingClientRect()))
+        problems.push(`"${label.textContent}" overlaps "${other.textContent}" on the track`);
+  });
   return problems;
 }"""
 

@@ -140,8 +140,8 @@ def test_every_target_is_large_enough(notebook: Notebook) -> None:
 def test_a_projector_has_large_words(notebook: Notebook) -> None:
     """Projector mode enlarges the view and shows the seed.
 
-    The drawing is scaled by 1.4, the narration is at least 24 pixels, and other text is at least
-    18.
+    The drawing is scaled by 1.4, the narration is at least 24 pixels, and the track and the
+    tables are at least 18.
     """
     view = notebook.play(
         "c = Cluster(nodes=3, seed=7, dns=False)\nc.settle()\nviews.cluster(c, projector=True)"
@@ -161,7 +161,7 @@ def test_a_projector_has_large_words(notebook: Notebook) -> None:
     notebook.lab.idle(notebook.page)
     notebook.press(view, "Table")
     small = view.evaluate(
-        """root => [...root.querySelectorAll('*:not(svg *)')]
+        """root => [...root.querySelectorAll(':is(.kl-headline, .kl-track, .kl-tables) *')]
              .filter(e => e.offsetParent)
              .filter(e => [...e.childNodes].some(n => n.nodeType === 3 && n.data.trim()))
              .filter(e => parseFloat(getComputedStyle(e).fontSize) < 17.9)

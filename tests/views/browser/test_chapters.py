@@ -1,12 +1,13 @@
-"""The chapter strip, Play, scrolling lists and projector quizzes in a browser."""
+"""The time track, Play, scrolling lists and projector quizzes in a browser."""
 
 from __future__ import annotations
 
+import re
 from dataclasses import replace
 
 import pytest
 
-from kubelab import views
+from kubelab import Cluster, views
 from kubelab.views.core.picture import Picture, draw_text
 from kubelab.views.core.quiz import ACTORS
 from kubelab.views.core.scrolling import add_scrolling_list
@@ -16,24 +17,45 @@ from tests.views.test_chapters import begin, step_until
 pytestmark = [pytest.mark.browser, pytest.mark.slow]
 
 
-def test_the_strip_goes_to_a_chapter_and_opens_it(stage):
+def test_the_track_goes_to_a_chapter_and_opens_it(stage):
     view = step_until(begin("rollout"))
     assert stage.show(view).layout_problems() == []
-    assert stage.root.locator(".kl-strip button").count() == len(view.chapters)
+    assert stage.root.locator(".kl-track button").count() == len(view.chapters)
     stage.press(f"Chapter 5: {view.chapters[4].title}")
     assert view.chapters[4].title in stage.root.locator(".kl-what").inner_text()
-    stage.press("Zoom in")
-    assert stage.root.locator("[aria-current]").inner_text().startswith("Scheduled1/")
+    stage.root.press("c")
+    stage.root.locator(".kl-status", has_text="step 1 of").wait_for(timeout=20_000)
     stage.press("Step")
-    assert stage.root.locator("[aria-current]").inner_text().startswith("Scheduled2/")
+    assert "step 2 of" in stage.root.locator(".kl-status").text_content()
+    assert stage.root.locator("[aria-current]").inner_text().startswith("Scheduled")
+
+
+def test_the_track_names_the_waits_and_the_failed_requests_once_they_have_happened(stage):
+    c = Cluster(nodes=3)
+    c.kubectl("create deployment web --image=nginx --replicas=3")
+    c.kubectl("expose deployment web --port=80")
+    c.settle()
+    c.load.start("http://web/", rps=10)
+    c.run(2)
+    c.faults.stop_node("node-1")
+    view = views.architecture(c, by="chapter")
+    track = stage.show(view).root.locator(".kl-track")
+    assert track.inner_text().split() == ["Power", "cut", "0:00"]
+    stage.press("Skip to the end of the story")
+    for screen in ("cell", "phone"):
+        assert not [one for one in stage.show(view, screen).layout_problems() if "track" in one]
+        assert re.search(r"requests fail for 4\d s\s+4\d s: no heartbeat", track.inner_text())
+        assert track.locator(".kl-failing").count()
+    assert "300 s: toleration" in stage.show(view).root.inner_text()
 
 
 def test_replay_plays_through_a_wait_at_the_chosen_speed(stage):
     stage.show(begin("scheduler returns").run(30)).press("Replay")
     stage.root.locator(".kl-what", has_text="waits another").wait_for()
+    stage.root.locator("summary[aria-label=More]").click()
     stage.root.get_by_label("Speed").select_option("8")
     stage.root.get_by_role("button", name="Play", exact=True).wait_for()
-    assert stage.root.locator("[aria-current]").inner_text() == "Done" and not stage.errors
+    assert stage.root.locator("[aria-current]").inner_text().startswith("Done") and not stage.errors
 
 
 def test_a_list_scrolls_by_button_wheel_and_key(stage):

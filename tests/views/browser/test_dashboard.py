@@ -79,7 +79,7 @@ def test_a_what_if_appears_in_place_and_marks_what_differs(lab: Lab, page: Any) 
         lab.press(page, other, "Run 10 s")
     differing = other.locator("g[data-differs=true][data-key^='node/']")
     assert differing.evaluate_all("all => all.map(g => g.dataset.name)") == ["node-1"]
-    lab.press(page, view, "what if ×")
+    lab.press(page, view, "Leave the fork")
     assert view.get_attribute("data-mode") == "past"
     assert view.get_attribute("data-event") == before
     assert view.get_attribute("data-stops") == stops

@@ -120,7 +120,7 @@ def test_the_sweep_descends_to_a_run(notebook: Notebook) -> None:
     """The sweep shows one outcome for each weight, and clicking an outcome opens it as a fork."""
     view = notebook.play(AFFINE + 'views.scheduler(c, "pick", by="decision").step()')
     notebook.choose(view, "Weight of", "NodeAffinity")
-    notebook.choose(view, "Step by", "sweep")
+    notebook.choose(view, "Step size", "sweep")
     panels: Any = notebook.thing(view, kind="outcome")
     assert panels.count() >= 6
     assert "goes to node-3" in notebook.drawn(view)

@@ -115,13 +115,13 @@ def test_the_real_kubectl_tells_a_story_and_the_past_does_not_stop_it(bench, ser
     kubectl("create deployment web --image=nginx --replicas=2")
     kubectl("rollout status deployment web")
     bench.page.wait_for_selector('[data-chapter=ending][title*="web is running with 2 Ready pods"]')
-    bench.root.locator('.kl-strip [title$="controller creates 2 new pods of web"]').click()
+    bench.root.locator('.kl-track [title$="controller creates 2 new pods of web"]').click()
     moment = bench.wait().root.get_attribute("data-event")
     kubectl("scale deployment web --replicas=5")
     kubectl("rollout status deployment web")
     assert bench.root.get_attribute("data-event") == moment and "2 new pods" in bench.sentence
     assert "The scheduler" in bench.press("Step").sentence
-    bench.press("Now").page.wait_for_selector('.kl-strip [title*="3 new pods of web"]')
+    bench.press("Now").page.wait_for_selector('.kl-track [title*="3 new pods of web"]')
 
 
 def test_it_works_behind_the_proxy_and_apps_cannot_reach_it(server, page, jupyter):

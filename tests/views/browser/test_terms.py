@@ -20,7 +20,7 @@ def c():
     return c
 
 
-def test_the_legend_defines_only_the_terms_that_are_shown(stage, c):
+def test_the_help_defines_only_the_terms_that_are_shown(stage, c):
     stage.show(views.traffic(c, "client", "http://web/")).press("Keys")
     terms = stage.root.locator(".kl-terms b").all_inner_texts()
     assert {"KUBE-SEP", "connection tracking, conntrack", "kube-proxy"} <= set(terms)

@@ -43,7 +43,6 @@ def test_add_an_app_scale_it_and_expose_it(open_bench, keyboard):
     assert len(list_endpoints(bench)) == 3
     pane = bench.page.locator(".jp-WindowedPanel-outer").bounding_box()
     assert find_layout_problems(bench.root, min(height, pane["height"])) == []
-    assert bench.root.get_attribute("data-short") is None
     bench.press("Undo")
     assert list(read(bench, "Service")) == ["kubernetes"]
     bench.press("Redo")

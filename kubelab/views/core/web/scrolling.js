@@ -11,7 +11,7 @@ function drawControls({ size, start, end, total, width, height }, first) {
     <rect width="24" height="${FOOTER_PX}" fill="transparent"/>
     <path d="M7 ${8 - 3 * way}h10l-5 ${6 * way}z" fill="var(--kl-ink)"/></g>`;
   return `<path d="M${width - 2} ${top}v${thumb}" stroke="var(--kl-edge)" stroke-width="3"/>
-    <text x="${width - 56}" y="${height - 4}" font-size="11" text-anchor="end" fill="var(--kl-muted)"
+    <text x="${width - 56}" y="${height - 4}" font-size="12" text-anchor="end" fill="var(--kl-muted)"
     >${first + 1}–${first + size} of ${total}</text>
     ${arrow(width - 52, -1, first > start)}${arrow(width - 28, 1, first + size < end)}`;
 }

@@ -160,9 +160,10 @@ export function controls(send, toggle, playback) {
     const left = isFork ? "Leave the fork" : head.preview ? "Leave the preview" : "Close this view";
     Object.assign(leave, { hidden: !head.can_leave, textContent: left });
     now.hidden = head.mode !== "past" || head.is_recording;
-    now.textContent = head.can_leave ? "Now" : "In the past · Go to now";
+    const steps = head.chapters?.note ?? "";
+    now.textContent = head.can_leave || steps ? "Go to now" : "In the past · Go to now";
     const state = isFork ? "This is a fork" : head.preview ? "This is a preview" : "";
-    note.textContent = state || (head.chapters?.note ?? "");
+    note.textContent = head.can_leave ? "" : state || steps;
     details.hidden = !head.selected;
     timeline.hidden = !head.tabs;
     Object.assign(act, { hidden: !head.action, textContent: head.action, ariaLabel: head.action });

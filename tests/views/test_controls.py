@@ -14,6 +14,7 @@ from kubelab.views.core.controls import dispatch
 from kubelab.views.core.controls.control import iter_controls
 from kubelab.views.core.controls.journal import get_journal
 from kubelab.views.core.widget import LiveView
+from kubelab.views.dashboard_view.tabs import TABS
 from tests.views.worlds import seeds
 
 WEB, NODE = ("Deployment", "default/web"), ("Node", "node-2")
@@ -269,7 +270,7 @@ def test_the_tabs_share_the_selection_and_the_moment(c, page):
     page.select("Pod", f"default/{c.moment().list('Pod', 'default')[0]['metadata']['name']}")
     page.ask("back")
     first = page.head
-    for tab, _ in reversed([*first["tabs"][0], *first["tabs"][1]]):
+    for tab in reversed(TABS):
         page.select("tab", tab)
         assert (page.head["tab"], page.head["event"]) == (tab, first["event"])
         assert page.head["selected"]["name"] == first["selected"]["name"]
@@ -572,3 +573,61 @@ def test_the_rows_of_controls_stay_in_place_while_coredns_is_scaled(c, page):
         assert page.use("coredns", count) == ""
         assert set(page.head["controls"]) == rows
     assert "cannot be resolved" in page.head["sentence"]["text"]
+
+
+def list_menu(page):
+    return [one["label"] for one in page.head["controls"]["selection"]]
+
+
+def test_a_menu_starts_with_the_likeliest_question_and_its_answer_is_drawn(c, page):
+    pod = c.moment().list("Pod", "default")[0]
+    name, node = f"default/{pod['metadata']['name']}", pod["spec"]["nodeName"]
+    page.select("Pod", name)
+    assert list_menu(page)[0] == f"Why is it on {node}?" and list_menu(page)[-1] == "More"
+    page.use("why")
+    assert page.live.view.kind.name == "scheduler" and node in page.head["sentence"]["text"]
+    page.select("tab", page.head["tabs"][-1]["target"])
+    assert (page.head["tab"], len(page.head["tabs"])) == ("map", 5)
+    assert page.use(f"power-{node}") == page.use("skip-6m") == ""
+    assert list_menu(page) == ["Why is it still here?", "Force delete", "More"]
+    page.use("why")
+    assert f"{node} is powered off" in page.head["sentence"]["text"]
+
+
+def test_the_panes_of_the_etcd_tab_switch_in_a_fork_too(c, page):
+    page.select("tab", "etcd")
+    page.ask("fork")
+    for pane in ("raft", "etcd"):
+        assert page.use(f"pane-{pane}") == ""
+        assert (page.live.view.kind.name, page.head["mode"]) == (pane, "fork")
+        assert [one["name"] for one in page.head["tabs"] if one["is_current"]] == ["etcd"]
+
+
+@pytest.mark.parametrize("command", [None, ["test", "!", "-e", "/tmp/x"], ["cat", "/etc/passwd"]])
+def test_a_pod_fails_its_readiness_probe_and_passes_it_again(c, page, command):
+    page.select(*WEB)
+    page.use("selected-probe")
+    if command:
+        probe = {"httpGet": None, "exec": {"command": command}}
+        pod = {"spec": {"containers": [{"name": "web", "readinessProbe": probe}]}}
+        c.kubectl(["patch", "deployment", "web", "-p", json.dumps({"spec": {"template": pod}})])
+    c.run(90)
+    select_first(page, "Pod")
+    for control, ready in (("fail-probe", 2), ("pass-probe", 3)):
+        assert page.use(f"selected-{control}") == ""
+        finish(page)
+        assert c.get("deployment/web")["status"]["readyReplicas"] == ready
+
+
+def test_traffic_right_after_expose_does_not_fail():
+    page = Page(Cluster().show())
+    for control in ("add-deployment", "selected-expose", "selected-traffic"):
+        assert page.use(control) == ""
+    stats = page.live.root.cluster.load.stats()
+    assert stats.requests and not stats.errors
+
+
+def test_a_still_shows_the_controls_on_the_picture_and_a_page_does_not_show_them_twice(c):
+    view = c.show().select("tab", "etcd")
+    assert ">Members<" in view.innermost.state()["picture"].svg()
+    assert not [key for key in Page(view).whole["order"] if key.startswith("control/")]

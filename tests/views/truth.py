@@ -161,7 +161,8 @@ def find_arrow_problems(picture, arrow):
 
 def find_problems(cluster, picture, moment, *, original=None):
     """Yield a sentence for everything in a picture that the trace does not support."""
-    for piece in picture.pieces:
+    # A control shows an input, which is no claim about the cluster.
+    for piece in (one for one in picture.pieces if one.kind != "control"):
         problems = []
         for fact in (*piece.facts, *filter(None, [piece.acts])):
             try:

@@ -17,6 +17,7 @@ from kubelab.sim import storage
 from kubelab.views.core import by_chapter, still
 from kubelab.views.core import page as files
 from kubelab.views.core.arguments import Misuse
+from kubelab.views.core.controls.plain import PLAIN_CONTROL
 from kubelab.views.core.desk import lock_of
 from kubelab.views.core.header import choose_marks
 from kubelab.views.core.kind import BY_CHAPTER
@@ -52,7 +53,10 @@ def iter_states(view: View, steps: int) -> Iterator[dict[str, Any]]:
                 places = [by_chapter.get_cursor(view, one) for one in by_chapter.locate(view)[0]]
             for cursor in places[-steps:] or [before]:
                 view.cursor = cursor
-                yield view.state() | {"before": view.before_step()}
+                state, start = view.state(), view.before_step()
+                if start is not None:
+                    start.pieces += [p for p in state["picture"].pieces if p.kind == PLAIN_CONTROL]
+                yield state | {"before": start}
         finally:
             view.cursor, view.pinned = before, pinned
 

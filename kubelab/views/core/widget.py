@@ -18,6 +18,7 @@ from kubelab.sim.gc_pause import pause_gc
 from kubelab.views.core import causes, commands, page, still
 from kubelab.views.core.controls.control import Refused
 from kubelab.views.core.controls.journal import get_journal
+from kubelab.views.core.controls.plain import PLAIN_CONTROL
 from kubelab.views.core.desk import list_desks, lock_of
 from kubelab.views.core.navigation import MAX_EVENTS_PER_UPDATE, MAX_STEP_EVENTS
 from kubelab.views.core.picture import Picture, diff_order, diff_pieces
@@ -165,7 +166,7 @@ class LiveView:
         """Build an update with the pieces that changed and the number of the update that it
         follows.
         """
-        pieces = {piece.key: piece for piece in picture.pieces}
+        pieces = {piece.key: piece for piece in picture.pieces if piece.kind != PLAIN_CONTROL}
         changed = diff_pieces(self.sent, pieces)
         order = diff_order(list(self.sent), list(pieces)) if self.sent else {"order": list(pieces)}
         self.number += 1

@@ -1,28 +1,35 @@
 """Choose the view, and its options, that explains the selected item.
 
-An unscheduled pod is explained by the scheduler view, and a bound pod by the kubelet view. A
-Service is explained by the last request to it, or else by the pods that it selects. etcd and the
-controller manager have their own views, and a node or a stopped component gets a list of the events
-that affected it.
+The scheduler view explains why a pod has a node or has none, and the kubelet view what is wrong
+with it on that node. A Service is explained by the last request to it, or else by the pods that it
+selects. etcd and the controller manager have their own views, and a node or a stopped component
+gets a list of the events that affected it.
 """
 
 from __future__ import annotations
 
+from collections.abc import Callable, Iterator
+from dataclasses import replace
+from functools import partial
 from typing import Any
 
 from kubelab.api import kinds
-from kubelab.explain.index import index_of
-from kubelab.explain.inference import Stored
+from kubelab.api.clusterlike import ClusterLike
+from kubelab.api.objects import get
+from kubelab.explain import summary
+from kubelab.explain.inference import Stored, is_ready
 from kubelab.explain.outages import list_stopped_components
 from kubelab.explain.past import find_object, split_name
+from kubelab.explain.problems import Problems
 from kubelab.sim.kernel import Event
+from kubelab.sim.reasons import Subject
 from kubelab.views.controllers_view.view import KIND as CONTROLLERS
 from kubelab.views.core.cursor import Cursor
 from kubelab.views.core.desk import get_desk
 from kubelab.views.core.kind import Kind
+from kubelab.views.core.view import View
 from kubelab.views.dashboard_view.reasons import KIND as REASONS
 from kubelab.views.etcd_view.view import KIND as ETCD
-from kubelab.views.kubelet_view.life import get_pod
 from kubelab.views.kubelet_view.view import KIND as KUBELET
 from kubelab.views.owners_view.view import KIND as OWNERS
 from kubelab.views.owners_view.view import OWNER_KINDS
@@ -33,29 +40,64 @@ from kubelab.views.scheduler_view.view import KIND as SCHEDULER
 
 # The maximum number of events to search for the last one about the selection.
 MAX_SEARCHED_EVENTS = 20_000
-KINDS = {
-    kind.name: kind
-    for kind in (KUBELET, SCHEDULER, OWNERS, RAFT, ETCD, CONTROLLERS, TRAFFIC, REASONS)
-}
 
 
 def build_panel(shown: Any, kind: Kind, options: dict[str, Any], cursor: Cursor) -> dict[str, Any]:
     """Return another view's frame, positioned at its last stop before the cursor."""
     focus = _find_last_stop(shown, kind, options, cursor.event)
-    panel = {
+    return {
         "kind": kind.name,
-        "verdict": "",
+        "verdict": explain_item(get_desk(shown).selection or ("", ""), shown, cursor, options),
         "frame": kind.frame(shown, Cursor(cursor.event, focus, 999), options),
     }
-    if kind is KUBELET:
-        panel["verdict"] = _explain_pod(shown, options["pod"], cursor.event)
-    return panel
 
 
-def explain_selection(cluster: Any, cursor: Cursor, options: dict[str, Any]) -> str:
-    """Return the headline of the Why tab for a pod, or an empty string for anything else."""
-    is_about_pod = get_desk(cluster).selection == ("Pod", options.get("pod"))
-    return _explain_pod(cluster, options["pod"], cursor.event) if is_about_pod else ""
+def explain_item(item: tuple[str, str], cluster: ClusterLike, cursor: Cursor, _: object) -> str:
+    """Return what is wrong with an item or, for a healthy pod, how it got its node."""
+    problem = Problems(cluster, cursor.event).find(Subject(*item))
+    if problem is not None and problem.reason != "missing":
+        text = summary.explain(problem)
+        return f"{text if text.startswith(item[1]) else text[0].upper() + text[1:]}."
+    decision = _find_decision(cluster, item[1], cursor.event) if item[0] == "Pod" else None
+    return cluster.tell(decision) if decision else ""
+
+
+def open_explanation(cluster: ClusterLike, cursor: Cursor) -> View | None:
+    """Open the view that explains the selection, with a headline that matches its picture."""
+    chosen, item = choose_explanation(cluster, cursor), get_desk(cluster).selection
+    if chosen is None or item is None:
+        return None
+    kind, options = chosen
+    if kind is KUBELET and not Problems(cluster, cursor.event).find(Subject(*item)):
+        kind = SCHEDULER if _find_decision(cluster, item[1], cursor.event) else kind
+    return View(cluster, replace(kind, explain=partial(explain_item, item)), options, by="decision")
+
+
+def _iter_recent_events(cluster: ClusterLike, event: int) -> Iterator[Event]:
+    """Yield the events up to an ID, newest first."""
+    for index in range(event - 1, max(event - MAX_SEARCHED_EVENTS, 0) - 1, -1):
+        yield cluster.trace[index]
+
+
+def _find_decision(cluster: ClusterLike, pod: str, event: int) -> Event | None:
+    """Find the scheduler's decision about a pod that is Ready."""
+    obj = find_object(cluster.at(event=event), "Pod", pod)
+    events = _iter_recent_events(cluster, event) if obj and is_ready(obj) else ()
+    return next(
+        (e for e in events if e.verb == "schedule_one" and e.detail.get("pod") == pod), None
+    )
+
+
+def _find_request(
+    cluster: ClusterLike, event: int, is_wanted: Callable[[str, str], bool]
+) -> dict[str, Any] | None:
+    """Return the traffic view's options for the last request whose pod and host are wanted."""
+    for item in _iter_recent_events(cluster, event):
+        if item.verb in PROGRAMS and item.target.startswith("tools/") and item.detail.get("url"):
+            pod, url = str(item.detail.get("pod")), str(item.detail["url"])
+            if is_wanted(pod, parse_host_port(url)[0]):
+                return {"pod": pod, "url": url, "protocol": "TCP"}
+    return None
 
 
 def choose_tab_view(shown: Any, tab: str, cursor: Cursor) -> tuple[Kind, dict[str, Any]] | None:
@@ -71,63 +113,12 @@ def choose_tab_view(shown: Any, tab: str, cursor: Cursor) -> tuple[Kind, dict[st
         prefix = f"{known.prefix}{name}" if known is not None and there else "/registry/"
         return ETCD, {"prefix": prefix, "noise": False}
     if tab == "request":
-        wanted = _get_last_request_to(shown, name, cursor.event) if kind == "Service" else None
-        wanted = wanted or _get_last_request_from(
-            shown, name if kind == "Pod" else "", cursor.event
-        )
+        if kind == "Service":
+            wanted = _get_last_request_to(shown, name, cursor.event)
+        else:
+            wanted = _find_request(shown, cursor.event, lambda pod, _: kind != "Pod" or pod == name)
         return (TRAFFIC, wanted) if wanted is not None else None
     return None
-
-
-def _get_last_request_from(shown: Any, pod: str, event: int) -> dict[str, Any] | None:
-    """Return the traffic view's options for a pod's last request, or for any pod's if it is
-    empty.
-    """
-    for index in range(event - 1, max(event - MAX_SEARCHED_EVENTS, 0) - 1, -1):
-        item = shown.trace[index]
-        if item.verb in PROGRAMS and item.target.startswith("tools/") and item.detail.get("url"):
-            if pod in ("", item.detail.get("pod")):
-                return {
-                    "pod": item.detail.get("pod"),
-                    "url": item.detail.get("url"),
-                    "protocol": "TCP",
-                }
-    return None
-
-
-def _last_failure(cluster: Any, pod: str, until: int) -> Event | None:
-    """Find the failed probe or the container exit that explains why a pod is unhealthy."""
-    restart = unready = None
-    killed_by_probe = False
-    for number in index_of(cluster, "pods", get_pod).list_until(pod, until):
-        event = cluster.trace[number - 1]
-        detail = event.detail
-        if detail.get("arrives"):
-            restart, unready, killed_by_probe = None, None, False
-        elif detail.get("outcome") and detail.get("probe") == "readiness":
-            unready = None if detail["outcome"] == "success" else event
-        elif detail.get("outcome") == "failure":
-            if detail.get("in_a_row", 0) >= detail.get("threshold", 1):
-                restart, killed_by_probe = event, True
-        elif detail.get("ended") and detail.get("exit_code") is not None:
-            # After a failed liveness probe, the container's exit is only the consequence.
-            if detail["exit_code"] and not killed_by_probe:
-                restart = event
-        elif event.verb == "start_container":
-            killed_by_probe = False
-    return restart or unready
-
-
-def _explain_pod(shown: Any, pod: str, event: int) -> str:
-    """Narrate a pod's most recent failure or, if it has had none, its scheduling decision."""
-    failure = _last_failure(shown, pod, event)
-    if failure is not None:
-        return str(shown.tell(failure))
-    for index in range(event - 1, max(event - MAX_SEARCHED_EVENTS, 0) - 1, -1):
-        item = shown.trace[index]
-        if item.verb == "schedule_one" and item.detail.get("pod") == pod:
-            return str(shown.tell(item))
-    return ""
 
 
 def choose_explanation(shown: Any, cursor: Cursor) -> tuple[Kind, dict[str, Any]] | None:
@@ -139,8 +130,7 @@ def choose_explanation(shown: Any, cursor: Cursor) -> tuple[Kind, dict[str, Any]
     around = {"namespace": split_name(name)[0] or "default", "only": selection}
     if kind == "Pod":
         pod = find_object(shown.at(event=cursor.event), "Pod", name)
-        bound = pod is not None and bool((pod.get("spec") or {}).get("nodeName"))
-        return (KUBELET if bound else SCHEDULER), {"pod": name}
+        return (KUBELET if get(pod, "spec", "nodeName") else SCHEDULER), {"pod": name}
     if kind == "Service":
         last = _get_last_request_to(shown, name, cursor.event)
         return (TRAFFIC, last) if last else (OWNERS, around)
@@ -159,18 +149,8 @@ def _get_last_request_to(shown: Any, service: str, event: int) -> dict[str, Any]
         return None
     names = [short] if namespace == "default" else []
     names += [f"{short}.{namespace}", str((obj.get("spec") or {}).get("clusterIP"))]
-    for index in range(event - 1, max(event - MAX_SEARCHED_EVENTS, 0) - 1, -1):
-        item = shown.trace[index]
-        if item.verb in PROGRAMS and item.target.startswith("tools/"):
-            url = str(item.detail.get("url") or item.detail.get("host") or "")
-            host = parse_host_port(url)[0]
-            if host in names or host.startswith(f"{short}.{namespace}.svc"):
-                return {
-                    "pod": item.detail.get("pod"),
-                    "url": item.detail.get("url"),
-                    "protocol": "TCP",
-                }
-    return None
+    domain = f"{short}.{namespace}.svc"
+    return _find_request(shown, event, lambda _, host: host in names or host.startswith(domain))
 
 
 def _choose_component_view(shown: Any, name: str) -> tuple[Kind, dict[str, Any]] | None:

@@ -6,9 +6,11 @@ from collections.abc import Callable
 from dataclasses import replace
 
 from kubelab.api.objects import get
-from kubelab.api.status_conditions import get_condition
+from kubelab.explain.inference import is_ready
 from kubelab.explain.past import find_object
+from kubelab.explain.problems import Problems
 from kubelab.sim.links import get_role
+from kubelab.sim.reasons import Subject
 from kubelab.views.core.controls import objects, workloads
 from kubelab.views.core.controls.control import Control, make_menu
 from kubelab.views.core.view import View
@@ -16,10 +18,17 @@ from kubelab.views.dashboard_view.attention import list_problems
 from kubelab.views.dashboard_view.tabs import MAP
 
 MAX_PROBLEMS = 12
+# What a learner may ask about a healthy object.
+QUESTIONS = {
+    **dict.fromkeys(workloads.KINDS, "What does it own?"),
+    "Pod": "Why is it on {}?",
+    "Node": "What has happened to it?",
+    "Service": "Where does it send requests?",
+}
 # The views that explain a kind of object or a component's role, and the label of each entry.
 VIEWS = {
     **dict.fromkeys(workloads.KINDS, (("controllers", "Show the controllers at work"),)),
-    "Pod": (("node", "Show its life on the node"), ("request", "Follow a request from it")),
+    "Pod": (("request", "Follow a request from it"),),
     "Service": (("request", "Follow a request to it"),),
     "load": (("traffic", "How are the requests doing?"),),
     "scheduler": (("scheduler", "How does it decide?"),),
@@ -46,9 +55,12 @@ def list_links(shown: View, tab: str, switch_to: Callable[[str], object]) -> lis
     kind, name = shown.desk.selection or ("", "")
     targets = VIEWS.get(get_role(name) if kind == "component" else kind, ())
     if question := _choose_question(shown, kind, name):
-        targets = (("why", question), *targets)
+        # Only a healthy pod can send a request.
+        is_idle = kind == "Pod" and not question.startswith("Why is it on")
+        targets = (("why", question), *(() if is_idle else targets))
     links = [link(target, label, target) for target, label in targets if target != tab]
-    controls = [*(replace(one, style="link") for one in links[:1]), *links[1:]]
+    is_question = bool(links) and links[0].label.endswith("?")
+    controls = [replace(links[0], style="link"), *links[1:]] if is_question else links
     if tab in ("etcd", "raft"):
         controls.append(Control("pane-divider", "|", "note", at=("", -72, 0)))
         for pane, label, x in (("etcd", "Keys", -81), ("raft", "Members", -1)):
@@ -67,18 +79,16 @@ def _choose_question(shown: View, kind: str, name: str) -> str:
     """Return what a learner is most likely to ask about an item in its present state."""
     if kind == "component":
         return "Why is it stopped?" if objects.is_stopped(shown.cluster, name) else ""
-    if kind not in ("Pod", "Node", "Service", *workloads.KINDS):
+    if kind not in QUESTIONS:
         return ""
-    obj = find_object(shown.cluster.at(event=shown.cursor.event), kind, name)
-    if kind not in ("Pod", "Node"):
-        return "Which pods does it select?" if kind == "Service" else "What does it own?"
+    problems = Problems(shown.cluster, shown.cursor.event)
+    obj = find_object(problems.stored.moment, kind, name)
+    node = get(obj, "spec", "nodeName")
     if obj is None or get(obj, "status", "phase") in ("Succeeded", "Failed"):
         return "What happened to it?"
     if get(obj, "metadata", "deletionTimestamp"):
         return "Why is it still here?"
-    node = get(obj, "spec", "nodeName")
-    if kind == "Pod" and not node:
-        return "Why is it Pending?"
-    if get_condition(obj, "Ready").get("status") != "True":
-        return "Why is it not Ready?"
-    return f"Why is it on {node}?" if node else "What has happened to it?"
+    if kind == "Pod" and not is_ready(obj):
+        return "Why is it not Ready?" if node else "Why is it Pending?"
+    is_troubled = problems.find(Subject(kind, name)) is not None
+    return "What is wrong with it?" if is_troubled else QUESTIONS[kind].format(node)

@@ -17,14 +17,13 @@ from kubelab.sim.kernel import Event
 from kubelab.views.cluster_view.frame import is_stop
 from kubelab.views.core.causes import format_elapsed
 from kubelab.views.core.cursor import Cursor
-from kubelab.views.core.fonts import wrap_text
+from kubelab.views.core.diagram import draw_card, draw_heading, draw_paragraph
 from kubelab.views.core.palette import get_actor, get_label
-from kubelab.views.core.picture import Picture, draw_text
-from kubelab.views.core.shapes import draw_disc
+from kubelab.views.core.picture import HEIGHT, STACK_BELOW, Picture
 from kubelab.views.core.view import Kind
 from kubelab.views.core.words import Table, Words
 
-MAX_EVENTS, NARROW = 5, 700
+MAX_EVENTS = 5
 
 
 def make_stop_filter(
@@ -70,42 +69,21 @@ def build_frame(cluster: ClusterLike, cursor: Cursor, options: dict[str, Any]) -
 
 
 def draw(data: dict[str, Any], width: float) -> Picture:
-    """Draw one line for each event."""
-    picture = Picture(height=0, width=width)
+    """Draw one row for each event. The last one is highlighted in its actor's color."""
+    picture = Picture(height=HEIGHT, width=width)
     if not data["rows"]:
-        hint = "It has not changed since it started."
-        picture.put("none", 0, 0, width, 22, draw_text(0, 16, hint, size=13))
-    top = 0.0
-    for row in data["rows"]:
-        body = draw_disc(8, 11, row["actor"]) + draw_text(
-            22, 15, row["clock"], size=12, fill="muted"
-        )
-        beside = width >= NARROW
-        left, first = (112, 15) if beside else (22, 32)
-        lines = wrap_text(row["text"], width - left - 4, 13)
-        body += "".join(draw_text(left, first + 17 * at, line) for at, line in enumerate(lines))
-        h = first + 17 * len(lines) - 9.0
-        picture.put(
-            f"reason/{row['event']}",
-            0,
-            top,
-            width,
-            h,
-            body,
-            kind="event",
-            name=str(row["event"]),
-            actor=row["actor"],
-            event=row["event"],
-            state="ready",
-            label=row["text"],
-        )
-        top += h + 6
+        hint = draw_heading(0, 16, "It has not changed since it started.", width)
+        picture.put("none", 0, 0, width, 22, hint)
+    lines, pitch = (2, HEIGHT / (MAX_EVENTS + 1)) if width >= STACK_BELOW else (5, 106)
+    for index, row in enumerate(data["rows"]):
+        is_last, h = row is data["rows"][-1], pitch - 7
+        body = draw_card(0, 0, width, h, tone=row["actor"] if is_last else "", active=is_last)
+        body += draw_heading(12, 20, row["clock"], 96)
+        body += draw_paragraph(112, 20, row["text"], width - 124, max_lines=lines)[0]
+        event = row["event"]
+        fields = {"kind": "event", "name": str(event), "event": event, "label": row["text"]}
+        picture.put(f"reason/{event}", 0, index * pitch, width, h, body, **fields)
     return picture
-
-
-def build_frame_before_step(data: dict[str, Any]) -> dict[str, Any] | None:
-    """Return None, because this panel has no animation."""
-    return None
 
 
 def describe_frame(data: dict[str, Any]) -> Words:
@@ -123,5 +101,4 @@ KIND = Kind(
     draw,
     describe_frame,
     make_stop_filter,
-    before=build_frame_before_step,
 )

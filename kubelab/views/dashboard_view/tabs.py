@@ -3,11 +3,13 @@
 from __future__ import annotations
 
 from collections.abc import Callable
-from dataclasses import replace
 from functools import partial
 
 from kubelab import views
 from kubelab.api.clusterlike import ClusterLike
+from kubelab.api.objects import get, key_of
+from kubelab.explain.past import find_object
+from kubelab.views.core.controls.traffic import get_service_url
 from kubelab.views.core.cursor import Cursor
 from kubelab.views.core.desk import get_desk
 from kubelab.views.core.kind import BY_CHAPTER
@@ -43,29 +45,36 @@ def open_tab(cluster: ClusterLike, tab: str, cursor: Cursor) -> View:
 
     kind, name = get_desk(cluster).selection or ("", "")
     if tab == "why":
-        chosen = answers.choose_explanation(cluster, cursor)
-        if chosen is None:
-            return views.timeline(cluster)
-        explaining = replace(chosen[0], explain=answers.explain_selection)
-        return View(cluster, explaining, chosen[1], by="decision")
+        return answers.open_explanation(cluster, cursor) or views.timeline(cluster)
     openers: dict[str, Callable[[ClusterLike], View]] = {
         "scheduler": partial(views.scheduler, by=BY_CHAPTER),
         "dns": partial(views.dns, by=BY_CHAPTER),
         "traffic": views.load,
-        "request": partial(_open_request, selected=name if kind == "Pod" else ""),
-        "kubelet": partial(views.kubelet, pod=name if kind == "Pod" else None),
+        "request": partial(_open_request, kind=kind, name=name),
+        **dict.fromkeys(("node", "kubelet"), partial(_open_node, kind=kind, name=name)),
     }
-    openers["node"] = openers["kubelet"]
     view = (openers.get(tab) or getattr(views, tab))(cluster)
     narrowed = answers.choose_tab_view(cluster, tab, cursor)
     return view.change(**narrowed[1]) if narrowed else view
 
 
-def _open_request(cluster: ClusterLike, selected: str) -> View:
-    """Open the traffic view with a client that is running, if there is one."""
+def _open_node(cluster: ClusterLike, kind: str, name: str) -> View:
+    """Open the kubelet view for the selected pod, or for a pod on the selected node."""
+    node = name.rpartition("/")[2] if kind in ("Node", "component") else ""
+    pods = [
+        key_of(pod) for pod in cluster.moment().list("Pod") if get(pod, "spec", "nodeName") == node
+    ]
+    pods.sort(key=lambda key: key.startswith("kube-system/"))
+    return views.kubelet(cluster, name if kind == "Pod" else next(iter(pods), None))
+
+
+def _open_request(cluster: ClusterLike, kind: str, name: str) -> View:
+    """Open the traffic view with a running client, and the URL of the selected Service."""
     from kubelab.views.request_view.dns_controls import list_clients
 
     clients = list_clients(cluster.moment().list("Pod"))
     apps = (key for key in clients if not key.startswith("kube-system/"))
-    running = (key for key in (selected, "default/client", *apps) if key in clients)
-    return views.traffic(cluster, next(running, "client"))
+    running = (key for key in (name, "default/client", *apps) if key in clients)
+    view = views.traffic(cluster, next(running, "client"))
+    service = find_object(cluster.moment(), kind, name) if kind == "Service" else None
+    return view.change(url=get_service_url(service)) if service else view

@@ -20,6 +20,7 @@ from kubelab.views.core.controls.control import (
 )
 from kubelab.views.core.controls.journal import Journal, get_journal
 from kubelab.views.core.controls.objects import list_selection_controls
+from kubelab.views.core.controls.plain import add_plain_control
 from kubelab.views.core.kind import BY_CHAPTER, SWEEP
 from kubelab.views.core.picture import Picture, Piece
 
@@ -57,7 +58,10 @@ def _offer_related_view(related: tuple[str, Callable[[], View]] | None) -> list[
 
 
 def describe_controls(view: View, frame: dict[str, Any], picture: Picture) -> dict[str, object]:
-    """Return the part of the header that describes the controls and the command line."""
+    """Return the part of the header that describes the controls and the command line.
+
+    The picture gets a plain drawing of each control that sits on it.
+    """
     owner, preview = view.owner, frame.get("preview") or view.is_preview
     controls, journal = list_controls(owner, frame), get_journal(owner.cluster)
     owner.drawn_controls = {one.name: one for one in iter_controls(controls)}
@@ -66,7 +70,7 @@ def describe_controls(view: View, frame: dict[str, Any], picture: Picture) -> di
         if control.at is None:
             place = control.place if control.place in ("selection", "header") else "more"
             rows.setdefault(place, []).append(control.to_json())
-        elif position := _locate(control, picture):
+        elif position := _put_on_picture(control, picture):
             rows.setdefault("picture", []).append(control.to_json() | position)
     # The likeliest question comes first, and the rare controls last.
     rows.get("selection", []).sort(
@@ -92,14 +96,17 @@ def describe_controls(view: View, frame: dict[str, Any], picture: Picture) -> di
     }
 
 
-def _locate(control: Control, picture: Picture) -> dict[str, object]:
-    """Return where a control is on the picture, or nothing if its piece is not drawn."""
+def _put_on_picture(control: Control, picture: Picture) -> dict[str, object]:
+    """Draw a control's stand-in, and return its position, or nothing if its piece is missing."""
     key, dx, dy = control.at or ("", 0, 0)
     piece = picture.piece(key) if key else Piece("", 0, 0, "", w=picture.width)
     if piece is None:
         return {}
-    at = [round(piece.x + dx + (piece.w if dx < 0 else 0)), round(piece.y + dy), dx < 0]
-    return {"at": at, "piece": key} if control.style == "piece" else {"at": at}
+    at = round(piece.x + dx + (piece.w if dx < 0 else 0)), round(piece.y + dy), dx < 0
+    if control.style == "piece":
+        return {"at": at, "piece": key}
+    add_plain_control(picture, control, *at)
+    return {"at": at}
 
 
 def find_control(view: View, name: str) -> Control | None:

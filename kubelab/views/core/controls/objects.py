@@ -1,4 +1,4 @@
-"""The controls of whatever is selected: an API object, a component or a link."""
+"""The controls of whatever is selected: an API object, a component, a link or a load."""
 
 from __future__ import annotations
 
@@ -7,7 +7,8 @@ from dataclasses import replace
 from typing import TYPE_CHECKING
 
 from kubelab.api.clusterlike import ClusterLike, SnapshotLike
-from kubelab.api.objects import get, thaw
+from kubelab.api.objects import Obj, get, thaw
+from kubelab.api.podstatus import is_true
 from kubelab.api.quantity import to_whole_units
 from kubelab.explain.milestones import get_workload, is_well_formed
 from kubelab.explain.past import find_object
@@ -25,7 +26,7 @@ from kubelab.views.core.controls.control import (
     parse_word,
 )
 from kubelab.views.core.controls.target import Target
-from kubelab.views.core.controls.traffic import list_traffic_controls
+from kubelab.views.core.controls.traffic import list_running_loads, list_traffic_controls
 from kubelab.views.core.facts import HEAL, format_taint, format_yaml
 
 if TYPE_CHECKING:
@@ -35,6 +36,7 @@ EFFECTS = ("NoSchedule", "NoExecute", "PreferNoSchedule")
 DRAIN_FLAGS = ("--ignore-daemonsets", "--delete-emptydir-data", "--force", "--timeout=60s")
 # Just under the kubelet's default eviction threshold.
 SPARE_MEBIBYTES = 99
+NGINX_PAGE = "/usr/share/nginx/html/index.html"
 
 
 def list_selection_controls(view: View, kind: str, name: str) -> list[Control]:
@@ -44,6 +46,8 @@ def list_selection_controls(view: View, kind: str, name: str) -> list[Control]:
         controls = list(_iter_component_controls(cluster, name))
     elif kind == "message":
         controls = list(_iter_link_controls(cluster, *name.partition(">")[::2]))
+    elif kind == "load" and name in list_running_loads(cluster).values():
+        controls = [Control("stop-traffic", "Stop traffic", run=join_command("stop_load", name))]
     elif target := find_target(view, kind, name):
         controls = _list_object_controls(cluster, get_snapshot(view), target)
     else:
@@ -110,42 +114,48 @@ def _iter_link_controls(cluster: ClusterLike, start: str, end: str) -> Iterator[
 def _list_object_controls(
     cluster: ClusterLike, snapshot: SnapshotLike, target: Target
 ) -> list[Control]:
-    more = [
-        Control(
-            "yaml",
-            "Edit YAML…",
-            "form",
-            fields=lambda: [Control("text", "YAML", "area", _format_editable(target))],
-            run=lambda text: apply_manifest(text, "replace"),
-        ),
-        Control("describe", "Describe", run=target.kubectl("describe"), shows_output=True),
-    ]
+    """Return an object's few common controls, followed by a menu of the others."""
     delete = build_delete(target, "delete", "Delete")
+    main, more = [], [_build_label_form(target), delete]
     if target.kind == "Node":
-        return [*_iter_node_controls(cluster, target), make_menu("more", "More", *more, delete)]
-    if target.kind == "Pod":
-        main = list(_iter_pod_controls(snapshot, target))
+        main = list(_iter_node_controls(cluster, target))
+    elif target.kind == "Pod":
+        force = build_delete(target, "force", "Force delete", "--force", "--grace-period=0")
+        main, more = [delete, *_iter_pod_controls(snapshot, target)], [more[0], force]
+        if get(target.obj, "metadata", "deletionTimestamp"):
+            main, more = [force], more[:1]
         logs = join_command("kubectl", "logs", target.name, *target.scope, "--tail=50")
         more.append(Control("logs", "Logs", run=logs, shows_output=True))
-        env = join_command("kubectl", "exec", target.name, *target.scope, "--", "env")
+        env = _exec_in(target, "env")
         more.append(Control("env", "Environment variables", run=env, shows_output=True))
         more.append(_build_request_form(target))
-        more.append(build_delete(target, "force", "Force delete", "--force", "--grace-period=0"))
     elif target.kind == "Service":
-        main = list(_iter_service_controls(cluster, target))
+        main = list_traffic_controls(cluster, target)
+        more = [*_iter_service_forms(target), delete]
     elif target.kind in workloads.KINDS:
         main = list(workloads.iter_controls(cluster, snapshot, target))
-        more.append(build_delete(target, "orphan", "Delete, but keep its pods", "--cascade=orphan"))
-    elif target.kind == "ConfigMap":
-        return [_build_data_form(target), _build_label_form(target), *more, delete]
+        orphan = build_delete(target, "orphan", "Delete, but keep its pods", "--cascade=orphan")
+        more = [delete, orphan]
     else:
-        return [_build_label_form(target), *more, delete]
-    return [*main, make_menu("more", "More", *more), delete]
+        main = [_build_data_form(target)] if target.kind == "ConfigMap" else []
+        main.append(more.pop())
+    edit = Control(
+        "yaml",
+        "Edit YAML…",
+        "form",
+        fields=lambda: [Control("text", "YAML", "area", _format_editable(target))],
+        run=lambda text: apply_manifest(text, "replace"),
+    )
+    describe = Control("describe", "Describe", run=target.kubectl("describe"), shows_output=True)
+    return [*main, make_menu("more", "More", *more, edit, describe)]
 
 
 def build_delete(target: Target, name: str, label: str, *flags: str) -> Control:
-    command = target.kubectl("delete", *flags, "--wait=false")
-    return Control(name, label, run=command, style="danger")
+    return Control(name, label, run=target.kubectl("delete", *flags, "--wait=false"))
+
+
+def _exec_in(pod: Target, *command: str) -> str:
+    return join_command("kubectl", "exec", pod.name, *pod.scope, "--", *command)
 
 
 def _format_editable(target: Target) -> str:
@@ -171,12 +181,12 @@ def _build_label_form(target: Target) -> Control:
 
 
 def _build_request_form(pod: Target) -> Control:
-    curl = "kubectl", "exec", pod.name, *pod.scope, "--", "curl", "-sSI", "-m", "10"
+    curl = "curl", "-sSI", "-m", "10"
     form = make_form(
         "request",
         "Send a request from it…",
         # The request is a test of the last change, which must take effect first.
-        lambda url: ["settle", join_command(*curl, parse_word(url, "the URL"))],
+        lambda url: ["settle", _exec_in(pod, *curl, parse_word(url, "the URL"))],
         make_field("url", "URL", f"http://{get_workload(pod.obj) or 'example.com'}/", 300),
     )
     return replace(form, text="Send", keeps_failure=True, shows_output=True)
@@ -196,20 +206,40 @@ def _build_data_form(config: Target) -> Control:
 
 
 def _iter_pod_controls(snapshot: SnapshotLike, pod: Target) -> Iterator[Control]:
+    for container in (get(pod.obj, "spec", "containers") or ())[:1]:
+        if get(pod.obj, "status", "containerStatuses", 0, "state", "running"):
+            command = join_command(
+                "kill_container", f"{pod.namespace}/{pod.name}", container["name"]
+            )
+            yield Control("kill", "Kill its container", run=command)
+            yield from _iter_readiness_switch(pod, container)
     workload = get_workload(pod.obj)
     owner = f"{pod.namespace}/{workload}"
     kinds = (kind for kind in workloads.KINDS if workload and find_object(snapshot, kind, owner))
     if kind := next(kinds, ""):
         yield Control("owner", f"Select its {kind}", apply=lambda view, _: view.select(kind, owner))
-    yield _build_label_form(pod)
-    for container in (get(pod.obj, "spec", "containers") or ())[:1]:
-        command = join_command("kill_container", f"{pod.namespace}/{pod.name}", container["name"])
-        yield Control("kill", "Kill its container", run=command)
 
 
-def _iter_service_controls(cluster: ClusterLike, service: Target) -> Iterator[Control]:
+def _iter_readiness_switch(pod: Target, container: Obj) -> Iterator[Control]:
+    """Offer to fail or repair a readiness probe whose result depends on a file."""
+    command = list(get(container, "readinessProbe", "exec", "command") or ())
+    if get(container, "readinessProbe", "httpGet", "path") == "/" and workloads.is_nginx(container):
+        command = ["cat", NGINX_PAGE]
+    match command:
+        case ["test", "!", "-e" | "-f", file]:
+            fail, repair = ["touch", file], ["rm", file]
+        case ["cat", file] | ["test", "-e" | "-f", file]:
+            fail, repair = ["mv", file, f"{file}.away"], ["mv", f"{file}.away", file]
+        case _:
+            return
+    if is_true(pod.obj.get("status"), "Ready"):
+        yield Control("fail-probe", "Fail its readiness probe", run=_exec_in(pod, *fail))
+    else:
+        yield Control("pass-probe", "Let its readiness probe pass", run=_exec_in(pod, *repair))
+
+
+def _iter_service_forms(service: Target) -> Iterator[Control]:
     spec = service.obj.get("spec") or {}
-    yield from list_traffic_controls(cluster, service)
     yield make_form(
         "selector",
         "Selector…",
@@ -265,7 +295,6 @@ def _iter_node_controls(cluster: ClusterLike, node: Target) -> Iterator[Control]
         for taint in map(format_taint, get(node.obj, "spec", "taints") or ())
     ]
     yield make_menu("taints", "Taints", add_taint, *removals) if removals else add_taint
-    yield _build_label_form(node)
     yield make_menu(
         "faults",
         "Faults",

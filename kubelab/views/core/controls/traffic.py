@@ -3,11 +3,13 @@
 from __future__ import annotations
 
 from kubelab.api.clusterlike import ClusterLike
-from kubelab.api.objects import get
+from kubelab.api.objects import Obj, get, name_of, namespace_of
+from kubelab.sim.kernel import SECOND, parse_timestamp
 from kubelab.views.core.controls.control import Control, join_command
 from kubelab.views.core.controls.target import Target
 
 FIRST_RPS = 20
+NEW_SERVICE_NS = 10 * SECOND
 
 
 def list_running_loads(cluster: ClusterLike) -> dict[str, str]:
@@ -16,14 +18,24 @@ def list_running_loads(cluster: ClusterLike) -> dict[str, str]:
     return {load.spec.url: name for name, load in loads.items() if load.is_running}
 
 
+def get_service_url(service: Obj) -> str:
+    """Return the URL of a Service's first port, or an empty string if it has no port."""
+    name, namespace, ports = name_of(service), namespace_of(service), get(service, "spec", "ports")
+    host = name if namespace == "default" else f"{name}.{namespace}"
+    return f"http://{host}:{ports[0]['port']}".removesuffix(":80") + "/" if ports else ""
+
+
 def list_traffic_controls(cluster: ClusterLike, service: Target) -> list[Control]:
     """Return the button that starts or stops a Service's traffic, if the Service has a port."""
-    ports = get(service.obj, "spec", "ports")
-    if not ports:
+    url = get_service_url(service.obj)
+    if not url:
         return []
-    host = service.name if service.namespace == "default" else f"{service.name}.{service.namespace}"
-    url = f"http://{host}:{ports[0]['port']}".removesuffix(":80") + "/"
     if name := list_running_loads(cluster).get(url):
         return [Control("stop-traffic", "Stop traffic", run=join_command("stop_load", name))]
-    command = join_command("load", url, FIRST_RPS, host.replace(".", "-")[:63].rstrip("-"))
-    return [Control("traffic", "Send traffic", run=command, seconds=5, then=lambda view, _: view)]
+    name = service.name if service.namespace == "default" else f"{service.name}-{service.namespace}"
+    run = [join_command("load", url, FIRST_RPS, name[:63].rstrip("-"))]
+    created = get(service.obj, "metadata", "creationTimestamp")
+    if created and cluster.world.now - parse_timestamp(created) < NEW_SERVICE_NS:
+        # Its pods and rules may still be on their way, and the first requests would fail.
+        run.insert(0, "settle")
+    return [Control("traffic", "Send traffic", run=run, seconds=5, then=lambda view, _: view)]

@@ -34,6 +34,10 @@ def parse_int_or_string(text: str) -> int | str:
     return int(text) if text.strip().isdecimal() else text.strip()
 
 
+def is_nginx(container: Obj) -> bool:
+    return str(container.get("image")).rpartition("/")[2].partition(":")[0] == "nginx"
+
+
 def run_pod(name: str, image: str, spec: Mapping[str, str], *words: str) -> str:
     """Return the command that creates a single pod, with the fields of `spec` that are set."""
     fields = {key: value.strip() for key, value in spec.items() if value.strip()}
@@ -44,7 +48,7 @@ def run_pod(name: str, image: str, spec: Mapping[str, str], *words: str) -> str:
 
 
 def iter_controls(cluster: ClusterLike, snapshot: SnapshotLike, app: Target) -> Iterator[Control]:
-    """Yield the controls for the bar of a selected workload."""
+    """Yield the controls for the menu of a selected workload."""
     if app.kind in ("Job", "CronJob"):
         yield from _iter_job_controls(app)
         return
@@ -181,7 +185,10 @@ def _iter_settings(app: Target) -> Iterator[Control]:
     selector = spec.get("nodeSelector") or {}
 
     def set_probe(probe: str, port: str, delay: str) -> str:
-        check = {"httpGet": None, "exec": None, "tcpSocket": {"port": parse_int_or_string(port)}}
+        # A probe of nginx's page can be failed from the pod's menu.
+        handler = "httpGet" if is_nginx(_get_container(app)) else "tcpSocket"
+        check = dict.fromkeys(("httpGet", "exec", "tcpSocket"))
+        check[handler] = {"port": parse_int_or_string(port)}
         seconds = parse_count(delay, "the delay")
         return _patch_container(app, **{f"{probe}Probe": {**check, "initialDelaySeconds": seconds}})
 

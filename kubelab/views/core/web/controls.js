@@ -154,6 +154,8 @@ export function createControls({ root, send, toggle }, svg, connection) {
       openSelectionMenu(clicked);
       clicked = null;
     }
+    // The owner's menu takes the place of the pod's.
+    if (message.used === "selected-owner" && selectionMenu) menus.replace(selectionMenu);
     if (message.form)
       form.open(message.form, {
         onSubmit: (values) => host.use(message.form, values),

@@ -232,10 +232,12 @@ def _iter_readiness_switch(pod: Target, container: Obj) -> Iterator[Control]:
             fail, repair = ["mv", file, f"{file}.away"], ["mv", f"{file}.away", file]
         case _:
             return
-    if is_true(pod.obj.get("status"), "Ready"):
-        yield Control("fail-probe", "Fail its readiness probe", run=_exec_in(pod, *fail))
-    else:
-        yield Control("pass-probe", "Let its readiness probe pass", run=_exec_in(pod, *repair))
+    name, label, change, goal = "fail-probe", "Fail its readiness probe", fail, "Ready=false"
+    if not is_true(pod.obj.get("status"), "Ready"):
+        name, label, change, goal = "pass-probe", "Let its readiness probe pass", repair, "Ready"
+    # Nothing happens until the kubelet has run the probe often enough.
+    wait = pod.kubectl("wait", f"--for=condition={goal}", "--timeout=5m")
+    yield Control(name, label, run=[_exec_in(pod, *change), wait])
 
 
 def _iter_service_forms(service: Target) -> Iterator[Control]:

@@ -18,13 +18,11 @@ from kubelab.explain.transitions import PRESSURES
 from kubelab.sim.kernel import SECOND, Event
 from kubelab.sim.plurals import get_natural_sort_key
 from kubelab.views.architecture_view import steps, store
-from kubelab.views.architecture_view.layout import fit_grid
-from kubelab.views.architecture_view.nodes import get_pod_style
 from kubelab.views.cluster_view.frame import build_pod_row
 from kubelab.views.core import causes, diagram
 from kubelab.views.core.arguments import Misuse, require_cluster
 from kubelab.views.core.cursor import Cursor
-from kubelab.views.core.diagram import draw_label, get_deep_shade, get_tint
+from kubelab.views.core.diagram import draw_label
 from kubelab.views.core.evidence import (
     Fact,
     cite,
@@ -34,16 +32,16 @@ from kubelab.views.core.evidence import (
     constant,
     mark_side,
 )
-from kubelab.views.core.fonts import measure_text, shorten_names
-from kubelab.views.core.palette import get_actor
+from kubelab.views.core.fonts import measure_text
 from kubelab.views.core.picture import HEIGHT, STACK_BELOW, Picture, draw_rect, translate_markup
+from kubelab.views.core.shapes import draw_pod, get_pod_symbol
 from kubelab.views.core.view import Kind, View
 from kubelab.views.core.words import Table, Words, plural
 from kubelab.views.core.workload_colors import get_workload_colors
 
 KINDS = ("Deployment", "StatefulSet", "DaemonSet", "CronJob", "Job", "Service")
 UNSCHEDULED = "without a node"
-GUTTER, HEADER, FOOTER, GAP = 28, 26, 20, 4
+GUTTER, HEADER, FOOTER, GAP = 28, 26, 18, 4
 
 # For each cluster: its last event and time when it was copied, and the copy that was run forward.
 _COPIES: weakref.WeakKeyDictionary[ClusterLike, tuple[tuple[Event, int], ClusterLike]]
@@ -224,34 +222,18 @@ def build_frame(cluster: ClusterLike, cursor: Cursor, options: dict[str, Any]) -
     }
 
 
-def _get_row_height(row: dict[str, Any]) -> int:
-    return 56 if any(cell["pods"] for cell in row["cells"]) else 32
-
-
 def draw(data: dict[str, Any], width: float) -> Picture:
     """Draw as many rows as fit, giving priority to those that differ."""
-    picture = Picture(HEIGHT, width=width)
-    w = (width - GUTTER) / 2
+    picture, w = Picture(HEIGHT, width=width), (width - GUTTER) / 2
+    h = 52 if width < STACK_BELOW else 36
     for side, name in enumerate(data["names"]):
-        title = draw_label(2, 16, name, w - 4 - (width >= STACK_BELOW) * 100, size=14, bold=True)
-        if width >= STACK_BELOW:
-            title += draw_label(w - 2, 16, data["clock"], 96, size=11, fill="muted", anchor="end")
-        picture.add(
-            f"title/{side}", side * (w + GUTTER), 0, title, facts=(data["time"], constant(name))
-        )
-
-    room, shown = HEIGHT - HEADER - FOOTER, set()
-    for row in sorted(data["rows"], key=_get_row_sort_key):
-        if _get_row_height(row) + GAP > room:
-            break
-        room -= _get_row_height(row) + GAP
-        shown.add((row["kind"], row["name"]))
-    y, hidden = HEADER, []
-    for row in data["rows"]:
-        if (row["kind"], row["name"]) not in shown:
-            hidden.append(row)
-            continue
-        h = _get_row_height(row)
+        title = draw_label(12, 16, name, w - 12, size=14, bold=True)
+        picture.add(f"title/{side}", side * (w + GUTTER), 0, title, facts=(constant(name),))
+    ranked = sorted(data["rows"], key=_get_row_sort_key)
+    hidden = ranked[12 if width < STACK_BELOW else (HEIGHT - HEADER - FOOTER) // (h + GAP) :]
+    omitted = {id(row) for row in hidden}
+    y = HEADER
+    for row in (row for row in data["rows"] if id(row) not in omitted):
         for side, cell in enumerate(row["cells"]):
             picture.put(
                 f"{side}/{row['kind']}/{row['name']}",
@@ -260,31 +242,28 @@ def draw(data: dict[str, Any], width: float) -> Picture:
                 w,
                 h,
                 _draw_cell(row, side, w, h),
-                "object object-pending node",
                 # Selecting looks an item up in the fork, so only that side can be clicked.
                 kind=row["kind"],
                 name=row["name"] if side and row["kind"] != "Pod" else "",
                 state=cell["status"],
                 ring=row["differs"],
-                facts=tuple(cell["facts"] or filter(None, [cell["source"]])),
+                facts=(*(cell["facts"] or filter(None, [cell["source"]])), _count_pods(cell)),
             )
-        sign, ink = ("≠", "ink") if row["differs"] else ("=", "muted")
-        mark = draw_label(
-            0, 5, sign, GUTTER, size=16, bold=row["differs"], fill=ink, anchor="middle"
-        )
-        picture.add(f"sign/{row['kind']}/{row['name']}", width / 2, y + h / 2, mark)
+        sign = draw_label(0, 5, "≠" * row["differs"], GUTTER, size=16, bold=True, anchor="middle")
+        picture.add(f"sign/{row['kind']}/{row['name']}", width / 2, y + h / 2, sign)
         y += h + GAP
+    differing = [row for row in hidden if row["differs"]]
+    note = f"At {data['clock']}."
     if hidden:
-        differing = sum(row["differs"] for row in hidden)
-        note = f"{plural(len(hidden), 'more row')}, with {plural(differing, 'difference')}"
-        picture.add(
-            "more",
-            width / 2,
-            y + 12,
-            draw_label(0, 0, note, width, size=11, fill="muted", anchor="middle"),
-            facts=(_count_rows(hidden), _count_rows([row for row in hidden if row["differs"]])),
-        )
+        note += f" {plural(len(hidden), 'more row')}, with {plural(len(differing), 'difference')}."
+    facts = (data["time"], _count_rows(hidden), _count_rows(differing))
+    body = diagram.draw_heading(12, 14, note, width - 12)
+    picture.put("more", 0, y, width, FOOTER, body, facts=facts)
     return picture
+
+
+def _count_pods(cell: Cell) -> Fact:
+    return compute("count", *(cell["facts"] if cell["pods"] else ()))
 
 
 def _count_rows(rows: list[dict[str, Any]]) -> Fact:
@@ -299,62 +278,32 @@ def _get_row_sort_key(row: dict[str, Any]) -> tuple[bool, bool, bool]:
 
 
 def _draw_cell(row: dict[str, Any], side: int, w: float, h: float) -> str:
+    """Draw one side of a row: its name, its status and its pods, outlining those that differ."""
     cell, other = row["cells"][side], row["cells"][1 - side]
-    edge, fill = "ink" if row["differs"] else "rule", get_tint("alarm" if cell["failed"] else "")
-    body = draw_rect(
-        0, 0, w, h, radius=8, fill=fill, stroke=edge, width=1.5 if row["differs"] else 1
-    )
-    x, title = 10, row["title"].removeprefix("default/")
-    if row["kind"] in KINDS:
-        tone = row["tones"][side][row["name"]]
-        body, x = body + diagram.draw_heptagon(18, 16.5, row["kind"], r=13, tone=tone), 37
-    elif row["kind"] == "component":
-        chip = diagram.draw_component(18, 14, "", get_actor(row["name"]), stopped=cell["failed"])
-        body, x = body + translate_markup(9, 9, chip), 37
-    is_new = cell["status"] != other["status"]
-    status_width = min(measure_text(cell["status"], 11, is_new), (w - x) * 0.62)
-    body += draw_label(x, 20, title, w - x - status_width - 14, bold=True)
-    ink = get_deep_shade("alarm") if cell["failed"] else "ink" if is_new else "muted"
-    body += draw_label(
-        w - 8, 20, cell["status"], status_width, size=11, bold=is_new, fill=ink, anchor="end"
-    )
-
+    body = diagram.draw_card(0, 0, w, h, active=row["differs"], failed=cell["failed"])
+    title = row["title"].removeprefix("default/")
+    title = f"{row['kind']} {title}" if row["kind"] in KINDS else title
+    title = f"Pods {title}" if row["kind"] == "Pod" else title
+    is_new, is_narrow = cell["status"] != other["status"], h > 40
+    room = w - 18 if is_narrow else min(measure_text(title, 13, True), w * 0.55)
+    body += draw_label(12, 22, title, room, bold=True, fill="ink" if row["differs"] else "muted")
+    x, y = (12, 41) if is_narrow else (room + 22, 22)
+    ink = "deep-alarm" if cell["failed"] else "ink" if is_new else "muted"
+    body += draw_label(x, y, cell["status"], w - x - 8, fill=ink)
     # A pod has the same place on both sides, so one that is missing leaves a gap.
     names = list(row["cells"][0]["pods"] | row["cells"][1]["pods"])
-    count = max(len(names), 1)
-    pitch = min((w - 12) / count, 190)
-    is_named = pitch >= 74
-    size = 22 if is_named else fit_grid(count, w - 12, 26, largest=22)
-    pitch = pitch if is_named else size
-    columns = max(int((w - 11.9) // pitch), 1)
-    titles = shorten_names([name.partition("/")[2] for name in names], pitch - 30, 11)
-    for at, name in enumerate(names):
-        if name not in cell["pods"]:
-            continue
-        state, status, _ = cell["pods"][name]
-        x0, y0 = 6 + at % columns * pitch, 27 + at // columns * size
-        if other["pods"].get(name) != cell["pods"][name]:
-            box_width = pitch - 4 if is_named else size
-            body += draw_rect(
-                x0,
-                y0,
-                box_width,
-                size,
-                radius=size / 4,
-                fill="paper",
-                stroke="ink",
-                width=min(size / 14, 1.5),
-            )
-        tone, style = get_pod_style({"state": state, "tone": row["tones"][side][name]})
-        body += diagram.draw_heptagon(
-            x0 + size / 2, y0 + size * 0.52, r=size * 0.36, tone=tone, style=style
-        )
-        if is_named:
-            words = f"{titles[at]} {status}"
-            words = (
-                words if state != "ready" and measure_text(words, 11) <= pitch - 30 else titles[at]
-            )
-            body += draw_label(x0 + 22, y0 + 15, words, pitch - 30, size=11)
+    left = x + max(measure_text(one["status"], 13) for one in row["cells"]) + 8
+    pitch = min((w - left - 8) / max(len(names), 1), 26)
+    if names and pitch < 9:
+        count = plural(len(cell["pods"]), "pod")
+        return body + (draw_label(w - 8, y, count, 70, anchor="end") if w - left > 60 else "")
+    for index, name in enumerate(names):
+        if pod := cell["pods"].get(name):
+            icon = draw_pod(get_pod_symbol(*pod[:2]), pitch * 0.35, row["tones"][side][name])
+            if other["pods"].get(name) != pod:
+                r = pitch / 2 - 1
+                icon = draw_rect(-r, -r, 2 * r, 2 * r, fill="paper", stroke="ink", width=1) + icon
+            body += translate_markup(w - 8 - pitch * (len(names) - index - 0.5), y - 4, icon)
     return body
 
 

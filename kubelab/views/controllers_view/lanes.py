@@ -1,8 +1,8 @@
 """Draw the acting controller in detail, and the other controllers as rows below it.
 
-The large box shows the comparison, such as `desired 3 − current 2 = create 1`, with arrows for the
+The large card shows the comparison, such as `desired 3 − current 2 = create 1`, with arrows for the
 watch event that triggered it and for the requests that it sends. The objects that have not reached
-their desired state are listed at the bottom.
+their desired state are listed below it.
 """
 
 from __future__ import annotations
@@ -13,197 +13,149 @@ from typing import Any
 from kubelab.control_plane.controllers.narration import ACTORS
 from kubelab.control_plane.controllers.narrator import format_controller_subject
 from kubelab.views.core import diagram
+from kubelab.views.core.diagram import draw_card, draw_label
 from kubelab.views.core.evidence import cite_name, compute, constant, count_rest
-from kubelab.views.core.fonts import clip_text, measure_text, wrap_text
-from kubelab.views.core.messages import Message, add_messages
-from kubelab.views.core.picture import HEIGHT, STACK_BELOW, Picture, draw_rect, draw_text
-from kubelab.views.core.shapes import draw_cross, draw_disc
+from kubelab.views.core.fonts import measure_text
+from kubelab.views.core.picture import HEIGHT, LINES, STACK_BELOW, Picture
 
-NARROW, TIGHT = STACK_BELOW, 1000
-MAX_MISMATCHES, ROW = 3, 27.0
+Row = dict[str, Any]
+
+API_HEIGHT, CARD_TOP, PITCH = 28, 70, 31
+MAX_MISMATCHES = 2
 # Captions for the controllers that maintain a list rather than a replica count.
 COMPARISON_CAPTIONS = dict.fromkeys(
     ("endpointslice", "endpoints", "endpointslicemirroring"), ("matching pods", "current endpoints")
 )
 
 
-def draw(data: dict[str, Any], width: float) -> Picture:
-    picture = Picture(height=0, width=width)
-    is_api_stopped = bool(data.get("api_stopped"))
-    api = "API server (stopped)" if is_api_stopped else "API server"
-    picture.put(
-        "api",
-        0,
-        0,
-        width,
-        26,
-        diagram.draw_component(width, 26, api, "api", stopped=is_api_stopped),
-        "component",
-        kind="component",
-        name="apiserver-1",
-        label=api,
-        state="stopped" if is_api_stopped else "",
-        stands_for=("apiserver-*",),
-    )
-    top = 94.0
-    rows = list(data["lanes"])
-    named = max((measure_text(row["label"], 13, True) for row in rows), default=0) + 44
-    large = next((row for row in rows if row["event"] == data["focus"]), None)
-    large = large or max(rows, key=lambda row: row["event"], default=None)
-    if large is None:
+def draw(data: Row, width: float) -> Picture:
+    rows = sorted(data["lanes"], key=lambda row: (row["event"] != data["focus"], -row["event"]))
+    if not rows:
         name = data["controller"]
         who = f"{format_controller_subject(name)} has not" if name else "No controller has"
-        hint = f"{who} acted yet. Press Step, or change an object."
-        for at, line in enumerate(wrap_text(hint, width, 15)):
-            picture.put(f"hint/{at}", 0, top + 22 * at, width, 22, draw_text(0, 18, line, size=15))
-    else:
-        _draw_active_controller(picture, data, large, top)
-        rows.remove(large)
-    top = picture.height + 8
-    hidden = 0
-    if width >= NARROW:
-        # The controllers that acted most recently get the room that the list of gaps leaves.
-        gaps = Picture(height=0, width=width)
-        _draw_mismatches(gaps, data, 4)
-        capacity = max(int((HEIGHT - top - 22 - gaps.height) // ROW), 0)
-        recent = sorted(rows, key=lambda row: -row["acted"])[:capacity]
-        hidden, rows = len(rows) - len(recent), [row for row in rows if row in recent]
-    for row in rows:
-        _draw_row(picture, row, top, min(max(named, width * 0.24), width * 0.4))
-        top += ROW + (16 if width < NARROW else 0)
-    _draw_manager_status(picture, {**data, "idle": data["idle"] + hidden}, top)
-    _draw_mismatches(picture, data, picture.height + 4)
-    if large is not None and not data.get("still"):
-        sent = [
-            [
-                Message(
-                    **{
-                        **row,
-                        "source": row["source"] or f"loop/{large['name']}",
-                        "target": row["target"] or f"loop/{large['name']}",
-                    }
-                )
-                for row in beat
-            ]
-            for beat in data["sends"]
-        ]
-        add_messages(picture, sent)
-        picture.shapes |= dict.fromkeys(("send", "watch")) if sent else {}
+        return diagram.draw_empty_picture(f"{who} acted yet. Change an object first.", width)
+    picture, is_stopped = Picture(HEIGHT, width=width), bool(data.get("api_stopped"))
+    name = "API server (stopped)" if is_stopped else "API server"
+    body = diagram.draw_component(width, API_HEIGHT, name, "api", stopped=is_stopped)
+    named: Row = {"kind": "component", "name": "apiserver-1", "state": "stopped" * is_stopped}
+    picture.put(
+        "api", 0, 0, width, API_HEIGHT, body, label=name, stands_for=("apiserver-*",), **named
+    )
+    top = _draw_large_card(picture, data, rows[0]) + 8
+    _draw_messages(picture, data, f"loop/{rows[0]['name']}")
+    top = _draw_mismatches(picture, data["gaps"], top)
+    capacity = len(rows) if width < STACK_BELOW else max(int((HEIGHT - 18 - top) // PITCH), 0)
+    # The controllers that acted most recently get the room that is left.
+    recent = sorted(rows[1:], key=lambda row: -row["acted"])[:capacity]
+    for row in data["lanes"]:
+        if row in recent:
+            top = _draw_row(picture, row, top) + 4
+    _draw_manager_status(picture, data, data["idle"] + len(rows[1:]) - len(recent), top)
     return picture
 
 
-def _draw_active_controller(
-    picture: Picture, data: dict[str, Any], row: dict[str, Any], top: float
-) -> None:
+def _add_controller(
+    picture: Picture, row: Row, y: float, h: float, body: str, **data: Any
+) -> float:
+    """Add a controller's piece, and return its bottom edge."""
+    label = f"{row['label']}: {row['key']}"
+    if row["desired"] or row["current"]:
+        desired, current = row["captions"]
+        label += f", {desired} {row['desired'] or 'none'}, {current} {row['current'] or 'none'}"
+    data |= {"kind": "loop", "name": row["name"], "event": row["event"]}
+    data["state"] = "stopped" if row["stopped"] else "working" if data.get("actor") else "ready"
+    label += f", {mark_age(row, row['act'] or 'nothing to do')}"
+    picture.put(f"loop/{row['name']}", 0, y, picture.width, h, body, label=label, **data)
+    return y + h
+
+
+def _draw_large_card(picture: Picture, data: Row, row: Row) -> float:
     """Draw the step's controller, with what it compares and what it does."""
-    width = picture.width
-    narrow = width < NARROW
-    acts = row["event"] == data["focus"] and _is_current(row)
-    h = 150.0 if narrow else 114.0
-    edge = "alarm" if row["stopped"] else "ink" if acts else "edge"
-    body = draw_rect(
-        0,
-        0,
-        width,
-        h,
-        radius=6,
-        fill="paper",
-        stroke=edge,
-        width=3 if row["stopped"] else 2 if acts else 1.5,
-    )
-    body += draw_rect(0, 0, width, 30, radius=6, fill="controllers" if acts else "tint-controllers")
-    ink = "on-controllers" if acts else "ink"
-    body += draw_text(
-        16,
-        20,
-        clip_text(_get_controller_name(row), width * 0.6, 14, True),
-        size=14,
-        bold=True,
-        fill=ink,
-    )
-    queue = _describe_queue(data["queues"].get(row["name"], ()), row["stopped"])
-    room = width - 48 - measure_text(_get_controller_name(row), 14, True)
-    if room > 80:
-        body += draw_text(
-            width - 14, 20, clip_text(queue, room, 12), size=12, anchor="end", fill=ink
-        )
-    subject = f"Earlier: {row['key']}" if row.get("is_old") else row["key"]
-    body += draw_text(16, 50, clip_text(subject, width - 32, 13), size=13, fill="muted")
-    body += _draw_comparison(row, width, narrow)
+    width, is_narrow = picture.width, picture.width < STACK_BELOW
+    acts = row["event"] == data["focus"] and not (row["stopped"] or row.get("is_old"))
+    keys = data["queues"].get(row["name"], ())
+    queue = f"next: {keys[0].rpartition('/')[2]}" if len(keys) == 1 else f"queue: {len(keys)} keys"
+    subject = row["key"].removeprefix("default/")
+    lines = [subject, "stopped" if row["stopped"] else queue if keys else "queue empty"]
+    h, left = (170, 12.0) if is_narrow else (76, width * 0.33)
+    body = diagram.draw_component(width, h, "", "controllers", active=acts, stopped=row["stopped"])
+    ink = "deep-alarm" if row["stopped"] else "deep-controllers" if acts else "ink"
+    room = width - 24 if is_narrow else left - 24
+    body += draw_label(12, 24, row["label"], room, size=14, bold=True, fill=ink)
+    for number, line in enumerate(lines):
+        body += draw_label(12, 44 + 18 * number, line, room, fill="muted")
+    body += _draw_comparison(row, left, 112 if is_narrow else 54, width, ink)
     length = data["queue_lengths"].get(row["name"])
-    picture.put(
-        f"loop/{row['name']}",
-        0,
-        top,
-        width,
-        h,
-        body,
-        kind="loop",
-        name=row["name"],
-        ring=acts,
-        state="stopped" if row["stopped"] else "working" if row["act"] else "ready",
-        actor="controllers" if acts else "",
-        event=row["event"],
-        facts=(*row["facts"], *([length] if length else [])),
-        stands_for=("controller-manager", f"operator/{row['name']}"),
-        label=_describe_reconciliation(row),
+    facts = (*row["facts"], *([length] if length else []))
+    names = ("controller-manager", f"operator/{row['name']}")
+    actor = "controllers" * acts
+    return _add_controller(
+        picture, row, CARD_TOP, h, body, facts=facts, stands_for=names, actor=actor
     )
 
 
-def _draw_comparison(row: dict[str, Any], width: float, narrow: bool) -> str:
+def _draw_comparison(row: Row, x: float, y: float, width: float, ink: str) -> str:
     """Draw a comparison such as `3 − 2 = create 1`, with a caption above each value."""
-    act = mark_age(row, row["does"]) if row["does"] else "nothing to do"
-    numbers = bool(row["sum"])
-    sign = "=" if numbers else "→"
-    desired, current = row["captions"]
-    current_text = row["current"]
-    is_update = row["does"].startswith("update")
-    if row["name"] in COMPARISON_CAPTIONS and is_update and current_text == row["desired"]:
-        current_text = f"{current_text}, outdated"
-    parts = [(desired, row["desired"]), ("−" if numbers else "·", ""), (current, current_text)]
+    desired, current = row["desired"] or "none", row["current"] or "none"
+    if (
+        row["name"] in COMPARISON_CAPTIONS
+        and row["does"].startswith("update")
+        and current == desired
+    ):
+        current += ", outdated"
+    body, size, room = "", 20 if row["sum"] else 14, (width - x) * 0.36
+    terms = zip(row["captions"], (desired, current), "−=" if row["sum"] else " →", strict=True)
+    for caption, value, sign in terms if row["desired"] or row["current"] else ():
+        body += draw_label(x, y - 24, caption, 170, fill="muted")
+        body += draw_label(x, y, value, room, size=size, bold=True)
+        x += max(min(measure_text(value, size, True), room), measure_text(caption, 13)) + 8
+        body += draw_label(x, y, sign, 24, size=size, fill="muted")
+        x += 26 if sign.strip() else 8
+    if width < STACK_BELOW:
+        x, y = 12, y + 44
     # The action is hidden while the watch event is still traveling.
-    parts += [(sign, "")] if not narrow and row["act"] is not None else []
-    if not row["desired"] and not row["current"]:
-        parts = []
-    size = 18.0 if width >= TIGHT or numbers else 14.0
-    out, x, y = "", 16.0, 98.0
-    max_width = (width - 90) / 2 if narrow else (width - 120) / 3
-    for label, value in parts:
-        if not value:
-            if label in ("−", "=", "→", "·"):
-                out += draw_text(x, y, label, size=size, fill="muted")
-                x += measure_text(label, size) + 14
-                continue
-            value = "none"
-        shown = clip_text(value, max_width, size, True)
-        out += draw_text(x, y - size - 6, label, size=12, fill="muted")
-        out += draw_text(x, y, shown, size=size, bold=True)
-        x += max(measure_text(shown, size, True), measure_text(label, 12)) + 14
-    if row["act"] is None:
-        return out
-    if narrow and parts:
-        x, y = 16.0 + measure_text(sign, size) + 12, 132.0
-        out += draw_text(16, y, sign, size=size, fill="muted")
-    shown = clip_text(act, width - x - 34, size, True)
-    w = measure_text(shown, size, True) + 20
-    is_acting = bool(row["act"]) and _is_current(row)
-    out += draw_rect(
-        x,
-        y - size - 5,
-        w,
-        size + 16,
-        radius=6,
-        fill="controllers" if is_acting else "soft",
-        stroke="ink" if is_acting else "rule",
-        width=1.5,
-    )
-    return out + draw_text(
-        x + 10, y, shown, size=size, bold=True, fill="on-controllers" if is_acting else "muted"
-    )
+    if row["act"] is not None:
+        action = mark_age(row, row["does"]) if row["does"] else "nothing to do"
+        if measure_text(action, 14, True) > width - x - 12:
+            return body + diagram.draw_paragraph(x, y - 24, action, width - x - 12, fill=ink)[0]
+        body += draw_label(x, y, action, width - x - 12, size=size, bold=True, fill=ink)
+    return body
 
 
-def _is_current(row: Mapping[str, object]) -> bool:
-    return not (row["stopped"] or row.get("is_old"))
+def _draw_messages(picture: Picture, data: Row, key: str) -> None:
+    """Draw the watch event that woke the controller, and its requests, counting those alike."""
+    groups: dict[tuple[int, str], list[Row]] = {}
+    for beat, messages in enumerate(() if data.get("still") else data["sends"], 1):
+        for message in messages:
+            groups.setdefault((beat, message["text"]), []).append(message)
+    x = 24.0
+    picture.add("link", 0, 0, diagram.draw_link([(x, API_HEIGHT), (x, CARD_TOP)]), layer=LINES)
+    for beat, ((_, text), messages) in enumerate(groups.items(), 1):
+        first, count = messages[0], compute("count", *(one["sender"] for one in messages))
+        is_watch = first.get("watch", False)
+        words = f"{text} × {len(messages)}" if len(messages) > 1 else text
+        words = f"watch: {words}" if is_watch else words
+        w, order = measure_text(words, 12) + 8, 1 if is_watch else -1
+        if x + w + 8 > picture.width:
+            break
+        source, target = ("api", key)[::order]
+        diagram.add_arrow(
+            picture,
+            source,
+            target,
+            [(x, API_HEIGHT), (x, CARD_TOP)][::order],
+            sender=first["sender"],
+            receiver=first["receiver"],
+            tone="api" if is_watch else "controllers",
+            words=words,
+            at=(x + 8 + w / 2, (API_HEIGHT + CARD_TOP) / 2),
+            room=w + 1,
+            facts=(count,),
+            dashed=is_watch,
+            beat=beat,
+            event=first["event"],
+        )
+        x = max(x + w + 24, picture.width * 0.33)
 
 
 def mark_age(row: Mapping[str, object], action: str) -> str:
@@ -211,142 +163,70 @@ def mark_age(row: Mapping[str, object], action: str) -> str:
     return f"earlier: {action}" if row.get("is_old") else action
 
 
-def _get_controller_name(row: dict[str, Any]) -> str:
-    return str(row["label"])
+def _draw_row(picture: Picture, row: Row, top: float) -> float:
+    """Draw a controller's last object and its action, and return the bottom edge."""
+    width, is_narrow = picture.width, picture.width < STACK_BELOW
+    h, action = 46 if is_narrow else PITCH - 4, mark_age(row, row["does"] or "nothing to do")
+    body = draw_card(0, 0, width, h, failed=row["stopped"])
+    body += draw_label(12, 18, row["label"], width * (0.9 if is_narrow else 0.31), bold=True)
+    if not is_narrow:
+        subject = row["key"].removeprefix("default/")
+        body += draw_label(width * 0.33, 18, subject, width * 0.28, fill="muted")
+    x, y = (12.0, 36) if is_narrow else (width * 0.62, 18)
+    body += draw_label(x, y, action, width - x - 10, fill="muted")
+    return _add_controller(picture, row, top, h, body, facts=tuple(row["facts"]))
 
 
-def _describe_reconciliation(row: dict[str, Any]) -> str:
-    caption = f"{row['label']}: {row['key']}"
-    if row["desired"] or row["current"]:
-        desired, current = row["captions"]
-        caption += f", {desired} {row['desired'] or 'none'}, {current} {row['current'] or 'none'}"
-    return f"{caption}, {mark_age(row, row['act'] or 'nothing to do')}"
-
-
-def _describe_queue(keys: Any, is_stopped: bool) -> str:
-    """Summarize a work queue in a few words."""
-    if is_stopped:
-        return "stopped"
-    if not keys:
-        return "queue empty"
-    return f"next: {keys[0].rpartition('/')[2]}" if len(keys) == 1 else f"queue: {len(keys)} keys"
-
-
-def _draw_row(picture: Picture, row: dict[str, Any], top: float, second: float) -> None:
-    """Draw a controller's last object, starting at the x position `second`, and its action."""
-    width = picture.width
-    narrow = width < NARROW
-    h = ROW + (12 if narrow else -4)
-    body = draw_rect(
-        0,
-        0,
-        width,
-        h,
-        radius=6,
-        fill="paper" if row["stopped"] else "tint-controllers",
-        stroke="deep-controllers",
-        width=1,
-        dash="4 3" if row["stopped"] else "",
-    )
-    mark = draw_cross(14, 13, 4) if row["stopped"] else draw_disc(14, 13, "controllers", 4)
-    first = width - 34 if narrow else second
-    body += mark + draw_text(
-        26, 17, clip_text(row["label"], first - 30, 13, True), size=13, bold=True
-    )
-    does = row["does"] or "nothing to do"
-    if row["sum"] and row["act"]:
-        does = f"{row['sum'].rpartition(' = ')[0]}: {does}"
-    does = mark_age(row, does)
-    if narrow:
-        body += draw_text(26, 34, clip_text(does, width - 34, 12), size=12)
-    else:
-        body += draw_text(
-            first, 17, clip_text(row["key"], width * 0.62 - first - 12, 13), size=13, fill="muted"
-        )
-        left = width * 0.62
-        body += draw_text(left, 17, clip_text(does, width - left - 10, 13), size=13)
-    picture.put(
-        f"loop/{row['name']}",
-        0,
-        top,
-        width,
-        h,
-        body,
-        kind="loop",
-        name=row["name"],
-        state="stopped" if row["stopped"] else "ready",
-        event=row["event"],
-        facts=tuple(row["facts"]),
-        label=_describe_reconciliation(row),
-    )
-
-
-def describe_outage(data: dict[str, Any]) -> str:
+def describe_outage(data: Row) -> str:
     """Say why no built-in controller runs."""
     state = "has lost its leader Lease" if data.get("leaderless") else "is stopped"
     return f"The controller manager {state}"
 
 
-def _draw_manager_status(picture: Picture, data: dict[str, Any], top: float) -> None:
-    caption = f"and {data['idle']} other controllers"
-    if data["stopped"]:
-        caption = f"{describe_outage(data)}, so its controllers do not run."
-    body = draw_cross(8, 12, 4) if data["stopped"] else ""
-    bold, x = data["stopped"], 20 if data["stopped"] else 0
-    caption = clip_text(caption, picture.width - x, 13, bold)
-    body += draw_text(x, 17, caption, size=13, bold=bold, fill="ink" if bold else "muted")
+def _draw_manager_status(picture: Picture, data: Row, hidden: int, top: float) -> None:
+    width, is_stopped = picture.width, data["stopped"]
+    caption = f"{describe_outage(data)}." if is_stopped else f"and {hidden} other controllers"
+    body = diagram.draw_verdict(16, 9, passed=False) if is_stopped else ""
+    x, ink = (30, "deep-alarm") if is_stopped else (12, "muted")
     picture.put(
         "manager",
         0,
         top,
-        picture.width,
-        22,
-        body,
+        width,
+        18,
+        body + draw_label(x, 14, caption, width - x, bold=is_stopped, fill=ink),
         kind="component",
         name="controller-manager",
-        state="stopped" if data["stopped"] else "ready",
-        actor="controllers",
+        state="stopped" if is_stopped else "ready",
         # The list of controllers is fixed, so this number does not come from an event.
-        facts=(count_rest(constant(len(ACTORS)), len(ACTORS) - data["idle"]),),
+        facts=(count_rest(constant(len(ACTORS)), len(ACTORS) - hidden),),
         label=caption,
     )
 
 
-def _draw_mismatches(picture: Picture, data: dict[str, Any], top: float) -> None:
-    """List the objects whose pod count differs from their desired replicas."""
-    rows, width = data["gaps"], picture.width
-    if not rows:
-        return
-    head = "Replica mismatches (counted by this view)"
-    head = clip_text(head, width, 13, True)
-    picture.put("gaps", 0, top, width, 20, draw_text(0, 15, head, size=13, bold=True))
-    top += 24
+def _draw_mismatches(picture: Picture, rows: list[Row], top: float) -> float:
+    """List the objects whose pod count differs from their replicas, and return the bottom edge."""
+    width = picture.width
     for row in rows[:MAX_MISMATCHES]:
         caption = f"{row['kind']} {row['name'].removeprefix('default/')}: "
         caption += f"desired {row['desired']}, current {row['current']}"
         caption += f"; the last attempt was rejected: {row['refused']}" if row["refused"] else ""
-        body, h = diagram.draw_paragraph(
-            32, 17, caption, width - 36, max_lines=5 if width < NARROW else 2
-        )
-        body += diagram.draw_heptagon(14, 14, row["kind"], r=13, tone=row["tone"], style="outline")
-        h = max(h + 4, 26)
-        picture.put(
-            f"gap/{row['kind']}/{row['name']}",
-            0,
-            top,
-            width,
-            h,
-            body,
-            kind=row["kind"],
-            name=row["name"],
-            state="working",
-            facts=tuple(row["facts"]),
-            label=caption,
-        )
-        top += h + 1
+        lines, ink = 5 if width < STACK_BELOW else 2, "deep-alarm" if row["refused"] else "ink"
+        body, h = diagram.draw_paragraph(32, 16, caption, width - 36, max_lines=lines, fill=ink)
+        icon = diagram.draw_heptagon(19, 12, r=8, tone=row["tone"], style="outline")
+        body += diagram.draw_verdict(19, 12, passed=False) if row["refused"] else icon
+        named: Row = {
+            "kind": row["kind"],
+            "name": row["name"],
+            "state": "working",
+            "label": caption,
+        }
+        key, facts = f"gap/{row['kind']}/{row['name']}", tuple(row["facts"])
+        picture.put(key, 0, top, width, h + 6, body, facts=facts, **named)
+        top += h + 8
     if len(rows) > MAX_MISMATCHES:
-        body = draw_text(0, 14, f"and {len(rows) - MAX_MISMATCHES} more", size=12, fill="muted")
+        body = diagram.draw_heading(32, 13, f"and {len(rows) - MAX_MISMATCHES} more", width)
         total = compute("count", *(cite_name(row["kind"], row["name"]) for row in rows))
-        picture.put(
-            "gaps/more", 0, top, width, 18, body, facts=(count_rest(total, MAX_MISMATCHES),)
-        )
+        picture.add("gaps/more", 0, top, body, facts=(count_rest(total, MAX_MISMATCHES),))
+        top += 22
+    return top

@@ -18,6 +18,7 @@ from kubelab.views.core.evidence import Fact
 from kubelab.views.core.fonts import clip_text, measure_text, wrap_text
 from kubelab.views.core.palette import SHADED
 from kubelab.views.core.picture import (
+    HEIGHT,
     LABELS,
     LINES,
     MIN_FONT_SIZE,
@@ -96,6 +97,16 @@ def draw_paragraph(
         for row, line in enumerate(lines)
     )
     return markup, len(lines) * step
+
+
+def draw_empty_picture(hint: str, width: float) -> Picture:
+    """Draw the picture of a view that has nothing to show, which says what it needs."""
+    picture = Picture(HEIGHT, width=width)
+    body, _ = draw_paragraph(
+        0, 0, hint, width - 32, max_lines=6, size=14, fill="muted", anchor="middle"
+    )
+    picture.add("hint", width / 2, HEIGHT / 2 - 10, body)
+    return picture
 
 
 def draw_heading(x: float, y: float, words: str, room: float, *, anchor: str = "start") -> str:

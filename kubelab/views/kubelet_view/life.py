@@ -80,6 +80,10 @@ class PodLifecycle:
         self.waits = ""
         self.wait_facts: list[Fact] = []
         self.failing = False
+        # Why the kubelet refused the pod, or why it stops it.
+        self.rejection = self.ending = ""
+        self.grace_facts: list[Fact] = []
+        self.pulled: dict[str, None] = {}
         self.is_restored = False
         self.station = ""
         # Maps each completed stage to the event that completed it, or to 0 if that is unknown.
@@ -107,7 +111,7 @@ class PodLifecycle:
         completed = STAGES.index(self.station) + (self.station in ("start", "ready"))
         self.done = dict.fromkeys(STAGES[:completed], 0)
         if pod["metadata"].get("deletionTimestamp"):
-            self.station, self.waits = "stopping", ""
+            self.station, self.waits, self.ending = "stopping", "", "it was deleted"
 
     def _restore_container(self, status: Obj, restarts: Fact) -> None:
         row, state = self._get_container(status["name"]), status.get("state") or {}
@@ -137,6 +141,8 @@ class PodLifecycle:
             self.node = event.target.partition("/")[2]
             self._complete_stage("bound", event)
             self.station = "secrets, volumes"
+            if get(detail, "status", "phase") == "Failed":
+                self.rejection = str(detail.get("event", ""))
         if verb in CALLS:
             self._call(event, verb)
         elif verb == "cri_answered" and detail.get("call") in COMPLETED_STAGES:
@@ -159,8 +165,10 @@ class PodLifecycle:
                 self._get_container(str(detail["container"])), "CrashLoopBackOff", event
             )
         if detail.get("ends"):
-            self.station, self.waits = "stopping", ""
+            self.station, self.waits, self.ending = "stopping", "", str(detail["ends"])
+            self.grace_facts = cite_fields(event, "grace_seconds")
         if detail.get("type") == "DELETED":
+            self.ending = self.ending or "it was deleted"
             self._complete_stage("gone", event)
         if detail.get("status"):
             self._record_status(event)
@@ -249,7 +257,9 @@ class PodLifecycle:
             return
         self._complete_stage(COMPLETED_STAGES[detail["call"]], event)
         self.address = str(detail.get("ip") or self.address)
-        if detail["call"] == "start_container":
+        if detail["call"] == "pull_image":
+            self.pulled[str(detail.get("image"))] = None
+        elif detail["call"] == "start_container":
             for row in self.containers.values():
                 if row["state"] == "working":
                     row["state"], row["word"] = "ready", "running"

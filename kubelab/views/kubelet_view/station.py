@@ -11,18 +11,20 @@ from __future__ import annotations
 from typing import TYPE_CHECKING, Any
 
 from kubelab.api.clusterlike import ClusterLike
+from kubelab.api.objects import key_of
 from kubelab.node.runtime.cri.runtimes import RUNTIME_CLASSES
-from kubelab.views.core.arguments import Misuse
+from kubelab.views.core.arguments import Misuse, parse_pod_name
 from kubelab.views.core.causes import format_elapsed
 from kubelab.views.core.controls.control import Control, make_choice
 from kubelab.views.core.cursor import Cursor
-from kubelab.views.kubelet_view.strip import is_restored
+from kubelab.views.kubelet_view.strip import CHOICE_WIDTH, is_restored
 from kubelab.views.sweeps import make_what_if_view
 
 if TYPE_CHECKING:
     from kubelab.views.core.view import View
 
 RUNTIMES = ("containerd", "cri-o", "docker", "rkt")
+MAX_CHOICES = 60
 
 STAGE_DESCRIPTIONS = {
     "bound": "the scheduler has bound the pod to this node, and the kubelet has been notified",
@@ -41,7 +43,7 @@ CALLS = {
     "sandbox, address": ("run_pod_sandbox",),
     "pull": ("pull_image",),
     "create": ("create_container",),
-    "start": ("start_container",),
+    "start": ("create_container", "start_container"),
     "stopping": ("stop_container", "stop_pod_sandbox"),
     "gone": ("remove_pod_sandbox",),
 }
@@ -69,6 +71,9 @@ def describe_selection(
             if call["call"] in CALLS.get(name, ()):
                 caption = f"{call['title']} {call['subject']}".strip()
                 out.append([format_time(call["event"]), f"{caption}: {', '.join(call['steps'])}"])
+        for container in data["containers"] if name in ("create", "start", "ready") else ():
+            out.append(["container", container["name"]])
+            out += describe_selection(cluster, cursor, data, "container", container["name"])
         return out
     if kind == "call":
         calls = [row for row in data["calls"] if row["call"] == name]
@@ -94,10 +99,21 @@ def _describe_probe(cluster: ClusterLike, tick: dict[str, Any]) -> str:
 
 
 def list_inputs(view: View, data: dict[str, Any]) -> list[Control]:
-    """Return the "All pods" button and the choice of runtime."""
-    if not view.options.get("pod"):
+    """Return the choice of pod and the link to the runtime's calls, and two rarer controls."""
+    if not data["pod"]:
         return []
-    controls = [Control("all", "All pods")]
+    controls = [Control("all", "Follow the most interesting pod")] if view.options["pod"] else []
+    if not data["exists"] and not data["node"]:
+        return controls
+    pods = map(key_of, view.cluster.at(event=view.cursor.event).list("Pod"))
+    keys = sorted(pods, key=lambda key: key.startswith("kube-system/"))[:MAX_CHOICES]
+    choices = [key.removeprefix("default/") for key in dict.fromkeys([*keys, data["pod"]])]
+    chosen, place = data["pod"].removeprefix("default/"), ("card", 54, 11)
+    controls.append(
+        Control("pod", "Pod", "choice", chosen, options=choices, width=CHOICE_WIDTH, at=place)
+    )
+    label = "Show the stages" if data["shows_calls"] else "Show its calls"
+    controls.append(Control("calls", label, style="link", width=130, at=("runtime", 4, 56)))
     if data["node"] and data["flavour"] and not is_restored(data):
         names = dict.fromkeys([data["flavour"], *RUNTIMES])
         controls.append(make_choice("runtime", "Replay with runtime", *names))
@@ -105,9 +121,11 @@ def list_inputs(view: View, data: dict[str, Any]) -> list[Control]:
 
 
 def handle_input(view: View, name: str, value: str) -> View:
-    """Return to the list of pods, or replay the pod's startup with another runtime."""
-    if name == "all":
-        return view.change(pod=None)
+    """Choose a pod, show the calls, or replay the pod's startup with another runtime."""
+    if name in ("all", "pod"):
+        return view.change(pod=parse_pod_name(value, None) if name == "pod" else None)
+    if name == "calls":
+        return view.change(calls=not view.options.get("calls"))
     if name != "runtime" or value not in RUNTIME_CLASSES:
         raise Misuse(f"the kubelet view has no input {name!r} that accepts {value!r}")
     data = view.frame

@@ -1,72 +1,37 @@
-"""Draw the stages of a pod's lifecycle and the messages that the kubelet sends and receives.
-
-The pod appears above its current stage. If it is blocked, the reason appears below that stage. The
-rest of the picture shows the API server, the container runtime, the kubelet, and the containers
-with their probes.
-"""
+"""Draw a pod's card, the kubelet between the API server and the runtime, and its tasks."""
 
 from __future__ import annotations
 
-from itertools import groupby
+from itertools import chain
 from typing import Any
 
 from kubelab.views.core import diagram
 from kubelab.views.core.arguments import format_missing_pod
-from kubelab.views.core.evidence import compute, count_rest
-from kubelab.views.core.fonts import clip_text, measure_text, shorten_name, wrap_text
-from kubelab.views.core.messages import Message, add_messages
-from kubelab.views.core.picture import (
-    GROUND,
-    HEIGHT,
-    ROW_HEIGHT,
-    STACK_BELOW,
-    Picture,
-    draw_path,
-    draw_rect,
-    draw_text,
-    translate_markup,
-)
-from kubelab.views.core.shapes import draw_chip, draw_cross, draw_pod, measure_chip
-from kubelab.views.kubelet_view.life import to_cri_name
+from kubelab.views.core.diagram import draw_card, draw_label, draw_paragraph, draw_verdict, get_port
+from kubelab.views.core.evidence import constant
+from kubelab.views.core.fonts import measure_text, wrap_text
+from kubelab.views.core.picture import GROUND, HEIGHT, LINES, STACK_BELOW, Picture, translate_markup
+from kubelab.views.core.shapes import draw_pod, get_pod_symbol
+from kubelab.views.kubelet_view.tasks import is_failing
 
-NARROW, TIGHT = STACK_BELOW, 1000
-# The vertical room for an arrow, and the maximum numbers of containers and CRI calls.
-GAP, MAX_CONTAINERS, MAX_CALLS = 54.0, 6, 4
-MAX_HEIGHT = HEIGHT - ROW_HEIGHT
-# The pod's symbol for each state of its current stage.
-POD_SYMBOLS = {"ready": "working", "working": "working", "waiting": "waiting", "failed": "failed"}
-RESTORED = "The stages that are marked as earlier come from the pod's stored status."
+Frame = dict[str, Any]
+
+CHOICE_WIDTH = 270
+# The width of the components' column, the gap next to it, and the width of the tasks' titles.
+COLUMN, GUTTER, TITLE_WIDTH = 196, 24, 150
+COLUMN_HEIGHT, LINE_HEIGHT, MAX_TICKS = 272, 17, 6
+RUNTIME_TASKS = ("sandbox, address", "pull", "create", "start")
 
 
-def is_restored(data: dict[str, Any]) -> bool:
+def is_restored(data: Frame) -> bool:
     """Check whether the pod reached its node before the events that the view can show."""
     return bool(data["node"]) and not data["stations"][0]["event"]
 
 
-def draw(data: dict[str, Any], width: float) -> Picture:
-    picture = Picture(height=0, width=width)
-    if not data["node"]:
-        for at, line in enumerate(wrap_text(explain_missing_pod(data), width, 15)):
-            picture.put(f"hint/{at}", 0, 22 * at, width, 22, draw_text(0, 18, line, size=15))
-        return picture
-    top = _draw_stages(picture, data) + 4
-    top = _draw_components(picture, data, top)
-    if width >= NARROW and len(data["containers"]) <= 2:
-        split = width * 0.56
-        _draw_containers(picture, data, top, split)
-        _draw_calls(picture, data, split + 16, top + 40)
-    else:
-        _draw_calls(picture, data, 0, _draw_containers(picture, data, top, width) + 8)
-    if data["sends"] and not data.get("still"):
-        add_messages(picture, [[Message(**row) for row in beat] for beat in data["sends"]])
-        picture.shapes["send"] = None
-    return picture
-
-
-def explain_missing_pod(data: dict[str, Any]) -> str:
+def explain_missing_pod(data: Frame) -> str:
     """Explain why there is nothing to show for a pod, and what to do next."""
     if not data["exists"]:
-        remedy = "Apply it unless a controller will create it, or choose All pods"
+        remedy = "Apply it unless a controller will create it"
         return format_missing_pod(data["pod"], data["alike"], remedy)
     if data["bound"]:
         return f"Pod {data['pod']} is bound to {data['bound']}, whose kubelet has not seen it yet."
@@ -77,323 +42,211 @@ def explain_missing_pod(data: dict[str, Any]) -> str:
     return f"Pod {data['pod']} is not bound to a node yet. {data.get('obstacle', 'Press Step.')}"
 
 
-def _draw_stages(picture: Picture, data: dict[str, Any]) -> float:
-    """Draw the row of stages with the pod above its current one, and return the bottom edge."""
-    rows, width = data["stations"], picture.width
-    narrow = width < NARROW
-    gap = 4.0 if narrow else 8.0
-    w = (width - gap * (len(rows) - 1)) / len(rows)
-    h = 16.0 if narrow else 38.0
-    at = next((n for n, row in enumerate(rows) if row["name"] == data["station"]), 0)
-    for number, row in enumerate(rows):
-        is_current, failed = number == at, row["state"] == "failed"
-        body = draw_rect(
-            0,
-            0,
-            w,
+def draw(data: Frame, width: float) -> Picture:
+    if not data["pod"]:
+        return diagram.draw_empty_picture("There are no pods yet. Add an app first.", width)
+    if not data["exists"] and not data["node"]:
+        return diagram.draw_empty_picture(explain_missing_pod(data), width)
+    picture, is_narrow = Picture(HEIGHT, width=width), width < STACK_BELOW
+    top = _draw_pod_card(picture, data) + 10
+    _draw_components(picture, data, top, width if is_narrow else COLUMN)
+    left, top = (0, top + COLUMN_HEIGHT + 10) if is_narrow else (COLUMN + GUTTER, top)
+    (_draw_calls if data["shows_calls"] else _draw_tasks)(picture, data, left, top)
+    _draw_connections(picture, data)
+    return picture
+
+
+def _draw_pod_card(picture: Picture, data: Frame) -> float:
+    """Draw the pod and its status, with room for the choice of pod. Return the bottom edge."""
+    width, (state, word) = picture.width, data["stored"]
+    x, y, h = (12, 60, 104) if width < STACK_BELOW else (CHOICE_WIDTH + 74, 29, 48)
+    has_failed = bool(data["outage"]) or state == "failed"
+    body = draw_card(0, 0, width, h)
+    if has_failed:
+        body, x = body + draw_verdict(x + 6, y - 5, passed=False), x + 22
+    if data["outage"]:
+        room = width - x - 12
+        y -= 8 * (measure_text(data["outage"], 13) > room)
+        body += draw_paragraph(x, y, data["outage"], room, max_lines=h // 24, fill="deep-alarm")[0]
+    else:
+        notes = {"ready": " and Ready", "working": ", not Ready"}
+        status = word + notes.get(state, "") * (word == "Running")
+        ink = "deep-alarm" if has_failed else "ink"
+        body += draw_label(x, y, status, width - x - 12, size=14, bold=True, fill=ink)
+    picture.put("card", 0, 0, width, h, body, layer=GROUND)
+    symbol = data["real_state"] or get_pod_symbol(state, word)
+    body = translate_markup(18, 18, draw_pod(symbol, 17, data["tone"]))
+    named: Frame = {"kind": "Pod", "name": data["pod"], "label": f"Pod {data['pod']}, {word}"}
+    picture.put("pod", 10, 7, 36, 36, body, state=symbol, **named)
+    return h
+
+
+def _find_current_task(data: Frame) -> str:
+    """Return the name of the task that the kubelet is busy with or stuck on, if it is running."""
+    names = [task["name"] for task in data["tasks"] if task["state"] in ("working", "failed")]
+    return names[-1] if names and f"kubelet/{data['node']}" not in data["stopped"] else ""
+
+
+def _draw_components(picture: Picture, data: Frame, top: float, w: float) -> None:
+    """Draw the API server above the node, which contains the kubelet and the runtime."""
+    node = data["node"] or data["bound"]
+    is_off = f"kernel/{node}" in data["stopped"]
+    status = "is off" if is_off else ""
+    body = diagram.draw_node_frame(w, 200, node or "No node yet", status=status, failed=is_off)
+    named: Frame = {"kind": "Node", "name": node, "label": f"Node {node} {status}"} if node else {}
+    picture.put("node", 0, top + 72, w, 200, body, layer=GROUND, **named)
+    actors = {message["source"] for beat in data["sends"] for message in beat}
+    if not actors and (task := _find_current_task(data)):
+        actors = {"kubelet", "runtime"} if task in RUNTIME_TASKS else {"kubelet"}
+    kubelet, runtime = data.get("stand_in", "kubelet"), data["flavour"] or "runtime"
+    for key, title, role, component, x, y, h in (
+        ("api", "API server", "", data["server"], 0, 0, 34),
+        ("kubelet", kubelet, "manages the pod", f"kubelet/{node}", 10, 102, 46),
+        ("runtime", runtime, "runs its containers", f"runtime/{node}", 10, 186, 50),
+    ):
+        is_stopped = component in data["stopped"]
+        body = diagram.draw_component(
+            w - 2 * x,
             h,
-            radius=6,
-            fill="soft" if row["state"] == "ready" else "paper",
-            stroke="alarm"
-            if failed
-            else "ink"
-            if is_current
-            else "edge"
-            if row["event"] or row["state"] == "ready"
-            else "rule",
-            width=3 if failed or is_current else 1,
-            dash="" if row["state"] == "ready" or is_current else "4 3",
+            f"{title} is stopped" if is_stopped and not role else title,
+            "kubelet" if role else "api",
+            lines=["stopped" if is_stopped else role] if role else (),
+            active=key in actors,
+            stopped=is_stopped,
         )
-        if not narrow:
-            body += _draw_stage_name(row, w, is_current)
         picture.put(
-            f"station/{row['name']}",
-            (w + gap) * number,
-            38,
+            key,
+            x,
+            top + y,
+            w - 2 * x,
+            h,
+            body,
+            stands_for=(component if role else "apiserver-*",),
+            kind="component",
+            name=component if node or not role else "",
+            state="stopped" if is_stopped else "",
+            label=f"{title} on {node}" if role else title,
+        )
+
+
+def _draw_tasks(picture: Picture, data: Frame, left: float, top: float) -> None:
+    """Draw a row for each task. A long result gets a second line, as long as there is room."""
+    w, is_narrow, tasks = picture.width - left, picture.width < STACK_BELOW, data["tasks"]
+    if not data["node"]:
+        text = explain_missing_pod(data).replace(f"od {data['pod']}", "od", 1)
+        text = text.replace("Pod is", "The pod is").replace("has pod", "has the pod")
+        tasks = [tasks[0] | {"text": text, "facts": [constant(text)]}, *tasks[1:]]
+    x = 34 if is_narrow else TITLE_WIDTH + 22
+    is_busy = bool(_find_current_task(data))
+    lines = {task["name"]: 1 for task in tasks}
+    for task in sorted(tasks, key=lambda task: task["state"] != "failed"):
+        spare = 3 if is_narrow else len(tasks) + 3 - sum(lines.values())
+        lines[task["name"]] += min(max(len(wrap_text(task["text"], w - x - 10, 13)) - 1, 0), spare)
+    extra = LINE_HEIGHT * (sum(lines.values()) - len(tasks))
+    pitch = 32 if is_narrow else (COLUMN_HEIGHT + 4 - extra) / len(tasks)
+    for number, task in enumerate(tasks, 1):
+        state, count = task["state"], lines[task["name"]]
+        drop = LINE_HEIGHT * (is_narrow and bool(task["text"]))
+        h, y = pitch - 4 + LINE_HEIGHT * (count - 1) + drop, pitch / 2 + 2.5
+        tone = "alarm" if state == "failed" else "kubelet" if state == "working" and is_busy else ""
+        has_begun = state not in ("ahead", "quiet")
+        ink = f"deep-{tone}" if tone else "ink" if has_begun else "muted"
+        body = draw_card(0, 0, w, h, tone=tone, active=bool(tone), failed=state == "failed")
+        body += draw_label(12, y, str(number), 12, fill="muted")
+        body += draw_label(28, y, task["title"], TITLE_WIDTH - 30, bold=has_begun, fill=ink)
+        if state in ("ready", "failed"):
+            body += draw_verdict(x - 14, y + drop - 4.5, passed=state == "ready", r=7)
+        ink = "deep-alarm" if state == "failed" else "ink" if has_begun else "muted"
+        body += draw_paragraph(x, y + drop, task["text"], w - x - 10, max_lines=count, fill=ink)[0]
+        if task["name"] == "ready" and has_begun:
+            body += _draw_probe_results(data, x + measure_text(task["text"], 13), w, y + drop)
+        picture.put(
+            f"station/{task['name']}",
+            left,
+            top,
             w,
             h,
             body,
             kind="station",
-            name=row["name"],
-            state=row["state"],
-            actor="kubelet" if is_current else "",
-            ring=is_current,
-            event=row["event"] or None,
-            label=f"{row['name']}: {row['note'] or row['state']}",
+            name=task["name"],
+            state=state,
+            label=f"{task['title']}: {task['text'] or 'nothing yet'}",
+            facts=(*task["facts"], constant(number)),
+            stands_for=tuple(row["name"] for row in data["containers"]),
         )
-    x = (w + gap) * at + w / 2
-    state = data["real_state"] or _choose_symbol(data, rows[at]["state"])
-    picture.put(
-        "pod",
-        x - 16,
-        4,
-        32,
-        32,
-        translate_markup(16, 16, draw_pod(state, 15, data["tone"])),
-        f"pod-{state}",
-        kind="Pod",
-        name=data["pod"],
-        state=state,
-        glides=True,
-        label=f"Pod {data['pod']}",
-    )
-    _draw_pod_summary(picture, data, x)
-    top = 38 + h
-    caption = ([data["station"]] if narrow else []) + [data["waits"]] * bool(data["waits"])
-    if data["outage"]:
-        caption = [data["outage"]]
-    elif is_restored(data) and not data["waits"]:
-        caption.append(RESTORED)
-    lines = wrap_text(": ".join(caption), width - 24, 12, True)
-    limit = 8 if narrow else 2
-    if len(lines) > limit:
-        lines[limit - 1 :] = [clip_text(" ".join(lines[limit - 1 :]), width - 24, 12, True)]
-    # Start the reason below its stage, or further left if it would not fit.
-    longest = max((measure_text(line, 12, True) for line in lines), default=0) + 24
-    x = max(min((w + gap) * at, width - longest), 0)
-    for number, line in enumerate(lines):
-        mark = draw_cross(8, 13, 4) if data["waits"] and not number else ""
-        body = mark + draw_text(20 if data["waits"] else 0, 17, line, size=12, bold=True)
-        picture.put(f"waits/{number}", x, top, width - x, 20, body, facts=tuple(data["wait_facts"]))
-        top += 16
-    # Room for two lines is always reserved, so that the components below keep their positions.
-    return top + 6 if narrow else 38 + h + 36
+        top += h + 4
 
 
-def _draw_stage_name(row: dict[str, Any], w: float, is_current: bool) -> str:
-    """Draw a stage's name, with a note if the stage was skipped."""
-    lines = wrap_text(row["name"], w - 6, 12, is_current)[:2]
-    lines = [lines[0].rstrip(","), row["note"]] if row["note"] else lines
-    ink = "ink" if row["event"] or is_current else "muted"
-    out = ""
-    for at, caption in enumerate(lines):
-        y = 24 if len(lines) == 1 else 17 + 15 * at
-        out += draw_text(
-            w / 2,
-            y,
-            clip_text(caption, w - 4, 12, is_current),
-            size=12,
-            bold=is_current,
-            anchor="middle",
-            fill="muted" if row["note"] and at else ink,
-        )
-    return out
-
-
-def _choose_symbol(data: dict[str, Any], station: str) -> str:
-    if data["station"] == "gone":
-        return "stopped"
-    if data["station"] == "stopping":
-        return {"Failed": "failed", "Succeeded": "stopped"}.get(data["phase"], "leaving")
-    sign = "ready" if data["station"] == "ready" else POD_SYMBOLS.get(station, "working")
-    running = any(row["state"] == "ready" for row in data["containers"])
-    return "made" if sign in ("working", "waiting") and not running else sign
-
-
-def _draw_pod_summary(picture: Picture, data: dict[str, Any], x: float) -> None:
-    """Draw the pod's name, phase and IP address on the side of its symbol that has more room."""
-    name = data["pod"].rpartition("/")[2]
-    phase = data["phase"] if data["real_state"] in ("", "unreported") else "not running"
-    facts = " · ".join(word for word in (phase, data["address"]) if word)
-    right = x < picture.width / 2
-    room = (picture.width - x if right else x) - 24
-    short = shorten_name(name, room, 14, True)
-    side = "start" if right else "end"
-    at = 0 if right else room
-    body = draw_text(at, 14, clip_text(short, room, 14, True), size=14, bold=True, anchor=side)
-    body += draw_text(at, 31, clip_text(facts, room, 12), size=12, fill="muted", anchor=side)
-    picture.put("facts", x + 24 if right else 0, 2, room, 34, body, glides=True)
-
-
-def _draw_components(picture: Picture, data: dict[str, Any], top: float) -> float:
-    """Draw the API server, the runtime and the kubelet, and return the bottom edge."""
-    width, acts = picture.width, {row["source"] for beat in data["sends"] for row in beat}
-    size = 12.0
-    runtime = data["flavour"] or "runtime"
-    for key, name, actor, part, component in (
-        ("api", "API server", "api", 0.25, data["server"]),
-        ("runtime", runtime, "kubelet", 0.75, f"runtime/{data['node']}"),
-    ):
-        w = measure_chip(name, size)
-        stopped = component in data["stopped"]
-        body = draw_chip(name, actor, acts=key in acts, stopped=stopped, h=24, size=size)
-        picture.put(
-            key,
-            width * part - w / 2,
-            top,
-            w,
-            24,
-            body,
-            "component",
-            stands_for=("apiserver-*" if key == "api" else component,),
-            kind="component",
-            name=component,
-            state="stopped" if stopped else "",
-            label=name,
-        )
-    y = top + 24 + GAP
-    lit = "kubelet" in acts
-    name = f"{data.get('stand_in', 'kubelet')} on {data['node']}"
-    stopped = f"kubelet/{data['node']}" in data["stopped"]
-    body = diagram.draw_component(
-        width - 4 * stopped, 24, name, "kubelet", active=lit, stopped=stopped
-    )
-    picture.put(
-        "kubelet",
-        0,
-        y,
-        width,
-        24,
-        body,
-        stands_for=(f"kubelet/{data['node']}",),
-        kind="component",
-        name=f"kubelet/{data['node']}",
-        state="stopped" if stopped else "",
-        label=name,
-    )
-    return y + 24
-
-
-def _draw_containers(picture: Picture, data: dict[str, Any], top: float, width: float) -> float:
-    rows, narrow = data["containers"], picture.width < NARROW
-    if not rows:
-        return top
-    top += 40
-    across = 1 if narrow else min(len(rows), MAX_CONTAINERS)
-    w = (width - 12 * (across - 1)) / across
-    h = 64.0 + 17 * max(len(row["ticks"]) for row in rows)
-    for at, row in enumerate(rows[:MAX_CONTAINERS]):
-        failed, on = row["state"] == "failed", row["state"] == "ready"
-        body = draw_rect(
-            0,
-            0,
-            w,
-            h,
-            radius=6,
-            fill="paper",
-            stroke="alarm" if failed else "edge",
-            width=3 if failed else 1.5,
-            dash="4 3" if row["state"] in ("waiting", "working") else "",
-        )
-        body += draw_rect(
-            12,
-            12,
-            14,
-            14,
-            radius=2,
-            fill="ink" if on else "paper",
-            stroke="ink",
-            dash="" if on else "3 2",
-        )
-        restarts = f"{row['restarts']} restart{'s' if row['restarts'] != 1 else ''}"
-        image = row["image"]
-        if w < 190:
-            # A narrow card shows the number of restarts instead of the image.
-            restarts, image = "", restarts if row["restarts"] else image
-        room = w - 46 - measure_text(restarts, 12)
-        body += draw_text(34, 24, clip_text(row["name"], room, 12, True), size=12, bold=True)
-        body += draw_text(
-            w - 10,
-            24,
-            restarts,
-            size=12,
-            anchor="end",
-            bold=bool(row["restarts"]),
-            fill="ink" if row["restarts"] else "muted",
-        )
-        body += draw_text(12, 42, clip_text(row["word"], w - 22, 12, failed), size=12, bold=failed)
-        body += draw_text(12, 57, clip_text(image, w - 22, 12), size=12, fill="muted")
-        for line, (probe, ticks) in enumerate(row["ticks"].items()):
-            body += _draw_probe_results(probe, ticks, 74.0 + 17 * line, w)
-        picture.put(
-            f"container/{row['name']}",
-            at % across * (w + 12),
-            top + at // across * (h + 12),
-            w,
-            h,
-            body,
-            kind="container",
-            facts=tuple(row["facts"].values()),
-            stands_for=(row["name"],),
-            name=row["name"],
-            state=row["state"],
-            label=f"Container {row['name']}, {row['word']}",
-        )
-    more = len(rows) - MAX_CONTAINERS
-    if more > 0:
-        body = draw_text(width, 11, f"and {more} more", size=11, anchor="end")
-        total = compute("count", *(row["facts"]["restarts"] for row in rows))
-        y, facts = picture.height if narrow else top - 14, (count_rest(total, MAX_CONTAINERS),)
-        picture.put("containers/more", 0, y, width, 14, body, facts=facts)
-    return picture.height
-
-
-def _draw_probe_results(probe: str, ticks: list[dict[str, Any]], y: float, w: float) -> str:
-    """Draw a probe's recent results, with the newest on the right."""
-    out = draw_text(12, y, probe, size=12)
-    last = ticks[-1]
-    caption = "" if last["good"] else f"{last['row']} of {last['threshold']} failed"
-    if caption and last["row"] > last["threshold"]:
-        caption = f"{last['row']} failed in a row"
-    if last.get("is_old"):
-        caption = "before the restart"
-    if caption and measure_text(caption, 12, True) > w - 90:
-        caption = "old" if last.get("is_old") else f"× {last['row']}"
-    end = w - 12 - (measure_text(caption, 12, True) + 8 if caption else 0)
-    fit = int((end - 86) // 15)
-    for place, tick in enumerate(ticks[-fit:] if fit > 0 else []):
-        x = 92.0 + 15 * place
-        sign = draw_path(f"M{x - 4:.0f} {y - 4:.0f}l3 4l6 -8", stroke="ink", width=2)
-        out += sign if tick["good"] else draw_cross(x, y - 4, 4)
-    return out + (
-        draw_text(w - 12, y, caption, size=12, bold=True, anchor="end") if caption else ""
+def _draw_probe_results(data: Frame, left: float, right: float, y: float) -> str:
+    """Draw the latest results of a probe, preferably a failing one, with the newest last."""
+    probes = chain.from_iterable(row["ticks"].values() for row in data["containers"])
+    ticks: list[Frame] = max(probes, key=is_failing, default=[])
+    count = min(MAX_TICKS, max(int((right - left - 24) // 15), 0))
+    return "".join(
+        draw_verdict(right - 18 - 15 * age, y - 4.5, passed=tick["good"], r=5)
+        for age, tick in enumerate(ticks[::-1][:count])
     )
 
 
-def _draw_calls(picture: Picture, data: dict[str, Any], left: float, top: float) -> None:
-    """List the reported statuses, and the latest CRI calls with the runtime's steps for each."""
-    width = picture.width - left
-    bottom = MAX_HEIGHT if picture.width >= NARROW else float("inf")
-    if data["reports"] and top + 18 <= bottom:
-        statuses = [word for word, _ in groupby(row["text"] for row in data["reports"])]
-        status_count = len(statuses)
-        while (
-            len(statuses) > 1
-            and measure_text("kubelet's status: … → " + " → ".join(statuses), 12) > width
-        ):
-            statuses = statuses[1:]
-        prefix = "… → " if len(statuses) < status_count else ""
-        caption = clip_text(f"kubelet's status: {prefix}{' → '.join(statuses)}", width, 12)
-        picture.put(
-            "reports", left, top, width, 18, draw_text(0, 14, caption, size=12), layer=GROUND
+def _draw_calls(picture: Picture, data: Frame, left: float, top: float) -> None:
+    """List the latest CRI calls, with the runtime's steps for each."""
+    w, calls = picture.width - left, data["calls"][-6:]
+    if not calls:
+        picture.add("calls", left, top, diagram.draw_heading(12, 22, "No calls yet", w))
+    for index, call in enumerate(calls):
+        name = f"{call['title']} {call['subject']}".strip()
+        is_new, steps = call["event"] == data["focus"], " › ".join(call["steps"])
+        body = diagram.draw_component(w, 43, name, "kubelet", lines=[steps], active=is_new)
+        named: Frame = {"kind": "call", "name": call["call"], "label": name, "event": call["event"]}
+        y, facts = top + 45.8 * index, tuple(call["facts"])
+        picture.put(f"call/{call['event']}", left, y, w, 43, body, facts=facts, **named)
+
+
+def _draw_connections(picture: Picture, data: Frame) -> None:
+    """Link the kubelet to the API server, the runtime and its task, and draw the messages."""
+    pieces = {piece.key: piece for piece in picture.pieces}
+    kubelet = pieces["kubelet"]
+    x, side = kubelet.x + kubelet.w - 16, get_port(kubelet, "right")
+    routes = {
+        "api": [(x, kubelet.y), (x, pieces["api"].y + pieces["api"].h)],
+        "runtime": [(x, kubelet.y + kubelet.h), (x, pieces["runtime"].y)],
+    }
+    if picture.width >= STACK_BELOW and not data["shows_calls"]:
+        for key in (f"station/{task['name']}" for task in data["tasks"]):
+            end, bend = get_port(pieces[key], "left"), COLUMN + GUTTER / 3
+            routes[key] = [side, (bend, side[1]), (bend, end[1]), end]
+    picture.add("links", 0, 0, "".join(map(diagram.draw_link, routes.values())), layer=LINES)
+    labels = {"api": f"status: {data['reports'][-1]['text']}"} if data["reports"] else {}
+    for beat, (message,) in enumerate(() if data.get("still") else data["sends"], 1):
+        ends = [
+            "station/ready" if end.startswith("container/") else end
+            for end in (message["source"], message["target"])
+        ]
+        is_sent = ends[0] == "kubelet"
+        if (other := ends[is_sent]) not in routes or (beat > 1 and other == "station/ready"):
+            continue
+        if other == "api" and not is_sent and len(data["sends"]) > beat:
+            continue
+        labels.pop(other, "")
+        words = message["text"] if other in ("api", "runtime") else ""
+        diagram.add_arrow(
+            picture,
+            ends[0],
+            ends[1],
+            routes[other][:: 1 if is_sent else -1],
+            sender=message["sender"],
+            receiver=message["receiver"],
+            tone="api" if ends[0] == "api" else "kubelet",
+            words=words,
+            at=(
+                x - 10 - min(measure_text(words, 12), x - 18) / 2,
+                routes[other][-1][1] + (19 if other == "api" else -19),
+            ),
+            room=x - 10,
+            dashed=message.get("watch", False),
+            failed=message.get("stop", False),
+            beat=beat,
         )
-        top += 22
-    calls = data["calls"][-MAX_CALLS:][::-1]
-    names = [f"{to_cri_name(row['call'])} {row['subject']}".strip() for row in calls]
-    x = max((measure_text(name, 12, True) for name in names), default=0) + 16
-    for row, name in zip(calls, names, strict=True):
-        newest = row is data["calls"][-1]
-        body = draw_text(0, 14, clip_text(name, width, 12, newest), size=12, bold=newest)
-        steps, h = " → ".join(row["steps"]), 18.0
-        if x + measure_text(steps, 12) <= width:
-            body += draw_text(x, 14, steps, size=12, fill="muted")
-        elif newest and steps:
-            detail, extra = diagram.draw_paragraph(10, 29, steps, width - 10, size=11, fill="muted")
-            body, h = body + detail, h + extra
-        if top + h > bottom:
-            break
-        picture.put(
-            f"call/{row['event']}",
-            left,
-            top,
-            width,
-            h,
-            body,
-            kind="call",
-            facts=tuple(row["facts"]),
-            name=row["call"],
-            state="ready",
-            event=row["event"],
-            label=name,
-        )
-        top += h
+    if "api" in labels and kubelet.state != "stopped":
+        body = draw_label(x - 10, 23, labels["api"], x - 10, size=12, fill="muted", anchor="end")
+        picture.add("reports", 0, routes["api"][-1][1], body)

@@ -8,25 +8,28 @@ from __future__ import annotations
 
 import re
 from collections.abc import Callable, Iterable, Mapping, Sequence
+from dataclasses import replace
+from functools import partial
 from typing import Any
 
-from kubelab.api.clusterlike import ClusterLike
+from kubelab.api.clusterlike import ClusterLike, SnapshotLike
 from kubelab.api.objects import Obj, get
 from kubelab.explain.chapter import STATE, STEP, Chapter
+from kubelab.explain.holds import list_holds
 from kubelab.explain.index import index_of
 from kubelab.explain.outages import Outages
 from kubelab.explain.past import find_object
 from kubelab.explain.story import Story
 from kubelab.explain.transitions import explain_unschedulable
 from kubelab.sim.kernel import Event
+from kubelab.sim.reasons import Subject
 from kubelab.sim.trace import Trace
+from kubelab.sim.tree import EMPTY
 from kubelab.views.cluster_view.frame import get_pod_state
 from kubelab.views.core.arguments import find_similar_pods, parse_pod_name
-from kubelab.views.core.cursor import Cursor
+from kubelab.views.core.cursor import Cursor, get_time_ns
 from kubelab.views.core.decisions import is_decision
 from kubelab.views.core.evidence import cite, cite_fields
-from kubelab.views.core.fonts import clip_text
-from kubelab.views.core.picture import Picture
 from kubelab.views.core.stand_ins import get_stand_in_name
 from kubelab.views.core.view import Kind, View
 from kubelab.views.core.words import Table, Words, plural
@@ -41,12 +44,16 @@ from kubelab.views.kubelet_view.life import (
     get_pod,
     to_cri_name,
 )
+from kubelab.views.kubelet_view.tasks import list_tasks, summarize_probes
 from kubelab.views.scheduler_view.queue import find_obstacle
 
 # CRI calls that only query state.
 QUERY_CALLS = ("pod_sandbox_status", "image_status")
 # The maximum numbers of CRI calls and status reports in a frame.
 MAX_CALLS, MAX_REPORTS = 8, 7
+# The number of events within which the kubelet's status update reaches the API server.
+MAX_REPORT_EVENTS = 100
+NODE_ROLES = ("kernel", "kubelet", "runtime")
 MISSING_SOURCE = re.compile(r'(secret|configmap) "([^"]+)" not found')
 
 
@@ -63,7 +70,8 @@ def kubelet(
 
     Args:
         cluster: The cluster.
-        pod: The pod, as `web`, `pod/web` or `shop/web`. The default is all pods.
+        pod: The pod, as `web`, `pod/web` or `shop/web`. By default, the view follows the most
+            interesting pod: one that is in trouble, or else the newest.
         namespace: The namespace of the pod, if its name does not include one.
         by: The size of a step: `message`, `decision`, `chapter` or `outcome`.
         play: Whether to ask you to predict each step before showing it.
@@ -136,52 +144,66 @@ def stops_at_probes(cluster: ClusterLike, by: str, options: dict[str, Any]) -> b
 
 
 def build_frame(cluster: ClusterLike, cursor: Cursor, options: dict[str, Any]) -> dict[str, Any]:
-    """Return the pod's lifecycle as its node knows it at the cursor, or the progress of all
-    pods.
-    """
+    """Return a pod's lifecycle as its node knows it. If none was chosen, also list all pods."""
+    moment, outages = cluster.at(event=cursor.event), Outages(cluster, cursor.event)
+    data = {
+        "revision": moment.revision,
+        "pod": "",
+        "node": "",
+        "focus": cursor.focus,
+        "shows_calls": bool(options.get("calls")),
+    }
     pod = options["pod"]
-    moment = cluster.at(event=cursor.event)
-    outages, colors = Outages(cluster, cursor.event), get_workload_colors(cluster)
     if pod is None:
-        now = cluster.trace[cursor.event - 1].ns if cursor.event else 0
-        rows = lives.read_progress(moment, now, cursor.event)
-        latest = cluster.trace[cursor.event - 1].detail if cursor.event else {}
-        report = latest.get("status")
-        is_ready = isinstance(report, dict) and "Ready" in report.get("true", ())
-        has_failed = isinstance(report, dict) and report.get("phase") == "Failed"
-        for row in rows:
-            row["tone"] = colors.get_tone("Pod", row["name"])
-            state, word = outages.correct_pod(row["name"], row["node"], row["state"], row["word"])
-            if is_ready and latest.get("pod") == row["name"] and state == row["state"] == "failed":
-                # The kubelet's report has yet to reach the API server.
-                state, word = "unreported", f"ready, API says {word}"
-            elif has_failed and latest.get("pod") == row["name"] and word == "Running":
-                state, word = "failed", "Failed, API says Running"
-            if word != row["word"]:
-                row |= {"state": state, "word": word, "stuck": 0, "done": False}
-        rows.sort(key=lambda row: row["done"])
-        return {
-            "revision": moment.revision,
-            "pod": "",
-            "node": "",
-            "focus": cursor.focus,
-            "pods": rows,
-        }
+        data["pods"] = _list_pods(cluster, cursor, moment, outages)
+        pod = next(iter(lives.rank_pods(moment, outages)), "")
+        if cursor.focus and cursor.shows == STEP:
+            stepped = get_pod(cluster.trace[cursor.focus - 1])
+            is_aside = stepped.startswith("kube-system/") and cursor.focus < cursor.event
+            pod = stepped if stepped and not is_aside else pod
+    return data | _describe_life(cluster, cursor, pod, moment, outages) if pod else data
+
+
+def _list_pods(
+    cluster: ClusterLike, cursor: Cursor, moment: SnapshotLike, outages: Outages
+) -> list[dict[str, Any]]:
+    now = cluster.trace[cursor.event - 1].ns if cursor.event else 0
+    rows, colors = lives.read_progress(moment, now, cursor.event), get_workload_colors(cluster)
+    latest = cluster.trace[cursor.event - 1].detail if cursor.event else {}
+    report = latest.get("status")
+    is_ready = isinstance(report, dict) and "Ready" in report.get("true", ())
+    has_failed = isinstance(report, dict) and report.get("phase") == "Failed"
+    for row in rows:
+        row["tone"] = colors.get_tone("Pod", row["name"])
+        state, word = outages.correct_pod(row["name"], row["node"], row["state"], row["word"])
+        if is_ready and latest.get("pod") == row["name"] and state == row["state"] == "failed":
+            # The kubelet's report has yet to reach the API server.
+            state, word = "unreported", f"ready, API says {word}"
+        elif has_failed and latest.get("pod") == row["name"] and word == "Running":
+            state, word = "failed", "Failed, API says Running"
+        if word != row["word"]:
+            row |= {"state": state, "word": word, "stuck": 0, "done": False}
+    return sorted(rows, key=lambda row: row["done"])
+
+
+def _describe_life(
+    cluster: ClusterLike, cursor: Cursor, pod: str, moment: SnapshotLike, outages: Outages
+) -> dict[str, Any]:
     numbers = index_of(cluster, "pods", get_pod).list_until(pod, cursor.event)
     numbers = _select_on_one_node(cluster.trace, numbers, cursor)
     numbers = sorted([*numbers, *_list_pull_starts(cluster, pod, numbers, cursor.event)])
-    life = _replay_lifecycle(cluster, pod, numbers, cursor.event)
+    now_ns = get_time_ns(cluster.trace, cursor)
+    life = _replay_lifecycle(cluster, pod, numbers, cursor.event, now_ns)
     obj = find_object(moment, "Pod", pod)
     data = {
-        "revision": moment.revision,
         "pod": pod,
         "exists": obj is not None,
         "alike": find_similar_pods(moment, pod),
-        "focus": cursor.focus,
+        "stored": list(get_pod_state(obj)) if obj else ["stopped", "Deleted"],
         **life,
         "sends": [],
         "was": None,
-        "tone": colors.get_tone("Pod", pod),
+        "tone": get_workload_colors(cluster).get_tone("Pod", pod),
         **_describe_outage(outages, pod, obj, life),
     }
     if missing := MISSING_SOURCE.search(life["waits"]):
@@ -203,8 +225,9 @@ def build_frame(cluster: ClusterLike, cursor: Cursor, options: dict[str, Any]) -
     data["chain"] = list(getattr(runtime, "chain", ()))
     if cursor.focus and cursor.shows != STATE and cursor.focus in numbers:
         data["sends"] = build_messages(cluster.trace[cursor.focus - 1])
+        data["sends"] += _find_report(cluster.trace, cursor, life["reports"])
         earlier = [number for number in numbers if number < cursor.focus]
-        data["was"] = _replay_lifecycle(cluster, pod, earlier, cursor.focus - 1)
+        data["was"] = _replay_lifecycle(cluster, pod, earlier, cursor.focus - 1, now_ns)
     return data
 
 
@@ -242,10 +265,10 @@ def _describe_outage(
     outages: Outages, pod: str, obj: Obj | None, life: dict[str, Any]
 ) -> dict[str, Any]:
     """Say what has become of a pod whose kubelet is stopped or cannot report."""
-    node = life["node"]
+    node = life["node"] or get(obj, "spec", "nodeName", default="")
     reachable = outages.list_reachable(f"kubelet/{node}", outages.servers)
     server = next(iter(reachable), "apiserver-1")
-    stopped = sorted(outages.stopped & {server, f"kubelet/{node}", f"runtime/{node}"})
+    stopped = sorted(outages.stopped & {server, *(f"{role}/{node}" for role in NODE_ROLES)})
     data = {"server": server, "stopped": stopped, "outage": "", "real_state": ""}
     stored = get_pod_state(obj) if obj else ("leaving", "that it is deleted")
     state, word = outages.correct_pod(pod, node, *stored)
@@ -266,6 +289,11 @@ def _describe_outage(
     if state != "unreported":
         ended = {"state": "stopped", "word": "not running"}
         data["containers"] = [row | ended for row in life["containers"]]
+        changes = {"start": ("failed", "not running"), "ready": ("quiet", "")}
+        data["tasks"] = [
+            task | dict(zip(("state", "text"), changes.get(task["name"], ()), strict=False))
+            for task in life["tasks"]
+        ]
     return data | {"outage": note, "real_state": state}
 
 
@@ -276,7 +304,7 @@ def _changes_pod(event: Event) -> bool:
 
 
 def _replay_lifecycle(
-    cluster: ClusterLike, pod: str, numbers: Iterable[int], until: int
+    cluster: ClusterLike, pod: str, numbers: Iterable[int], until: int, now_ns: int
 ) -> dict[str, Any]:
     """Return the lifecycle after the event `until` as plain data, given the pod's events."""
     life, events = PodLifecycle(pod), [cluster.trace[number - 1] for number in numbers]
@@ -291,7 +319,12 @@ def _replay_lifecycle(
     for event in events:
         life.apply_event(event)
     at, last = life.station, max([STAGES.index(name) for name in life.done], default=0)
+    obj = find_object(cluster.at(event=until), "Pod", pod)
+    if obj is None and events:
+        obj = find_object(cluster.at(event=events[0].id), "Pod", pod)
+    holds = list_holds(cluster, until, Subject("Pod", pod))
     return {
+        "tasks": list_tasks(life, get(obj, "spec", default=EMPTY), holds, now_ns),
         "node": life.node,
         "phase": life.phase,
         "address": life.address,
@@ -305,92 +338,73 @@ def _replay_lifecycle(
     }
 
 
+def _make_message(event: Event, source: str, target: str, text: str, **more: Any) -> dict[str, Any]:
+    ends = {"sender": cite(event, "actor"), "receiver": cite(event, "target")}
+    return {"event": event.id, **ends, "source": source, "target": target, "text": text, **more}
+
+
+def _find_report(
+    trace: Trace, cursor: Cursor, reports: Sequence[dict[str, Any]]
+) -> list[list[dict[str, Any]]]:
+    """Return the status update that the step caused, if it has reached the API server."""
+    if reports and reports[-1]["event"] == cursor.focus:
+        for index in range(cursor.focus, min(cursor.event, cursor.focus + MAX_REPORT_EVENTS)):
+            event = trace[index]
+            if (event.cause, event.verb, event.detail.get("kind")) == (
+                cursor.focus,
+                "request",
+                "Pod",
+            ):
+                return [[_make_message(event, "kubelet", "api", f"status: {reports[-1]['text']}")]]
+    return []
+
+
 def build_messages(event: Event) -> list[list[dict[str, Any]]]:
     """Return an event's messages to and from the kubelet, in animation order."""
     detail, verb = event.detail, event.verb
-    base = {"event": event.id, "sender": cite(event, "actor"), "receiver": cite(event, "target")}
-    is_probe = detail.get("probe") and detail.get("outcome")
-    if event.actor == event.target and not is_probe:
+    make = partial(_make_message, event)
+    if detail.get("probe") and detail.get("outcome"):
+        prober, container = cite(event, "target"), cite(event, "container")
+        lane, text = f"container/{detail['container']}", f"{detail['probe']} probe"
+        actor = "kubelet" if detail["outcome"] == "success" else "alarm"
+        return [
+            [make("kubelet", lane, text, sender=prober, receiver=container, actor="kubelet")],
+            [
+                make(
+                    lane,
+                    "kubelet",
+                    detail["outcome"],
+                    sender=container,
+                    receiver=prober,
+                    actor=actor,
+                )
+            ],
+        ]
+    if event.actor == event.target:
         # A component's own timer, such as the end of an image pull, is not a message.
         return []
     if verb == "watched":
         word = {"ADDED": "new pod", "DELETED": "pod deleted"}.get(detail["type"], "pod changed")
-        return [[{**base, "source": "api", "target": "kubelet", "text": word, "watch": True}]]
+        return [[make("api", "kubelet", word, watch=True)]]
     if verb == "response":
-        succeeded = int(detail.get("code") or 200) < 400
         what = f"{detail.get('kind', 'response')} {detail.get('name', '')}".strip()
-        return [
-            [
-                {
-                    **base,
-                    "source": "api",
-                    "target": "kubelet",
-                    "actor": "api",
-                    "text": what,
-                    "sub": "" if succeeded else str(detail.get("reason") or "failed"),
-                }
-            ]
-        ]
+        error = "" if int(detail.get("code") or 200) < 400 else detail.get("reason") or "failed"
+        return [[make("api", "kubelet", what, actor="api", sub=error, stop=bool(error))]]
     if event.target.startswith("runtime/") and event.actor.startswith("kubelet/"):
         about = str(detail.get("image") or detail.get("container") or "")
-        return [
-            [
-                {
-                    **base,
-                    "source": "kubelet",
-                    "target": "runtime",
-                    "actor": "kubelet",
-                    "text": to_cri_name(verb),
-                    "sub": about,
-                }
-            ]
-        ]
+        return [[make("kubelet", "runtime", to_cri_name(verb), actor="kubelet", sub=about)]]
     if verb == "cri_answered":
-        outcome = str(detail.get("error") or "") or "done"
-        call = to_cri_name(str(detail["call"]))
-        return [
-            [
-                {
-                    **base,
-                    "source": "runtime",
-                    "target": "kubelet",
-                    "actor": "kubelet",
-                    "text": call,
-                    "sub": clip_text(outcome, 200, 12),
-                    "facts": cite_fields(event, "error"),
-                }
-            ]
-        ]
-    if is_probe:
-        prober, container = cite(event, "target"), cite(event, "container")
-        lane, succeeded = f"container/{detail['container']}", detail["outcome"] == "success"
-        request = {
-            **base,
-            "source": "kubelet",
-            "target": lane,
-            "sender": prober,
-            "receiver": container,
-            "actor": "kubelet",
-            "text": f"{detail['probe']} probe",
-        }
-        response = {
-            **base,
-            "source": lane,
-            "sender": container,
-            "receiver": prober,
-            "target": "kubelet",
-            "text": str(detail["outcome"]),
-            "actor": "kubelet" if succeeded else "alarm",
-        }
-        return [[request], [response]]
+        call, error = to_cri_name(str(detail["call"])), str(detail.get("error") or "")
+        more = {"sub": error or "done", "stop": bool(error), "facts": cite_fields(event, "error")}
+        return [[make("runtime", "kubelet", call, actor="kubelet", **more)]]
     return []
 
 
 def build_frame_before_step(data: dict[str, Any]) -> dict[str, Any] | None:
     """Return the frame to show while the step's messages are traveling."""
-    if not data.get("was") or not data["sends"] or not data["was"]["node"]:
+    if not data.get("was") or not data["sends"]:
         return None
-    return {**data, **data["was"], "was": None, "still": True}
+    return {**data, **data["was"], "node": data["node"], "was": None, "still": True}
 
 
 def _describe_stage(life: PodLifecycle, name: str, at: str, last: int) -> dict[str, Any]:
@@ -416,8 +430,16 @@ def _stage_state(life: PodLifecycle, name: str, at: str) -> str:
 
 def describe_frame(data: dict[str, Any]) -> Words:
     """Return the alt text and the tables."""
-    if "pods" in data:
-        return lives.describe_frame(data)
+    if "pods" not in data:
+        return _describe_pod(data)
+    overview = lives.describe_frame(data)
+    if not data["pod"]:
+        return overview
+    words = _describe_pod(data)
+    return replace(words, alt=f"{words.alt} {overview.alt}", tables=words.tables + overview.tables)
+
+
+def _describe_pod(data: dict[str, Any]) -> Words:
     if not data["node"]:
         why = strip.explain_missing_pod(data)
         return Words(alt=why, sentence="" if data["focus"] else why)
@@ -436,7 +458,7 @@ def describe_frame(data: dict[str, Any]) -> Words:
     if data["outage"]:
         alt += f" {data['outage']}"
     if strip.is_restored(data):
-        alt += f" {strip.RESTORED}"
+        alt += " The stages that are marked as earlier come from the pod's stored status."
     stations = tuple(
         (row["name"], _format_stage_state(row, data["station"])) for row in data["stations"]
     )
@@ -453,8 +475,10 @@ def describe_frame(data: dict[str, Any]) -> Words:
     calls = tuple(
         (row["title"], row["container"], ", ".join(row["steps"])) for row in data["calls"]
     )
+    work = tuple((task["title"], task["text"]) for task in data["tasks"] if task["text"])
     tables = (
         Table("Stages", ("stage", "state"), stations),
+        Table("The kubelet's work", ("task", "result"), work),
         Table("Containers", ("container", "state", "restarts", "image", "probes"), lanes),
         Table("Runtime calls", ("call", "container", "steps"), calls),
     )
@@ -472,41 +496,30 @@ def _format_stage_state(row: dict[str, Any], at: str) -> str:
     return str(row["note"] or ("not reached" if ahead else row["state"]))
 
 
-def summarize_probes(ticks: dict[str, list[dict[str, Any]]]) -> str:
-    """Summarize the latest result of each probe."""
-    out = []
-    for probe, row in ticks.items():
-        last = row[-1]
-        word = "passes" if last["good"] else f"failed {last['row']} of {last['threshold']} in a row"
-        if not last["good"] and last["row"] > last["threshold"]:
-            word = f"failed {last['row']} times in a row"
-        if last.get("is_old"):
-            word = f"{'passed' if last['good'] else 'failed'} before the restart"
-        out.append(f"{probe} {word}")
-    return ", ".join(out)
-
-
 def format_title(data: dict[str, Any]) -> str:
-    if "pods" in data:
-        return "kubelet · all pods"
+    if not data["pod"]:
+        return "kubelet"
     return f"kubelet · {data['pod']}{' on ' + data['node'] if data['node'] else ''}"
-
-
-def draw(data: dict[str, Any], width: float) -> Picture:
-    """Draw the lifecycle of one pod, or the list of all pods."""
-    return lives.draw(data, width) if "pods" in data else strip.draw(data, width)
 
 
 def list_chapters(
     cluster: ClusterLike, story: Story, options: Mapping[str, object]
 ) -> list[Chapter]:
-    """Return the chapters for one pod, or the whole story for the list of all pods."""
+    """Return the chapters for one pod, or the whole story if no pod was chosen."""
     pod = options["pod"]
     return list_pod_chapters(cluster, story, str(pod)) if pod else story.list_chapters(cluster)
 
 
+def describe_outcome(cluster: ClusterLike, options: Mapping[str, object]) -> str:
+    """Say how the pod that is shown stands now."""
+    event = len(cluster.trace)
+    pods = [options["pod"]] if options["pod"] else []
+    pods = pods or [*lives.rank_pods(cluster.at(event=event), Outages(cluster, event)), ""]
+    return describe_pod(cluster, str(pods[0]))
+
+
 def on_click(view: View, kind: str, name: str) -> bool:
-    """Open the lifecycle of a pod that was clicked in the list."""
+    """Stay with the pod that was selected."""
     if kind != "Pod" or view.options["pod"] is not None:
         return False
     view.change(pod=name)
@@ -518,7 +531,7 @@ KIND = Kind(
     "kubelet",
     format_title,
     build_frame,
-    draw,
+    strip.draw,
     describe_frame,
     make_stop_filter,
     routine=stops_at_probes,
@@ -528,5 +541,5 @@ KIND = Kind(
     details=station.describe_selection,
     before=build_frame_before_step,
     retell=list_chapters,
-    answer=lambda cluster, options: describe_pod(cluster, str(options["pod"] or "")),
+    answer=describe_outcome,
 )

@@ -1,50 +1,42 @@
-"""Draw the load view: five charts on one time axis, with markers above and failures below."""
+"""Draw the load view: four charts on one time axis, with markers above and a failure below."""
 
 from __future__ import annotations
 
 import math
-from collections.abc import Callable, Sequence
-from functools import partial
+from collections.abc import Sequence
 from itertools import groupby
 from operator import itemgetter
 from typing import NamedTuple
 
 from kubelab.views.core import diagram
 from kubelab.views.core.diagram import draw_label, get_deep_shade, get_tint
-from kubelab.views.core.evidence import Fact, constant
+from kubelab.views.core.evidence import constant
 from kubelab.views.core.fonts import measure_text
 from kubelab.views.core.picture import (
     GROUND,
-    HEIGHT,
     LINES,
-    ROW_HEIGHT,
     STACK_BELOW,
     Picture,
     draw_line,
     draw_path,
     draw_rect,
     format_number,
-    translate_markup,
 )
 from kubelab.views.load_view.frame import Frame
 from kubelab.views.load_view.markers import PRIORITY
 
-# The height of each chart.
-HEIGHTS = {"requests": 50, "errors": 38, "latency": 66, "cpu": 50, "pods": 38}
-TITLES = {
-    "requests": "requests",
-    "errors": "errors",
-    "latency": "latency",
-    "cpu": "CPU",
-    "pods": "replicas",
+# The title, height and color of each chart.
+CHARTS = {
+    "requests": ("Requests", 52, "api"),
+    "latency": ("Latency", 64, "ink"),
+    "cpu": ("CPU", 32, "kubelet"),
+    "pods": ("Replicas", 32, "controllers"),
 }
-PERCENTILES = (("p50", "api"), ("p95", "scheduler"), ("p99", "etcd"))
-TOP, GAP, FAILURE_HEIGHT = 26, 10, 25
+PERCENTILES = {"p50": "", "p95": "6 3", "p99": "2 3"}
+CARD_HEIGHT, GAP = 38, 6
 MARKER_WIDTH = 11
-# These markers are frequent, so they get no label and only fill the remaining space.
-UNLABELED_MARKERS = ("endpoints", "exit")
-# The height of the note above the latency chart.
-NOTE_HEIGHT = 12
+# These markers are frequent, so they are drawn only at their own step.
+MINOR_MARKERS = ("endpoints", "exit")
 TIME_STEPS = (10, 15, 30, 60, 120, 300, 600, 900, 1800, 3600, 7200, 14400, 21600)
 
 
@@ -88,38 +80,28 @@ def format_elapsed_time(seconds: float) -> str:
 
 
 def draw(data: Frame, width: float) -> Picture:
-    """Draw a frame of the load view."""
-    picture = Picture(HEIGHT - ROW_HEIGHT, width=width)
-    if not data["columns"]:
-        _draw_hint(picture, data)
-        return picture
+    """Draw a frame of the load view. The card at the top has room for its controls."""
     is_narrow = width < STACK_BELOW
-    left = 96 if is_narrow else 124
-    caveats = describe_caveats(data)
-    if "ended" in data:
-        caveats = f"the results end at {format_elapsed_time(data['ended'])}; {caveats}"
-    y, charts = TOP, {}
-    for name, height in HEIGHTS.items():
-        chart = Chart(left, y, width - left - 52, height, data["start"], data["span"])
-        if name == "latency":
-            note = draw_label(
-                0,
-                8,
-                caveats + "answered requests only, not timeouts",
-                width - left - 4,
-                size=11,
-                fill="ink" if caveats else "muted",
-            )
-            picture.add("note/latency", left + 4, y, note)
-            chart = chart._replace(y=y + NOTE_HEIGHT, h=height - NOTE_HEIGHT)
-        charts[name] = chart._replace(top=_get_axis_max(name, data["columns"]))
-        _draw_heading(picture, charts[name], name, data["latest"])
-        y += height + GAP
-    _draw_series(picture, charts, data["columns"])
-    _draw_errors(picture, charts["errors"], data)
+    hint = "There are no results yet. Press Step." if data["name"] else "No load is running."
+    picture = diagram.draw_empty_picture("" if data["columns"] else hint, width)
+    y: float = CARD_HEIGHT + 30 * is_narrow
+    body = diagram.draw_card(0, 0, width, y)
+    body += draw_label(12, 24, "Clients", 60, bold=True)
+    if data["name"]:
+        body += draw_label(76, 24, data["url"], width - (84 if is_narrow else 520), fill="muted")
+    picture.put("clients", 0, 0, width, y, body, layer=GROUND)
+    if not data["columns"]:
+        return picture
+    y, left, charts = y + 22, 108, {}
+    for name, (_, h, _) in CHARTS.items():
+        top = _get_axis_max(name, data["columns"])
+        charts[name] = Chart(left, y, width - left - 54, h, data["start"], data["span"], top)
+        _draw_chart(picture, charts[name], name, data)
+        y += h + GAP
+    _draw_errors(picture, charts["requests"], data)
     _draw_markers(picture, charts["requests"], y - GAP, data)
     _draw_time_axis(picture, charts["pods"])
-    _draw_failures(picture, y + 14, data, rows=4 if is_narrow else 2)
+    _draw_notes(picture, y + 16, data)
     return picture
 
 
@@ -137,240 +119,154 @@ def describe_failure(failure: Frame) -> str:
     return f"{prefix}{failure['reason']}"
 
 
-def _draw_hint(picture: Picture, data: Frame) -> None:
-    w, h = picture.width, picture.height
-    if data["name"]:
-        title, hint = "No results yet", "Press Step or Run. Results are recorded once per second."
-    else:
-        title = "No load is running"
-        hint = "Enter a URL and press Start, or call c.load.start(url, rps) in a cell."
-    body = diagram.draw_panel(w, h) + draw_label(
-        w / 2, h / 2 - 10, title, w, size=15, bold=True, anchor="middle"
-    )
-    body += diagram.draw_paragraph(w / 2, h / 2 + 14, hint, w - 30, fill="muted", anchor="middle")[
-        0
-    ]
-    picture.put("hint", 0, 0, w, h, body)
-
-
 def _get_axis_max(name: str, columns: Sequence[Frame]) -> float:
     """Return the value at the top of a chart."""
     if name == "latency":
-        return round_up(max([0.001, *(c["latency"][2] * 1.05 for c in columns if c["latency"])]))
+        return round_up(max([0.001, *(c["latency"][2] * 1.3 for c in columns if c["latency"])]))
     if name == "cpu":
         return round_up(max(0.1, *(max(c["cpu"], c["limit"]) * 1.05 for c in columns)))
     highest = max(column[name] for column in columns)
     return round_up(highest + 1 if name == "pods" else max(1, highest))
 
 
-def _draw_heading(picture: Picture, chart: Chart, name: str, latest: dict[str, Fact]) -> None:
-    """Draw a chart's background, its scale on the right, and its latest value on the left."""
+def _draw_chart(picture: Picture, chart: Chart, name: str, data: Frame) -> None:
+    """Draw a chart, with its latest values on the left and its scale on the right."""
+    (title, _, tone), latest, columns = CHARTS[name], data["latest"], data["columns"]
     top = format_latency(chart.top).replace(".0 ", " ") if name == "latency" else f"{chart.top:g}"
-    body = draw_rect(0, 0, chart.w, chart.h, fill="soft", radius=3)
-    body += draw_label(chart.w + 5, 9, top, 47, size=11, fill="muted")
-    body += draw_label(chart.w + 5, chart.h, "0", 47, size=11, fill="muted")
-    scale = (constant(chart.top), constant(0))
-    picture.put(f"chart/{name}", *chart[:4], body, layer=GROUND, facts=scale)
-
-    room = chart.x - 8
-    body = diagram.draw_heading(0, 11, TITLES[name], room)
+    body = draw_rect(0, 0, chart.w, chart.h, fill="soft")
+    body += draw_label(chart.w + 5, 10, top, 49, size=12, fill="muted")
+    picture.put(f"chart/{name}", *chart[:4], body, layer=GROUND, facts=(constant(chart.top),))
+    values = {field: fact["value"] for field, fact in latest.items()}
+    body, curves = draw_label(0, 12, title, chart.x, bold=True), ""
     if name == "latency":
-        facts = tuple(latest[field] for field, _ in PERCENTILES)
-        for row, (field, tone) in enumerate(reversed(PERCENTILES)):
-            y, value = 29 + 16 * row, latest[field]["value"]
-            body += draw_label(0, y, field, 30, bold=True, fill=get_deep_shade(tone))
-            body += draw_label(32, y, format_latency(value) if value else "none", room - 32)
+        for position, (field, dash) in enumerate(PERCENTILES.items()):
+            y, value = (
+                60 - 16 * position,
+                format_latency(values[field]) if values[field] else "none",
+            )
+            body += draw_label(0, y, f"{field} {value}", chart.x - 24, size=12, fill="muted")
+            body += draw_line(chart.x - 21, y - 4, chart.x - 5, y - 4, stroke=tone, dash=dash)
+            amounts = [column["latency"] and column["latency"][position] for column in columns]
+            curves += _draw_curve(chart, columns, amounts, tone, dash=dash)
     else:
-        facts, value = (latest[name],), latest[name]["value"]
-        words = {"cpu": f"{value:.2f} cores", "pods": f"{value} in pool"}.get(
-            name, f"{value} per s"
-        )
-        ink = get_deep_shade("alarm") if name == "errors" and value else "ink"
-        body += draw_label(0, 30, words, room, size=15, bold=True, fill=ink)
-    height = HEIGHTS[name]
-    picture.put(f"value/{name}", 0, chart.y + chart.h - height, room, height, body, facts=facts)
-
-
-def _build_line_segments(
-    chart: Chart, columns: Sequence[Frame], value: Callable[[Frame], float | None], *, steps: bool
-) -> list[list[tuple[float, float]]]:
-    """Return the stretches of a line. It is interrupted where there is no value."""
-    stretches: list[list[tuple[float, float]]] = []
-    end = -math.inf
-    for column in columns:
-        if (amount := value(column)) is None:
-            continue
-        left, right, y = (
-            chart.time_to_x(column["from"]),
-            chart.time_to_x(column["to"]),
-            chart.value_to_y(amount),
-        )
-        if column["from"] > end + 0.5:
-            stretches.append([(left, y)])
-        stretches[-1] += [(left, y), (right, y)] if steps else [(right, y)]
-        end = column["to"]
-    return stretches
+        units = {"requests": "{} a second", "cpu": "{:.2f} cores", "pods": "{} in the pool"}
+        body += draw_label(0, 28, units[name].format(values[name]), chart.x - 6, fill="muted")
+        amounts = [column[name] for column in columns]
+        curves = _draw_curve(chart, columns, amounts, tone, fill=get_tint(tone))
+    if name == "requests" and values["errors"]:
+        body += diagram.draw_verdict(5, 41, passed=False, r=7)
+        body += draw_label(16, 46, f"{values['errors']} fail", 86, bold=True, fill="deep-alarm")
+    if name == "cpu" and columns[-1]["limit"]:
+        limits = [column["limit"] or None for column in columns]
+        curves += _draw_curve(chart, columns, limits, "muted", dash="4 3")
+        curves += draw_label(chart.w + 5, 26, "╌ limit", 49, size=12, fill="muted")
+    picture.add(f"value/{name}", 0, chart.y, body, facts=tuple(latest.values()))
+    picture.add(f"series/{name}", chart.x, chart.y, curves, layer=LINES)
 
 
 def _draw_curve(
     chart: Chart,
-    stretches: list[list[tuple[float, float]]],
+    columns: Sequence[Frame],
+    amounts: Sequence[float | None],
     tone: str,
     *,
-    fill: bool,
+    fill: str = "",
     dash: str = "",
 ) -> str:
-    area = outline = ""
-    for points in stretches:
-        data = "L".join(f"{format_number(x)} {format_number(y)}" for x, y in points)
-        outline += f"M{data}"
-        area += (
-            f"M{format_number(points[0][0])} {format_number(chart.h)}"
-            f"L{data}V{format_number(chart.h)}Z"
-        )
-    return (draw_path(area, fill=get_tint(tone)) if fill else "") + draw_path(
-        outline, stroke=get_deep_shade(tone), dash=dash
-    )
-
-
-def _draw_series(picture: Picture, charts: dict[str, Chart], columns: Sequence[Frame]) -> None:
-    for name, tone in (("requests", "api"), ("cpu", "kubelet"), ("pods", "controllers")):
-        chart = charts[name]
-        points = _build_line_segments(chart, columns, itemgetter(name), steps=name == "pods")
-        body = _draw_curve(chart, points, tone, fill=True)
-        if name == "cpu" and (
-            limit := _build_line_segments(chart, columns, lambda c: c["limit"] or None, steps=True)
-        ):
-            body += _draw_curve(chart, limit, "muted", fill=False, dash="4 3")
-            x, y = limit[-1][-1]
-            is_roomy = chart.w - x > 34
-            x, y = (x + 4, y + 4) if is_roomy else (x - 30, y - 4 if y > 14 else y + 12)
-            body += draw_label(x, min(max(y, 10), chart.h), "limit", 30, size=11, fill="muted")
-        picture.add(f"series/{name}", chart.x, chart.y, body, layer=LINES)
-    chart, body = charts["latency"], ""
-    for position, (_, tone) in reversed(list(enumerate(PERCENTILES))):
-        points = _build_line_segments(chart, columns, partial(_get_latency, position), steps=False)
-        body += _draw_curve(chart, points, tone, fill=False)
-    picture.add("series/latency", chart.x, chart.y, body, layer=LINES)
-
-
-def _get_latency(position: int, column: Frame) -> float | None:
-    return column["latency"][position] if column["latency"] else None
+    """Draw a line with an amount for each column. It is interrupted where there is none."""
+    stretches: list[list[str]] = []
+    end = -math.inf
+    for column, amount in zip(columns, amounts, strict=True):
+        if amount is None:
+            continue
+        y = format_number(chart.value_to_y(amount))
+        if column["from"] > end + 0.5:
+            stretches.append([f"M{format_number(chart.time_to_x(column['from']))} ", y])
+        end = column["to"]
+        stretches[-1].append(f"L{format_number(chart.time_to_x(end))} {y}")
+    outline = "".join("".join(stretch) for stretch in stretches)
+    area = "".join(f"{x}{chart.h}V{''.join(rest)}V{chart.h}Z" for x, *rest in stretches)
+    body = draw_path(area, fill=fill) if fill else ""
+    return body + draw_path(outline, stroke=get_deep_shade(tone), dash=dash)
 
 
 def _draw_errors(picture: Picture, chart: Chart, data: Frame) -> None:
-    """Draw the errors as bars. Neighbors with the same main cause form one clickable piece."""
+    """Hatch the requests that failed. Neighbors with the same main cause form one piece."""
     for position, (kind, group) in enumerate(groupby(data["columns"], itemgetter("failure"))):
         columns = list(group)
         if kind is None:
             continue
-        left = chart.time_to_x(columns[0]["from"])
-        w = max(chart.time_to_x(columns[-1]["to"]) - left, 3)
-        is_selected = kind == data["selected"]
-        # The pale column makes even a single error easy to see and to click.
-        body = draw_rect(
-            0, 0, w, chart.h, fill=get_tint("alarm"), stroke="ink" * is_selected, radius=0
-        )
-        bars = ""
-        for column in columns:
-            x, y = (
-                chart.time_to_x(column["from"]) - left,
-                min(chart.value_to_y(column["errors"]), chart.h - 2),
-            )
-            right = max(chart.time_to_x(column["to"]) - left, x + 2)
-            bars += (
-                f"M{format_number(x)} {format_number(chart.h)}V{format_number(y)}"
-                f"H{format_number(right)}V{format_number(chart.h)}Z"
-            )
-        picture.put(
-            f"errors/{position}",
-            chart.x + left,
-            chart.y,
-            w,
-            chart.h,
-            body + draw_path(bars, fill="alarm"),
-            kind="failure",
-            name=f"{data['name']}/{kind}",
-            state="failed",
-            label=(
-                f"Errors from {format_elapsed_time(columns[0]['from'])} to "
-                f"{format_elapsed_time(columns[-1]['to'])}"
-            ),
-        )
+        start, end = columns[0]["from"], columns[-1]["to"]
+        left = chart.time_to_x(start)
+        w, hatching = max(chart.time_to_x(end) - left, 3), ""
+        for x in range(1, int(w), 4):
+            errors = columns[int(x / w * len(columns))]["errors"]
+            hatching += f"M{x} {chart.h}V{min(chart.value_to_y(errors), chart.h - 4):.0f}"
+        # The transparent column makes even a single error easy to click.
+        edge = "ink" * (kind == data["selected"])
+        body = draw_rect(0, 0, w, chart.h, stroke=edge, radius=0)
+        body = body.replace("<rect", '<rect pointer-events="all"')
+        body += draw_path(hatching, stroke="deep-alarm", width=2)
+        label = f"Errors from {format_elapsed_time(start)} to {format_elapsed_time(end)}"
+        named: Frame = {"kind": "failure", "name": f"{data['name']}/{kind}", "state": "failed"}
+        x, y = chart.x + left, chart.y
+        picture.put(f"errors/{position}", x, y, w, chart.h, body, label=label, **named)
 
 
 def _draw_markers(picture: Picture, chart: Chart, bottom: float, data: Frame) -> None:
     """Draw the markers that fit, the most important first, and label them where there is room."""
-
-    def rank_marker(marker: Frame) -> tuple[bool, int]:
-        return marker["event"] != data["focus"], PRIORITY.index(marker["label"])
-
     taken: list[tuple[float, float]] = []
 
-    def reserve(left: float, right: float) -> bool:
-        is_free = right <= picture.width and all(right <= a or left >= b for a, b in taken)
+    def reserve(left: float, w: float) -> bool:
+        is_free = left + w <= picture.width and all(left + w <= a or left >= b for a, b in taken)
         if is_free:
-            taken.append((left, right))
+            taken.append((left, left + w))
         return is_free
 
-    def reserve_marker(marker: Frame) -> bool:
-        x = chart.x + chart.time_to_x(marker["time"])
-        return reserve(x - half, x + half)
+    def locate(marker: Frame) -> float:
+        return chart.x + chart.time_to_x(marker["time"]) - MARKER_WIDTH / 2
 
-    # The labeled markers are placed before any label, so that a label cannot hide one of them.
-    half, ranked = MARKER_WIDTH / 2, sorted(data["markers"], key=rank_marker)
-    placed = {
-        marker["event"]
-        for marker in ranked
-        if (marker["label"] not in UNLABELED_MARKERS or marker["event"] == data["focus"])
-        and reserve_marker(marker)
-    }
-    guides = ""
-    for marker in ranked:
-        if marker["event"] not in placed and not reserve_marker(marker):
-            continue
-        x = chart.x + chart.time_to_x(marker["time"])
-        tone, w = marker["actor"], float(MARKER_WIDTH)
-        body = draw_path(
-            f"M1 7H{w - 1}L{half} 18Z", fill=tone, stroke=get_deep_shade(tone), width=1
-        )
-        words, left = marker["texts"][0], x - half
-        for words in () if marker["label"] in UNLABELED_MARKERS else marker["texts"]:
-            room = measure_text(words, 11, True) + 6
-            caption = draw_label(1, 16, words, room, size=11, bold=True, fill=get_deep_shade(tone))
-            if reserve(x + half, x + half + room):
-                body, w = body + translate_markup(w, 0, caption), w + room
+    ranked = sorted(
+        (
+            m
+            for m in data["markers"]
+            if m["label"] not in MINOR_MARKERS or m["event"] == data["focus"]
+        ),
+        key=lambda marker: (marker["event"] != data["focus"], PRIORITY.index(marker["label"])),
+    )
+    # All markers are placed before any label, so that a label cannot hide one of them.
+    for marker in [marker for marker in ranked if reserve(locate(marker), MARKER_WIDTH)]:
+        x, ink = locate(marker), get_deep_shade(marker["actor"])
+        left, w, caption = x, 0.0, ""
+        for words in marker["texts"]:
+            room = measure_text(words, 12) + 6
+            start = next((at for at in (x + MARKER_WIDTH, x - room) if reserve(at, room)), None)
+            if start is not None:
+                left, w = min(start, x), room
+                caption = draw_label(start - left + 2, 13, words, room, size=12, fill=ink)
                 break
-            if left - room >= chart.x - 12 and reserve(left - room, left):
-                # If the edge or another marker is in the way, the text goes to the left.
-                body, w, left = caption + translate_markup(room, 0, body), w + room, left - room
-                break
+        middle = x - left + MARKER_WIDTH / 2
+        symbol = draw_path(f"M{format_number(middle)} 15l-5 -10h10z", fill=ink)
+        if marker["actor"] == "alarm":
+            symbol = diagram.draw_verdict(middle, 9, passed=False, r=7)
+        event, facts = marker["event"], (marker["fact"], constant(words))
+        named: Frame = {
+            "kind": "event",
+            "name": str(event),
+            "actor": marker["actor"],
+            "event": event,
+        }
+        box = left, chart.y - 18, w + MARKER_WIDTH, 18
         picture.put(
-            f"marker/{marker['event']}",
-            left,
-            0,
-            w,
-            20,
-            body,
-            kind="event",
-            name=str(marker["event"]),
-            actor=tone,
-            event=marker["event"],
+            f"marker/{event}",
+            *box,
+            symbol + caption,
             label=marker["sentence"],
-            facts=(marker["fact"], constant(words)),
+            facts=facts,
+            **named,
         )
-        is_focus = marker["event"] == data["focus"]
-        guides += draw_line(
-            x,
-            19,
-            x,
-            bottom,
-            stroke=get_deep_shade(tone) if is_focus else "edge",
-            width=0.7,
-            dash="2 3",
-        )
-    picture.add("guides", 0, 0, guides, layer=LINES)
-    picture.add("events", 0, 0, diagram.draw_heading(0, 16, "events", chart.x - 12))
+        guide = draw_line(0, chart.y, 0, bottom, stroke="edge", width=0.7, dash="2 3")
+        picture.add(f"guide/{event}", left + middle, 0, guide, layer=LINES)
 
 
 def _draw_time_axis(picture: Picture, chart: Chart) -> None:
@@ -380,45 +276,43 @@ def _draw_time_axis(picture: Picture, chart: Chart) -> None:
         x = chart.time_to_x(time)
         body += draw_line(x, 0, x, 4, stroke="edge", width=1)
         body += draw_label(
-            x, 15, format_elapsed_time(time), 58, size=11, fill="muted", anchor="middle"
+            x, 15, format_elapsed_time(time), 58, size=12, fill="muted", anchor="middle"
         )
     picture.add("axis", chart.x, chart.y + chart.h, body)
 
 
-def _draw_failures(picture: Picture, y: float, data: Frame, rows: int) -> None:
-    """List the main kinds of failure. The selected one gets all the room for its reason."""
-    w, failures = picture.width, data["failures"]
-    if not failures:
-        body = diagram.draw_verdict(9, 12, passed=True)
-        picture.add(
-            "healthy", 0, y, body + draw_label(24, 16, "No request failed in this period.", w - 24)
-        )
+def _draw_notes(picture: Picture, y: float, data: Frame) -> None:
+    """Draw the caveats of the charts, and the main kind of failure or the selected one."""
+    w, lines = picture.width, 5 if picture.width < STACK_BELOW else 2
+    ended = f"the results end at {format_elapsed_time(data['ended'])}; " if "ended" in data else ""
+    note = f"{ended}{describe_caveats(data)}answered requests only, not timeouts"
+    chart = picture.piece("chart/latency")
+    assert chart is not None
+    body = draw_label(6, 13, note, chart.w - 8, size=12, fill="muted")
+    picture.add("note/latency", chart.x, chart.y, body, facts=(constant(note),))
+    if not data["failures"]:
+        body = diagram.draw_verdict(9, 20, passed=True)
+        body += draw_label(24, 24, "No request failed in this period.", w - 24)
+        picture.put("healthy", 0, y, w, 32, body)
         return
-    lines = rows if data["selected"] is not None else rows // 2
-    shown = failures[: rows // lines]
-    omitted = data["failure_kinds"] - len(shown)
-    for row, failure in enumerate(shown):
-        more = f"+{omitted} more" if omitted and failure is shown[-1] else ""
-        h = FAILURE_HEIGHT * lines - 3
-        x = diagram.measure_pill(failure["error"], bold=True) + 10
-        body = draw_rect(0, 0, w, h, fill=get_tint("alarm"), radius=6)
-        body += diagram.draw_pill(1, 1, failure["error"], tone="alarm", solid=True)
-        reason = describe_failure(failure).replace("default/", "")
-        room = w - x - (66 if more else 6)
-        body += diagram.draw_paragraph(x, 15, reason, room, max_lines=int(h // 15), size=11)[0]
-        if more:
-            body += draw_label(w - 6, 15, more, 58, size=11, anchor="end")
-        picture.put(
-            f"failure/{failure['number']}",
-            0,
-            y + row * FAILURE_HEIGHT * lines,
-            w,
-            h,
-            body,
-            kind="failure",
-            name=f"{data['name']}/{failure['number']}",
-            state="failed",
-            event=failure["event"] or None,
-            label=f"{failure['error']}: {reason}",
-            facts=tuple(constant(text) for text in (failure["error"], reason, more) if text),
-        )
+    failure, others = data["failures"][0], data["failure_kinds"] - 1
+    text = f"{failure['error']}: {describe_failure(failure)}".replace("default/", "")
+    more = f"+{others} more" if others else ""
+    body, h = diagram.draw_paragraph(32, 20, text, w - 40 - 64 * bool(more), max_lines=lines)
+    body = diagram.draw_card(0, 0, w, h + 13, failed=True) + body
+    body += diagram.draw_verdict(17, 15, passed=False)
+    body += draw_label(w - 8, 20, more, 62, size=12, fill="muted", anchor="end")
+    picture.put(
+        f"failure/{failure['number']}",
+        0,
+        y,
+        w,
+        h + 13,
+        body,
+        kind="failure",
+        name=f"{data['name']}/{failure['number']}",
+        state="failed",
+        event=failure["event"] or None,
+        label=text,
+        facts=(constant(text), constant(others)),
+    )

@@ -13,6 +13,7 @@ from kubelab.sim.kernel import Event
 from kubelab.views.core.arguments import Misuse, require_cluster, require_one_of
 from kubelab.views.core.controls.control import Control, join_command
 from kubelab.views.core.cursor import Cursor
+from kubelab.views.core.picture import STACK_BELOW
 from kubelab.views.core.view import Kind, View
 from kubelab.views.core.words import Table, Words, plural
 from kubelab.views.load_view import markers
@@ -100,12 +101,23 @@ def build_step_filter(
 
 def build_inputs(view: View, data: Frame) -> list[Control]:
     """Return the rate slider, or the controls that start a first load."""
+    x, y = (12, 36) if view.width < STACK_BELOW else (76, 6)
     if not data["name"]:
         url = view.options["url"] or next(iter(data["urls"]), "")
         command = join_command("load", url, FIRST_RPS)
         return [
-            Control("url", "URL", "text", url, options=data["urls"]),
-            Control("start", "Start", run=command, seconds=PREVIEW_SECONDS),
+            Control(
+                "url", "URL", "text", url, options=data["urls"], width=240, at=("clients", x, y)
+            ),
+            Control(
+                "start",
+                "Start",
+                run=command,
+                seconds=PREVIEW_SECONDS,
+                style="primary",
+                width=70,
+                at=("clients", x + 246, y),
+            ),
         ]
     row = []
     if len(data["names"]) > 1:
@@ -126,6 +138,8 @@ def build_inputs(view: View, data: Frame) -> list[Control]:
                 run=lambda rps: join_command("set_rate", rps, data["name"]),
                 seconds=PREVIEW_SECONDS,
                 previews=True,
+                width=min(view.width - 24, 420),
+                at=("clients", -12, y),
             )
         )
     return [*row, Control("minute", "Run 1 minute", run="sleep 60")]

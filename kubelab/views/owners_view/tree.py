@@ -1,60 +1,44 @@
 """Draw the ownership trees, with each Service next to the pods that it selects.
 
 A solid line means "owns" and a dashed line means "selects". Each generation has its own column,
-except on narrow screens, where dependents are indented below their owner. The component that wrote
-the step's object appears at the top. Siblings that do not fit are summarized as a count.
+except on narrow screens, where dependents are indented below their owner. If the objects do not
+fit, their cards get smaller, and then siblings are summarized as a count.
 """
 
 from __future__ import annotations
 
 from collections.abc import Iterator
-from dataclasses import dataclass, field
-from typing import Any
+from typing import Any, NamedTuple
 
 from kubelab.views.core import diagram
-from kubelab.views.core.evidence import Fact, cite_name, cite_object, compute
-from kubelab.views.core.fonts import clip_text, measure_text, shorten_name, shorten_names, wrap_text
+from kubelab.views.core.diagram import draw_label, get_port
+from kubelab.views.core.evidence import Fact, cite_name, compute, constant
+from kubelab.views.core.fonts import measure_text, shorten_name
 from kubelab.views.core.picture import (
-    GROUND,
     HEIGHT,
     LINES,
-    ROW_HEIGHT,
     STACK_BELOW,
     Picture,
     Piece,
     draw_path,
-    draw_rect,
-    draw_text,
-    format_number,
     translate_markup,
 )
-from kubelab.views.core.shapes import (
-    draw_chip,
-    draw_cross,
-    draw_highlighted,
-    draw_pod,
-    get_pod_symbol,
-    measure_chip,
-)
+from kubelab.views.core.shapes import draw_pod, get_pod_symbol
 from kubelab.views.core.words import plural
 
-# From this width on, each generation has its own column, and so do the Services.
-BESIDE = COLUMNS = STACK_BELOW
-# In the stacked layout, the margin for arrows and the indentation of a dependent.
-GUTTER, INDENT = 112.0, 22.0
-COLUMN_GAP = 28.0
-CARD_HEIGHT, PITCH, SUMMARY_HEIGHT = 42.0, 46.0, 30.0
-MAX_TREES = 8
-# The maximum height of the picture with a row of inputs, and without one.
-MAX_HEIGHT_WITH_INPUTS, MAX_HEIGHT = HEIGHT - ROW_HEIGHT, HEIGHT
-# The left edge of a card's text.
-LEFT = 35.0
-API_SERVERS = ("apiserver-*",)
+Row = dict[str, Any]
+
+TOP, COLUMN_GAP, INDENT, LINE_HEIGHT = 38, 24, 16, 17
+# On a narrow screen, the margin for arrows and for the lines from Services.
+GUTTER = 40
+LARGE, SMALL = 48, 29
+# The distance between cards and the number of siblings to show, until one choice fits.
+SIZES = ((LARGE, 5), (SMALL, 5), (SMALL, 3), (SMALL, 2), (SMALL, 1))
+SETTLED = ("ready", "stopped")
 # Prefixes of the labels that controllers add automatically.
 GENERATED_LABELS = (
-    "pod-template-hash=",
+    "pod-template-",
     "controller-revision-hash=",
-    "pod-template-generation=",
     "controller-uid=",
     "batch.kubernetes.io/",
     "job-name=",
@@ -63,582 +47,314 @@ GENERATED_LABELS = (
 )
 
 
-@dataclass
+class Slot(NamedTuple):
+    """The place of an object's card, or of the summary of several `rows`."""
+
+    key: str
+    rows: list[Row]
+    x: float
+    line: int
+    w: float
+    owner: str
+
+
 class TreeLayout:
-    """The layout of the trees and Services at a given width."""
+    """The slots of trees in which each owner shows a number of its dependents."""
 
-    width: float
-    # The maximum numbers of dependents per owner and of trees.
-    shown: int = 5
-    trees: int = MAX_TREES
-    has_services: bool = True
-    max_height: float = MAX_HEIGHT
-    # Maps each pod to its card, or to the summary that counts it.
-    pods: dict[str, Piece] = field(default_factory=dict)
-    # The positions reserved for pods that the step is about to create.
-    coming: dict[str, Piece] = field(default_factory=dict)
+    def __init__(self, width: float, columns: int, siblings: int) -> None:
+        self.is_narrow, self.siblings = width < STACK_BELOW, siblings
+        self.pitch = (width + COLUMN_GAP) / columns
+        self.card_width = width - GUTTER if self.is_narrow else self.pitch - COLUMN_GAP
+        self.slots: list[Slot] = []
 
-    @property
-    def services(self) -> tuple[float, float]:
-        """The left edge and width of the Services."""
-        if self.width < BESIDE:
-            return 0, self.width - GUTTER
-        return self.width - self._column, self._column
+    def place(self, rows: list[Row], most: int, owner: Slot | None = None) -> None:
+        """Place up to `most` siblings with their dependents, and a summary of the rest."""
+        shown, folded = _split_rows(rows, most)
+        for row in shown:
+            slot = self._add_slot(f"own/{row['kind']}/{row['name']}", [row], owner)
+            self.place(row["children"], self.siblings, slot)
+        if folded:
+            self._add_slot(f"more/{owner.key if owner else ''}", folded, owner)
 
-    @property
-    def _column(self) -> float:
-        return (self.width - 3 * COLUMN_GAP) / (4 if self.has_services else 3)
-
-    def get_card_position(self, depth: int) -> tuple[float, float]:
-        """Return the left edge and width of a card at a depth in the tree."""
-        if self.width >= COLUMNS:
-            column = min(depth, 2)
-            aside = INDENT * (depth - column)
-            return column * (self._column + COLUMN_GAP) + aside, self._column - aside
-        room = self.width - GUTTER
-        return INDENT * depth, room - INDENT * depth
-
-    def is_beside(self, depth: int) -> bool:
-        """Check whether an object's dependents go next to it rather than below it."""
-        return self.width >= COLUMNS and depth < 2
+    def _add_slot(self, key: str, rows: list[Row], owner: Slot | None) -> Slot:
+        column = 2 if all(row["kind"] == "Pod" for row in rows) else int(owner is not None)
+        x, indent = 0 if self.is_narrow else column * self.pitch, 0.0
+        line = self.slots[-1].line + 1 if self.slots else 0
+        if owner is not None and owner.x >= x:
+            indent = owner.x - x + INDENT
+        elif owner is not None and owner is self.slots[-1]:
+            line = owner.line
+        owner_key = owner.key if owner else ""
+        self.slots.append(Slot(key, rows, x + indent, line, self.card_width - indent, owner_key))
+        return self.slots[-1]
 
 
-def draw(data: dict[str, Any], width: float) -> Picture:
-    picture = Picture(height=0, width=width)
-    if not data["trees"] and not data["services"]:
-        where = f"in namespace {data['namespace']}" if data["namespace"] else "here"
-        hint = f"There are no workloads {where} yet. Apply a Deployment, then press Step."
-        for at, words in enumerate(wrap_text(hint, width, 15)):
-            picture.put(f"hint/{at}", 0, 20 + 22 * at, width, 22, draw_text(0, 17, words, size=15))
-        return picture
-    limit = MAX_HEIGHT_WITH_INPUTS if data["many"] or data["chosen"] else MAX_HEIGHT
-    # Fold more and more siblings, and then whole trees, until the picture fits.
-    for shown, trees in ((5, 8), (4, 8), (3, 8), (2, 8), (2, 5), (1, 5), (1, 3), (1, 2), (1, 1)):
-        picture = Picture(height=0, width=width)
-        plan = TreeLayout(width, shown, trees, bool(data["services"]), limit)
-        top = _draw_trees(picture, data, plan)
-        if width < COLUMNS or picture.height <= limit:
-            break
-    _draw_services(picture, data, plan, top)
-    if data["who"]:
-        _draw_writer(picture, data)
-    return picture
+def _split_rows(rows: list[Row], most: int) -> tuple[list[Row], list[Row]]:
+    """Split rows into those to draw and at least two to summarize, preserving their order."""
+    if len(rows) <= most + 1:
+        return rows, []
+    kept = {id(row) for row in sorted(rows, key=_rank_row)[:most]}
+    return [row for row in rows if id(row) in kept], [row for row in rows if id(row) not in kept]
 
 
-def _draw_trees(picture: Picture, data: dict[str, Any], plan: TreeLayout) -> float:
-    """Draw the trees below a row for the writer, and return the top edge of the Services."""
-    width, top = plan.width, 34.0
-    doomed = _count_doomed(data["trees"]) if data["deletion"] else ()
-    for at, words in enumerate(wrap_text(data["deletion"], width, 12, True)):
-        picture.put(
-            f"preview/{at}",
-            0,
-            top,
-            width,
-            18,
-            draw_text(0, 12, words, size=12, bold=True),
-            facts=doomed,
-        )
-        top += 18
-    start = top
-    trees, rest = _split_rows(data["trees"], plan.trees)
-    for root in trees:
-        top = _draw_tree(picture, data, plan, root, (0, top)) + 4 if root["children"] else top
-    alone = [root for root in trees if not root["children"]]
-    across = 3 if width >= COLUMNS else 1
-    for at, root in enumerate(alone):
-        _draw_tree(picture, data, plan, root, (at % across, top + at // across * PITCH))
-    top += -(-len(alone) // across) * PITCH
-    if rest:
-        caption = clip_text(f"and {plural(len(rest), 'more object')} without an owner", width, 13)
-        picture.put(
-            "trees-rest",
-            0,
-            top,
-            measure_text(caption, 13),
-            18,
-            draw_text(0, 13, caption, size=13),
-            facts=(_count_rows(rest),),
-        )
-        top += 24
-    return start if width >= BESIDE else top + 4
+def _rank_row(row: Row) -> tuple[bool, ...]:
+    """Rank search matches first, then changed objects, then objects that are not ready."""
+    is_changed = any(one["changed"] or one.get("stays") for one in iter_rows([row]))
+    return not row.get("hit"), not is_changed, row["state"] in SETTLED
 
 
-def _count_rows(rows: list[dict[str, Any]]) -> Fact:
+def iter_rows(rows: list[Row]) -> Iterator[Row]:
+    """Iterate over some objects and all of their dependents."""
+    for row in rows:
+        yield row
+        yield from iter_rows(row.get("children", []))
+
+
+def _count_rows(rows: list[Row]) -> Fact:
     """Count the objects that some rows represent. Placeholders exist only after the step."""
     names = (cite_name(row.get("kind", "Service"), row["name"], row["read_at"]) for row in rows)
     return compute("count", *names)
 
 
-def _count_doomed(trees: list[dict[str, Any]]) -> tuple[Fact, ...]:
-    """Count the dependents of each kind that the previewed deletion would remove."""
-    by_kind: dict[str, list[dict[str, Any]]] = {}
-    pending = list(trees)
-    for row in pending:
-        pending += row["children"]
-        for child in row["children"] if row["fate"] else ():
-            by_kind.setdefault(child["kind"], []).append(child)
-    return tuple(map(_count_rows, by_kind.values()))
+def _choose_layout(data: Row, width: float) -> tuple[TreeLayout, int]:
+    """Return the most detailed layout that fits, and the distance between its cards."""
+    choices = [(pitch, siblings, 9) for pitch, siblings in SIZES]
+    for pitch, siblings, trees in (*choices, *((SMALL, 1, count) for count in range(8, 0, -1))):
+        layout = TreeLayout(width, 4 if data["services"] else 3, siblings)
+        layout.place(data["trees"], trees)
+        lines = layout.slots[-1].line + 1 if layout.slots else 0
+        if layout.is_narrow or TOP + lines * pitch <= HEIGHT + 4:
+            break
+    return layout, pitch
 
 
-def _draw_writer(picture: Picture, data: dict[str, Any]) -> None:
-    """Draw the component that wrote an object, with an arrow through the gap between columns."""
-    who, width = data["who"], picture.width
-    target = picture.piece(who["target"])
-    from_left = who["depth"] < 0 and width >= COLUMNS
-    tip = diagram.get_port(target, "left" if from_left else "right", 0.22) if target else (0.0, 0.0)
-    lane = tip[0] + (-20 if from_left else 20)
-    label_width = diagram.measure_pill(who["text"], bold=True)
-    name = clip_text(who["label"], min(width - label_width, 260) - 30, 12, True)
-    w = measure_chip(name, 12)
-    x = max(min(lane - w / 2, width - w), 0)
-    if width < COLUMNS:
-        x = max(min(lane - w + 16, width - w), 0)
-    picture.put(
-        "who",
-        x,
-        0,
-        w,
-        24,
-        draw_chip(name, who["actor"], acts=True, h=24, size=12),
-        "component",
-        kind="actor",
-        actor=who["actor"],
-        ring=True,
-        label=who["label"],
-        stands_for=tuple(who["names"]),
+def draw(data: Row, width: float) -> Picture:
+    if not data["trees"] and not data["services"]:
+        where = f"in namespace {data['namespace']}" if data["namespace"] else "here"
+        hint = f"There are no workloads {where} yet. Add an app first."
+        return diagram.draw_empty_picture(hint, width)
+    picture, (layout, pitch) = Picture(HEIGHT, width=width), _choose_layout(data, width)
+    cards: dict[str, Piece] = {}
+    # Each pod's card, or the summary that counts it.
+    pods: dict[str, Piece] = {}
+    for slot in layout.slots:
+        y = TOP + slot.line * pitch
+        if not layout.is_narrow and y + pitch > HEIGHT + 4:
+            break
+        card = cards[slot.key] = _draw_slot(picture, data, slot, y, pitch - 5)
+        held = iter_rows(slot.rows) if len(slot.rows) > 1 else slot.rows
+        pods |= {row["name"]: card for row in held if row["kind"] == "Pod"}
+        if slot.owner and card.body:
+            owner, end = cards[slot.owner], get_port(card, "left")
+            is_beside = card.x > owner.x + owner.w
+            start = get_port(owner, "right") if is_beside else (owner.x + 8, owner.y + owner.h)
+            bend = card.x - COLUMN_GAP / 2 if is_beside else start[0]
+            route = [start, (bend, start[1]), (bend, end[1]), end]
+            picture.add(f"owns/{slot.key}", 0, 0, _draw_line(route), layer=LINES)
+    _draw_services(picture, data, layout, pods, is_small=pitch == SMALL)
+    _draw_top_row(picture, data, layout)
+    return picture
+
+
+def _draw_line(route: list[diagram.Point], dash: str = "") -> str:
+    return draw_path(diagram.build_route_path(route), stroke="line", dash=dash)
+
+
+def _draw_card(w: float, h: float, icon: str, lines: list[str], tone: str, state: str) -> str:
+    """Draw an icon and a name above lines of text. A `tone` marks the card that the step wrote."""
+    has_failed = state == "failed"
+    body = diagram.draw_card(0, 0, w, h, tone=tone, active=bool(tone), failed=has_failed)
+    ink = diagram.get_deep_shade(tone or ("muted" if state in ("stopped", "leaving") else "ink"))
+    body += translate_markup(16, 12.5, icon)
+    body += draw_label(
+        30, 17, shorten_name(lines[0], w - 36, 13, True), w - 36, bold=True, fill=ink
     )
-    if target is None or data.get("still"):
-        return
-    offset = label_width / 2 + 6
-    diagram.add_arrow(
-        picture,
-        "who",
-        target.key,
-        [(lane, 24), (lane, tip[1]), tip],
-        sender=who["sender"],
-        receiver=who["receiver"],
-        tone=who["actor"],
-        words=who["text"],
-        event=who["event"],
-        at=(x + w + offset if x + w + 2 * offset <= width else x - offset, 12),
-    )
+    ink = "deep-alarm" if has_failed else "ink" if tone else "muted"
+    for number, line in enumerate(lines[1 : int(h // LINE_HEIGHT)], 1):
+        body += draw_label(9, 18 + LINE_HEIGHT * number, line, w - 14, size=12, fill=ink)
+    return body
 
 
-def _draw_tree(
-    picture: Picture,
-    data: dict[str, Any],
-    plan: TreeLayout,
-    row: dict[str, Any],
-    place: tuple[int, float],
-) -> float:
-    """Draw an object and its dependents, and return the y position for the next sibling."""
-    depth, top = place
-    x, w = plan.get_card_position(depth)
-    beside = plan.is_beside(depth)
-    own = _draw_card(picture, data, row, (x, top, w))
-    if row["kind"] == "Pod":
-        (plan.coming if row.get("ghost") else plan.pods)[row["name"]] = own
-    y = top if beside else top + PITCH
-    shown, folded = _split_rows(row["children"], plan.shown)
-    ends, names = [], _shorten_names(plan, shown, depth + 1)
-    for child in shown:
-        if not child.get("ghost"):
-            ends.append(y + CARD_HEIGHT / 2)
-        y = _draw_tree(picture, data, plan, {**child, "said": names[child["name"]]}, (depth + 1, y))
-    if folded:
-        ends.append(y + SUMMARY_HEIGHT / 2 - 2)
-        _draw_summary(picture, plan, row, folded, (*plan.get_card_position(depth + 1), y))
-        y += SUMMARY_HEIGHT + 4
-    if ends:
-        left = plan.get_card_position(depth + 1)[0]
-        trunk = x + w + COLUMN_GAP / 3 if beside else x + INDENT / 2
-        first = (
-            f"M{format_number(x + w)} {format_number(top + CARD_HEIGHT / 2)}H{format_number(trunk)}"
-            if beside
-            else ""
-        )
-        first = first or f"M{format_number(trunk)} {format_number(top + CARD_HEIGHT)}"
-        body = draw_path(f"{first}V{format_number(ends[-1])}", stroke="edge")
-        body += "".join(
-            draw_path(
-                f"M{format_number(trunk)} {format_number(end)}H{format_number(left)}", stroke="edge"
-            )
-            for end in ends
-        )
-        picture.add(f"owns/{row['kind']}/{row['name']}", 0, 0, body, layer=LINES)
-        picture.shapes["owns"] = None
-    return max(y, top + PITCH)
-
-
-def _shorten_names(plan: TreeLayout, rows: list[dict[str, Any]], depth: int) -> dict[str, str]:
-    """Shorten the names of siblings in a consistent way."""
-    room = plan.get_card_position(depth)[1] - LEFT - 8
-    caption = shorten_names([row["short"] for row in rows], room, 12, True)
-    return {
-        row["name"]: clip_text(name, room, 12, True)
-        for row, name in zip(rows, caption, strict=True)
-    }
-
-
-def _split_rows(
-    rows: list[dict[str, Any]], most: int
-) -> tuple[list[dict[str, Any]], list[dict[str, Any]]]:
-    """Split rows into those to draw and those to summarize, preserving their order."""
-    if len(rows) <= most + 1:
-        return rows, []
-    order = sorted(range(len(rows)), key=lambda at: _rank_row(rows[at]))
-    kept = set(order[:most])
-    return (
-        [row for at, row in enumerate(rows) if at in kept],
-        [row for at, row in enumerate(rows) if at not in kept],
-    )
-
-
-def _rank_row(row: dict[str, Any]) -> tuple[bool, ...]:
-    """Rank search matches first, then changed objects, then objects that are not ready."""
-    return not row["hit"], not _is_changed(row), row["state"] in ("ready", "stopped")
-
-
-def _is_changed(row: dict[str, Any]) -> bool:
-    return bool(row["changed"] or row.get("stays")) or any(
-        _is_changed(child) for child in row["children"]
-    )
-
-
-def _draw_summary(
-    picture: Picture,
-    plan: TreeLayout,
-    owner: dict[str, Any],
-    rows: list[dict[str, Any]],
-    place: tuple[float, float, float],
-) -> None:
-    """Draw a summary of the siblings that were left out."""
-    x, w, y = place
-    counts = (
-        _count_rows(rows),
-        _count_rows([r for r in rows if r["state"] not in ("ready", "stopped")]),
-    )
-    unready = counts[1]["value"]
-    kinds = list(dict.fromkeys(row["kind"].replace("Pod", "pod") for row in rows))
-    caption = plural(len(rows), f"more {kinds[0] if len(kinds) == 1 else 'object'}")
-    caption += f", {unready} not ready" if unready else ", all ready" if rows[0]["word"] else ""
-    if rows[0]["fate"]:
-        caption = f"{len(rows)} more {rows[0]['fate']}"
-    elif all(row["state"] == "stopped" and row["kind"] != "Pod" for row in rows):
-        caption = caption.replace("all ready", "without pods")
-    body = draw_rect(0, 0, w, SUMMARY_HEIGHT - 4, radius=8, fill="soft", stroke="rule")
-    body += diagram.draw_label(8, 17, caption, w - 14)
-    piece = picture.put(
-        f"more/{owner['name']}", x, y, w, SUMMARY_HEIGHT - 4, body, label=caption, facts=counts
-    )
-    plan.pods |= {name: piece for row in rows for name in _iter_pod_names(row)}
-
-
-def _iter_pod_names(row: dict[str, Any]) -> Iterator[str]:
-    if row["kind"] == "Pod":
-        yield row["name"]
-    for child in row["children"]:
-        yield from _iter_pod_names(child)
-
-
-def _draw_card(
-    picture: Picture, data: dict[str, Any], row: dict[str, Any], place: tuple[float, float, float]
-) -> Piece:
-    """Draw an object's name, its state, and the labels that Services select on."""
-    x, y, w = place
+def _draw_slot(picture: Picture, data: Row, slot: Slot, y: float, h: float) -> Piece:
+    row, box = slot.rows[0], (slot.key, slot.x, y, slot.w, h)
+    if len(slot.rows) > 1:
+        caption, facts = _summarize_rows(slot.rows)
+        body = draw_label(8, h / 2 + 4.5, caption, slot.w - 8, fill="muted")
+        return picture.put(*box, body, label=caption, facts=facts)
     if row.get("ghost"):
         # Reserve the position of an object that is about to be created.
-        return picture.put(
-            f"own/{row['kind']}/{row['name']}", x, y, w, CARD_HEIGHT, "", layer=GROUND
-        )
-    state = (
-        "leaving"
-        if row["fate"] == "would be deleted" or row["fresh"] == ["deleted"]
-        else row["state"]
-    )
-    is_pod, new = row["kind"] == "Pod", row["changed"]
-    bad = state == "failed"
-    body = draw_rect(
-        0,
-        0,
-        w,
-        CARD_HEIGHT,
-        radius=8,
-        fill="paper" if state != "stopped" else "soft",
-        stroke="alarm" if bad else "ink" if new or row["hit"] else "edge",
-        width=2 if new or bad or row["hit"] else 1.5,
-        dash="5 3" if state == "leaving" else "",
-    )
-    symbol, left = get_pod_symbol(state, row["word"]), LEFT
+        return picture.put(*box, "")
+    state = "leaving" if row["fate"] == "would be deleted" else row["state"]
     style = {"ready": "solid", "leaving": "dashed"}.get(state, "outline")
-    icon = (
-        draw_pod(symbol, 13, row["tone"])
-        if is_pod
-        else diagram.draw_heptagon(0, 0, row["kind"], r=13, tone=row["tone"], style=style)
-    )
-    body += translate_markup(18, CARD_HEIGHT / 2, icon)
-    room = w - left - 8
-    note = "" if is_pod else row["kind"]
-    name = row.get("said") or clip_text(shorten_name(row["short"], room, 12, True), room, 12, True)
-    body += draw_text(left, 18, name, size=12, bold=True)
-    caption = [row["fate"]] if row["fate"] else [row["word"], note, *_choose_labels(data, row)]
-    if row["revision"] and not row["fate"]:
-        caption.insert(1, f"revision {row['revision']}")
-    body += _draw_values([part for part in caption if part], row["fresh"], data["who"], left, room)
-    word = row["fate"] or row["word"]
-    shape = f"pod-{symbol}" if is_pod else "object"
+    icon = diagram.draw_heptagon(0, 0, r=8, tone=row["tone"], style=style)
+    if row["kind"] == "Pod":
+        icon = draw_pod(get_pod_symbol(state, row["word"]), 8, row["tone"])
+    is_written = row["changed"] and data["who"]
+    tone = data["who"]["actor"] if is_written else "you" if row["hit"] else ""
+    lines = [row["short"], row["fate"] or _describe_object(data, row, slot.w - 14)]
     return picture.put(
-        f"own/{row['kind']}/{row['name']}",
-        x,
-        y,
-        w,
-        CARD_HEIGHT,
-        body,
-        shape,
-        stands_for=API_SERVERS,
+        *box,
+        _draw_card(slot.w, h, icon, lines, tone, state),
+        stands_for=("apiserver-*",),
         kind=row["kind"],
         name=row["name"],
         state=state,
-        ring=new,
-        actor="etcd" if new else "",
-        event=data["event"] if new else None,
-        label=f"{row['kind']} {row['short']}, {word}",
-        facts=(_cite_labels(row),) if is_pod else tuple(row["facts"]),
+        glides=True,
+        event=data["event"] if row["changed"] else None,
+        label=f"{row['kind']} {row['short']}, {row['fate'] or row['word']}",
+        facts=tuple(row["facts"]),
     )
 
 
-def _cite_labels(row: dict[str, Any]) -> Fact:
-    namespace, _, name = row["name"].partition("/")
-    labels = dict(label.split("=", 1) for label in row["labels"]) or None
-    pod_ = {"metadata": {"namespace": namespace, "name": name, "labels": labels}}
-    return cite_object(pod_, "metadata", "labels", event=row["read_at"], kind="Pod")
+def _describe_object(data: Row, row: Row, room: float) -> str:
+    """Give an owner's kind and status, or a pod's status and labels, as far as they fit."""
+    parts = [row["kind"], row["word"], row["revision"] and f"revision {row['revision']}"]
+    if row["kind"] == "Pod":
+        keys = {label.partition("=")[0] for one in data["services"] for label, _ in one["selector"]}
+        labels = [label for label in row["labels"] if not label.startswith(GENERATED_LABELS)]
+        selected = [one for one in labels if one in row["fresh"] or one.partition("=")[0] in keys]
+        parts = sorted(
+            [row["word"], *(selected or labels[:1])], key=lambda x: x not in row["fresh"]
+        )
+    parts = [part for part in parts if part]
+    while len(parts) > 1 and measure_text(", ".join(parts), 12) > room:
+        # An owner's status matters more than its kind.
+        parts.pop(0 if parts == [row["kind"], row["word"]] else -1)
+    return ", ".join(parts)
 
 
-def _choose_labels(data: dict[str, Any], row: dict[str, Any]) -> list[str]:
-    """Choose a pod's labels to show: new ones and those used in selectors, or else the first."""
-    if row["kind"] != "Pod":
-        return []
-    keys = {caption.partition("=")[0] for svc in data["services"] for caption, _ in svc["selector"]}
-    user_labels = [caption for caption in row["labels"] if not caption.startswith(GENERATED_LABELS)]
-    relevant = [
-        caption
-        for caption in user_labels
-        if caption in row["fresh"] or caption.partition("=")[0] in keys
-    ]
-    return sorted(relevant or user_labels[:1], key=lambda caption: caption not in row["fresh"])
+def _summarize_rows(rows: list[Row]) -> tuple[str, tuple[Fact, ...]]:
+    """Describe the siblings that were left out."""
+    unready = [row for row in rows if row["state"] not in SETTLED]
+    kinds = {row["kind"].replace("Pod", "pod") for row in rows}
+    caption = plural(len(rows), f"more {min(kinds) if len(kinds) == 1 else 'object'}")
+    if rows[0]["fate"]:
+        caption = f"{len(rows)} more {rows[0]['fate']}"
+    elif unready:
+        caption = f"{len(rows)} more, {len(unready)} not ready"
+    elif kinds == {"pod"} and all(row["state"] == "ready" for row in rows):
+        caption += ", all ready"
+    return caption, (_count_rows(rows), _count_rows(unready))
 
 
-def _draw_values(
-    parts: list[str], fresh: list[str], who: dict[str, Any] | None, x: float, room: float
-) -> str:
-    """Draw values in a row. New values are highlighted, and come first if space is short."""
-    if sum(measure_text(part, 11, part in fresh) + 10 for part in parts) > room:
-        parts = sorted(parts, key=lambda part: part not in fresh)
-    out, end = "", x + room
-    for at, part in enumerate(parts):
-        if at:
-            # Omit an unchanged value rather than truncating it.
-            if x + 10 + (70 if part in fresh else measure_text(part, 11)) > end:
-                break
-            out += draw_text(x + 3, 33, "·", size=11, fill="muted")
-            x += 10
-        if part in fresh and who:
-            shown = clip_text(part, end - x - 6, 11, True)
-            out += draw_highlighted(x + 3, 33, shown, who["actor"], 11)
-            x += measure_text(shown, 11, True) + 8
-        else:
-            shown = clip_text(part, end - x, 11)
-            out += draw_text(x, 33, shown, size=11, fill="muted")
-            x += measure_text(shown, 11)
-    return out
+def _describe_service(service: Row, *, is_small: bool) -> list[str]:
+    """Return the lines of a Service's card, which is never small if it selects nothing."""
+    selector = [f"selects {label}" for label, _ in service["selector"][:3]]
+    if service["fits"]:
+        status = f"{service['ready']} of {service['endpoints']} endpoints ready"
+        return [service["short"]] if is_small else [service["short"], *selector, status]
+    closest = [f"a pod has {label}" for label, matches in service["near_labels"] if not matches]
+    return [service["short"], *selector, "but no pod matches", *closest[:2]]
 
 
-def _draw_services(picture: Picture, data: dict[str, Any], plan: TreeLayout, top: float) -> None:
+def _draw_services(
+    picture: Picture, data: Row, layout: TreeLayout, pods: dict[str, Piece], *, is_small: bool
+) -> None:
     """Draw each Service near the first pod that it selects, with a line to each of its pods."""
 
-    def get_first_position(svc: dict[str, Any]) -> float:
-        near = svc.get("beside") or (*svc["fits"], *svc["lost"], svc["near"])
-        there = plan.pods | plan.coming
-        places = [piece.y for name in near if (piece := there.get(_get_full_pod_name(svc, name)))]
-        return min(places, default=float("inf"))
+    def find_cards(service: Row, names: list[str]) -> dict[str, Piece]:
+        keys = (f"{service['name'].partition('/')[0]}/{name}" for name in names)
+        return {pods[key].key: pods[key] for key in keys if key in pods}
 
-    x, w = plan.services
-    beside = plan.width >= BESIDE
-    services = [
-        {**svc, "hit": False, "children": [], "state": "ready" if svc["fits"] else "failed"}
-        for svc in data["services"]
-    ]
+    def find_position(service: Row) -> float:
+        near = service.get("beside") or [*service["fits"], *service["lost"], service["near"]]
+        return min((card.y for card in find_cards(service, near).values()), default=HEIGHT)
 
-    def measure(svc: dict[str, Any]) -> float:
-        return _draw_service(Picture(height=0), data, svc, (x, 0, w)).h + 6
+    def measure(service: Row) -> float:
+        return LINE_HEIGHT * len(_describe_service(service, is_small=is_small)) + 12
 
-    for most in range(MAX_TREES, 0, -1):
-        rows, rest = _split_rows(services, most)
-        needed = sum(map(measure, rows)) + 20 * bool(rest)
-        if not beside or top + needed <= plan.max_height:
+    services = [one | {"state": "ready" if one["fits"] else "failed"} for one in data["services"]]
+    services.sort(key=find_position)
+    for most in range(9, -1, -1):
+        shown, folded = _split_rows(services, most)
+        needed = sum(map(measure, shown)) + SMALL * bool(folded)
+        if layout.is_narrow or TOP + needed <= HEIGHT + 4:
             break
-    for at, svc in enumerate(sorted(rows, key=get_first_position)):
-        wanted = get_first_position(svc)
-        y = (
-            max(top, min(wanted, plan.max_height - needed))
-            if beside and wanted < float("inf")
-            else top
-        )
-        piece = _draw_service(picture, data, svc, (x, y, w))
-        top, needed = y + piece.h + 6, needed - piece.h - 6
-        if not svc.get("ghost"):
-            _draw_selector_lines(picture, plan, svc, piece, at)
-    if rest:
-        caption = f"and {plural(len(rest), 'more Service')}"
-        picture.put(
-            "services-rest",
-            x,
-            top,
-            w,
-            20,
-            draw_text(0, 15, caption, size=13),
-            facts=(_count_rows(rest),),
-        )
-
-
-def _get_full_pod_name(svc: dict[str, Any], pod_: str) -> str:
-    return f"{svc['name'].partition('/')[0]}/{pod_}"
+    w = layout.card_width
+    x, y = (0, picture.height + 8) if layout.is_narrow else (picture.width - w, TOP)
+    for number, service in enumerate(shown):
+        if (wanted := find_position(service)) < HEIGHT:
+            y = max(y, min(wanted, HEIGHT + 4 - needed))
+        h = measure(service)
+        if not service.get("ghost"):
+            lines = _describe_service(service, is_small=is_small)
+            start = _draw_service(picture, data, service, lines, (x, y, w, h - 5))
+            bend = w + 8 + 3 * number if layout.is_narrow else x - 8 - 3 * (number % 4)
+            start = (w, start[1]) if layout.is_narrow else start
+            lost = find_cards(service, service["lost"])
+            for key, card in (lost | (matching := find_cards(service, service["fits"]))).items():
+                end = get_port(card, "right")
+                body = _draw_line([start, (bend, start[1]), (bend, end[1]), end], "4 3")
+                if key not in matching:
+                    body += diagram.draw_verdict(end[0] + 7, end[1], passed=False)
+                verb = "selects" if key in matching else "lost"
+                picture.add(f"{verb}/{service['name']}/{key}", 0, 0, body, layer=LINES)
+        y, needed = y + h, needed - h
+    if folded:
+        body = diagram.draw_heading(8, 17, plural(len(folded), "more Service"), w)
+        picture.put("more/services", x, y, w, 24, body, facts=(_count_rows(folded),))
 
 
 def _draw_service(
-    picture: Picture, data: dict[str, Any], svc: dict[str, Any], place: tuple[float, float, float]
-) -> Piece:
-    x, y, w = place
-    has_pods, new = bool(svc["fits"]), svc["changed"]
-    state = "ready" if svc["ready"] else "working" if has_pods else "failed"
-    ends = f"{svc['ready']} of {svc['endpoints']} endpoints ready"
-    body, room = "", w - 24
-    body += diagram.draw_heptagon(
-        18, 21, "Service", r=13, tone=svc["tone"], style="solid" if svc["ready"] else "outline"
-    )
-    body += diagram.draw_label(LEFT, 18, svc["short"], w - LEFT - 6, bold=True)
-    short = ends if measure_text(ends, 11) <= w - LEFT - 6 else ends.replace(" endpoints", "")
-    body += diagram.draw_label(LEFT, 33, short, w - LEFT - 6, size=11, fill="muted")
-    body, high = _draw_labels(body, "selects", svc["selector"], 54, room)
-    if not has_pods:
-        body += draw_text(12, high, "selects no pods", size=12, bold=True)
-        high += 18
-    if svc["near"]:
-        body += draw_text(
-            12,
-            high,
-            clip_text(f"closest: {shorten_name(svc['near'], room - 60, 12)}", room, 12),
-            size=12,
-            fill="muted",
-        )
-        body, high = _draw_labels(body, "has", svc["near_labels"], high + 18, room)
-    h = high - 8
-    if svc.get("ghost"):
-        return picture.put(f"svc/{svc['name']}", x, y, w, h, "", layer=GROUND)
-    edge = "ink" if new else "edge"
-    body = (
-        draw_rect(
-            0,
-            0,
-            w,
-            h,
-            radius=8,
-            fill="paper",
-            stroke=edge if has_pods else "alarm",
-            width=2 if new or not has_pods else 1.5,
-        )
-        + body
-    )
-    return picture.put(
-        f"svc/{svc['name']}",
+    picture: Picture, data: Row, service: Row, lines: list[str], box: tuple[float, ...]
+) -> diagram.Point:
+    """Draw a Service's card, and return the point where its lines start."""
+    x, y, w, h = box
+    state = "working" if service["fits"] and not service["ready"] else service["state"]
+    style = "solid" if service["ready"] else "outline"
+    icon = diagram.draw_heptagon(0, 0, r=8, tone=service["tone"], style=style)
+    tone = data["who"]["actor"] if service["changed"] and data["who"] else ""
+    picture.put(
+        f"svc/{service['name']}",
         x,
         y,
         w,
         h,
-        body,
-        "object",
-        stands_for=API_SERVERS,
+        _draw_card(w, h, icon, lines, tone, state),
+        stands_for=("apiserver-*",),
         kind="Service",
-        name=svc["name"],
+        name=service["name"],
         state=state,
-        ring=new,
-        actor="etcd" if new else "",
-        event=data["event"] if new else None,
-        label=f"Service {svc['short']}, {ends}",
-        facts=tuple(svc["facts"]),
+        event=data["event"] if service["changed"] else None,
+        label=f"Service {', '.join(_describe_service(service, is_small=False))}",
+        facts=tuple(service["facts"]),
     )
+    return x, y + min(h / 2, (LARGE - 5) / 2)
 
 
-def _draw_labels(
-    body: str, head: str, labels: list[list[Any]], y: float, room: float
-) -> tuple[str, float]:
-    """Append labels to `body`, underlining mismatches. Return the markup and the next baseline."""
-    x = 12 + measure_text(head, 12) + 6
-    body += draw_text(12, y, head, size=12, fill="muted")
-    for words, equal in labels:
-        w = measure_text(words, 12, True)
-        if x + w > 12 + room and x > 12:
-            x, y = 12, y + 18
-        bold = x + w <= 12 + room
-        shown = clip_text(words, 12 + room - x, 12, bold)
-        body += draw_text(x, y, shown, size=12, bold=bold)
-        if not equal:
-            steps = "".join(
-                f"l3 {3 if step % 2 else -3}"
-                for step in range(int(measure_text(shown, 12, True) / 3))
+def _draw_top_row(picture: Picture, data: Row, layout: TreeLayout) -> None:
+    """Draw a previewed deletion, or the step's writer with its request, or else the headings."""
+    who, width = data["who"], picture.width
+    target = picture.piece(who["target"]) if who else None
+    if data["deletion"]:
+        body, _ = diagram.draw_paragraph(0, 13, data["deletion"], width, max_lines=2)
+        picture.add("preview", 0, 0, body, facts=(constant(data["deletion"]),))
+    elif target is not None:
+        is_last = target.x + target.w > width - 1
+        tip = get_port(target, "left" if is_last else "right", 0.25)
+        lane = tip[0] + (-16 if is_last else 16)
+        w = min(measure_text(who["label"], 13, True) + 26, width - 90)
+        x = max(min(lane - w / 2, width - w), 0)
+        body = diagram.draw_component(w, 26, who["label"], who["actor"], active=True)
+        named: Row = {"kind": "actor", "actor": who["actor"], "label": who["label"]}
+        picture.put("who", x, 1, w, 26, body, stands_for=tuple(who["names"]), **named)
+        if not data.get("still"):
+            diagram.add_arrow(
+                picture,
+                "who",
+                target.key,
+                [(lane, 27), (lane, tip[1]), tip],
+                sender=who["sender"],
+                receiver=who["receiver"],
+                tone=who["actor"],
+                words=who["text"],
+                event=who["event"],
+                at=(x - measure_text(who["text"], 12) / 2 - 10, 14),
             )
-            body += draw_path(
-                f"M{format_number(x)} {format_number(y + 5)}{steps}", stroke="alarm", width=1.5
-            )
-        x += w + 10
-    return body, y + 18
-
-
-def _draw_selector_lines(
-    picture: Picture, plan: TreeLayout, svc: dict[str, Any], piece: Piece, at: int
-) -> None:
-    """Draw a dashed line to each selected pod, and a crossed one to a pod that stopped matching."""
-    ends = {
-        to.key: to for name in svc["fits"] if (to := plan.pods.get(_get_full_pod_name(svc, name)))
-    }
-    for to in ends.values():
-        d, _ = _route_selector_line(plan, piece, to, at)
-        picture.add(
-            f"selects/{svc['name']}/{to.key}",
-            0,
-            0,
-            draw_path(d, stroke="ink", width=1.5, dash="5 4"),
-            layer=LINES,
+    elif not layout.is_narrow:
+        headings = ("Workloads", "", "Their pods", "Services that select them")
+        body = "".join(
+            diagram.draw_heading(column * layout.pitch + 8, 26, heading, layout.card_width)
+            for column, heading in enumerate(headings[: 4 if data["services"] else 3])
         )
-        picture.shapes["selects"] = None
-    for name in svc["lost"]:
-        lost = plan.pods.get(_get_full_pod_name(svc, name))
-        if lost is None or lost.key in ends:
-            continue
-        d, (x, y) = _route_selector_line(plan, piece, lost, at)
-        body = draw_path(d, stroke="muted", width=1.5, dash="2 5") + draw_cross(x, y)
-        picture.add(f"lost/{svc['name']}/{lost.key}", 0, 0, body, layer=LINES)
-        picture.shapes["stop"] = None
-
-
-def _route_selector_line(
-    plan: TreeLayout, piece: Piece, to: Piece, at: int
-) -> tuple[str, tuple[float, float]]:
-    """Return the path from a Service to a pod, and the position for a cross on it."""
-    y1, y2 = piece.y + min(piece.h / 2, 22), to.y + to.h / 2
-    if plan.width < BESIDE:
-        lane = plan.width - GUTTER + 12 + 9 * min(at, 8)
-        x1, x2 = piece.x + piece.w, to.x + to.w
-        d = (
-            f"M{format_number(x1)} "
-            f"{format_number(y1)}H{format_number(lane)}V{format_number(y2)}H{format_number(x2)}"
-        )
-        return d, (lane, y2 + 24)
-    x1, x2 = piece.x, to.x + to.w
-    half = (x1 + x2) / 2
-    d = (
-        f"M{format_number(x1)} {format_number(y1)}C{format_number(half)} {format_number(y1)} "
-        f"{format_number(half)} {format_number(y2)} "
-    )
-    return f"{d}{format_number(x2)} {format_number(y2)}", (x1 - 12, y1)
+        picture.add("headings", 0, 0, body)

@@ -10,6 +10,7 @@ Upstream: `kubectl label`, `kubectl set selector` and `kubectl delete --cascade`
 
 from __future__ import annotations
 
+from collections import Counter
 from typing import TYPE_CHECKING, Any
 
 from kubelab.api.clusterlike import ClusterLike
@@ -22,6 +23,7 @@ from kubelab.views.core.controls.journal import get_journal
 from kubelab.views.core.controls.objects import find_target
 from kubelab.views.core.desk import get_desk
 from kubelab.views.core.words import plural
+from kubelab.views.owners_view.tree import iter_rows
 
 if TYPE_CHECKING:
     from kubelab.views.core.view import View
@@ -91,13 +93,14 @@ def preview_deletion(trees: list[dict[str, Any]], thing: dict[str, Any] | None, 
     """Set `fate` on the objects that a deletion would affect, and return a summary sentence."""
     if thing is None or policy not in POLICIES:
         return ""
-    root = _find_row(trees, thing["kind"], thing["name"])
+    wanted = thing["kind"], thing["name"]
+    root = next((row for row in iter_rows(trees) if (row["kind"], row["name"]) == wanted), None)
     if root is None:
         return (
             f"Only {thing['kind']} {thing['short']} would be deleted, because it has no dependents."
         )
     root["fate"] = "would be deleted"
-    below = _list_descendants(root)
+    below = list(iter_rows(root["children"]))
     if policy == "orphan":
         for child in root["children"]:
             child["fate"] = "would be orphaned"
@@ -105,9 +108,7 @@ def preview_deletion(trees: list[dict[str, Any]], thing: dict[str, Any] | None, 
         return f"Orphan: only {thing['short']} is deleted, leaving {orphans} without an owner."
     for row in below:
         row["fate"] = "would be deleted"
-    counts: dict[str, int] = {}
-    for row in below:
-        counts[row["kind"]] = counts.get(row["kind"], 0) + 1
+    counts = Counter(row["kind"] for row in below)
     dependents = join_names([plural(count, kind) for kind, count in counts.items()])
     if not below:
         return f"Only {thing['short']} would be deleted, because it has no dependents."
@@ -124,17 +125,3 @@ def mark_matches(rows: list[dict[str, Any]], wanted: str) -> int:
         matches = bool(wanted) and wanted in row["name"]
         row["hit"], count = matches or below > 0, count + below + matches
     return count
-
-
-def _find_row(rows: list[dict[str, Any]], kind: str, name: str) -> dict[str, Any] | None:
-    for row in rows:
-        if (row["kind"], row["name"]) == (kind, name):
-            return row
-        match = _find_row(row["children"], kind, name)
-        if match is not None:
-            return match
-    return None
-
-
-def _list_descendants(row: dict[str, Any]) -> list[dict[str, Any]]:
-    return [each for child in row["children"] for each in (child, *_list_descendants(child))]

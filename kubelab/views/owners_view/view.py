@@ -168,20 +168,18 @@ def build_frame(cluster: ClusterLike, cursor: Cursor, options: dict[str, Any]) -
 
 
 def _add_tones(rows: list[dict[str, Any]], colors: WorkloadColors) -> None:
-    for row in rows:
+    for row in tree.iter_rows(rows):
         row["tone"] = colors.get_tone(row.get("kind", "Service"), row["name"])
-        _add_tones(row.get("children", []), colors)
 
 
 def _mark_dead_pods(rows: list[dict[str, Any]], moment: SnapshotLike, outages: Outages) -> None:
     """Correct the pods that are stored as Running only because nothing can report otherwise."""
-    for row in rows if outages.stopped or outages.groups else ():
+    for row in tree.iter_rows(rows) if outages.stopped or outages.groups else ():
         if row["kind"] == "Pod" and row["word"] == "Running":
             node = get(find_object(moment, "Pod", row["name"]), "spec", "nodeName", default="")
             state, word = outages.correct_pod(row["name"], node, row["state"], row["word"])
             if state != "unreported":
                 row["state"], row["word"] = state, word
-        _mark_dead_pods(row["children"], moment, outages)
 
 
 class Step(NamedTuple):
@@ -388,9 +386,8 @@ def _filter_related(
         for svc in services
     }
 
-    def collect_names(row: dict[str, Any], kind: str) -> set[str]:
-        below = set().union(*(collect_names(child, kind) for child in row["children"]))
-        return below | ({row["name"]} if row["kind"] == kind else set())
+    def collect_names(root: dict[str, Any], kind: str) -> set[str]:
+        return {row["name"] for row in tree.iter_rows([root]) if row["kind"] == kind}
 
     if kind == "Service":
         services = [svc for svc in services if svc["name"] == name]

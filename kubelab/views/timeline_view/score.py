@@ -1,369 +1,168 @@
 """Draw the causes and effects of an event as marks, with one row for each actor.
 
-Each mark has its own column, in chronological order, and long idle periods are collapsed. The last
-row counts the unrelated decisions in between. If the chain is too long for the width, only its
-first event and the events near the focus are drawn.
+Each mark has its own column, in chronological order, and long idle periods are collapsed. If the
+chain is too long for the width, only its first event and the events near the focus are drawn.
 """
 
 from __future__ import annotations
 
 from itertools import pairwise
-from typing import Any, NamedTuple
+from typing import Any
 
+from kubelab.sim.kernel import SECOND
+from kubelab.views.core import diagram
+from kubelab.views.core.diagram import Point, draw_label, get_deep_shade
 from kubelab.views.core.evidence import compute, constant, count_events
-from kubelab.views.core.fonts import clip_text, measure_text, wrap_text
+from kubelab.views.core.fonts import measure_text
 from kubelab.views.core.picture import (
     GROUND,
+    HEIGHT,
     LINES,
+    STACK_BELOW,
     Picture,
-    draw_line,
     draw_path,
     draw_rect,
-    draw_text,
-    format_number,
 )
 from kubelab.views.core.shapes import draw_disc
+from kubelab.views.core.words import plural
 
-LANES = ("you", "api", "etcd", "controllers", "scheduler", "kubelet", "proxy", "dns")
+Row = dict[str, Any]
+
 NAMES = {
     "you": "You",
     "api": "API server",
     "etcd": "etcd",
-    "controllers": "controllers",
-    "scheduler": "scheduler",
-    "kubelet": "kubelets",
+    "controllers": "Controllers",
+    "scheduler": "Scheduler",
+    "kubelet": "Kubelets",
     "proxy": "kube-proxy",
     "dns": "DNS",
 }
-# The width of the row names, the height of the captions, the row height, and a mark's radius.
-LEFT, TOP, ROW, R = 104.0, 24.0, 38.0, 6.0
+# The width of the row names, the bottom edge of the rows, and the maximum height of a row.
+LEFT, BOTTOM, MAX_ROW_HEIGHT = 116.0, HEIGHT - 40, 58.0
 # The minimum and maximum distance between marks, and the width of a collapsed period.
-MIN_SPACING, MAX_SPACING, GAP = 12.5, 76.0, 54.0
+MIN_SPACING, MAX_SPACING, GAP = 12.5, 110.0, 54.0
 QUIET_NS = 2_000_000_000
-# The minimum width of a box that counts unrelated events.
-MIN_COUNT_WIDTH = 52.0
 
 
-class Axis(NamedTuple):
-    """The visible marks, their x positions, and the number of events omitted before each."""
-
-    marks: list[dict[str, Any]]
-    x: dict[int, float]
-    folded: dict[int, int]
-    lanes: list[str]
-
-    def get_row_y(self, lane: str) -> float:
-        """Return the y position of an actor's row."""
-        return TOP + ROW * (self.lanes.index(lane) + 0.6)
-
-    @property
-    def bottom(self) -> float:
-        """The bottom edge of the rows."""
-        return TOP + ROW * len(self.lanes) + 12
-
-
-def draw(data: dict[str, Any], width: float) -> Picture:
-    picture = Picture(height=0, width=width)
+def draw(data: Row, width: float) -> Picture:
     if not data["marks"]:
-        for at, words in enumerate(wrap_text(explain_empty(data), width - 8, 15)):
-            body = draw_text(0, 17, words, size=15)
-            picture.put(f"hint/{at}", 8, 16 + 22 * at, width - 8, 22, body)
-        return picture
-    axis = _build_axis(data, width)
-    # Packets share the kubelets' row, but no kubelet forwards them.
-    has_packets = any(mark.get("in_kernel") for mark in axis.marks)
-    names = NAMES | {"kubelet": "nodes"} if has_packets else NAMES
-    for lane in axis.lanes:
-        body = draw_disc(8, 0, lane) + draw_text(20, 4, names[lane], size=13)
-        body += draw_line(LEFT - 8, 0, width, 0, stroke="rule", width=1)
-        picture.put(f"lane/{lane}", 0, axis.get_row_y(lane), width, 8, body, layer=GROUND)
-    _draw_captions(picture, data, axis)
-    _draw_time_axis(picture, data, axis)
-    _draw_other_counts(picture, data, axis)
-    _draw_compared_range(picture, data, axis)
-    _draw_cause_lines(picture, data, axis)
-    _draw_labels(picture, axis)
-    for mark in axis.marks:
-        _draw_mark(picture, mark, (axis.x[mark["event"]], axis.get_row_y(mark["actor"])))
+        return diagram.draw_empty_picture(explain_empty(data), width)
+    picture, room = Picture(HEIGHT, width=width), width - LEFT - 16
+    for most in range(int(room / MIN_SPACING), 2, -1):
+        marks = _choose_marks(data, most)
+        gaps = [pair for pair in pairwise(marks) if _is_gap(data, *pair)]
+        if len(gaps) * GAP + MIN_SPACING * len(marks) <= room:
+            break
+    lanes = [lane for lane in NAMES if any(mark["actor"] == lane for mark in marks)]
+    h = min(BOTTOM / len(lanes), MAX_ROW_HEIGHT)
+    step, x = min((room - len(gaps) * GAP) / len(marks), MAX_SPACING), LEFT
+    places: dict[int, Point] = {}
+    for mark in marks:
+        x += GAP * any(mark is after for _, after in gaps)
+        places[mark["event"]] = x, h * lanes.index(mark["actor"]) + h / 2 + 6
+        x += step
+    for number, lane in enumerate(lanes):
+        own = [mark for mark in marks if mark["actor"] == lane]
+        _draw_lane(picture, own, places, h * number, h - 4)
+    for before, after in gaps:
+        _draw_gap(picture, data, before, after, places[after["event"]][0] - (GAP + step) / 2)
+    for arc in data["arcs"]:
+        if arc[0] in places and arc[1] in places:
+            (x1, y1), (x2, y2) = places[arc[0]], places[arc[1]]
+            bend, dash = max(x2 - step / 2, x1), "3 4" if arc in data["indirect"] else ""
+            path = diagram.build_route_path([(x1, y1), (bend, y1), (bend, y2), (x2, y2)])
+            line = draw_path(path, stroke="line", dash=dash)
+            picture.add(f"arc/{arc[1]}", 0, 0, line, layer=LINES)
+    _draw_notes(picture, data, places)
     return picture
 
 
-def explain_empty(data: dict[str, Any]) -> str:
+def explain_empty(data: Row) -> str:
     """Explain why the timeline is empty, and what to do next."""
     if data["only"]:
         return f"No events match {', '.join(data['only'])}. Clear the filters to see all events."
     return "There are no decisions yet. Apply a manifest, then press Step."
 
 
-def _build_axis(data: dict[str, Any], width: float) -> Axis:
-    """Choose the marks that fit, and assign their positions."""
-    room = width - LEFT - 16
-    kept, folded = _choose_marks(data, int(room / MIN_SPACING))
-    while len(kept) > 3 and _count_gaps(kept, folded) * GAP + MIN_SPACING * len(kept) > room:
-        kept, folded = _choose_marks(data, len(kept) - 1)
-    step = (room - _count_gaps(kept, folded) * GAP) / max(len(kept), 1)
-    step = min(max(step, MIN_SPACING * 0.6), MAX_SPACING)
-    x, places = LEFT + 8, {kept[0]["event"]: LEFT + 8}
-    for before, mark in pairwise(kept):
-        x += step + GAP * _is_gap(before, mark, folded)
-        places[mark["event"]] = x
-    there = {mark["actor"] for mark in kept}
-    return Axis(kept, places, folded, [lane for lane in LANES if lane in there])
+def _choose_marks(data: Row, most: int) -> list[Row]:
+    """Choose up to `most` marks: the first cause, the latest causes and the first effects."""
+    before = [mark for mark in data["marks"] if mark["event"] <= data["focus"]]
+    after = data["marks"][len(before) :][: max(most // 3, most - len(before))]
+    return [*before[:1], *before[1:][-max(most - len(after) - 1, 1) :], *after]
 
 
-def _choose_marks(data: dict[str, Any], most: int) -> tuple[list[dict[str, Any]], dict[int, int]]:
-    """Choose up to `most` marks: the first cause, the latest causes and the first effects.
-
-    Also return the number of omitted causes, keyed by the mark that follows them.
-    """
-    marks, earlier = data["marks"], data["earlier"]
-    before = [mark for mark in marks if mark["event"] <= data["focus"]]
-    after = [mark for mark in marks if mark["event"] > data["focus"]]
-    after = after[: max(most // 3, most - len(before))]
-    room = max(most - len(after), 2)
-    if len(before) > room:
-        earlier += len(before) - room
-        before = [before[0], *before[-(room - 1) :]]
-    return before + after, {before[1]["event"]: earlier} if earlier else {}
+def _list_omitted_causes(data: Row, before: Row, after: Row) -> list[int]:
+    return [cause for cause in data["causes"] if before["event"] < cause < after["event"]]
 
 
-def _is_gap(before: dict[str, Any], mark: dict[str, Any], folded: dict[int, int]) -> bool:
-    return mark["event"] in folded or mark["ns"] - before["ns"] > QUIET_NS
+def _is_gap(data: Row, before: Row, after: Row) -> bool:
+    is_first = before is data["marks"][0]
+    has_omission = is_first and bool(_list_omitted_causes(data, before, after))
+    return has_omission or after["ns"] - before["ns"] > QUIET_NS
 
 
-def _count_gaps(kept: list[dict[str, Any]], folded: dict[int, int]) -> int:
-    return sum(_is_gap(before, mark, folded) for before, mark in pairwise(kept))
-
-
-def _draw_captions(picture: Picture, data: dict[str, Any], axis: Axis) -> None:
-    """Label the focused event, its causes on the left, and its effects on the right."""
-    here = axis.x.get(data["focus"])
-    if here is None:
-        return
-    caption = "this event"
-    half = measure_text(caption, 12, True) / 2
-    middle = min(max(here, LEFT + half), picture.width - half)
-    picture.put(
-        "caption/here",
-        middle - half,
-        0,
-        2 * half,
-        18,
-        draw_text(half, 13, caption, size=12, bold=True, anchor="middle"),
-    )
-    first, last = min(axis.x.values()), max(axis.x.values())
-    body = draw_line(0, 18, 0, axis.bottom - 8, stroke="rule", width=1.5)
-    picture.add("caption/line", here, 0, body, layer=GROUND)
-    for key, words, start, end in (
-        ("causes", ("what led to it →", "causes →", "causes"), first - R, middle - half - 10),
-        (
-            "effects",
-            ("→ what followed from it", "→ effects", "effects"),
-            middle + half + 10,
-            picture.width if last > here else 0,
-        ),
-    ):
-        caption = next(
-            (caption for caption in words if measure_text(caption, 12) <= end - start), ""
-        )
-        there = first < here if key == "causes" else last > here
-        if caption and there:
-            w = measure_text(caption, 12)
-            x = end - w if key == "causes" else start
-            body = draw_text(0, 13, caption, size=12, fill="muted")
-            picture.put(f"caption/{key}", x, 0, w, 18, body)
-
-
-def _draw_time_axis(picture: Picture, data: dict[str, Any], axis: Axis) -> None:
-    """Draw the time axis and its collapsed periods."""
-    top = axis.bottom
-    picture.put("times", 0, top, LEFT - 10, 18, draw_text(20, 13, "time", size=12, fill="muted"))
-    free = LEFT - 4
-    for at, mark in enumerate(axis.marks):
-        before = axis.marks[at - 1] if at else None
-        x = axis.x[mark["event"]]
-        if before is not None and _is_gap(before, mark, axis.folded):
-            _draw_gap(picture, axis, before, mark, data["causes"])
-        caption = _format_time(mark["ns"])
-        w = measure_text(caption, 12)
-        start = min(x - R, picture.width - w)
-        same = before is not None and _format_time(before["ns"]) == caption
-        if start < free or same:
-            continue
-        body = draw_line(x - start, 0, x - start, 4, stroke="muted", width=1)
-        body += draw_text(0, 15, caption, size=12, fill="muted")
-        picture.put(f"time/{mark['event']}", start, top, w, 18, body, facts=(mark["time"],))
-        free = start + w + 10
-
-
-def _draw_gap(
-    picture: Picture, axis: Axis, before: dict[str, Any], mark: dict[str, Any], causes: list[int]
+def _draw_lane(
+    picture: Picture, marks: list[Row], places: dict[int, Point], y: float, h: float
 ) -> None:
-    """Draw a collapsed period, labeled with its duration and the number of omitted causes."""
-    middle = (axis.x[before["event"]] + axis.x[mark["event"]]) / 2
-    seconds = (mark["ns"] - before["ns"]) // 1_000_000_000
-    caption = f"{seconds} s" if seconds < 120 else f"{seconds // 60} min"
-    more = axis.folded.get(mark["event"], 0)
-    captions = [f"{more} more"] if more else []
-    captions += [caption] if mark["ns"] - before["ns"] > QUIET_NS else []
-    w = max(*(measure_text(caption, 12) + 4 for caption in captions), GAP - 16)
-    body = draw_rect(0, 0, w, axis.bottom - TOP - 2, fill="room", radius=4)
-    picture.add(f"folded/{mark['event']}", middle - w / 2, TOP, body, layer=GROUND)
-    body = "".join(
-        draw_text(w / 2, 12 - 15 * line_number, caption, size=12, anchor="middle")
-        for line_number, caption in enumerate(captions)
+    """Draw an actor's row with its marks. A mark is labeled if there is room before the next."""
+    lane, width = marks[0]["actor"], picture.width
+    tone = lane if any(mark["here"] for mark in marks) else ""
+    # Packets share the kubelets' row, but no kubelet forwards them.
+    name = "Nodes" if any(mark.get("in_kernel") for mark in marks) else NAMES[lane]
+    body = diagram.draw_card(0, 0, width, h, tone=tone, active=bool(tone))
+    body += draw_label(
+        12, h / 2 + 5, name, LEFT - 20, bold=True, fill=get_deep_shade(tone or "ink")
     )
-    unit = constant(1_000_000_000 * (1 if seconds < 120 else 60))
-    facts = (
-        compute("whole quotient", compute("difference", mark["time"], before["time"]), unit),
-        count_events(cause for cause in causes if before["event"] < cause < mark["event"]),
-    )
-    picture.put(f"gap/{mark['event']}", middle - w / 2, axis.bottom - 18, w, 16, body, facts=facts)
+    picture.put(f"lane/{lane}", 0, y, width, h, body, layer=GROUND)
+    taken: list[Point] = []
+    for mark in sorted(marks, key=lambda mark: not mark["here"]):
+        event, is_focus = mark["event"], mark["here"]
+        x, y = places[event]
+        body = draw_rect(-8, -8, 16, 16, radius=8, fill="paper", stroke="ink", width=2) * is_focus
+        named: Row = {
+            "kind": "event",
+            "name": str(event),
+            "label": f"{mark['who']}: {mark['verb']}",
+        }
+        body += draw_disc(0, 0, lane)
+        picture.add(f"mark/{event}", x, y, body, actor=lane, event=event, state="ready", **named)
+        w = min(measure_text(mark["verb"], 12, is_focus), width - LEFT)
+        left = min(x - 5, width - w - 6)
+        if all(left > end + 8 or left + w + 8 < start for start, end in taken):
+            taken.append((left, left + w))
+            ink = get_deep_shade(lane) if is_focus else "muted"
+            body = draw_rect(-2, 0, w + 4, 14, fill=diagram.get_tint(tone))
+            body += draw_label(0, 11, mark["verb"], w, size=12, bold=is_focus, fill=ink)
+            picture.put(f"said/{event}", left, y - 22, w, 14, body, facts=tuple(mark["facts"]))
 
 
-def _draw_other_counts(picture: Picture, data: dict[str, Any], axis: Axis) -> None:
-    """Draw the counts of unrelated decisions between the marks."""
-    top = axis.bottom + 24
-    if not sum(data["others"].values()):
-        return
-    body = draw_text(20, 14, "others", size=12, fill="muted")
-    picture.put("others", 0, top, LEFT - 10, 20, body)
-    start, marks = LEFT, axis.marks
-    counted: list[int] = []
-    for at, mark in enumerate(marks):
-        until = marks[at + 1]["event"] if at + 1 < len(marks) else None
-        counted += [
-            event
-            for event in data["other_events"]
-            if mark["event"] <= event and (until is None or event < until)
-        ]
-        count = len(counted)
-        end = picture.width if until is None else axis.x[until]
-        if until is None:
-            end = min(end, max(axis.x[mark["event"]], start) + 2 * MIN_COUNT_WIDTH)
-        elif end - start < MIN_COUNT_WIDTH:
-            continue
-        if count:
-            caption = "1 other" if count == 1 else f"{count} others"
-            caption = caption if measure_text(caption, 12) <= end - start - 7 else str(count)
-            body = draw_rect(
-                0, 0, end - start - 3, 20, radius=4, fill="soft", stroke="rule", width=1
-            )
-            body += draw_text(
-                (end - start - 3) / 2, 14, caption, size=12, anchor="middle", fill="muted"
-            )
-            picture.put(
-                f"others/{mark['event']}",
-                start,
-                top,
-                end - start - 3,
-                20,
-                body,
-                label=f"{caption} in between",
-                facts=(count_events(counted),),
-            )
-            counted = []
-        start = end
+def _draw_gap(picture: Picture, data: Row, before: Row, after: Row, x: float) -> None:
+    """Draw a collapsed period, labeled with its duration or the number of omitted causes."""
+    omitted, ns = _list_omitted_causes(data, before, after), after["ns"] - before["ns"]
+    unit, name = (1, "s") if ns < 120 * SECOND else (60, "min")
+    time = compute("difference", after["time"], before["time"])
+    length = compute("whole quotient", time, constant(unit * SECOND))
+    caption = f"{len(omitted)} more" if omitted else f"{length['value']} {name}"
+    y = max(piece.y + piece.h for piece in picture.pieces if piece.layer == GROUND)
+    band = draw_rect(-6, -1, 12, y + 2, fill="paper", radius=0)
+    picture.add(f"folded/{after['event']}", x, 0, band, layer=GROUND)
+    body = draw_label(GAP / 2, 12, caption, GAP + 10, size=12, bold=True, anchor="middle")
+    facts = (length, count_events(omitted))
+    picture.put(f"gap/{after['event']}", x - GAP / 2, y + 4, GAP, 16, body, facts=facts)
 
 
-def _draw_compared_range(picture: Picture, data: dict[str, Any], axis: Axis) -> None:
-    """Outline the range of events whose start and end the views compare."""
-    inside = [x for event, x in axis.x.items() if event > (data["since"] or 0)]
-    if data["since"] is None or not inside:
-        return
-    start, end = min(inside) - 10, max(inside) + 10
-    body = draw_rect(0, 0, end - start, axis.bottom - TOP, stroke="ink", radius=6, dash="6 4")
-    picture.add("stretch", start, TOP, body, layer=GROUND)
-
-
-def _format_time(ns: int) -> str:
-    seconds = ns / 1_000_000_000
-    return f"{int(seconds // 60):02d}:{seconds % 60:06.3f}"
-
-
-def _draw_cause_lines(picture: Picture, data: dict[str, Any], axis: Axis) -> None:
-    """Draw a line from each cause to its effect. It is dashed if no message took that path."""
-    lanes = {mark["event"]: axis.get_row_y(mark["actor"]) for mark in axis.marks}
-    body = ""
-    for cause, effect in data["arcs"]:
-        if cause in lanes and effect in lanes:
-            (x1, y1), (x2, y2) = (axis.x[cause], lanes[cause]), (axis.x[effect], lanes[effect])
-            middle = format_number((x1 + x2) / 2)
-            body += draw_path(
-                f"M{format_number(x1)} {format_number(y1)}C{middle} {format_number(y1)} {middle} "
-                f"{format_number(y2)} "
-                f"{format_number(x2)} {format_number(y2)}",
-                stroke="ink",
-                width=1.5,
-                dash="3 4" if [cause, effect] in data["indirect"] else "",
-            )
-    if body:
-        picture.add("arcs", 0, 0, body, layer=LINES)
-    if any(cause in lanes and effect in lanes for cause, effect in data["indirect"]):
-        legend = draw_line(0, 9, 17, 9, stroke="ink", width=1.5, dash="3 4")
-        legend += draw_text(20, 13, "no message", size=11, fill="muted")
-        picture.put("caption/indirect", 0, 0, LEFT - 10, 18, legend)
-
-
-def _draw_labels(picture: Picture, axis: Axis) -> None:
-    """Label each mark with its action, if there is room before the next mark."""
-    for lane in axis.lanes:
-        row = [mark for mark in axis.marks if mark["actor"] == lane]
-        free = LEFT - 8
-        for at, mark in enumerate(row):
-            x, here = axis.x[mark["event"]], mark["here"]
-            end = axis.x[row[at + 1]["event"]] - R - 2 if at + 1 < len(row) else picture.width
-            if at + 1 < len(row) and row[at + 1]["here"]:
-                end -= 6
-            w = measure_text(mark["verb"], 12, here)
-            start = max(min(x - R, picture.width - w), free)
-            if here and start + w > end:
-                start, end = max(x + R - w, free), x + R
-            room = min(end + 0.5, picture.width + 0.01) - start
-            if w > room and (room < 46 or not here):
-                continue
-            caption = clip_text(mark["verb"], room, 12, here)
-            w = measure_text(caption, 12, here)
-            body = draw_rect(-2, 0, w + 4, 14, fill="paper", radius=2)
-            body += draw_text(0, 11, caption, size=12, bold=here, fill="ink" if here else "muted")
-            picture.put(
-                f"said/{mark['event']}",
-                start,
-                axis.get_row_y(lane) - 24,
-                w,
-                14,
-                body,
-                facts=tuple(mark["facts"]),
-            )
-            free = start + w + 6
-
-
-def _draw_mark(picture: Picture, mark: dict[str, Any], place: tuple[float, float]) -> None:
-    here = mark["here"]
-    body = draw_disc(0, 0, mark["actor"], R)
-    if here:
-        body = (
-            draw_rect(
-                -R - 4,
-                -R - 4,
-                2 * R + 8,
-                2 * R + 8,
-                radius=R + 4,
-                fill="paper",
-                stroke="ink",
-                width=2.5,
-            )
-            + body
-        )
-    picture.add(
-        f"mark/{mark['event']}",
-        *place,
-        body,
-        kind="event",
-        name=str(mark["event"]),
-        actor=mark["actor"],
-        event=mark["event"],
-        ring=here,
-        state="ready",
-        label=f"{mark['who']}: {mark['verb']}",
-    )
+def _draw_notes(picture: Picture, data: Row, places: dict[int, Point]) -> None:
+    """Outline the events that the views compare, and say what the picture leaves out."""
+    inside = [x for event, (x, _) in places.items() if event > (data["since"] or 0)]
+    if data["since"] is not None and inside:
+        body = draw_rect(0, 0, max(inside) - min(inside) + 20, BOTTOM, stroke="ink", dash="6 4")
+        picture.add("stretch", min(inside) - 10, 0, body, layer=LINES)
+    notes = []
+    if others := data["other_events"]:
+        notes.append(f"Not shown: {plural(len(others), 'unrelated decision')}.")
+    if any(cause in places and effect in places for cause, effect in data["indirect"]):
+        notes.append("A dashed line is an effect without a message.")
+    body, _ = diagram.draw_paragraph(12, 13, " ".join(notes), picture.width - 12, fill="muted")
+    h = 18 if picture.width >= STACK_BELOW else 52
+    picture.put("notes", 0, HEIGHT - 18, picture.width, h, body, facts=(count_events(others),))

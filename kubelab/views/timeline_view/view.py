@@ -268,10 +268,6 @@ def _describe_mark(event: Event, start: int, focus: int) -> dict[str, Any]:
     }
 
 
-def build_frame_before_step(data: dict[str, Any]) -> None:
-    """Return None, because the timeline has no animation."""
-
-
 def describe_frame(data: dict[str, Any]) -> Words:
     """Return the alt text and the tables."""
     marks = data["marks"]
@@ -341,6 +337,5 @@ KIND = Kind(
     use=handle_input,
     sweep=sweeps.DELAY,
     span=get_events_between,
-    before=build_frame_before_step,
     has_chapters=False,
 )

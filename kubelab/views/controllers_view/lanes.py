@@ -84,7 +84,8 @@ def _draw_large_card(picture: Picture, data: Row, row: Row) -> float:
     body += draw_label(12, 24, row["label"], room, size=14, bold=True, fill=ink)
     for number, line in enumerate(lines):
         body += draw_label(12, 44 + 18 * number, line, room, fill="muted")
-    body += _draw_comparison(row, left, 112 if is_narrow else 54, width, ink)
+    if not row["stopped"]:
+        body += _draw_comparison(row, left, 112 if is_narrow else 54, width, ink)
     length = data["queue_lengths"].get(row["name"])
     facts = (*row["facts"], *([length] if length else []))
     names = ("controller-manager", f"operator/{row['name']}")
@@ -167,7 +168,8 @@ def _draw_row(picture: Picture, row: Row, top: float) -> float:
     """Draw a controller's last object and its action, and return the bottom edge."""
     width, is_narrow = picture.width, picture.width < STACK_BELOW
     h, action = 46 if is_narrow else PITCH - 4, mark_age(row, row["does"] or "nothing to do")
-    body = draw_card(0, 0, width, h, failed=row["stopped"])
+    action = "stopped" if row["stopped"] else action
+    body = draw_card(0, 0, width, h)
     body += draw_label(12, 18, row["label"], width * (0.9 if is_narrow else 0.31), bold=True)
     if not is_narrow:
         subject = row["key"].removeprefix("default/")

@@ -188,8 +188,7 @@ def is_failing(ticks: Sequence[dict[str, Any]]) -> bool:
 def _describe_probes(life: PodLifecycle, spec: Obj) -> tuple[str, str]:
     probed = [row for row in life.containers.values() if row["ticks"]]
     text = "; ".join(
-        f"{row['name']}: " * (len(probed) > 1) + summarize_probes(row["ticks"])
-        for row in probed
+        f"{row['name']}: " * (len(probed) > 1) + summarize_probes(row["ticks"]) for row in probed
     )
     if any(is_failing(ticks) for row in probed for ticks in row["ticks"].values()):
         return "failed", text

@@ -82,7 +82,9 @@ def format_elapsed_time(seconds: float) -> str:
 def draw(data: Frame, width: float) -> Picture:
     """Draw a frame of the load view. The card at the top has room for its controls."""
     is_narrow = width < STACK_BELOW
-    hint = "There are no results yet. Press Step." if data["name"] else "No load is running."
+    hint = (
+        "There are no results yet. Press Step." if data["name"] else "Enter a URL and press Start."
+    )
     picture = diagram.draw_empty_picture("" if data["columns"] else hint, width)
     y: float = CARD_HEIGHT + 30 * is_narrow
     body = diagram.draw_card(0, 0, width, y)

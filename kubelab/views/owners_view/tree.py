@@ -191,7 +191,9 @@ def _draw_slot(picture: Picture, data: Row, slot: Slot, y: float, h: float) -> P
         icon = draw_pod(get_pod_symbol(state, row["word"]), 8, row["tone"])
     is_written = row["changed"] and data["who"]
     tone = data["who"]["actor"] if is_written else "you" if row["hit"] else ""
-    lines = [row["short"], row["fate"] or _describe_object(data, row, slot.w - 14)]
+    # A small card has no room for both, and an owner's name already identifies its dependent.
+    name = row["kind"] if h < SMALL and slot.owner and row["kind"] != "Pod" else row["short"]
+    lines = [name, row["fate"] or _describe_object(data, row, slot.w - 14)]
     return picture.put(
         *box,
         _draw_card(slot.w, h, icon, lines, tone, state),
@@ -261,7 +263,7 @@ def _draw_services(
         return min((card.y for card in find_cards(service, near).values()), default=HEIGHT)
 
     def measure(service: Row) -> float:
-        return LINE_HEIGHT * len(_describe_service(service, is_small=is_small)) + 12
+        return SMALL + 19 * len(_describe_service(service, is_small=is_small)[1:])
 
     services = [one | {"state": "ready" if one["fits"] else "failed"} for one in data["services"]]
     services.sort(key=find_position)

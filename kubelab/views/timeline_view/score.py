@@ -39,7 +39,7 @@ NAMES = {
     "dns": "DNS",
 }
 # The width of the row names, the bottom edge of the rows, and the maximum height of a row.
-LEFT, BOTTOM, MAX_ROW_HEIGHT = 116.0, HEIGHT - 40, 58.0
+LEFT, BOTTOM, MAX_ROW_HEIGHT = 116.0, HEIGHT - 46, 58.0
 # The minimum and maximum distance between marks, and the width of a collapsed period.
 MIN_SPACING, MAX_SPACING, GAP = 12.5, 110.0, 54.0
 QUIET_NS = 2_000_000_000
@@ -105,7 +105,7 @@ def _is_gap(data: Row, before: Row, after: Row) -> bool:
 def _draw_lane(
     picture: Picture, marks: list[Row], places: dict[int, Point], y: float, h: float
 ) -> None:
-    """Draw an actor's row with its marks. A mark is labeled if there is room before the next."""
+    """Draw an actor's row with its marks. A mark is labeled if there is room."""
     lane, width = marks[0]["actor"], picture.width
     tone = lane if any(mark["here"] for mark in marks) else ""
     # Packets share the kubelets' row, but no kubelet forwards them.
@@ -116,7 +116,8 @@ def _draw_lane(
     )
     picture.put(f"lane/{lane}", 0, y, width, h, body, layer=GROUND)
     taken: list[Point] = []
-    for mark in sorted(marks, key=lambda mark: not mark["here"]):
+    # The focus is labeled first, and then the decisions, which have facts.
+    for mark in sorted(marks, key=lambda mark: (not mark["here"], not mark["facts"])):
         event, is_focus = mark["event"], mark["here"]
         x, y = places[event]
         body = draw_rect(-8, -8, 16, 16, radius=8, fill="paper", stroke="ink", width=2) * is_focus
@@ -138,18 +139,23 @@ def _draw_lane(
 
 
 def _draw_gap(picture: Picture, data: Row, before: Row, after: Row, x: float) -> None:
-    """Draw a collapsed period, labeled with its duration or the number of omitted causes."""
+    """Draw a collapsed period, labeled with its duration and the number of omitted causes."""
     omitted, ns = _list_omitted_causes(data, before, after), after["ns"] - before["ns"]
     unit, name = (1, "s") if ns < 120 * SECOND else (60, "min")
     time = compute("difference", after["time"], before["time"])
     length = compute("whole quotient", time, constant(unit * SECOND))
-    caption = f"{len(omitted)} more" if omitted else f"{length['value']} {name}"
+    lines = [f"{length['value']} {name}"] * (ns > QUIET_NS) + [f"{len(omitted)} more"] * bool(
+        omitted
+    )
     y = max(piece.y + piece.h for piece in picture.pieces if piece.layer == GROUND)
     band = draw_rect(-6, -1, 12, y + 2, fill="paper", radius=0)
     picture.add(f"folded/{after['event']}", x, 0, band, layer=GROUND)
-    body = draw_label(GAP / 2, 12, caption, GAP + 10, size=12, bold=True, anchor="middle")
+    body = "".join(
+        draw_label(GAP / 2, 11 + 14 * number, line, GAP + 10, size=12, anchor="middle")
+        for number, line in enumerate(lines)
+    )
     facts = (length, count_events(omitted))
-    picture.put(f"gap/{after['event']}", x - GAP / 2, y + 4, GAP, 16, body, facts=facts)
+    picture.put(f"gap/{after['event']}", x - GAP / 2, y + 3, GAP, 28, body, facts=facts)
 
 
 def _draw_notes(picture: Picture, data: Row, places: dict[int, Point]) -> None:

@@ -62,7 +62,7 @@ def test_pods_that_a_shutdown_ended_are_neither_faults_nor_replicas():
     c.faults.start_node("node-2")
     c.run(5)
     assert not list_faults(c)
-    assert "Replica mismatches" not in views.controllers(c).state()["picture"].svg()
+    assert not any(key.startswith("gap/") for key in views.controllers(c).picture().keys)
     c.faults.stop("coredns")
     assert "CoreDNS" in list_faults(c)[0]
 
@@ -148,7 +148,7 @@ def test_a_liveness_loop_is_not_done_between_restarts():
 
 def test_an_old_reconciliation_is_marked():
     view = views.controllers(break_cluster(""))
-    assert "Earlier: " in view.state()["picture"].svg()
+    assert "earlier: " in view.state()["picture"].svg()
     assert "Earlier: " not in view.back().state()["picture"].svg()
 
 
@@ -432,9 +432,10 @@ def test_an_exit_that_a_returning_kubelet_reports_is_not_told_as_new():
 def test_a_pod_has_not_been_terminating_since_it_became_unready():
     c = break_cluster("stop_node node-2", 70)
     c.kubectl("delete pod web --wait=false")
-    svg = views.kubelet(c).state()["picture"].svg()
-    assert "Terminating" in svg
-    assert "Terminating for" not in svg
+    assert "Terminating" in views.kubelet(c, "web").picture().svg()
+    assert ("default/web", "Terminating", "node-2", "") in views.kubelet(c).state()["words"].tables[
+        -1
+    ].rows
 
 
 def test_the_routine_errors_of_a_restarted_api_server_are_not_a_chapter():

@@ -84,7 +84,7 @@ def test_a_pod_that_has_ended_is_no_longer_stopping():
     c.kubectl("run once --image=busybox --restart=Never -- echo hi")
     c.run(10)
     view = views.kubelet(c, "once")
-    assert "has stopped" in get_alt(view) and ">done<" in view.picture().svg()
+    assert "has stopped" in get_alt(view) and "stopped the pod" in view.picture().svg()
 
 
 def test_a_daemon_set_says_why_it_keeps_and_deletes_failed_pods():
@@ -129,7 +129,7 @@ def test_a_pull_names_the_image():
     for name, image in (("calc", "redis:7"), ("typo", "nginx:nope-404")):
         c.kubectl(f"run {name} --image={image}")
         c.run(5)
-        assert f"PullImage {image}" in views.kubelet(c, name).picture().svg()
+        assert f"PullImage {image}" in views.kubelet(c, name).use("calls").picture().svg()
 
 
 def test_the_kubelet_view_allows_for_a_pod_that_a_controller_will_create():

@@ -7,7 +7,9 @@ from typing import Any
 import pytest
 
 from kubelab import Cluster, views
+from kubelab.views.core.picture import HEIGHT
 from tests.views.browser.cast import pod
+from tests.views.truth import find_problems
 
 SECRET = """
 apiVersion: v1
@@ -121,7 +123,7 @@ def test_the_same_pod_can_be_seen_under_another_runtime(cluster: Any) -> None:
 
 
 def test_of_many_pods_the_longest_stuck_stands_first(cluster: Any) -> None:
-    """Without a pod, the view lists all pods. Clicking one opens it, and a button goes back."""
+    """Without a pod, the frame lists all pods. Selecting one stays with it."""
     view = views.kubelet(cluster)
     first = view.frame["pods"][0]
     assert (first["name"], first["word"]) == ("default/web", "ContainerCreating")
@@ -159,3 +161,89 @@ def test_pull_stage_is_marked_not_needed_only_for_a_cached_image(tmp_path):
         views.save_frame(views.kubelet(c, name), tmp_path / "frame.svg")
         notes.append("not needed" in (tmp_path / "frame.svg").read_text("utf-8"))
     assert notes == [False, True]
+
+
+def get_tasks(view):
+    return {task["title"]: (task["state"], task["text"]) for task in view.frame["tasks"]}
+
+
+def test_each_task_says_what_it_did_or_what_it_waits_for(cluster):
+    view = views.kubelet(cluster, "web")
+    state, text = get_tasks(view)["Volumes"]
+    assert state == "failed" and 'secret "db" not found (next try in' in text
+    assert get_tasks(view)["Sandbox"] == ("ahead", "")
+    cluster.apply("{apiVersion: v1, kind: Secret, metadata: {name: db}}")
+    cluster.run(14)
+    tasks, address = get_tasks(view.now()), cluster.get("pod/web")["status"]["podIP"]
+    assert tasks["Volumes"] == ("ready", "mounted Secret db and the service account token")
+    assert tasks["Sandbox"] == ("ready", f"gave the pod the IP address {address}")
+    assert tasks["Image"] == ("ready", "pulled kubelab/http")
+    assert tasks["Restart"][1].startswith("1 restart of web")
+
+
+SLEEPER = {"name": "first", "image": "busybox", "command": ["sleep", "99"]}
+
+
+@pytest.mark.parametrize(
+    ("manifest", "title", "state", "words"),
+    [
+        (pod("app", "99", nodeName="node-1"), "Admission", "failed", "OutOfcpu"),
+        (pod("app", image="nginx:nope"), "Image", "failed", "nginx:nope cannot be pulled"),
+        (pod("app", initContainers=[SLEEPER]), "Init containers", "working", "first: running"),
+        (
+            pod("app", container={"readinessProbe": {"tcpSocket": {"port": 9}}}),
+            "Probes",
+            "failed",
+            "readiness failed",
+        ),
+        (
+            pod("app", image="busybox", container={"command": ["false"]}),
+            "Restart",
+            "failed",
+            "keeps exiting, most recently with code 1",
+        ),
+    ],
+)
+def test_the_last_marked_task_is_the_one_that_holds_the_pod_up(
+    cluster, manifest, title, state, words
+):
+    cluster.apply(manifest)
+    cluster.run(12)
+    view = views.kubelet(cluster, "app")
+    marked = [task for task in view.frame["tasks"] if task["state"] in ("working", "failed")]
+    assert (marked[-1]["title"], marked[-1]["state"]) == (title, state)
+    assert words in marked[-1]["text"]
+    assert not list(find_problems(cluster, view.picture(), view.cursor.event))
+
+
+def test_termination_counts_down_the_grace_period(cluster):
+    cluster.kubectl("run app --image=busybox -- sleep 999")
+    cluster.run(5)
+    cluster.kubectl("delete pod app --wait=false")
+    cluster.run(10)
+    state, text = get_tasks(views.kubelet(cluster, "app"))["Termination"]
+    assert state == "working" and text.endswith("(20 s left)")
+
+
+def test_without_a_choice_the_view_follows_the_pod_in_trouble(cluster):
+    cluster.kubectl("run healthy --image=nginx")
+    cluster.run(8)
+    view = views.kubelet(cluster, by="chapter").step(9)
+    assert view.frame["pod"] == "default/web" and "web" in view.told
+    assert view.use("pod", "healthy").frame["pod"] == "default/healthy"
+    with pytest.raises(ValueError, match="pod"):
+        view.use("pod", "")
+
+
+@pytest.mark.parametrize("width", [720, 800, 1240])
+def test_a_stopped_kubelet_is_marked_and_does_nothing(cluster, width):
+    cluster.faults.stop("kubelet/node-1")
+    cluster.kubectl("run late --image=nginx")
+    cluster.run(1)
+    for name in ("web", "late"):
+        view = views.kubelet(cluster, name)
+        view.width = width
+        picture = view.picture()
+        assert picture.piece("kubelet").state == "stopped"
+        assert "deep-kubelet" not in "".join(piece.body for piece in picture.pieces)
+        assert picture.height == pytest.approx(HEIGHT)

@@ -145,7 +145,8 @@ def test_an_outage_of_several_nodes_is_labeled_even_with_little_room(quiet):
     bodies = "".join(piece.body for piece in pieces(view, "marker/"))
     assert ">2 nodes off<" in bodies and ">marked NotReady<" in bodies
     fault, lost = ({m["label"]: m for m in view.frame["markers"]}[k] for k in ("fault", "NotReady"))
-    frame = {**view.frame, "markers": [fault, {**lost, "time": fault["time"] + 7}]}
+    neighbors = [{**lost, "event": 7 + gap, "time": fault["time"] + gap} for gap in (-5, 7)]
+    frame = {**view.frame, "markers": [fault, *neighbors]}
     assert ">2 off<" in view.kind.draw(frame, 800).piece(f"marker/{fault['event']}").body
 
 

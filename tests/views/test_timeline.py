@@ -70,7 +70,7 @@ def test_what_is_not_of_the_chain_is_counted() -> None:
     marks = [mark["event"] for mark in frame["marks"]]
     decisions = {at for at in view.stops.ids if at >= marks[0]} - set(marks)
     assert sum(frame["others"].values()) == len(decisions) > 0
-    assert "others" in view.picture().svg()
+    assert f"{len(decisions)} unrelated decisions" in view.picture().svg()
 
 
 @pytest.mark.parametrize("width", [340, 860, 1300])
@@ -107,7 +107,7 @@ def test_lines_join_only_rows_that_exchanged_a_message() -> None:
     assert all("api" in line or line[0] == line[1] for line in lines), lines
     # The controllers started after the write, so they found the Deployment in their first list.
     assert [(rows[a], rows[b]) for a, b in frame["indirect"]] == [("etcd", "controllers")]
-    assert view.picture().piece("caption/indirect")
+    assert "A dashed line is an effect without a message" in view.picture().svg()
     for cause, effect in frame["arcs"]:
         assert cause in [event.id for event in cluster.why(effect)][:-1]
 

@@ -11,6 +11,7 @@ Upstream: `kubectl label`, `kubectl set selector` and `kubectl delete --cascade`
 from __future__ import annotations
 
 from collections import Counter
+from functools import partial
 from typing import TYPE_CHECKING, Any
 
 from kubelab.api.clusterlike import ClusterLike
@@ -54,13 +55,12 @@ def list_inputs(view: View, data: dict[str, Any]) -> list[Control]:
     if selected is None:
         return controls
     label = "Try selector" if selected["kind"] == "Service" else "Try labels"
-    controls.append(Control("labels", label, "text", selected["labels"]))
-    controls.append(
-        Control("policy", "Preview deletion", "choice", policy, options=[NONE, *POLICIES])
-    )
+    make = partial(Control, place="selection")
+    controls.append(make("labels", label, "text", selected["labels"]))
+    controls.append(make("policy", "Preview deletion", "choice", policy, options=[NONE, *POLICIES]))
     if policy != NONE and (target := find_target(view, selected["kind"], selected["name"])):
         command = target.kubectl("delete", f"--cascade={policy}", "--wait=false")
-        controls.append(Control("delete", "Delete", run=command, then=_show_deletion))
+        controls.append(make("delete", "Delete as previewed", run=command, then=_show_deletion))
     return controls
 
 

@@ -95,7 +95,7 @@ def test_the_kubelet_view_names_the_class_and_skips_idle_syncs(deployed):
     c = deployed.fork()
     c.run(30)
     view = views.kubelet(c, "client")
-    assert "SimpleKubelet on node-" in get_markup(view)
+    assert ">SimpleKubelet<" in view.picture().piece("kubelet").body
     assert get_sentence(view.scrub(view.stops.ids[-1])).startswith("SimpleKubelet on node-")
     assert "Running" in get_sentence(view)
 

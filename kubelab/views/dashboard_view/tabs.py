@@ -65,7 +65,7 @@ def _open_node(cluster: ClusterLike, kind: str, name: str) -> View:
         key_of(pod) for pod in cluster.moment().list("Pod") if get(pod, "spec", "nodeName") == node
     ]
     pods.sort(key=lambda key: key.startswith("kube-system/"))
-    return views.kubelet(cluster, name if kind == "Pod" else next(iter(pods), None))
+    return views.kubelet(cluster, name if kind == "Pod" else next(iter(pods), None), by=BY_CHAPTER)
 
 
 def _open_request(cluster: ClusterLike, kind: str, name: str) -> View:

@@ -5,28 +5,21 @@ from __future__ import annotations
 from kubelab.api.clusterlike import ClusterLike
 from kubelab.sim.kernel import Event
 from kubelab.views.core.stages import Stages
+from kubelab.views.request_view.lookups import list_causes
 
 # The verbs of the events in which a request starts.
 PROGRAMS = ("curl", "connect")
 
 
-def _list_causes_since(cluster: ClusterLike, event: Event, verbs: tuple[str, ...]) -> list[Event]:
-    """Return an event and its causes, back to the nearest one with one of the verbs."""
-    chain = [event]
-    while chain[-1].verb not in verbs and (cause := chain[-1].cause):
-        chain.append(cluster.trace[cause - 1])
-    return chain
-
-
 def is_in_request(cluster: ClusterLike, event: Event) -> bool:
     """Check whether an event is part of a request, other than its lookup."""
-    verbs = [one.verb for one in _list_causes_since(cluster, event, PROGRAMS)]
+    verbs = [one.verb for one in list_causes(cluster, event, PROGRAMS)]
     stage = next((verb for verb in verbs if verb in ("lookup", "resolved")), "")
     return verbs[-1] in PROGRAMS and stage != "lookup" and event.verb != "resolved"
 
 
 def get_lookup_stages(cluster: ClusterLike, event: Event) -> Stages:
-    chain = _list_causes_since(cluster, event, ("lookup",))
+    chain = list_causes(cluster, event, ("lookup",))
     if event.verb == "lookup":
         label = "resolv.conf"
     elif event.verb == "resolved":
@@ -47,4 +40,4 @@ def get_request_stages(cluster: ClusterLike, event: Event, parts: int) -> Stages
         label = "Server"
     else:
         label = "Network" if event.detail.get("kind") == "request" else "Response"
-    return Stages(_list_causes_since(cluster, event, PROGRAMS)[-1].id, [label] * parts)
+    return Stages(list_causes(cluster, event, PROGRAMS)[-1].id, [label] * parts)

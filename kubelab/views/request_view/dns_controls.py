@@ -200,7 +200,7 @@ class DnsControls:
         pods = tuple(dict.fromkeys([*self.own[:MAX_SUGGESTIONS], self.query["pod"]]))
         kind = "text" if self.own[MAX_SUGGESTIONS:] else "choice"
         card = {
-            "pod": self._build_setting(Control("pod", "Pod", kind, options=pods)),
+            "pod": self._build_setting(Control("pod", "", kind, options=pods, title="From pod")),
             "name": self._build_setting(Control("name", "looks up", "text", options=self.names)),
         }
         others = [self._build_setting(Control("type", "Record type", "choice", options=TYPES))]
@@ -213,10 +213,6 @@ class DnsControls:
                 hint=self.data["preview"],
                 then=self._show,
             )
-            reset = Control(
-                "reset", "Reset", style="link", apply=lambda view, _: view.end_preview()
-            )
-            others.append(replace(reset, at=("queries", -124, 0)))
         elif self.view.game is None:
             look_up = Control(
                 "look-up", "Look up", run=self._look_up(), then=self._show, submits="name"
@@ -237,39 +233,33 @@ class DnsControls:
                 apply=self._set_ndots,
             )
             others.append(Control("client", "Client", "menu", fields=self._list_client_changes()))
+        if self.data["request"] is None and self.data["scene"] is not None:
+            others += [card["action"]] if "action" in card else []
+            card["action"] = Control("details", "Show the queries", apply=self._show_details)
+        elif self.pod:
+            label = "Show the queries" if self.data["shows_file"] else "Show resolv.conf"
+            link = Control("details", label, style="link", apply=self._show_details)
+            others.append(replace(link, at=("queries", -1, 0)))
         placed = [place_control(control, slot, self.view.width) for slot, control in card.items()]
-        return [*placed, *self._offer_details(), *others]
+        return [*placed, *others]
 
-    def _offer_details(self) -> list[Control]:
-        """Offer resolv.conf, or the way back from it or from a query's hops."""
-
-        def show(view: View, _: str) -> None:
-            shown = view.inner if self.draft and view.inner else view
-            shown.options = {**shown.options, "file": not is_open, "expanded": False}
-
+    def _show_details(self, view: View, _: str) -> None:
+        """Show resolv.conf, or go back from it or from a query's hops."""
+        shown = view.inner if self.draft and view.inner else view
         is_open = self.data["shows_file"] or self.data["scene"] is not None
-        if self.data["request"] is not None or not self.pod:
-            return []
-        label = "Show the queries" if is_open else "Show resolv.conf"
-        at = ("queries", -1, 0) if self.data["scene"] is None else ("home", 4, 26)
-        return [Control("details", label, style="link", at=at, apply=show)]
+        shown.options = {**shown.options, "file": not is_open, "expanded": False}
 
     def _suggest_action(self) -> Control | None:
         """Return what to try after a lookup: a name that works, or a request."""
         data, service = self.data, self._find_service()
         if not (self.pod and data["result"]) or data["request"] is not None:
             return None
-        if data["answers"]:
-            is_host = self.query["type"] in ("A", "AAAA")
+        if data["answers"] and self.query["type"] in ("A", "AAAA"):
             port = get(service, "spec", "ports", 0, "port", default=80)
-            return (
-                self._build_request("request", "Send a request", data["name"], port)
-                if is_host
-                else None
-            )
-        if data["result"] != "NXDOMAIN":
+            return self._build_request("request", "Send a request", data["name"], port)
+        if data["result"] not in ("NOERROR", "NXDOMAIN"):
             return next(iter(self._offer_request(service, "Use its ClusterIP")), None)
-        names = list_remedies(data["records"], data["name"])
+        names = list_remedies(data["records"], data["name"]) if data["result"] == "NXDOMAIN" else []
         if not (remedy := names and _try_remedies(self.view, self.query, names)):
             return None
         label = f"Try {remedy}" if measure_text(remedy, 13, True) < 110 else "Try its namespace"

@@ -65,14 +65,17 @@ def draw(data: Frame, width: float) -> Picture:
     # The current query's row is where its arrows start.
     client = f"resolver/{data['node']}", *get_packet_patterns(data["client"])
     picture.put("client", x, lane, w, 36, "", stands_for=client)
+    blocked = [one for one in path["gates"] if not one["passed"]]
     if is_stacked:
         network, gate = (x, top + 280), (width - GATE_WIDTH, top + 280)
         _add_coredns(picture, data, x, top + 340, w)
     else:
         network, gate = (w + 12, lane + 46), (w + 4, lane - GATE_HEIGHT - 2 + 6 * (lane < 96))
+        if blocked and path["server"]:
+            # The gate is on the way to the upstream server, so it leaves the client's lane.
+            gate = w + 4, HEIGHT - 92 if lane < 150 else top + 20
         _add_coredns(picture, data, w + GAP, top, width - w - GAP)
     _add_network(picture, data, *network)
-    blocked = [one for one in path["gates"] if not one["passed"]]
     for decision in (blocked or path["gates"])[-1:]:
         add_gate(picture, get_gate_key(decision, path["client"]), decision, *gate)
     if data["arrow"] is not None:
@@ -193,7 +196,9 @@ def _describe_queries(data: Frame, queries: list[Query]) -> dict[str, Any]:
     elif result == "NXDOMAIN":
         result = last["reason"] or "no such name"
     return {
-        "text": last["name"],
+        "text": last["name"]
+        if last["name"][:-1] == data["name"].rstrip(".")
+        else last["name"][:-1],
         "result": result,
         "kind": "query",
         "name": f"{last['name']} {queries[0]['type']}",
@@ -383,7 +388,7 @@ def _group_records(data: Frame) -> dict[str, list[Record]]:
     source = get_recorded(data["path"]).get("source") or {}
     groups: dict[str, list[Record]] = {}
     marked = [source["service"]] if "service" in source else []
-    if source.get("missing") == "service":
+    if source.get("missing") == "service" and find_namesakes([source["name"]], data["name"]):
         namespace, _, name = source["name"].partition("/")
         groups[namespace] = [(f"no {name} here", "", "missing", ("", ""))]
     if source.get("missing") or data["result"] == "NXDOMAIN":

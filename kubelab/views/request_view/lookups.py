@@ -143,12 +143,18 @@ def find_client(trace: Any, lookup: Event) -> str:
     return str(trace[lookup.cause - 1].detail.get("pod") or "")
 
 
+def list_causes(cluster: ClusterLike, event: Event, verbs: Collection[str]) -> list[Event]:
+    """Return an event and its causes, back to the nearest one with one of the verbs."""
+    chain = [event]
+    while chain[-1].verb not in verbs and (cause := chain[-1].cause):
+        chain.append(cluster.trace[cause - 1])
+    return chain
+
+
 def find_root(cluster: ClusterLike, focus: int, verbs: Collection[str]) -> Event | None:
     """Follow an event's causes back to the nearest event with one of the verbs."""
-    event: Event | None = cluster.trace[focus - 1] if focus else None
-    while event is not None and event.verb not in verbs:
-        event = cluster.trace[event.cause - 1] if event.cause else None
-    return event
+    root = list_causes(cluster, cluster.trace[focus - 1], verbs)[-1] if focus else None
+    return root if root is not None and root.verb in verbs else None
 
 
 def describe_rcode(rcode: str, origin: str) -> str:
@@ -282,23 +288,27 @@ class Lookup:
             query["outcome"] = plural(count["value"], "record") if count["value"] else "no record"
             query["facts"].append(count)
         if response is not None and origin:
-            query["reason"] = _describe_origin(response)
+            query["reason"] = _describe_origin(response, self._label)
             source = response.detail.get("source") or {}
             if "service" in source or source.get("name", "").endswith(f"/{self._label}"):
                 self._relevant.append(index)
 
 
-def _describe_origin(response: Event) -> str:
+def _describe_origin(response: Event, label: str) -> str:
     detail, source = response.detail, response.detail.get("source") or {}
     if "cached" in detail:
         return "unknown (cached)" if detail["rcode"] == "NXDOMAIN" else "cached"
     if detail.get("origin") == "upstream":
         return "unknown upstream" if detail["rcode"] == "NXDOMAIN" else "upstream"
-    if source.get("missing") == "service":
+    if source.get("missing") == "service" and source["name"].endswith(f"/{label}"):
         return str(source["name"]).replace("/", " has no ")
     if "total" in source and detail["rcode"] == "NXDOMAIN" and "ports" not in source:
         return "no such ready pod" if "hostname" in source else "no ready pod"
-    reasons = {"namespace": "no such namespace", "form": "not a Service name"}
+    reasons = {
+        "namespace": "no such namespace",
+        "service": "no such Service",
+        "form": "not a Service name",
+    }
     return reasons.get(source.get("missing", ""), "")
 
 

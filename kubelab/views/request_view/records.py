@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Iterable, Mapping
 from typing import Any, TypedDict
 
 from kubelab.api.objects import get, key_of, labels_of, name_of
@@ -61,10 +61,10 @@ def get_service_label(name: str) -> str:
     return next((label for label in name.lower().split(".") if not label.startswith("_")), "")
 
 
-def find_namesakes(records: Mapping[str, str], name: str) -> list[str]:
+def find_namesakes(services: Iterable[str], name: str) -> list[str]:
     """Return the Services, in any namespace, that a name seems to mean."""
     suffix = f"/{get_service_label(name)}"
-    return [key for key in records if key.endswith(suffix)]
+    return [key for key in services if key.endswith(suffix)]
 
 
 def list_remedies(records: Mapping[str, str], name: str) -> list[str]:

@@ -285,7 +285,7 @@ def _find_arrow(scene: Scene, hop: Hop, event: Event, request: str) -> Arrow | N
         parse_packet_hosts(packet["value"])[1],
     )
     home = f"kernel/{scene['node']}"
-    client = ("client", origin) if source == scene["client"] else None
+    client = ("client", origin) if is_request and source == scene["client"] else None
     kernels = [cite(event, field) for field in ("target", "actor", "to")]
     here, came_from, goes_to = (
         ("rules", fact) if fact["value"] == home else None for fact in kernels

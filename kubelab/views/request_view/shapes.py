@@ -16,14 +16,23 @@ from kubelab.views.core.diagram import (
     draw_panel,
     draw_verdict,
 )
+from kubelab.views.core.fonts import measure_text
 from kubelab.views.core.picture import GROUND, HEIGHT, STACK_BELOW, Picture, Piece, draw_path
 from kubelab.views.request_view.hops import OUTSIDE, Arrow, PolicyVerdict, shorten_policy_names
 
 GATE_WIDTH, GATE_HEIGHT = 128, 40
 # On a phone, arrows run in a margin of this width.
 GUTTER = 22
-# The start and width of each control in the client's card, as shares of the card's width.
-SLOTS = {"pod": (0.06, 0.21), "name": (0.28, 0.28), "action": (0.57, 0.19), "ndots": (0.78, 0.205)}
+# The start and width of each control in the client's card, as shares of the card's width, and its
+# row on a phone.
+SLOTS = {
+    "pod": (0.06, 0.21, 0),
+    "name": (0.28, 0.28, 1),
+    "action": (0.57, 0.19, 2),
+    "ndots": (0.78, 0.205, 3),
+    "url": (0.28, 0.54, 1),
+    "send": (0.84, 0.145, 2),
+}
 
 
 def start_picture(pod: str, tone: str, width: float, *, is_preview: bool = False) -> Picture:
@@ -44,9 +53,9 @@ def get_top(width: float) -> float:
 
 def place_control(control: Control, slot: str, width: float) -> Control:
     """Put a control into one of the `SLOTS` of the client's card."""
+    start, share, row = SLOTS[slot]
     if width < STACK_BELOW:
-        return replace(control, at=("card", 48, 10 + 32 * [*SLOTS].index(slot)), width=width - 60)
-    start, share = SLOTS[slot]
+        return replace(control, at=("card", 48, 10 + 32 * row), width=width - 60)
     return replace(control, at=("card", round(start * width), 12), width=round(share * width))
 
 
@@ -80,7 +89,8 @@ def find_route(start: Piece, end: Piece, spread: float = 0) -> list[Point]:
             x = end.x + min(start.w, end.w) / 2 + spread
             points = [(x, upper.y + upper.h), (x, lower.y)]
             return points if upper is start else points[::-1]
-        x, y1, y2 = start.x - 14 - spread / 2, start.y + 20 - spread, end.y + 20 + spread
+        x = start.x - 14 - spread / 2
+        y1, y2 = start.y + start.h - 7 - spread / 2, end.y + min(end.h / 2, 26) + spread
         return [(start.x, y1), (x, y1), (x, y2), (end.x, y2)]
     if end.x - edge < 24 and not start.y - end.h < end.y < start.y + start.h:
         x = end.x + end.w / 2
@@ -118,7 +128,7 @@ def add_message(picture: Picture, arrow: Arrow, tone: str, spread: float = 0) ->
         sender=arrow["sender"],
         receiver=arrow["receiver"],
         tone=tone,
-        words=arrow["words"] if room else "",
+        words=arrow["words"] if measure_text(arrow["words"], 12) + 8 <= room else "",
         at=at,
         room=room,
         facts=arrow["facts"],
@@ -150,7 +160,7 @@ def add_trail(
         wings = [(x - 8 * dx + side * dy, y - 8 * dy + side * dx) for side in (-5, 5)]
         body += draw_path(build_route_path([wings[0], (x, y), wings[1]], 0), stroke=ink, width=2)
     (x, y), room = _place_label(picture, points)
-    if message and room:
+    if message and measure_text(message["words"], 12) <= room:
         body += draw_label(x, y + 4, message["words"], room, size=12, fill=ink, anchor="middle")
     facts = tuple(message["facts"] if message else ())
     picture.add(f"trail/{source}/{target}", 0, 0, body, layer=GROUND, facts=facts)

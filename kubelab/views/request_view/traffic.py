@@ -352,12 +352,10 @@ def _describe_choice(scene: Scene) -> Caption | None:
 
 
 def _describe_response(data: dict[str, Any], scene: Scene) -> Caption:
-    title = f"The request to {data['host']} gets {scene['result'].replace('A reply', 'a reply')}"
-    why = "It went to an IP address, so it needed no DNS." if not scene["lookup"] else ""
-    if scene["picked"] and scene["service"]:
-        service = scene["service"].removeprefix("default/")
-        why += f" The rules on {scene['node']} chose an endpoint of Service {service}."
-    return Caption(title, why.strip())
+    response, _, sender = scene["result"].replace("A reply", "a reply").partition(" from ")
+    why = f"It comes from {sender}." if data["answered_by"] else ""
+    why += "" if scene["lookup"] else " The request needed no DNS lookup."
+    return Caption(f"The request to {data['host']} gets {response}", why.strip())
 
 
 def _describe_target(scene: Scene, moment: Moment) -> dict[str, str]:
@@ -480,9 +478,9 @@ def build_inputs(view: View, data: dict[str, Any]) -> list[Control]:
     pod = view.options["pod"]
     batch = join_command("send_requests", pod, data["url"], BATCH_SIZE)
     controls = {
-        "pod": Control("pod", "Pod", "text", pod),
-        "name": Control("url", "requests", "text", data["url"]),
-        "action": Control("hundred", f"Send {BATCH_SIZE}", run=batch),
+        "pod": Control("pod", "", "text", pod, title="From pod"),
+        "url": Control("url", "requests", "text", data["url"]),
+        "send": Control("hundred", f"Send {BATCH_SIZE}", run=batch),
     }
     return [place_control(control, slot, view.width) for slot, control in controls.items()]
 

@@ -90,7 +90,7 @@ def _add_client(picture: Picture, scene: Scene, x: float, y: float) -> None:
     body += draw_label(middle, 70, short, CLIENT_WIDTH, bold=True, anchor="middle")
     for baseline, words in ((86, scene["client"]), (101, scene["lookup"])):
         body += draw_label(
-            middle, baseline, words, CLIENT_WIDTH, size=12, fill="muted", anchor="middle"
+            middle, baseline, words, CLIENT_WIDTH + 12, size=12, fill="muted", anchor="middle"
         )
     picture.put(
         "client",
@@ -193,7 +193,7 @@ def _add_backends(picture: Picture, scene: Scene, x: float, y: float, w: float) 
     rows, endpoints = scene["backends"], scene["endpoints"]
     title = "Endpoints" if scene["service"] else "Destination"
     facts = scene["endpoint_count"], constant(len(rows))
-    if "proxy" in scene["remarks"].values() or any(hop["asks"] for hop in scene["hops"]):
+    if any(hop["asks"] for hop in scene["hops"]):
         title = "The proxy and its backends"
     elif len(rows) < len(endpoints):
         title = f"{len(rows)} of {len(endpoints)} endpoints"
@@ -218,7 +218,8 @@ def _add_backend(
     remark = scene["remarks"].get(address, describe_unready(row) if name else "")
     reached = [one["target"] for one in scene["trail"] if one["target"].startswith("pod/")]
     is_picked, count = address == scene["picked"], scene["counts"].get(row["name"])
-    has_failed = remark in STALE_REMARKS or (scene["failed"] and [key] == reached[-1:])
+    is_to_blame = scene["failed"] and all(gate["passed"] for gate in scene["gates"])
+    has_failed = remark in STALE_REMARKS or (is_to_blame and [key] == reached[-1:])
     is_active = is_picked or key in reached
     tone = scene["tones"][row["name"]]
     body = draw_card(
@@ -227,8 +228,8 @@ def _add_backend(
     style = "solid" if row["ready"] and remark not in STALE_REMARKS else "outline"
     body += draw_heptagon(22, 27, tone=tone, style=style if name else "dashed")
     remarks = ["picked" * is_picked, remark, f"answered {count['value']}×" if count else ""]
-    # Once a pod has answered, its count says more than its latest reply.
-    remarks = [one for one in remarks if one and not (count and one.startswith("replies"))]
+    # The arrow from the picked endpoint already shows its reply.
+    remarks = [one for one in remarks if one and not (is_picked and one.startswith("replies"))]
     place = "outside the cluster" if row["node"] == OUTSIDE else row["node"] or "no such pod"
     room, top = w - 50, 16 if remarks else 23
     title = shorten_name(name, room, 13, True) or address

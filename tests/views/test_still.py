@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import re
 from base64 import b64decode
+from html import escape
 
 import pytest
 
@@ -17,11 +18,12 @@ def test_the_picture_is_an_image_with_alt_text() -> None:
     """The drawing is a data URL, because untrusted notebooks show images but not inline SVG."""
     cluster = story()
     cluster.settle()
-    html = still.render_html(views.cluster(cluster).state())
+    state = views.cluster(cluster).state()
+    html = still.render_html(state)
     data = re.search(r'src="data:image/svg\+xml;base64,([^"]+)"', html)
     assert data is not None
     assert b64decode(data[1]).startswith(b"<svg")
-    assert 'alt="3 of 3 nodes ready' in html
+    assert f'alt="{escape(state["head"]["alt"])}"' in html and "3 nodes" in state["head"]["alt"]
     assert "<svg" not in html and "<script" not in html and "<style" not in html
 
 

@@ -162,7 +162,9 @@ def _describe_stop(chapter: Chapter, start_ns: int) -> list[object]:
     """Return a chapter for the track, with its time and with how much it deserves a label."""
     label = chapter.label
     if chapter.kind == WAIT and (wait := chapter.wait):
-        label = f"{format_duration(wait.until_ns - wait.since_ns)}: {to_lower(wait.timer.label)}"
+        name = wait.timer.label
+        name = name.lower() if name == name.capitalize() else name
+        label = f"{format_duration(wait.until_ns - wait.since_ns)}: {name}"
     weight = DETAILS.index(label) if label in DETAILS else len(DETAILS)
     seconds = (chapter.ns - start_ns) / SECOND
     return [label, chapter.title, chapter.kind, chapter.start, seconds, weight]

@@ -7,7 +7,7 @@ const STEP_PX = 10,
   WIDEST = 1240;
 // The height of the rows that grow (the headline, the picture and the track), and of the others.
 const GROWING_PX = 478,
-  FIXED_PX = 80;
+  FIXED_PX = 86;
 
 // `large` returns whether projector mode is on.
 export function createSizing({ root, parts, send }, large) {

@@ -7,7 +7,8 @@ import { make, put } from "./dom.js";
 const STOP_GAP = 24,
   LABEL_GAP = 14,
   USUAL_GAP = 108;
-const MAX_NAMED = 6;
+const MAX_NAMED = 6,
+  NARROW_PX = 480;
 
 // Place stops from left to right so that no labels overlap. `below` is the width of a stop's name,
 // and `above` is that of the note on the stretch that leads to it.
@@ -32,7 +33,7 @@ export function layOutStops(given, width, isOpen) {
   ]);
   const room = width - (isOpen ? STOP_GAP : 0);
   // On a phone, the stops move closer together, to leave room for a few labels.
-  const gap = Math.min(STOP_GAP, (0.6 * room) / stops.length);
+  const gap = width < NARROW_PX ? Math.min(STOP_GAP, room / stops.length / 3) : STOP_GAP;
   for (const { index, side } of labels.sort((a, b) => b.rank - a.rank)) {
     if (side === "below" && stops.filter((stop) => stop.below).length >= MAX_NAMED) continue;
     stops[index][side] = given[index][side];

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Mapping
+from functools import lru_cache
 from typing import Any
 
 from kubelab.explain.captions import Caption, join_sentences
@@ -87,6 +88,18 @@ def _describe_fault(rejection: Record) -> str:
     return FAULTS.get(plugin, f"{{fails}} the {plugin} filter")
 
 
+def describe_fault(rejection: Record, count: int) -> str:
+    """Say what is wrong with a number of nodes that were rejected like this one."""
+    return _inflect(_describe_fault(rejection), count)
+
+
+@lru_cache(maxsize=256)
+def _inflect(fault: str, count: int) -> str:
+    for one, several in AGREEMENTS.items():
+        fault = fault.replace(f"{{{one}}}", several if count > 1 else one)
+    return fault
+
+
 def _group_rejections(decision: Record) -> list[tuple[str, str]]:
     """Return the rejected nodes that have the same fault, and that fault."""
     groups: dict[str, list[str]] = {}
@@ -100,10 +113,9 @@ def _group_rejections(decision: Record) -> list[tuple[str, str]]:
             groups.setdefault(_describe_fault(rows[name]), []).append(name)
     result = []
     for fault, names in groups.items():
-        for one, several in AGREEMENTS.items():
-            fault = fault.replace(f"{{{one}}}", several if names[1:] else one)
         is_named = all(names) and len(names) <= 3
-        result.append((join_names(names) if is_named else format_count(len(names), "node"), fault))
+        nodes = join_names(names) if is_named else format_count(len(names), "node")
+        result.append((nodes, _inflect(fault, len(names))))
     return result
 
 

@@ -46,6 +46,7 @@ NON_OBJECT_KINDS = (
     "outcome",
     "verdict",
     "score",
+    "rule",
     "group",
     "folder",
     "difference",

@@ -2,8 +2,8 @@
 
 `record` reads what the scheduler recorded about a decision. `model` turns that into a frame, with
 help from `requirements` (the pod), `nodes` (each node and its verdict), `rows` (grouping) and
-`preemption`. `drawing` and `drawing_preemption` draw the frame, and `view` puts it all together.
-`controls` lets you edit a `draft` of the pod, add `rules` to it, and start from `scenes`.
+`preemption`. `drawing`, `table` and `bars` draw the frame, and `view` puts it all together.
+`controls` lets you edit a `draft` of the pod and add `rules` to it.
 
 Upstream: kube-scheduler logs similar information at verbosity 10.
 """

@@ -60,6 +60,14 @@ def explain_score(record: DecisionRecord, plugin: str, node: str) -> str:
     return "; ".join([*steps, f"{normalized} × weight {weight} = {normalized * weight}"])
 
 
+def name_fit_strategy(record: DecisionRecord, nodes: list[str]) -> str:
+    """Say what NodeResourcesFit rewarded, or return an empty string if the scores don't tell."""
+    column = record.get("scores", "NodeResourcesFit") or {}
+    known = [node for node in nodes if node in column and record.get("usage", node)]
+    words = {_explain_fit(record, node, column[node][0]).partition(" ")[0] for node in known}
+    return "free room" if words == {"free"} else "packing" if words == {"requested"} else ""
+
+
 def _explain_scaling(plugin: str, raw: int, normalized: int, scores: list[int]) -> str:
     low, high = min(scores), max(scores)
     formulas = {}

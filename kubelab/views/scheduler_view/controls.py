@@ -5,7 +5,6 @@ from __future__ import annotations
 from collections.abc import Callable, Iterable
 from dataclasses import replace
 from functools import partial
-from typing import Any
 
 from kubelab.api.objects import Obj, get, key_of, labels_of, name_of, namespace_of
 from kubelab.control_plane.scheduler.config.configuration import SCORING_STRATEGIES
@@ -17,13 +16,14 @@ from kubelab.views.core.arguments import Misuse, parse_pod_name, require_one_of
 from kubelab.views.core.controls.control import Control, apply_manifest, make_choice
 from kubelab.views.core.fonts import get_workload_name
 from kubelab.views.core.view import View
-from kubelab.views.scheduler_view import draft, rules, scenes
+from kubelab.views.scheduler_view import draft, rules
+from kubelab.views.scheduler_view.bars import Frame
+from kubelab.views.scheduler_view.drawing import MENU_WIDTH, locate_control
 from kubelab.views.scheduler_view.nodes import Scene
 from kubelab.views.scheduler_view.record import is_decision, load_record
 from kubelab.views.scheduler_view.requirements import HOSTNAME
 from kubelab.views.scheduler_view.rows import MAX_ROWS
 
-Frame = dict[str, Any]
 CPU_STEP_MILLI, MEMORY_STEP_MIB, PRIORITY_STEP = 100, 256, 100
 MAX_USER_PRIORITY, MAX_SUGGESTIONS = 10**9, 50
 CREATE = "kubectl create -f - <<'EOF' …"
@@ -39,59 +39,48 @@ RULE_FIELDS = {
 
 
 def build_controls(view: View, data: Frame) -> list[Control]:
-    """Return the pod's controls above the picture, and those of the scheduler below it."""
+    """Return the controls in the pod's card, the buttons below the table, and the rest."""
     scheduler = view.cluster.world.components.get("scheduler")
-    search = Control("find", "Node", "text", value=view.options.get("find") or "", width=70)
-    extras = [search] if data["nodes"] > MAX_ROWS else []
-    if not isinstance(scheduler, Scheduler) or view.game is not None:
-        return extras
-    pods = [key_of(pod) for pod in view.cluster.at(event=view.cursor.event).list("Pod")]
-    own = [key for key in pods if not key.startswith("kube-system/")]
-    starts = [
-        Control(
-            f"scene-{name}",
-            label,
-            run=partial(_start_scene, view, build),
-            hint=CREATE,
-            then=_show_result,
-        )
-        for name, (label, build) in scenes.SCENES.items()
-    ]
-    if not own and not data["wanted"]:
-        return [
-            Control("start", "Start from a scene:", "note"),
-            *starts,
-            _list_additions(view, data, pods)[-2],
-        ]
+    search = Control("find", "Find a node", "text", value=view.options.get("find") or "")
+    controls = [search] if data["nodes"] > MAX_ROWS else []
     scene = (
         load_record(view.cluster, data["event"], data["changes"]).scene if data["decided"] else None
     )
-    add = Control(
-        "add-to-scene", "Add", "menu", fields=(*_list_additions(view, data, pods), *starts)
-    )
-    chooser = _build_pod_choice(data, own)
-    if scene is None or scene.pod is None:
-        return [chooser, add, *extras]
-    top = [chooser, *_build_sliders(data, scene), _build_rule_menu(scene, scene.pod)]
-    edits = [
-        Control(
-            f"edit-{name}",
-            "+",
-            title=f"Label, taint or cordon {name}",
-            style="chip",
-            at=(f"edit/{name}", 0, 0),
-            apply=partial(_select_node, name),
+    if isinstance(scheduler, Scheduler) and view.game is None:
+        pods = [key_of(pod) for pod in view.cluster.at(event=view.cursor.event).list("Pod")]
+        controls += [_build_pod_choice(data, pods), *_list_additions(view, data, pods)]
+        if scene is not None and scene.pod is not None:
+            card = [*_build_sliders(data, scene), _build_rule_menu(scene, scene.pod)]
+            card = [_place_in_card(one, one.name, view.width) for one in card]
+            return [*card, *_build_actions(data), *controls, *_build_scoring(view, data, scheduler)]
+    if data["decided"]:
+        note = _place_in_card(
+            Control("requests", data["needs"][0]["text"], "note"), "cpu", view.width
         )
-        for name in dict.fromkeys(row["name"] for row in data["rows"] if row["name"])
+        controls.append(replace(note, width=0))
+    return controls
+
+
+def _place_in_card(control: Control, slot: str, picture_width: float) -> Control:
+    x, y, width = locate_control(slot, picture_width)
+    return replace(control, at=("card", x, y), width=width)
+
+
+def find_rules(data: Frame, chip: str) -> list[Frame]:
+    """Return the rule that a chip names. The chip that counts the rest stands for all of them."""
+    return [need for need in data["needs"] if need["text"] == chip] or data["needs"][1:]
+
+
+def list_members(data: Frame, group: str) -> list[str]:
+    return [
+        name for row in data["rows"] if row["group"] == group for name in row.get("members", ())
     ]
-    below = [add, *_build_scoring(view, data, scheduler), *extras, *_build_actions(data)]
-    return [*(replace(one, place="top") for one in top), *edits, *below]
 
 
 def build_selection_controls(
     view: View, kind: str, name: str, standard: list[Control]
 ) -> list[Control]:
-    """Make the standard controls of a node show what their change means for the pod."""
+    """Return the menu of a rule or group, or make the standard controls follow the pod."""
 
     def follow(control: Control) -> Control:
         if control.type == "menu":
@@ -99,15 +88,36 @@ def build_selection_controls(
         then = _decide_again if kind == "Node" else _show_result
         return replace(control, seconds=REACTION_SECONDS, then=then) if control.run else control
 
+    if kind == "group" and (names := list_members(view.frame, name)):
+        options = ("", *names[:MAX_SUGGESTIONS])
+        return [Control("selected-node", "Show", "choice", options=options, apply=_show_node)]
+    if kind == "rule" and view.game is None and (data := view.frame)["decided"]:
+        fields = [need["field"] for need in find_rules(data, name)]
+        return [
+            Control(f"remove-{field}", f"Remove {words}", apply=partial(_remove_rule, data, field))
+            for field, words in RULE_FIELDS.items()
+            if field in fields
+        ]
     return list(map(follow, standard))
 
 
-def _start_scene(view: View, build: Callable[..., list[str]], _: str) -> list[str]:
-    return build(view.cluster)
+def _show_node(view: View, name: str) -> None:
+    view.options, view.desk.selection = {**view.options, "find": name}, None
 
 
-def _select_node(name: str, view: View, _: str) -> None:
-    view.select("Node", name)
+def _remove_rule(data: Frame, field: str, view: View, _: str) -> None:
+    view.desk.selection = None
+    _edit_draft(view, data["pod"], {field: None})
+
+
+def _build_pod(name: str, **spec: object) -> dict[str, object]:
+    resources = {"requests": {"cpu": "500m", "memory": "512Mi"}}
+    return {
+        "apiVersion": "v1",
+        "kind": "Pod",
+        "metadata": {"name": name, "namespace": "default", "labels": {"app": name}},
+        "spec": {"containers": [{"name": "app", "image": "nginx", "resources": resources}], **spec},
+    }
 
 
 def _show_result(view: View, start: int, pod: str = "") -> None:
@@ -119,7 +129,7 @@ def _show_result(view: View, start: int, pod: str = "") -> None:
 
 
 def _decide_again(view: View, start: int) -> None:
-    """Preview the pod on the changed nodes, unless the scheduler has tried it again by itself."""
+    """Decide on the changed nodes, unless the scheduler has tried the pod again by itself."""
     data = view.now().frame
     if data["decided"] and data["exists"] and data["event"] <= start:
         _edit_draft(view, data["pod"])
@@ -156,7 +166,6 @@ def _build_slider(data: Frame, name: str, value: int, end: int, step: int, text:
         max=max(end, value),
         step=step,
         text=text,
-        width=106 if name in ("cpu", "memory") else 60,
         apply=partial(_set_number, name, data),
     )
 
@@ -194,13 +203,12 @@ def _build_pod_choice(data: Frame, pods: list[str]) -> Control:
             **draft.NO_DRAFT, pod=None if name in ("", LATEST) else parse_pod_name(name, None)
         )
 
+    pods = [key for key in pods if not key.startswith("kube-system/")]
     keys = (data["wanted"] or LATEST, LATEST, *pods[:MAX_SUGGESTIONS])
     current, *names = (key.removeprefix("default/") for key in keys)
     kind = "text" if len(pods) > MAX_SUGGESTIONS else "choice"
     options = tuple(dict.fromkeys([*names, current]))
-    return Control(
-        "shown-pod", "Pod", kind, value=current, options=options, width=100, apply=choose
-    )
+    return Control("shown-pod", "Pod", kind, value=current, options=options, apply=choose)
 
 
 def _suggest(name: str, label: str, values: Iterable[str], example: str) -> Control:
@@ -260,9 +268,6 @@ def _build_rule_menu(scene: Scene, pod: Obj) -> Control:
         _validate(view, draft.edit_pod(pod, {"spec": changed}))
         _edit_draft(view, key_of(pod), changed)
 
-    def remove_rule(field: str, view: View, _: str) -> None:
-        _edit_draft(view, key_of(pod), {field: None})
-
     items = [
         Control(
             name,
@@ -274,19 +279,13 @@ def _build_rule_menu(scene: Scene, pod: Obj) -> Control:
         )
         for name, (label, edit) in rules.RULES.items()
     ]
-    present = {**pod["spec"], "tolerations": rules.list_own_tolerations(pod)}
-    items += [
-        Control(f"remove-{field}", f"Remove {words}", apply=partial(remove_rule, field))
-        for field, words in RULE_FIELDS.items()
-        if present.get(field)
-    ]
-    return Control("rules", "Rules", "menu", fields=tuple(items))
+    return Control("rules", "+ Add a rule", "menu", fields=tuple(items))
 
 
 def _validate(view: View, pod: Obj) -> None:
     """Raise the API server's own error if a draft is not a valid pod."""
     spec = {name: pod["spec"][name] for name in RULE_FIELDS if name in pod["spec"]}
-    body = scenes.build_pod(name_of(pod), "0", "0", **spec)
+    body = _build_pod(name_of(pod), **spec)
     response = view.cluster.fork().request(
         "POST", "/api/v1/namespaces/default/pods?dryRun=All", body
     )
@@ -320,66 +319,63 @@ def _build_scoring(view: View, data: Frame, scheduler: Scheduler) -> list[Contro
     )
     return [
         strategy,
-        Control("plugin", "Weight of", "choice", value=row["plugin"], options=names, width=156),
+        Control("plugin", "Weight of", "choice", value=row["plugin"], options=names),
         _build_slider(data, "weight", row["weight"], 20, 1, f"×{row['weight']}"),
     ]
 
 
 def _build_actions(data: Frame) -> list[Control]:
+    """Return the buttons below the table. Reset drops the edits, but never hides a real change."""
+
+    def show_decision(view: View, _: str) -> None:
+        view.change(**draft.NO_DRAFT)
+
+    def decide_again(view: View, _: str) -> None:
+        _edit_draft(view.change(**draft.NO_DRAFT), data["pod"])
+
+    corner = ("buttons", -1, 0)
     then = partial(_show_result, pod=data["pod"])
+    button = partial(Control, style="primary", at=corner, then=then)
     if data["what_if"]:
         title, commands = data["apply"]
+        apply = button("apply", title, title=title, run=[*commands, "settle"])
+        if not data["is_edited"]:
+            return [apply, Control("original", "Show the original decision", apply=show_decision)]
+        reset = decide_again if data["changed_nodes"] else show_decision
         return [
-            Control(
-                "apply", "Apply", title=title, style="main", run=[*commands, "settle"], then=then
-            ),
-            Control("reset", "Reset", apply=lambda view, _: view.change(**draft.NO_DRAFT)),
+            replace(apply, label="Apply", width=72),
+            Control("reset", "Reset", style="link", at=("buttons", -84, 0), apply=reset),
         ]
+    again = Control("again", "Decide again", title="Where would it go now?", apply=decide_again)
     if data["fix"] and data["fix"]["command"]:
-        commands = [data["fix"]["command"], "settle"]
-        return [Control("fix", "Make the smallest change", run=commands, then=then)]
-    title = "Preview where this pod would go now"
-    return [
-        Control(
-            "again",
-            "Decide again",
-            title=title,
-            apply=lambda view, _: _edit_draft(view, data["pod"]),
-        )
-    ]
+        return [button("fix", "Make this change", run=[data["fix"]["command"], "settle"]), again]
+    return [replace(again, style="link", at=corner) if data["changed_nodes"] else again]
 
 
 def _list_additions(view: View, data: Frame, pods: list[str]) -> list[Control]:
-    moment, taken = (
-        view.cluster.at(event=view.cursor.event),
-        {key.partition("/")[2] for key in pods},
-    )
+    moment = view.cluster.at(event=view.cursor.event)
+    taken = {key.partition("/")[2] for key in pods}
     build = partial(Control, seconds=REACTION_SECONDS, then=_show_result)
-    fresh = scenes.build_pod(pod_edits.choose_free_name("report", taken))
+    fresh = _build_pod(pod_edits.choose_free_name("report", taken))
+    create = build(
+        "new-pod", "Create a pod", hint=CREATE, run=lambda _: apply_manifest(fresh, "create")
+    )
+    if not (data["exists"] or data["decided"]):
+        x, y, _ = locate_control("rules", view.width)
+        create = replace(create, style="primary", at=("card", x, y - 15), width=MENU_WIDTH)
     items = [
-        build("new-pod", "A new pod", hint=CREATE, run=lambda _: apply_manifest(fresh, "create")),
-        build("new-node", "A node", run=["add_node", "settle"], then=_decide_again),
+        create,
+        build("new-node", "Add a node", run=["add_node", "settle"], then=_decide_again),
     ]
     pod = find_object(moment, "Pod", data["pod"]) if data["exists"] else None
     if pod is None:
         return items
-    namespace = namespace_of(pod)
     if workload := pod_edits.find_workload(pod):
-        kind, name = workload
+        (kind, name), namespace = workload, namespace_of(pod)
         count = get(find_object(moment, kind, f"{namespace}/{name}"), "spec", "replicas", default=0)
-
-        def scale(replicas: str) -> str:
-            return pod_edits.format_kubectl(
-                namespace, "scale", kind.lower(), name, f"--replicas={replicas}"
-            )
-
-        field = Control("replicas", "Replicas", "text", value=str(count + 1), width=60)
-        return [
-            build(
-                "replicas", f"Replicas of {name}…", "form", fields=(field,), text="Scale", run=scale
-            ),
-            *items,
-        ]
-    name = pod_edits.choose_free_name(name_of(pod).rstrip("0123456789").rstrip("-") or "pod", taken)
-    command = pod_edits.build_copy_command(pod, name, {})
-    return [build("replica", f"A replica of {name_of(pod)}", run=command), *items]
+        words = "scale", kind.lower(), name, f"--replicas={count + 1}"
+        command = pod_edits.format_kubectl(namespace, *words)
+    else:
+        name = name_of(pod).rstrip("0123456789").rstrip("-") or "pod"
+        command = pod_edits.build_copy_command(pod, pod_edits.choose_free_name(name, taken), {})
+    return [build("replica", "Add a replica of this pod", run=command), *items]

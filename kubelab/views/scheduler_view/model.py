@@ -11,8 +11,8 @@ from collections import Counter
 from collections.abc import Callable
 from typing import Any
 
-from kubelab.api.clusterlike import ClusterLike
-from kubelab.api.objects import EMPTY, Obj, get, key_of, uid_of
+from kubelab.api.clusterlike import ClusterLike, SnapshotLike
+from kubelab.api.objects import EMPTY, Obj, get, key_of, labels_of, name_of, uid_of
 from kubelab.api.origins import was_bound_before_history
 from kubelab.control_plane.scheduler.framework.pod_info import PodInfo, parse_pod
 from kubelab.explain.index import MAX_SCANNED_EVENTS, index_of
@@ -33,6 +33,7 @@ from kubelab.views.core.evidence import Fact, compute
 from kubelab.views.core.stand_ins import get_stand_in_name
 from kubelab.views.core.workload_colors import get_workload_tone
 from kubelab.views.scheduler_view import draft, needs, queue
+from kubelab.views.scheduler_view.arithmetic import name_fit_strategy
 from kubelab.views.scheduler_view.nodes import (
     RESOURCES,
     Scene,
@@ -52,7 +53,7 @@ from kubelab.views.scheduler_view.record import (
     is_decision,
     load_record,
 )
-from kubelab.views.scheduler_view.rows import Row, choose_rows, group_nodes
+from kubelab.views.scheduler_view.rows import MAX_ROWS, NodeGroup, choose_rows, group_nodes
 
 # The column heading of each filter, and the question that it asks about a node.
 FILTERS = {
@@ -71,7 +72,7 @@ FILTERS = {
     "DynamicResources": ("Devices", "Are the devices available?"),
 }
 MIN_FILTERS_SHOWN = 3
-# The number of Score plugins that have their own color.
+# If more Score plugins differ between the nodes, the last column adds up the rest.
 MAX_SCORE_COLUMNS = 3
 
 
@@ -185,6 +186,8 @@ def build_frame(cluster: ClusterLike, cursor: Cursor, options: dict[str, Any]) -
         "preemption": None,
         "preempted": None,
         "fix": None,
+        "is_edited": False,
+        "changed_nodes": [],
         "tone": get_workload_tone(cluster, pod),
         "nomination": get(obj, "status", "nominatedNodeName", default=""),
         "is_confirmation": bool(focus and focus.detail.get("bound") == pod),
@@ -220,24 +223,35 @@ def build_frame(cluster: ClusterLike, cursor: Cursor, options: dict[str, Any]) -
             part = None if cursor.part + 1 >= count_steps(cluster, record.event, {}) else part
             classes = moment.list("PriorityClass")
             data["apply"] = draft.build_commands(record.preview.pod, record.changes, classes)
-            # Without any edits, the command line keeps the command that changed the nodes.
-            is_edited = draft.read_changes(options, pod) != {"spec": {}}
-            data["preview"] = " && ".join(data["apply"][1]) if is_edited else True
+            # Without edits, the pod is only decided again, on nodes whose changes are real.
+            data["is_edited"] = draft.read_changes(options, pod) != {"spec": {}}
+            data["preview"] = data["is_edited"] and " && ".join(data["apply"][1])
+            data["obstacle"] = queue.find_obstacle(cluster, cursor.event, record.preview.pod)
             data["nomination"] = ""
         data |= _describe_decision(scene, record, part)
+        if data["done"] and data["exists"]:
+            data["changed_nodes"] = _list_changed_nodes(cluster, record.event, moment)
         earlier = find_preemptions(cluster, pod, record.event.id - 1)
         data["preempted"] = None if record.changes else summarize_preemptions(earlier)
     ran = [gate["plugin"] for gate in data["gates"] if gate["ran"]]
     search = options.get("find") or ""
     groups = group_nodes(scene, record, ran, data["done"])
-    rows = choose_rows(groups, search, *options.get("group", ("", 0)))
-    data["rows"] = [_describe_row(scene, record, row, data) for row in rows]
+    data["rows"] = [_describe_row(scene, record, *row, data) for row in choose_rows(groups, search)]
     if record is not None:
         data |= _describe_outcome(cluster, scene, record, data, search)
     shown = (data["preemption"] or data)["rows"]
     keys = (key_of(other) for row in shown for other in scene.pods.get(row["name"], ()))
     data["tones"] = {key: get_workload_tone(cluster, key) for key in keys}
     return data
+
+
+def _list_changed_nodes(cluster: ClusterLike, decision: Event, moment: SnapshotLike) -> list[str]:
+    """List the nodes that were added, removed, labeled, tainted or cordoned since a decision."""
+    before, after = (
+        {name_of(node): (node["spec"], labels_of(node)) for node in one.list("Node")}
+        for one in (cluster.at(event=decision.id), moment)
+    )
+    return [name for name in before | after if before.get(name) != after.get(name)]
 
 
 def _get_bound_pod(event: Event) -> str:
@@ -294,7 +308,7 @@ def _summarize_requests(requests: dict[str, Fact]) -> dict[str, Any]:
     requests = {name: fact for name, fact in requests.items() if fact["value"]}
     amounts = [format_resource(name, fact["value"]) for name, fact in requests.items()]
     text = f"requests {', '.join(amounts) or 'no CPU or memory'}"
-    return {"text": text, "facts": list(requests.values())}
+    return {"text": text, "field": "containers", "facts": list(requests.values())}
 
 
 def _describe_decision(scene: Scene, record: DecisionRecord, part: int | None) -> dict[str, Any]:
@@ -380,7 +394,7 @@ def _compare_scores(record: DecisionRecord) -> dict[str, Any]:
     differing = differing or [plugin for plugin in scores if plugin.startswith("NodeResources")]
     columns = [[plugin] for plugin in differing]
     if len(columns) > MAX_SCORE_COLUMNS:
-        columns[MAX_SCORE_COLUMNS:] = [differing[MAX_SCORE_COLUMNS:]]
+        columns[MAX_SCORE_COLUMNS - 1 :] = [differing[MAX_SCORE_COLUMNS - 1 :]]
     equal = [_cite_points(record, plugin, best) for plugin in scores if plugin not in differing]
     return {
         "columns": [
@@ -388,6 +402,7 @@ def _compare_scores(record: DecisionRecord) -> dict[str, Any]:
             for plugins in columns
         ],
         "equal": compute("sum", *equal),
+        "fit_rewards": name_fit_strategy(record, [best, rival]),
         "best": best,
         "rival": rival,
         "tied": compute("count", *(record.cite("totals", name) for name in tied)),
@@ -399,9 +414,8 @@ def _compare_scores(record: DecisionRecord) -> dict[str, Any]:
 
 
 def _describe_row(
-    scene: Scene, record: DecisionRecord | None, row: Row, data: dict[str, Any]
+    scene: Scene, record: DecisionRecord | None, group: NodeGroup, node: str, data: dict[str, Any]
 ) -> dict[str, Any]:
-    group = row.group
     result: dict[str, Any] = {
         "name": "",
         "group": group.key,
@@ -409,36 +423,37 @@ def _describe_row(
         "plugin": group.plugin,
         "reason": group.reason,
         "reason_facts": list(group.facts),
-        "open": row.is_open,
-        "next_page": row.next_page,
+        # Whether the node is also counted in the row of its group.
+        "open": bool(node) and data["nodes"] > MAX_ROWS and group.count["value"] > 1,
+        "next_page": None,
         "total": None,
     }
-    if row.node:
-        result |= describe_node(scene, record, row.node, data["resource"])
+    if node:
+        result |= describe_node(scene, record, node, data["resource"])
         other = "memory" if data["resource"] == "cpu" else "cpu"
-        result["other"] = describe_usage(scene, record, row.node, other)
-        if row.node == data["nomination"]:
+        result["other"] = describe_usage(scene, record, node, other)
+        if node == data["nomination"]:
             result["labels"].insert(0, "nominated")
     else:
-        result |= {"count": group.count, "expandable": bool(group.names)}
+        result |= {"count": group.count, "expandable": bool(group.names), "members": group.names}
         result |= describe_group(
             scene, group.names if len(group.names) == group.count["value"] else []
         )
-    if record is None or row.next_page is not None:
+    if record is None:
         return result
-    if row.node and group.verdict == "rejected":
-        rejection = record.get("rejected", row.node)
+    if node and group.verdict == "rejected":
+        rejection = record.get("rejected", node)
         result["plugin"] = rejection["plugin"]
         result["reason"] = explain_rejection(rejection, scene.requirements)
-        result["reason_facts"] = record.cite_all("rejected", row.node)
+        result["reason_facts"] = record.cite_all("rejected", node)
         if "volume" in rejection:
             result["reason_facts"] += [fact for need in data["needs"] for fact in need["facts"]]
     elif group.verdict == "scored" and group.reason:
         totals = [record.cite("totals", group.names[index]) for index in (-1, 0)]
-        result["reason"] = f"scores from {totals[0]['value']} to {totals[1]['value']}"
+        result["reason"] = f"with scores from {totals[0]['value']} to {totals[1]['value']}"
         result["reason_facts"] = totals
     elif group.verdict == "scored":
-        node = row.node or group.names[0]
+        node = node or group.names[0]
         result["total"] = record.cite("totals", node)
         result["parts"] = [
             compute("sum", *(_cite_points(record, plugin, node) for plugin in column["plugins"]))
@@ -485,8 +500,7 @@ def _describe_outcome(
             record.remedies = needs.find_nearest_fits(rejections)
             record.fix = needs.find_smallest_change(cluster, record.event)
         result["misses_near"], result["fix"] = record.remedies, record.fix
-        # The picture shows a remedy only if the scheduler recorded all of it. Others involve
-        # filters that never ran on the node, and appear in the tables and the side panel.
+        # The scheduler records a remedy only for the filters that ran on the node.
         facts = {node: record.cite("rejected", node, "miss") for node, _ in record.remedies}
         result["remedies"] = {
             node: facts[node] for node, remedy in record.remedies if facts[node]["value"] == remedy

@@ -163,13 +163,13 @@ def explain_rejection(rejection: Mapping[str, Any], requirements: Requirements) 
     """Explain a filter's verdict with the values that it compared, or else in its own words."""
     plugin, has = rejection["plugin"], rejection.__contains__
     if plugin == "NodeUnschedulable":
-        return "the node is cordoned"
+        return "is cordoned"
     if plugin == "NodeResourcesFit" and has("short"):
         return "; ".join(_explain_shortage(*entry) for entry in rejection["short"].items())
     if plugin == "TaintToleration" and has("taint"):
         taint = rejection["taint"]
         value = f"={taint['value']}" if taint["value"] else ""
-        return f"taint {taint['key']}{value}:{taint['effect']} is not tolerated"
+        return f"has the taint {taint['key']}{value}"
     if plugin in ("NodeAffinity", "VolumeZone") and has("wants"):
         label = f"{shorten_key(rejection['key'])}={rejection['wants'].replace('__', '|')}"
         if plugin == "VolumeZone":
@@ -198,10 +198,10 @@ def explain_rejection(rejection: Mapping[str, Any], requirements: Requirements) 
 
 
 def _explain_shortage(resource: str, numbers: Mapping[str, int]) -> str:
-    free = format_amount(resource, max(numbers["free"], 0))
     if resource == "pods":
-        return f"the node is at its limit of {plural(numbers['of'], 'pod')}"
-    return f"needs {format_resource(resource, numbers['asks'])}, {free} is free"
+        return f"is at its limit of {plural(numbers['of'], 'pod')}"
+    free = format_resource(resource, max(numbers["free"], 0))
+    return f"has {free} free, needs {format_amount(resource, numbers['asks'])}"
 
 
 def format_reasons(reasons: list[str]) -> str:

@@ -100,7 +100,8 @@ def _describe_row(scene: Scene, record: DecisionRecord, name: str, resource: str
         victims = row["victims"] = dict(candidate["victims"])
         row["facts"] += [*record.cite_all(*path), compute("length", record.cite(*path, "victims"))]
         cost = f"{plural(len(victims), 'victim')}, highest priority {max(victims.values())}"
-        outcome = "chosen" if row["chosen"] else LOSSES[candidate["loses_by"]]
+        names = ", ".join(key.rpartition("/")[2] for key in victims)
+        outcome = f"chosen: evicts {names}" if row["chosen"] else LOSSES[candidate["loses_by"]]
         if candidate["violations"]:
             outcome += f" ({plural(candidate['violations'], 'budget violation')})"
         return row | {"cost": cost, "outcome": outcome}

@@ -193,4 +193,4 @@ def explain_missing_decision(data: dict[str, Any]) -> str:
         return f"{name} has not found a node for every pod yet."
     if data["waiting"]:
         return "There is no decision yet. Press Step, and the scheduler takes the next pod."
-    return "No pod is waiting for a node. Apply a Pod or a Deployment, and then press Step."
+    return "No pod is waiting for a node. Create one to see how the scheduler places it."

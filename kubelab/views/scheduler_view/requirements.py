@@ -48,8 +48,9 @@ class Requirements:
     volume_locations: dict[str, str] = field(default_factory=dict)
 
     def add(self, text: str, *facts: Fact) -> None:
-        """Add a constraint to the summary."""
-        self.summary.append({"text": text, "facts": list(facts)})
+        """Add a constraint to the summary. Its first fact cites the field of the pod's spec."""
+        source = facts[0]["field"][1] if facts else ""
+        self.summary.append({"text": text, "field": source, "facts": list(facts)})
 
     def is_peer(self, other: Obj) -> bool:
         """Return whether the pod seeks or avoids another pod. By default, replicas are spread."""

@@ -5,14 +5,14 @@ from __future__ import annotations
 from dataclasses import dataclass, field
 
 from kubelab.control_plane.scheduler.decision import NOMINATED
+from kubelab.explain.scheduling import describe_fault
 from kubelab.sim.plurals import get_natural_sort_key
 from kubelab.views.core.evidence import Fact, cite_object, compute
 from kubelab.views.scheduler_view.nodes import Scene, format_reasons
 from kubelab.views.scheduler_view.record import DecisionRecord
 
-MAX_ROWS = 8
-# An open group needs one row for itself and one for the link to its next page.
-PAGE_SIZE = MAX_ROWS - 2
+# Up to `MAX_ROWS` nodes have a row each. More nodes share up to `MAX_GROUPS` rows.
+MAX_ROWS, MAX_GROUPS = 8, 6
 
 
 @dataclass
@@ -79,26 +79,29 @@ def _explain_skip(record: DecisionRecord) -> str:
 
 
 def _group_rejected(record: DecisionRecord, plugin: str) -> list[NodeGroup]:
-    by_reason: dict[str, list[str]] = {}
-    for name, rejection in record.get("rejected").items():
-        if rejection["plugin"] == plugin:
-            by_reason.setdefault(format_reasons(rejection["reasons"]), []).append(name)
-    count = record.cite("refused", plugin)
-    named = sorted(
-        (name for names in by_reason.values() for name in names), key=get_natural_sort_key
-    )
+    rejected, count = record.get("rejected"), record.cite("refused", plugin)
+    named = [name for name in rejected if rejected[name]["plugin"] == plugin]
+    named.sort(key=get_natural_sort_key)
     if len(named) < count["value"]:
-        return [NodeGroup(plugin, "rejected", named, count, plugin, f"rejected by {plugin}")]
-    groups = []
-    for reason, names in sorted(by_reason.items()):
-        names.sort(key=get_natural_sort_key)
-        if len(by_reason) > 1:
-            count = compute("count", *(record.cite("rejected", name, "plugin") for name in names))
-        facts = [record.cite("rejected", names[0], "reasons")]
-        groups.append(
-            NodeGroup(f"{plugin}: {reason}", "rejected", names, count, plugin, reason, facts)
+        reason = describe_fault({"plugin": plugin}, count["value"])
+        return [NodeGroup(plugin, "rejected", named, count, plugin, reason)]
+    by_reason: dict[str, list[str]] = {}
+    for name in named:
+        by_reason.setdefault(describe_fault(rejected[name], 2), []).append(name)
+    return [
+        NodeGroup(
+            f"{plugin}: {reason}",
+            "rejected",
+            names,
+            compute("count", *(record.cite("rejected", name, "plugin") for name in names))
+            if len(by_reason) > 1
+            else count,
+            plugin,
+            reason,
+            record.cite_all("rejected", names[0]),
         )
-    return groups
+        for reason, names in sorted(by_reason.items())
+    ]
 
 
 def _group_scored(record: DecisionRecord) -> list[NodeGroup]:
@@ -124,78 +127,36 @@ def _group_scored(record: DecisionRecord) -> list[NodeGroup]:
     return [*groups, NodeGroup("rest", "passing", [], rest, reason="scored no higher")]
 
 
-def _merge_groups(groups: list[NodeGroup], key: str, reason: str) -> NodeGroup:
-    if len(groups) == 1:
-        return groups[0]
-    names = [name for group in groups for name in group.names]
-    count = compute("sum", *(group.count for group in groups))
-    return NodeGroup(key, groups[0].verdict, names, count, reason=reason)
+def _merge_tail(groups: list[NodeGroup], limit: int, reason: str) -> list[NodeGroup]:
+    """Merge the last groups into one, so that at most `limit` are left."""
+    if len(groups) <= limit:
+        return groups
+    rest = groups[limit - 1 :]
+    names = [name for group in rest for name in group.names]
+    count, verdict = compute("sum", *(group.count for group in rest)), rest[0].verdict
+    return [*groups[: limit - 1], NodeGroup(f"other {verdict}", verdict, names, count, "", reason)]
 
 
-def _fit_groups(groups: list[NodeGroup], limit: int) -> list[NodeGroup]:
-    """Merge groups until they fit, keeping the best scores and the lowest one visible."""
-    scored = [group for group in groups if group.verdict == "scored"]
-    rejected = [group for group in groups if group.verdict == "rejected"]
-    other = [group for group in groups if group.verdict not in ("scored", "rejected")]
-    room = max(limit - len(other) - min(len(scored), 3), 1)
-    if len(rejected) > room:
-        rest = _merge_groups(rejected[room - 1 :], "other rejected", "rejected for other reasons")
-        rejected = [*rejected[: room - 1], rest]
-    room = max(limit - len(other) - len(rejected), 3)
-    if len(scored) > room:
-        rest = _merge_groups(scored[room - 2 : -1], "other scored", "scores in between")
-        scored = [*scored[: room - 2], rest, scored[-1]]
-    passing = [group for group in other if group.verdict == "passing"]
-    return [*scored, *passing, *rejected, *other[len(passing) :]]
+def choose_rows(groups: list[NodeGroup], search: str) -> list[tuple[NodeGroup, str]]:
+    """Return each row's group, and its node unless the row stands for the whole group.
 
-
-@dataclass
-class Row:
-    """A node, a group (if `node` is empty), or a link to a page of an open group."""
-
-    group: NodeGroup
-    node: str = ""
-    is_open: bool = False
-    next_page: int | None = None
-
-
-def choose_rows(groups: list[NodeGroup], search: str, opened: str, page: int) -> list[Row]:
-    """Choose at most `MAX_ROWS` rows.
-
-    Args:
-        groups: All nodes, grouped by verdict.
-        search: Part of the name of a node to show in the first row of a large cluster.
-        opened: The key of the group whose members to list.
-        page: The page of that group.
+    A large cluster has rows for the winner, the runners-up and each reason for a rejection. The
+    last row shows the node whose name best matches `search`.
     """
-    members = [Row(group, name) for group in groups for name in group.names]
+    members = [(group, name) for group in groups for name in group.names]
     if len(members) == sum(group.count["value"] for group in groups) <= MAX_ROWS:
-        return sorted(members, key=lambda row: get_natural_sort_key(row.node))
-    matches = [row for row in members if search and search in row.node]
-    matches = sorted(matches, key=lambda row: (row.node != search, get_natural_sort_key(row.node)))[
-        :1
+        return sorted(members, key=lambda row: get_natural_sort_key(row[1]))
+    scored, passing, rejected, unchecked = (
+        [group for group in groups if group.verdict == verdict]
+        for verdict in ("scored", "passing", "rejected", "unchecked")
+    )
+    room = MAX_GROUPS - len(passing) - len(unchecked)
+    rejected = _merge_tail(rejected, room - min(len(scored), 3), "are rejected for other reasons")
+    scored = _merge_tail(scored, room - len(rejected), "score lower")
+    rows = [
+        (group, group.names[0] if group.count["value"] == len(group.names) == 1 else "")
+        for group in (*scored, *passing, *rejected, *unchecked)
     ]
-    groups = _fit_groups(groups, MAX_ROWS - len(matches))
-    for group in groups:
-        if group.key == opened and group.names:
-            pages = -(-len(group.names) // PAGE_SIZE)
-            start = page % pages * PAGE_SIZE
-            names = group.names[start : start + PAGE_SIZE]
-            by_name = {row.node: row for row in members}
-            link = [Row(group, next_page=(page + 1) % pages)] if pages > 1 else []
-            return [Row(group, is_open=True), *(by_name[name] for name in names), *link]
-    # Spare rows show the first members of each group as examples, taking turns.
-    examples = {group.key: 0 for group in groups}
-    spare = MAX_ROWS - len(matches) - len(groups)
-    for _ in range(MAX_ROWS):
-        for group in groups:
-            if spare > 0 and group.count["value"] > 1 and examples[group.key] < len(group.names):
-                if group.verdict in ("rejected", "passing"):
-                    examples[group.key] += 1
-                    spare -= 1
-    rows = []
-    for group in groups:
-        is_single = group.count["value"] == len(group.names) == 1
-        rows.append(Row(group, group.names[0] if is_single else ""))
-        rows += [Row(group, name, is_open=True) for name in group.names[: examples[group.key]]]
-    return [*matches, *(row for row in rows if not matches or row.node != matches[0].node)]
+    matches = [row for row in members if search and search in row[1]]
+    matches.sort(key=lambda row: (row[1] != search, get_natural_sort_key(row[1])))
+    return rows + [row for row in matches[:1] if row[1] not in (name for _, name in rows)]

@@ -15,7 +15,6 @@ from kubelab.views.scheduler_view.requirements import DEFAULT_TOLERATIONS, HOSTN
 Fields = dict[str, object]
 STRENGTHS = ("must", "prefers to", "must not", "prefers not to")
 DOMAINS = {"zone": ZONE_LABELS[0], "node": HOSTNAME}
-SCENE_LABEL = "kubelab-scene"
 # Labels with these endings do not identify a workload.
 GENERATED_LABELS = (
     "-hash",
@@ -24,7 +23,7 @@ GENERATED_LABELS = (
     "-uid",
     "-generation",
     "completion-index",
-    SCENE_LABEL,
+    "kubelab-scene",
 )
 
 

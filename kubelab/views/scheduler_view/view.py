@@ -12,6 +12,7 @@ from kubelab.explain.scheduling import (
     format_amount,
     format_resource,
 )
+from kubelab.explain.sentences import to_lower
 from kubelab.sim.plurals import join_names
 from kubelab.sim.templates import format_subject
 from kubelab.views import sweeps
@@ -22,9 +23,15 @@ from kubelab.views.core.view import Kind, View
 from kubelab.views.core.words import Table, Words, plural
 from kubelab.views.scheduler_view import controls, drawing, model, needs, play, queue
 from kubelab.views.scheduler_view.arithmetic import explain_score
+from kubelab.views.scheduler_view.bars import get_usage
 from kubelab.views.scheduler_view.chapters import get_stages
-from kubelab.views.scheduler_view.drawing import SHORT_PLUGIN_NAMES
 from kubelab.views.scheduler_view.record import load_record
+
+MAX_NAMES = 20
+SHORT_PLUGIN_NAMES = {
+    "NodeResourcesFit": "ResourcesFit",
+    "NodeResourcesBalancedAllocation": "BalancedAllocation",
+}
 
 
 def scheduler(
@@ -63,32 +70,23 @@ def scheduler(
 
 def apply_input(view: View, name: str, value: str) -> View:
     """Apply a setting that changes only what the view shows."""
-    if name == "find":
-        return _set_display_options(view, find=value.strip(), group=("", 0))
-    if name == "plugin":
-        return _set_display_options(view, plugin=value)
-    raise Misuse(f"the scheduler view has no control named {name!r} at this step")
-
-
-def _set_display_options(view: View, **options: Any) -> View:
-    """Change options that do not affect the steps, so that the view stays at its current one."""
-    view.options = {**view.options, **options}
+    if name not in ("find", "plugin"):
+        raise Misuse(f"the scheduler view has no control named {name!r} at this step")
+    view.options = {**view.options, name: value.strip()}
     return view
 
 
-def on_pick(view: View, kind: str, name: str) -> bool:
-    """Open or close a group of nodes, or turn to another page of it."""
-    if kind != "group":
-        return False
-    key, _, page = name.rpartition("#")
-    if page.isdecimal():
-        _set_display_options(view, group=(key, int(page)))
-    else:
-        is_open = view.options.get("group", ("", 0))[0] == name
-        _set_display_options(view, group=("" if is_open else name, 0))
-    view.desk.selection = None
-    view.desk.refresh()
-    return True
+def explain_lead(points: dict[str, Any]) -> str:
+    """Explain the difference between the best node and the runner-up."""
+    best, rival, lead = points["best"], points["rival"], points["lead"]["value"]
+    if not lead:
+        if (count := points["tied"]["value"]) > 1:
+            rival = f"{'at least ' * points['more_may_tie']}{count} other nodes"
+        return f"{best} ties with {rival}, and ties are broken at random."
+    gaps = sorted(points["gaps"].items(), key=lambda entry: -entry[1]["value"])
+    parts = [f"{SHORT_PLUGIN_NAMES.get(name, name)} {gap['value']:+}" for name, gap in gaps]
+    relation = "leads" if lead > 0 else "trails"
+    return f"{best} {relation} {rival} by {abs(lead)}: {', '.join(parts).replace(' -', ' −')}."
 
 
 def describe_step(data: dict[str, Any]) -> str:
@@ -109,14 +107,19 @@ def describe_step(data: dict[str, Any]) -> str:
         rows = [row for row in data["rows"] if row["plugin"] == plugin]
         nodes = rows[0]["name"] if lost == 1 and rows and rows[0]["name"] else plural(lost, "node")
         reasons = {row["reason"] for row in rows}
-        reason = f"{min(reasons)}, so " if len(reasons) == 1 else ""
+        reason = min(reasons) if len(reasons) == 1 else ""
+        if reason and not rows[0]["name"]:
+            reason = f"they {reason}"
+        elif reason.startswith(("has ", "is ", "needs ")):
+            reason = f"{'each' if lost > 1 else 'it'} {reason}"
+        reason = reason and f"{reason}, so "
         return f"{who} rules out {nodes} with the {plugin} filter: {reason}{rest}."
     if step == "end" and data["victims"]:
         return f"{who} finds no node for {pod}: it will try to preempt pods of lower priority."
     if not data["what_if"]:
         if step or not data["is_confirmation"]:
             return ""
-        lead = f"{drawing.explain_lead(data['points'])} " if data["points"] else ""
+        lead = f"{explain_lead(data['points'])} " if data["points"] else ""
         handover = f"{'The' if lead else 'the'} kubelet there takes over."
         return f"{who} has bound {pod} to {data['winner']}: {lead}{handover}"
     return _describe_preview(data)
@@ -148,11 +151,12 @@ def _describe_preview(data: dict[str, Any]) -> str:
         if causes
         else "If it were created now"
     )
+    if obstacle := data["obstacle"]:
+        otherwise = f" Otherwise, it would go to {data['winner']}." if data["winner"] else ""
+        return f"{start}, {pod} would not be scheduled: {to_lower(obstacle)}{otherwise}"
     if winner := data["winner"]:
         reason = (
-            drawing.explain_lead(data["points"])
-            if data["points"]
-            else "no other node passes the filters."
+            explain_lead(data["points"]) if data["points"] else "no other node passes the filters."
         )
         reason = reason if data["points"] or data["all"] == data["total"] else "it needs no score."
         still = "still " * (winner == data["bound"])
@@ -195,6 +199,7 @@ def describe_frame(data: dict[str, Any]) -> Words:
         progress = f"{nodes}, and no filter has run"
     alt = f"Decision on pod {data['pod']}{note}: {progress}. {outcome}"
     alt += "".join(f" {data[key]['text']}" for key in ("preempted", "fix") if data[key])
+    alt += f" {drawing.describe_changed_nodes(data)}" if data["changed_nodes"] else ""
     text = describe_step(data)
     tables = [*_build_tables(data), *tables]
     return Words(
@@ -217,7 +222,6 @@ def _build_tables(data: dict[str, Any]) -> list[Table]:
             row["reason"] or verdict,
         )
         for row in data["rows"]
-        if row["next_page"] is None
     )
     scores = [
         (
@@ -244,10 +248,14 @@ def _build_tables(data: dict[str, Any]) -> list[Table]:
 def build_details(
     cluster: ClusterLike, cursor: Cursor, data: dict[str, Any], kind: str, name: str
 ) -> list[list[str]]:
-    """Explain a selected verdict or score in the side panel."""
+    """Explain a selected rule, group, verdict or score."""
     plugin, _, node = name.partition("/")
     if kind == "answer":
         return [["message", data.get("message", "")]]
+    if kind == "rule":
+        return [[need["field"], need["text"]] for need in controls.find_rules(data, name)]
+    if kind == "group":
+        return [["nodes", join_names(controls.list_members(data, name), MAX_NAMES)]]
     if kind == "score":
         cells = {row["plugin"]: row["cells"][node] for row in data["scale"] if node in row["cells"]}
         if plugin not in cells:
@@ -272,7 +280,11 @@ def build_details(
         return []
     result = [["node", node], ["verdict", row["reason"] or "passes"]]
     if row["free"]:
-        result.append(["free", format_resource(data["resource"], row["free"]["value"])])
+        free = (
+            format_resource(one, get_usage(data, row, one)["free"]["value"])
+            for one in data["requests"]
+        )
+        result.append(["free", ", ".join(free)])
     if row["verdict"] == "rejected" and not data["what_if"]:
         rejections = needs.find_rejections(cluster, data["event"], data["pod"], [node])
         result.append(["would pass with", needs.describe_remedy(rejections.get(node, [])) or "–"])
@@ -295,7 +307,6 @@ KIND = Kind(
     controls=controls.build_controls,
     selection_controls=controls.build_selection_controls,
     use=apply_input,
-    pick=on_pick,
     play=play.SCHEDULER,
     sweep=sweeps.WEIGHT,
     details=build_details,

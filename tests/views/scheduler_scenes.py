@@ -1,0 +1,58 @@
+"""Clusters in which the scheduler has an interesting choice for its latest pod."""
+
+from kubelab import Cluster
+from tests.views.browser import cast
+
+ZONE = "topology.kubernetes.io/zone"
+REQUESTS = {"resources": {"requests": {"cpu": "500m", "memory": "512Mi"}}}
+
+
+def build_pod(name, cpu, memory, **spec):
+    resources = {"resources": {"requests": {"cpu": cpu, "memory": memory}}}
+    return cast.pod(name, container=resources, labels={"app": name}, **spec)
+
+
+def fill(nodes, loads, cpu):
+    """Fill each node up to a number of millicores and mebibytes, and then create `report`."""
+    c = Cluster(nodes=nodes)
+    c.settle()
+    system = [pod["spec"]["nodeName"] for pod in c.list("Pod", "kube-system", "k8s-app=kube-dns")]
+    for *_, priority in loads:
+        if priority:
+            c.kubectl(f"create priorityclass priority-{priority} --value={priority}")
+    for index in range(nodes):
+        name, millicores, mebibytes, priority = loads[index % 3]
+        name += f"-{index // 3 + 1}" if index >= 3 else ""
+        node = f"node-{index + 1}"
+        spec = {"priorityClassName": f"priority-{priority}"} if priority else {}
+        count = system.count(node)
+        requests = f"{millicores - 100 * count}m", f"{mebibytes - 70 * count}Mi"
+        c.apply(build_pod(name, *requests, nodeName=node, **spec))
+    c.settle()
+    c.apply(build_pod("report", cpu, "512Mi"))
+    c.settle()
+    return c
+
+
+def uneven(nodes=3):
+    loads = ("catalog", 1500, 1024, 0), ("db", 500, 5120, 0), ("checkout", 2000, 3072, 0)
+    return fill(nodes, loads, "500m")
+
+
+def full():
+    loads = ("batch", 3500, 2048, 400), ("backup", 3500, 3072, 200), ("render", 3500, 4096, 600)
+    return fill(3, loads, "2")
+
+
+def zones():
+    c = Cluster()
+    c.settle()
+    c.kubectl(f"label node node-1 node-2 {ZONE}=a --overwrite")
+    c.kubectl(f"label node node-3 {ZONE}=b --overwrite")
+    store = cast.deployment("store", 4)
+    # In a rolling update, the old pods would count toward the spread of the new ones.
+    store["spec"]["strategy"] = {"type": "Recreate"}
+    store["spec"]["template"]["spec"]["containers"][0] |= REQUESTS
+    c.apply(store)
+    c.settle()
+    return c

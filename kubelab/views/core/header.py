@@ -28,6 +28,7 @@ def build_header(view: View, frame: dict[str, Any], words: Words) -> dict[str, A
     before = stops.previous(cursor.focus) if cursor.focus else None
     between = cursor.focus - (before or cursor.focus) - 1
     swept = view.by == SWEEP
+    is_hypothetical = bool(frame.get("preview") or frame.get("what_if"))
     out: dict[str, Any] = {
         "kind": kind.name,
         "title": f"{kind.name} · sweep" if swept else kind.title(frame),
@@ -49,8 +50,8 @@ def build_header(view: View, frame: dict[str, Any], words: Words) -> dict[str, A
         "by": view.by,
         "rungs": list(get_detail_levels(kind)),
         "between": max(between, 0),
-        "sentence": describe_step(view, words, is_preview=bool(frame.get("preview")))
-        if cursor.shows == STEP or frame.get("explains") or frame.get("preview")
+        "sentence": describe_step(view, words, is_preview=is_hypothetical)
+        if cursor.shows == STEP or frame.get("explains") or is_hypothetical
         else headline.describe_moment(view),
         "alt": words.alt,
         "crumbs": causes.build_breadcrumbs(cluster, cursor.focus),

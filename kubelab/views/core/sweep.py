@@ -1,7 +1,7 @@
 """Vary one number, and show the outcomes side by side as small panels.
 
-Each outcome is computed on a fork of the cluster. The panel of the current value has a stronger
-outline, and clicking a panel opens its run.
+Each outcome is computed on a fork of the cluster. The panel of the current value has a
+border, and clicking a panel opens its run.
 """
 
 from __future__ import annotations
@@ -10,17 +10,18 @@ from collections.abc import Callable
 from dataclasses import dataclass
 from typing import TYPE_CHECKING, Any
 
-from kubelab.views.core.fonts import clip_text, measure_text, shorten_host_name, wrap_text
-from kubelab.views.core.picture import Picture, draw_rect, draw_text, translate_markup
+from kubelab.views.core.diagram import draw_card, draw_label, draw_paragraph
+from kubelab.views.core.fonts import measure_text, shorten_host_name
+from kubelab.views.core.picture import HEIGHT, STACK_BELOW, Picture, draw_rect
 from kubelab.views.core.words import Table, Words
 
 if TYPE_CHECKING:
     from kubelab.views.core.controls.control import Control
     from kubelab.views.core.view import View
 
-MAX_BARS = 8
-# The minimum panel width, the most panels in a row, the gap between them and a bar's row height.
-MIN_PANEL_WIDTH, MAX_PANELS_PER_ROW, GAP, BAR_ROW_HEIGHT = 220.0, 5, 12.0, 24.0
+MAX_PANELS_PER_ROW, GAP, BAR_PITCH = 5, 10, 19
+# The room in a panel for its title and caption, and the height of a panel on a narrow screen.
+TEXT_HEIGHT, STACKED_HEIGHT = 76, 176
 
 
 @dataclass(frozen=True)
@@ -46,7 +47,7 @@ def build_outcome(
 ) -> dict[str, Any]:
     """Build the data for one panel.
 
-    Each bar has the keys `name`, `share` and `draw_text`, and optionally `won`, `bad` and
+    Each bar has the keys `name`, `share` and `text`, and optionally `won`, `bad` and
     `expected`.
     """
     return {"value": value, "label": label, "said": said, "bars": bars, "here": here}
@@ -54,79 +55,54 @@ def build_outcome(
 
 def draw(data: dict[str, Any], width: float) -> Picture:
     """Draw a sweep. The sentence above the picture explains which parameter varies."""
-    picture = Picture(height=0, width=width)
-    rows = data["outcomes"]
-    if not rows:
-        for at, line in enumerate(wrap_text(data["none"], width, 15)):
-            picture.put(f"none/{at}", 0, 22 * at, width, 22, draw_text(0, 18, line, size=15))
+    picture, outcomes = Picture(HEIGHT, width=width), data["outcomes"]
+    if not outcomes:
+        picture.add("none", 0, 0, draw_paragraph(0, 20, data["none"], width)[0])
         return picture
-    max_columns = min(int((width + GAP) // (MIN_PANEL_WIDTH + GAP)), MAX_PANELS_PER_ROW) or 1
-    # Distribute the panels evenly across the rows.
-    across = -(-len(rows) // -(-len(rows) // max_columns))
-    wide_ = (width - GAP * (across - 1)) / across
-    captions = {row["value"]: wrap_text(row["said"], wide_ - 24, 13)[:3] for row in rows}
-    y = 0.0
-    for first in range(0, len(rows), across):
-        beside = rows[first : first + across]
-        tall = max(
-            52 + BAR_ROW_HEIGHT * min(len(row["bars"]), MAX_BARS) + 18 * len(captions[row["value"]])
-            for row in beside
+    lines = -(-len(outcomes) // (2 if width < STACK_BELOW else MAX_PANELS_PER_ROW))
+    across = -(-len(outcomes) // lines)
+    w = (width + GAP) / across - GAP
+    h = STACKED_HEIGHT if width < STACK_BELOW else (HEIGHT + GAP) / lines - GAP
+    for index, outcome in enumerate(outcomes):
+        picture.put(
+            f"outcome/{outcome['value']}",
+            (w + GAP) * (index % across),
+            (h + GAP) * (index // across),
+            w,
+            h,
+            _draw_panel(outcome, w, h),
+            kind="outcome",
+            name=outcome["value"],
+            state="ready",
+            label=f"{outcome['label']}: {outcome['said']}. Press Enter to see its run.",
         )
-        for place, row in enumerate(beside):
-            picture.put(
-                f"outcome/{row['value']}",
-                (wide_ + GAP) * place,
-                y,
-                wide_,
-                tall,
-                _draw_panel(row, wide_, tall, captions),
-                kind="outcome",
-                name=row["value"],
-                state="ready",
-                ring=row["here"],
-                label=f"{row['label']}: {row['said']}. Press Enter to see its run.",
-            )
-        y += tall + GAP
     return picture
 
 
-def _draw_panel(row: dict[str, Any], w: float, tall: float, lines: dict[str, list[str]]) -> str:
-    """Draw one outcome: its value, its labeled bars and an explanation."""
-    body = draw_rect(
-        0,
-        0,
-        w,
-        tall,
-        fill="paper",
-        stroke="ink" if row["here"] else "edge",
-        width=2 if row["here"] else 1.5,
-        radius=8,
+def _draw_panel(outcome: dict[str, Any], w: float, h: float) -> str:
+    """Draw one outcome: its value, what it came to, and as many of its bars as fit."""
+    title = outcome["label"] + " (now)" * outcome["here"]
+    body = draw_card(0, 0, w, h, active=outcome["here"], radius=10)
+    body += draw_label(12, 24, title, w - 24, size=14, bold=True)
+    body += draw_paragraph(12, 43, outcome["said"], w - 24, max_lines=2, size=12)[0]
+    bars = outcome["bars"][: int((h - TEXT_HEIGHT) // BAR_PITCH)]
+    name_width = min(
+        max((measure_text(one["name"], 12, True) for one in bars), default=0), w * 0.42
     )
-    body += draw_text(12, 25, clip_text(row["label"], w - 24, 16, True), size=16, bold=True)
-    note = "current"
-    if row["here"] and measure_text(row["label"], 16, True) + measure_text(note, 12) + 34 < w:
-        body += draw_text(w - 12, 25, note, size=12, fill="muted", anchor="end")
-    bars = row["bars"][:MAX_BARS]
-    named = max((measure_text(item["name"], 12, True) for item in bars), default=0)
-    named = min(named, w * 0.42)
-    ends = max((measure_text(item["text"], 12) for item in bars), default=0)
-    room = w - 24 - named - ends - 20
-    for number, item in enumerate(bars):
-        y, won = 38 + BAR_ROW_HEIGHT * number, bool(item.get("won"))
-        fill = "alarm" if item.get("bad") else "scheduler" if won else "muted"
-        name = shorten_host_name(item["name"], named, 12, won)
-        body += draw_text(12, y + 13, name, size=12, bold=won)
-        body += translate_markup(
-            12 + named + 10, y + 3, draw_bar(room, 12, item["share"], fill=fill)
+    text_width = max((measure_text(one["text"], 12, True) for one in bars), default=0)
+    x, room = name_width + 18, w - 36 - name_width - text_width
+    for index, bar in enumerate(bars):
+        y, won = TEXT_HEIGHT - 4 + BAR_PITCH * index, bool(bar.get("won"))
+        fill = "deep-alarm" if bar.get("bad") else "deep-scheduler" if won else "line"
+        ink = "deep-alarm" if bar.get("bad") else "ink" if won else "muted"
+        name = shorten_host_name(bar["name"], name_width, 12, won)
+        body += draw_label(12, y + 12, name, name_width, size=12, bold=won, fill=ink)
+        body += draw_rect(x, y + 3, room * min(bar["share"], 1), 10, fill=fill, radius=3)
+        if bar.get("expected") is not None:
+            body += draw_rect(x + room * bar["expected"] - 1, y, 2, 16, fill="ink", radius=0)
+        body += draw_label(
+            w - 12, y + 12, bar["text"], w, size=12, anchor="end", bold=won, fill=ink
         )
-        if item.get("expected") is not None:
-            body += draw_rect(
-                11 + named + 10 + room * min(item["expected"], 1), y, 2, 18, fill="ink", radius=0
-            )
-        body += draw_text(w - 12, y + 13, item["text"], size=12, anchor="end", bold=won)
-    top = 38 + BAR_ROW_HEIGHT * len(bars) + 16
-    for number, line in enumerate(lines[row["value"]]):
-        body += draw_text(12, top + 18 * number, line, size=13)
     return body
 
 
@@ -143,15 +119,3 @@ def describe_sweep(data: dict[str, Any]) -> Words:
         f"{summary}: each panel shows the outcome for one value. Click a panel to see its run."
     )
     return Words(alt=alt.strip(), sentence=sentence if rows else f"{summary}", tables=tables)
-
-
-def draw_bar(w: float, h: float, share: float, *, fill: str = "muted", line: float = 0) -> str:
-    """Draw a bar at the origin, filled to a share from 0 to 1. `line` adds a thin second bar."""
-    share = min(max(share, 0), 1)
-    out = draw_rect(0, 0, w, h, fill="paper", radius=2)
-    if share > 0:
-        out += draw_rect(0, 0, max(w * share, 1.5), h, fill=fill, radius=2)
-    out += draw_rect(0, 0, w, h, stroke="ink", width=1, radius=2)
-    if line > 0:
-        out += draw_rect(0, h + 1.5, max(w * min(line, 1), 2), 2.5, fill="ink", radius=0)
-    return out

@@ -6,9 +6,9 @@ from collections import Counter
 from typing import Any, NamedTuple
 
 from kubelab.views.core.diagram import get_text_color_on, get_tint
-from kubelab.views.core.fonts import clip_end, get_workload_name, measure_text
-from kubelab.views.core.palette import SYSTEM_TONE
+from kubelab.views.core.fonts import get_workload_name, measure_text
 from kubelab.views.core.picture import draw_rect, draw_text
+from kubelab.views.core.words import plural
 
 Frame = dict[str, Any]
 # How far the block of a pod that does not fit may stick out of its node.
@@ -41,46 +41,39 @@ def _draw_block(box: Box, style: Style, *captions: str) -> str:
     fill, edge, ink = style
     body = draw_rect(*box, fill=fill, stroke=edge, dash="4 3" if edge else "")
     for words in captions:
-        if box.h > 12 and measure_text(words, 12) <= box.w - 4:
+        if words and box.h > 12 and measure_text(words, 12) <= box.w - 4:
             x, y = box.x + box.w / 2, box.y + box.h / 2 + 4
             return body + draw_text(x, y, words, size=12, fill=ink, anchor="middle")
     return body
 
 
-def draw_usage(data: Frame, row: Frame, resource: str, box: Box) -> tuple[str, list[int]]:
-    """Draw the requests for one resource, by workload. Also return the counts of their pods."""
+def draw_usage(data: Frame, row: Frame, resource: str, box: Box) -> str:
+    """Draw the requests for one resource by workload, followed by that of the new pod."""
     usage, request, tone = get_usage(data, row, resource), data["requests"][resource], data["tone"]
     amounts: Counter[str] = Counter()
-    counts: Counter[str] = Counter()
     for block in usage["blocks"]:
         name = "terminating" if block.get("terminating") else _name_pod(block["pod"])
-        amounts[name] += block["amount"]
-        counts[name] += data["tones"].get(block["pod"], SYSTEM_TONE) != SYSTEM_TONE
+        amounts[name if box.h > 12 else ""] += block["amount"]
     body = draw_rect(*box, fill="paper", stroke="rule", width=1)
-    x, end, scale, unnamed = box.x, box.x + box.w, box.w / max(usage["capacity"], 1), []
-    for name, amount in amounts.most_common():
-        w = min(amount * scale, end - x)
-        words = f"{name} ×{counts[name]}" if counts[name] > 1 else name
-        if w:
-            style = LEAVING if name == "terminating" else OTHER
-            body += _draw_block(box._replace(x=x, w=max(w - 1, w / 2)), style, words)
-        if counts[name] and measure_text(words, 12) > w - 5:
-            unnamed.append(words)
+    x, end, scale = box.x, box.x + box.w, box.w / max(usage["capacity"], 1)
+    for name, amount in (+amounts).most_common():
+        w, style = min(amount * scale, end - x), LEAVING if name == "terminating" else OTHER
+        body += _draw_block(box._replace(x=x, w=max(w - 1, w / 2)), style, name)
         x += w
-    w = min(max(request * scale, MIN_BLOCK_WIDTH), end + MAX_OVERFLOW - x)
     is_short = row["plugin"] == "NodeResourcesFit" and request > usage["free"]["value"]
-    if request and (is_short or row["plugin"] == "NodeResourcesFit" or not row["reason"]):
-        style, captions = FAILING if is_short else ("none", tone, tone), []
+    if request and (row["plugin"] == "NodeResourcesFit" or not row["reason"]):
+        w = min(max(request * scale, MIN_BLOCK_WIDTH), end + MAX_OVERFLOW - x)
+        style, name = FAILING if is_short else ("none", tone, tone), ""
         if row["name"] == data["winner"]:
-            style, captions = (tone, "", get_text_color_on(tone)), [_name_pod(data["pod"])]
+            style, name = (tone, "", get_text_color_on(tone)), _name_pod(data["pod"])
             style = (get_tint(tone), tone, tone) if data.get("what_if") else style
-        body += _draw_block(box._replace(x=x, w=w), style, *captions)
+        body += _draw_block(box._replace(x=x, w=w), style, name)
         x += w
-    # Pods that request little or nothing are named in the empty part of the bar.
-    if unnamed and box.h > 12 and end - x > 50:
-        words, y = clip_end(", ".join(unnamed), end - x - 12, 12), box.y + box.h / 2 + 4
+    # Pods that request little or nothing have no visible block, so the empty part counts all pods.
+    if box.h > 12 and end - x > 64 and usage["blocks"] and usage["blocks"][0]["pod"]:
+        words, y = plural(len(usage["blocks"]), "pod"), box.y + box.h / 2 + 4
         body += draw_text(end - 6, y, words, size=12, fill="muted", anchor="end")
-    return body, list(counts.values())
+    return body
 
 
 def draw_victims(data: Frame, row: Frame, box: Box) -> str:

@@ -51,7 +51,18 @@ def build_controls(view: View, data: Frame) -> list[Control]:
         controls += [_build_pod_choice(data, pods), *_list_additions(view, data, pods)]
         if scene is not None and scene.pod is not None:
             card = [*_build_sliders(data, scene), _build_rule_menu(scene, scene.pod)]
-            card = [_place_in_card(one, one.name, view.width) for one in card]
+            # Priority only matters once no node fits, so until then its slider waits in the menu.
+            is_idle = (
+                data["node"]
+                and not data["priority"]
+                and "priority" not in data["changes"].get("spec", ())
+            )
+            card = [
+                one
+                if one.name == "priority" and is_idle
+                else _place_in_card(one, one.name, view.width)
+                for one in card
+            ]
             return [*card, *_build_actions(data), *controls, *_build_scoring(view, data, scheduler)]
     if data["decided"]:
         note = _place_in_card(

@@ -13,7 +13,7 @@ from kubelab.views.core.diagram import (
     draw_verdict,
 )
 from kubelab.views.core.evidence import Fact, constant
-from kubelab.views.core.fonts import measure_text, shorten_name
+from kubelab.views.core.fonts import measure_text, shorten_name, wrap_text
 from kubelab.views.core.picture import GROUND, HEIGHT, STACK_BELOW, Picture, draw_rect
 from kubelab.views.core.words import plural
 from kubelab.views.scheduler_view import queue
@@ -23,8 +23,13 @@ from kubelab.views.scheduler_view.table import add_table
 
 CARD_HEIGHT, STACKED_CARD_HEIGHT = 68, 190
 # The room at the bottom right for the buttons, and in the card for the menu of rules.
-BUTTONS_WIDTH, MENU_WIDTH = 210, 116
-SLIDERS = ("cpu", "memory", "priority")
+BUTTONS_WIDTH, MENU_WIDTH = 150, 116
+# Where each slider starts and how wide it is, as shares of the room beside the pod.
+SLIDERS = {"cpu": (0, 0.28), "memory": (0.31, 0.35), "priority": (0.69, 0.29)}
+CRITERIA = (
+    "The best node has the fewest budget violations, then the lowest top priority, the lowest "
+    "priority sum, the fewest victims and the latest start."
+)
 # A note has a key, a text, a color and the facts behind the text.
 Note = tuple[str, str, str, list[Fact]]
 
@@ -54,11 +59,14 @@ def draw(data: Frame, width: float) -> Picture:
 
 def locate_control(name: str, width: float) -> tuple[float, float, float]:
     """Return the position and the width of a slider or of the menu of rules, in the pod's card."""
-    index = (*SLIDERS, "rules").index(name)
     if width < STACK_BELOW:
+        index = (*SLIDERS, "rules").index(name)
         return 14, 68 + 29 * index, MENU_WIDTH if name == "rules" else width - 28
-    pitch = (width - 72 - MENU_WIDTH) / len(SLIDERS)
-    return 62 + pitch * index, 36, MENU_WIDTH if name == "rules" else pitch - 12
+    if name == "rules":
+        return width - MENU_WIDTH - 10, 36, MENU_WIDTH
+    room = width - MENU_WIDTH - 72
+    start, share = SLIDERS[name]
+    return 62 + room * start, 36, room * share
 
 
 def _describe_status(data: Frame) -> str:
@@ -138,19 +146,32 @@ def _iter_notes(data: Frame) -> Iterator[Note]:
         yield "preempted", preempted["text"], "ink", preempted["facts"]
     if preemption := data["preemption"]:
         rows, hidden = preemption["rows"], preemption["hidden"]
-        if budgets := join_names(sorted({b for row in rows for b in row["protected"].values()})):
-            words = f"Underlined pods are protected by PodDisruptionBudget {budgets}, so they are spared first."
-            yield "budgets", words, "deep-ok", [constant(budgets)]
-        if hidden["value"]:
-            words = f"Not shown: {plural(hidden['value'], 'node')}. Candidates found: {preemption['candidates']['value']}."
-            yield "hidden", words, "muted", [hidden, preemption["candidates"]]
+        if budgets := sorted({name for row in rows for name in row["protected"].values()}):
+            names = join_names(budgets)
+            words = f"PodDisruptionBudget {names} protects the underlined pods, so they go last."
+            yield "budgets", words, "deep-ok", [constant(names)]
+        if (count := preemption["candidates"])["value"] and hidden["value"]:
+            words = f"{plural(count['value'], 'node')} could make room."
+            yield (
+                "hidden",
+                f"{words} Not shown: {plural(hidden['value'], 'node')}.",
+                "muted",
+                [hidden, count],
+            )
+        if count["value"] and count["value"] > 1:
+            yield "criteria", CRITERIA, "muted", []
     elif points := data["points"]:
         words = f"Every total includes {points['equal']['value']} points that all nodes get."
         if data.get("has_default_requests"):
             words += f" In scoring, {DEFAULT_REQUESTS}."
         yield "equal", words, "muted", [points["equal"], constant(DEFAULT_REQUESTS)]
     elif data["done"] and not data["winner"]:
-        yield "message", f"No node fits. {data['message']}", "muted", [data["message_source"]]
+        yield (
+            "message",
+            f"FailedScheduling: {data['message'].partition(' preemption:')[0]}",
+            "muted",
+            [data["message_source"]],
+        )
     if others := [entry for entry in data["waiting"] if entry["name"] != data["pod"]]:
         names = [f"{entry['name'].rpartition('/')[2]} ({entry['state']})" for entry in others]
         yield "queue", f"Also waiting: {join_names(names, 2)}.", "muted", [constant(len(names) - 2)]
@@ -159,11 +180,17 @@ def _iter_notes(data: Frame) -> Iterator[Note]:
 def _add_notes(picture: Picture, data: Frame, notes: list[Note], y: float) -> None:
     is_stacked = picture.width < STACK_BELOW
     has_buttons = data.get("what_if") or data["fix"] or data["changed_nodes"]
-    room = picture.width - 28 - (BUTTONS_WIDTH if has_buttons and not is_stacked else 0)
-    for key, words, ink, facts in notes:
-        max_lines = 8 if is_stacked else int((HEIGHT - y) // 16)
-        if max_lines < 1:
-            break
+    for index, (key, words, ink, facts) in enumerate(notes):
+        room, max_lines = picture.width - 28, 8 if is_stacked else int((HEIGHT - y) // 16)
+        if (
+            has_buttons
+            and not is_stacked
+            and y + 16 * len(wrap_text(words, room, 12)) > HEIGHT - 28
+        ):
+            room -= BUTTONS_WIDTH
+        # Only the first note is worth showing in part. The text form has them all.
+        if index and len(wrap_text(words, room, 12)) > max_lines:
+            continue
         indent = 20 * (key == "obstacle")
         body, height = draw_paragraph(
             indent, 12, words, room - indent, max_lines=max_lines, size=12, fill=ink

@@ -15,7 +15,7 @@ from kubelab.control_plane.scheduler.config.configuration import load_settings
 from kubelab.control_plane.scheduler.framework.interface import CycleState
 from kubelab.control_plane.scheduler.whatif.rejections import build_snapshot_cycle
 from kubelab.explain.past import find_object
-from kubelab.explain.scheduling import format_amount, format_resource, shorten_key
+from kubelab.explain.scheduling import describe_fault, format_amount, format_resource, shorten_key
 from kubelab.sim.plurals import get_natural_sort_key
 from kubelab.views.core.evidence import Fact, cite_object, compute, constant
 from kubelab.views.core.words import plural
@@ -162,24 +162,16 @@ def _describe_labels(node: Obj, requirements: Requirements) -> list[str]:
 def explain_rejection(rejection: Mapping[str, Any], requirements: Requirements) -> str:
     """Explain a filter's verdict with the values that it compared, or else in its own words."""
     plugin, has = rejection["plugin"], rejection.__contains__
-    if plugin == "NodeUnschedulable":
-        return "is cordoned"
+    if plugin in ("NodeUnschedulable", "TaintToleration", "NodePorts") or has("lacks"):
+        return describe_fault(rejection, 1)
     if plugin == "NodeResourcesFit" and has("short"):
         return "; ".join(_explain_shortage(*entry) for entry in rejection["short"].items())
-    if plugin == "TaintToleration" and has("taint"):
-        taint = rejection["taint"]
-        value = f"={taint['value']}" if taint["value"] else ""
-        return f"has the taint {taint['key']}{value}"
     if plugin in ("NodeAffinity", "VolumeZone") and has("wants"):
         label = f"{shorten_key(rejection['key'])}={rejection['wants'].replace('__', '|')}"
         if plugin == "VolumeZone":
             return f"the volume is in {label}"
         actual = f", has {rejection['has']}" if rejection.get("has") else ""
         return f"needs the label {label}{actual}"
-    if plugin == "NodePorts" and has("port"):
-        return f"host port {rejection['port']} is in use"
-    if plugin == "PodTopologySpread" and has("lacks"):
-        return f"has no {rejection['lacks']} label"
     if plugin == "PodTopologySpread" and has("count"):
         return (
             f"{shorten_key(rejection['key'])}={rejection['value']} has "

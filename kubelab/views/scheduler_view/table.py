@@ -91,11 +91,10 @@ def add_table(picture: Picture, data: Frame, top: float) -> float:
     return layout.top + len(layout.rows) * layout.pitch
 
 
-def _describe_column(data: Frame, column: Frame) -> tuple[str, str]:
-    """Return the name and the color of a column of scores."""
-    plugin, *others = column["plugins"]
+def describe_plugin(points: Frame, plugin: str, *others: str) -> tuple[str, str]:
+    """Return the name and the color of the scores of a plugin, or of several together."""
     name, color = ("others", "muted") if others else PLUGINS.get(plugin, (plugin, "muted"))
-    return data["points"]["fit_rewards"] or name if name == "resources" else name, color
+    return (points["fit_rewards"] or name) if name == "resources" else name, color
 
 
 def _add_header(picture: Picture, layout: Layout, data: Frame, y: float) -> None:
@@ -107,14 +106,15 @@ def _add_header(picture: Picture, layout: Layout, data: Frame, y: float) -> None
     elif data["decided"] and data["step"][0] != "take":
         asks = (gate["ask"] for gate in data["gates"] if gate["plugin"] == data["step"][1])
         stage = ": ".join(["1 Filter", *asks])
-    body = draw_heading(14 if layout.is_stacked else BAR_X, 20, words, 300)
+    has_bars = any(row["name"] for row in layout.rows)
+    body = draw_heading(14 if layout.is_stacked else BAR_X, 20, words * has_bars, 300)
     if not (layout.is_stacked and data["points"]):
         body += draw_heading(layout.verdict_x, baseline, stage, end - layout.verdict_x)
     if data["points"]:
         body += draw_heading(layout.score_x - 8, baseline, "2 Score:", 60, anchor="end")
         body += draw_heading(end, baseline, "total", 34, anchor="end")
         for index, column in enumerate(data["points"]["columns"]):
-            name, color = _describe_column(data, column)
+            name, color = describe_plugin(data["points"], *column["plugins"])
             x = layout.score_x + index * layout.column_width
             body += draw_label(x, baseline, name, layout.column_width - 2, fill=color)
     picture.put("header", 0, y, picture.width, 0, body, layer=GROUND, facts=tuple(facts))
@@ -137,10 +137,10 @@ def _add_node(picture: Picture, layout: Layout, data: Frame, row: Frame, y: floa
     facts, state = list(row["facts"]), "failed" if is_out else "working"
     if not name:
         facts.append(row["count"])
-        body += _draw_group(row["count"]["value"], layout.bar_width, middle, is_out=is_out)
+        body += _draw_group(row["count"]["value"], layout.bar_width, middle)
     elif data["preemption"]:
         w = max(layout.bar_width * row["capacity"] / layout.largest[data["resource"]], 60)
-        h = min(layout.upper / 2 - 4, 22)
+        h = min(layout.upper / 2 - 5, 20)
         body += draw_victims(
             data, row, Box(BAR_X, middle - (h + 1.5 if row["chosen"] else h / 2), w, h)
         )
@@ -151,9 +151,8 @@ def _add_node(picture: Picture, layout: Layout, data: Frame, row: Frame, y: floa
         for resource, dy, h in (("cpu", 0, thick), ("memory", thick + 3, thin)):
             share = get_usage(data, row, resource)["capacity"] / layout.largest[resource]
             box = Box(BAR_X, top + dy, max(layout.bar_width * share, 30), h)
-            markup, counts = draw_usage(data, row, resource, box)
-            body += markup
-            facts += map(constant, counts)
+            body += draw_usage(data, row, resource, box)
+        facts.append(constant(len(row["blocks"])))
     picture.put(
         f"node/{name}" if name else f"group/{row['group']}",
         0,
@@ -169,7 +168,7 @@ def _add_node(picture: Picture, layout: Layout, data: Frame, row: Frame, y: floa
     )
 
 
-def _draw_group(count: int, width: float, middle: float, *, is_out: bool) -> str:
+def _draw_group(count: int, width: float, middle: float) -> str:
     """Draw a small box for each node of a group that fits on two lines."""
     across = int(width // 8)
     top = middle - (9 if count > across else 4)
@@ -180,7 +179,7 @@ def _draw_group(count: int, width: float, middle: float, *, is_out: bool) -> str
             6,
             8,
             radius=2,
-            fill="fill" if is_out else "line",
+            fill="line",
         )
         for n in range(min(count, 2 * across))
     )
@@ -230,7 +229,7 @@ def _add_score(picture: Picture, layout: Layout, data: Frame, row: Frame, y: flo
     highest = max([100, *(part["value"] for one in layout.rows for part in one.get("parts", ()))])
     body, terms, h = "", [], min(layout.height - 8, 22)
     for index, (column, part) in enumerate(zip(columns, row["parts"], strict=True)):
-        name, color = _describe_column(data, column)
+        name, color = describe_plugin(data["points"], *column["plugins"])
         x, w = index * layout.column_width, (layout.column_width - 8) * part["value"] / highest
         is_solid = is_winner and w > 30
         bar = draw_rect(x, -h / 2, w, h, radius=min(w / 2, 5), fill=color)

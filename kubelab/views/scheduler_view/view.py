@@ -26,6 +26,7 @@ from kubelab.views.scheduler_view.arithmetic import explain_score
 from kubelab.views.scheduler_view.bars import get_usage
 from kubelab.views.scheduler_view.chapters import get_stages
 from kubelab.views.scheduler_view.record import load_record
+from kubelab.views.scheduler_view.table import describe_plugin
 
 MAX_NAMES = 20
 SHORT_PLUGIN_NAMES = {
@@ -84,7 +85,7 @@ def explain_lead(points: dict[str, Any]) -> str:
             rival = f"{'at least ' * points['more_may_tie']}{count} other nodes"
         return f"{best} ties with {rival}, and ties are broken at random."
     gaps = sorted(points["gaps"].items(), key=lambda entry: -entry[1]["value"])
-    parts = [f"{SHORT_PLUGIN_NAMES.get(name, name)} {gap['value']:+}" for name, gap in gaps]
+    parts = [f"{describe_plugin(points, name)[0]} {gap['value']:+}" for name, gap in gaps]
     relation = "leads" if lead > 0 else "trails"
     return f"{best} {relation} {rival} by {abs(lead)}: {', '.join(parts).replace(' -', ' −')}."
 

@@ -1,10 +1,13 @@
 """Clusters in which the scheduler has an interesting choice for its latest pod."""
 
+import json
+
 from kubelab import Cluster
 from tests.views.browser import cast
 
 ZONE = "topology.kubernetes.io/zone"
 REQUESTS = {"resources": {"requests": {"cpu": "500m", "memory": "512Mi"}}}
+UNEVEN = ("catalog", 1500, 1024, 0), ("db", 500, 5120, 0), ("checkout", 2000, 3072, 0)
 
 
 def build_pod(name, cpu, memory, **spec):
@@ -35,8 +38,15 @@ def fill(nodes, loads, cpu):
 
 
 def uneven(nodes=3):
-    loads = ("catalog", 1500, 1024, 0), ("db", 500, 5120, 0), ("checkout", 2000, 3072, 0)
-    return fill(nodes, loads, "500m")
+    return fill(nodes, UNEVEN, "500m")
+
+
+def type_uneven_loads(bench):
+    """Load three nodes through a page's command line, and let its button create `report`."""
+    for number, (name, cpu, memory, _) in enumerate(UNEVEN, 1):
+        pod = build_pod(name, f"{cpu}m", f"{memory}Mi", nodeName=f"node-{number}")
+        bench.type(f"echo '{json.dumps(pod)}' | kubectl create -f -")
+    return bench.tab("Scheduler").use("new-pod")
 
 
 def full():
@@ -49,7 +59,7 @@ def zones():
     c.settle()
     c.kubectl(f"label node node-1 node-2 {ZONE}=a --overwrite")
     c.kubectl(f"label node node-3 {ZONE}=b --overwrite")
-    store = cast.deployment("store", 4)
+    store = cast.deployment("store", 4, image="nginx", readinessProbe=None)
     # In a rolling update, the old pods would count toward the spread of the new ones.
     store["spec"]["strategy"] = {"type": "Recreate"}
     store["spec"]["template"]["spec"]["containers"][0] |= REQUESTS

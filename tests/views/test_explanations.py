@@ -25,8 +25,9 @@ def test_memory_ties_and_arithmetic_are_shown():
     c.apply(pod("new", "1", "1Gi"))
     c.settle()
     view = views.scheduler(c, "new")
-    assert {"3", "2Gi"} <= set(drawn_text(view, "node/node-1").split())
-    assert "ties with 2 other nodes" in drawn_text(view, "lead")
+    verdict = dict(get_panel(view, "verdict", "NodeResourcesFit/node-1")["rows"])
+    assert verdict["free"] == "3 CPU, 2Gi memory"
+    assert "ties with 2 other nodes" in view.told
     assert "ties with 2 other nodes" in c.tell(view.frame["event"])
     rows = dict(get_panel(view, "score", "NodeResourcesFit/node-1")["rows"])
     assert "cpu 2 / 4 = 50%, memory 1Gi / 8Gi = 12%; (50 + 12) / 2 = 31" in rows["ResourcesFit"]

@@ -11,6 +11,7 @@ from typing import Any
 import pytest
 
 from kubelab import Cluster, views
+from kubelab.views.core.controls.dispatch import find_control
 from kubelab.views.core.view import View
 from tests.views.browser import cast
 from tests.views.stand_in import decide, pod, refused, story
@@ -46,7 +47,10 @@ def test_each_step_asks_all_nodes_one_filter() -> None:
     assert "3 nodes pass the TaintToleration filter" in view.state()["head"]["sentence"]["text"]
     view.step()
     said = view.state()["head"]["sentence"]["text"]
-    assert "rules out 3 nodes with the NodeResourcesFit filter: needs 3 CPU, 2 is free" in said
+    assert (
+        "rules out 3 nodes with the NodeResourcesFit filter" in said
+        and "each has 2 CPU free, needs 3" in said
+    )
     assert set(states(view).values()) == {"failed"}
     assert view.frame["message"] == ""
     view.step()
@@ -82,7 +86,7 @@ def test_many_nodes_with_the_same_verdict_share_a_row() -> None:
     view = views.scheduler(story(nodes=50), "web", by="decision").step()
     (group,) = (piece for piece in view.picture().pieces if piece.kind == "group")
     assert group.label == "50 nodes"
-    assert "Insufficient cpu" in drawn_text(view)
+    assert drawn_text(view, "verdict") == "have less than 3 CPU free"
 
 
 def test_without_a_pod_the_next_decision_is_shown() -> None:
@@ -231,8 +235,8 @@ def test_the_plugin_that_decided_is_shown_even_if_the_best_nodes_are_alike():
     view = views.scheduler(cluster, "p")
     totals = [row["total"]["value"] for row in view.frame["rows"]]
     assert totals[0] - totals[-1] == 200
-    assert "NodeAffinity ×2" in drawn_text(view, "legend")
-    assert "prefers disk=ssd" in drawn_text(view, "pod")
+    assert drawn_text(view, "header").endswith("affinity")
+    assert drawn_text(view, "rule") == "prefers disk=ssd"
 
 
 @pytest.fixture(scope="module")
@@ -254,10 +258,10 @@ def crowded():
 def test_preemption_shows_the_victims_and_why_the_other_nodes_lose(crowded):
     view = views.scheduler(crowded.fork(), "urgent", by="decision").first()
     assert "a · 0" in drawn_text(view, "node/node-1") and "b · 0" in drawn_text(view, "node/node-1")
-    assert "2 victims, highest priority 0 chosen" in drawn_text(view, "node/node-1")
+    assert "2 victims, highest priority 0 chosen" in drawn_text(view, "verdict/node-1")
     assert "c · 100" in drawn_text(view, "node/node-2")
-    assert "a victim of higher priority" in drawn_text(view, "node/node-2")
-    assert "no pod here has a lower priority" in drawn_text(view, "node/node-3")
+    assert "a victim of higher priority" in drawn_text(view, "verdict/node-2")
+    assert "no pod here has a lower priority" in drawn_text(view, "verdict/node-3")
     assert view.frame["preemption"]["decided_by"] == "highest_priority"
     assert audit_of(view) == []
 
@@ -302,7 +306,7 @@ def test_a_volume_and_the_zones_are_drawn():
     world = random_world(0, [volume])
     world.cluster.run(20)
     view = views.scheduler(world.cluster, world.pods[0])
-    assert "in zone=b" in drawn_text(view, "pod")
+    assert "in zone=b" in drawn_text(view, "rule")
     assert "zone=a" in drawn_text(view, "node/node-1")
     assert drawn_text(view, "verdict/node-1") == "the volume is in zone=b"
 
@@ -333,18 +337,20 @@ def test_groups_add_up_to_the_message_and_open_on_click_or_search():
     view = views.scheduler(cluster, "big")
     groups = [row for row in view.frame["rows"] if not row["name"]]
     assert [row["count"]["value"] for row in groups] == [2, 3, 45]
-    message = view.frame["message"].replace("node(s) ", "")
-    assert all(f"{row['count']['value']} {row['reason']}" in message for row in groups)
+    assert "2 node(s) were unschedulable, 3 node(s) had untolerated" in view.frame["message"]
+    assert [row["reason"] for row in groups] == [
+        "are cordoned",
+        "have the untolerated taint a=b",
+        "have less than 5 CPU free",
+    ]
     assert audit_of(view) == []
     view.use("find", "node-37")
-    assert drawn_text(view, "verdict/node-37") == "needs 5 CPU, 4 is free"
-    view.use("find", "").select("group", groups[2]["group"])
-    names = []
-    for _ in range(8):
-        names += states(view)
-        view.select("group", view.picture().piece("next").name)
-    assert names == [f"node-{number}" for number in range(6, 51)]
-    assert len(view.select("group", groups[2]["group"]).frame["rows"]) == 8
+    assert drawn_text(view, "verdict/node-37") == "has 4 CPU free, needs 5"
+    view.select("group", groups[2]["group"])
+    offered = find_control(view, "selected-node").options
+    assert list(offered[1:]) == [f"node-{number}" for number in range(6, 51)]
+    assert list(states(view.use("selected-node", "node-6"))) == ["node-6"]
+    assert audit_of(view) == []
 
 
 def test_nodes_beyond_the_sample_are_shown_as_not_checked():
@@ -352,7 +358,7 @@ def test_nodes_beyond_the_sample_are_shown_as_not_checked():
     cluster.apply(cast.pod("p"))
     cluster.run(1)
     view = views.scheduler(cluster, "p")
-    assert drawn_text(view, "group/unchecked").startswith("▸ 50 nodes")
+    assert drawn_text(view, "group/unchecked").startswith("50 nodes")
     assert "the search stops when 100 nodes pass" in drawn_text(view, "verdict/unchecked")
     assert audit_of(view) == []
 
@@ -421,5 +427,4 @@ def test_later_decisions_recall_the_preemption(crowded):
     view.step()
     assert "nominated for node-1" in drawn_text(view, "pod")
     assert "nominated" in drawn_text(view, "node/node-1")
-    assert "terminating" in drawn_text(view, "node/node-1")
-    assert "terminating" not in drawn_text(view, "node/node-2")
+    assert re.search(r"until they are gone: (a|b|a and b)\.$", drawn_text(view, "terminating"))

@@ -1,19 +1,23 @@
 """The scheduler view's previews, smallest changes and arithmetic agree with the real scheduler."""
 
+import re
 from functools import cache
 
 import pytest
 
 from kubelab import Cluster, views
+from kubelab.views.core.controls.dispatch import list_controls
+from tests.views import scheduler_scenes
 from tests.views.browser import cast
 from tests.views.test_scheduler import drawn_text
 
 NODE_3 = "kubernetes.io/hostname=node-3"
+REMOVE_SELECTOR = ("select", "rule", "requires hostname=node-3"), ("remove-nodeSelector", "")
 
 
 @cache
 def build_scene(name):
-    return views.scheduler(Cluster()).use(f"scene-{name}").cluster
+    return getattr(scheduler_scenes, name)()
 
 
 def start(scene="uneven"):
@@ -36,23 +40,26 @@ def explain(view, plugin, node):
         ([("cpu", "3000"), ("memory", "4096")], None),
         ([("selector", {"label": NODE_3})], "node-3"),
         ([("selector", {"label": "disk=ssd"})], None),
-        ([("selector", {"label": NODE_3}), ("apply", ""), ("remove-nodeSelector", "")], "node-1"),
+        (
+            [("selector", {"label": NODE_3}), ("apply", ""), *REMOVE_SELECTOR],
+            "node-1",
+        ),
         ([("node-affinity", {"strength": "prefers to", "label": NODE_3})], "node-3"),
         ([("node-affinity", {"strength": "must", "label": NODE_3})], "node-3"),
         ([near("must", "checkout")], "node-3"),
         ([near("must not", "catalog"), near("prefers not to", "db")], "node-3"),
         ([("strategy", "MostAllocated")], "node-3"),
         ([("plugin", "NodeResourcesFit"), ("weight", "0")], "node-2"),
-        ([("edit-node-1", ""), ("selected-cordon", "")], "node-2"),
+        ([("select", "Node", "node-1"), ("selected-cordon", "")], "node-2"),
         ([("new-node", "")], "node-4"),
     ],
 )
 def test_applying_a_draft_does_what_its_preview_showed(edits, node):
     view = start()
     for edit in edits:
-        view.use(*edit)
+        view.select(*edit[1:]) if edit[0] == "select" else view.use(*edit)
     preview = view.frame
-    assert preview["preview"] and preview["winner"] == node
+    assert preview["what_if"] and preview["winner"] == node
     view.use("apply")
     assert view.cluster.get("pod/report")["spec"].get("nodeName") == node
     assert not view.frame["what_if"] and view.frame["totals"] == preview["totals"]
@@ -78,7 +85,7 @@ def test_a_workload_gets_the_draft_in_its_template():
     assert {(spec["priority"], len(spec["topologySpreadConstraints"])) for spec in specs} == {
         (200, 2)
     }
-    view.use("replicas", {"replicas": "5"})
+    view.use("replica")
     assert len(view.cluster.moment().list("Pod", "default")) == 5
 
 
@@ -127,11 +134,48 @@ def test_each_score_is_explained_from_its_inputs():
     assert "Mi × 3/3 nodes that have it" in explain(view, "ImageLocality", "node-1")
 
 
-def test_a_draft_survives_failures():
+@pytest.mark.parametrize(
+    ("component", "reason"),
+    [
+        ("scheduler", "The scheduler is stopped"),
+        ("apiserver-1", "cannot reach an API server"),
+        ("etcd-1", "cannot write to etcd"),
+    ],
+)
+def test_a_preview_says_what_would_prevent_it(component, reason):
     view = start().use("cpu", "3000")
-    for component in ("scheduler", "etcd-1"):
-        view.cluster.faults.stop(component)
-        assert view.run(30).frame["winner"] == "node-2"
+    view.cluster.faults.stop(component)
+    sentence = view.run(30).state()["head"]["sentence"]["text"]
+    assert "would not be scheduled" in sentence and "Otherwise, it would go to node-2" in sentence
+    assert reason in drawn_text(view, "obstacle")
+
+
+def test_a_real_change_is_no_preview_and_survives_reset():
+    view = start().select("Node", "node-1").use("selected-taint", {})
+    for _ in range(2):
+        assert not view.state()["head"]["preview"]
+        assert "dedicated=gpu" in drawn_text(view, "verdict/node-1")
+        assert "node-1 is real" in drawn_text(view, "changed")
+        assert view.use("cpu", "600").state()["head"]["preview"]
+        view.use("reset")
+    assert "before the change to node-1" in drawn_text(view.use("original"), "changed")
+
+
+def test_a_plugin_keeps_its_color_when_another_one_decides():
+    def find_color(view):
+        return re.search(r'fill="([^"]+)">free room<', view.picture().piece("header").body)[1]
+
+    view = start()
+    color = find_color(view)
+    view.use("node-affinity", {"strength": "prefers to", "label": NODE_3})
+    assert "affinity free room" in drawn_text(view, "header") and find_color(view) == color
+    assert "packing" in drawn_text(view.use("strategy", "MostAllocated"), "header")
+
+
+def test_the_picture_has_at_most_six_controls():
+    view = start("full").use("priority", "500")
+    placed = [one.name for one in list_controls(view) if one.at]
+    assert placed == ["cpu", "memory", "priority", "rules", "apply", "reset"]
 
 
 def test_an_old_decision_can_be_explained_and_edited_after_a_compaction():

@@ -33,7 +33,7 @@ def test_the_words_hold_the_facts_of_the_picture() -> None:
     cluster.settle()
     text = still.render_text(views.scheduler(cluster, "web").state())
     assert "scheduler · default/web" in text
-    assert re.search(r"NodeResourcesFit +needs 3 CPU, 2 is free", text)
+    assert re.search(r"NodeResourcesFit +has 2 CPU free, needs 3", text)
 
 
 def test_the_still_is_the_same_in_every_run() -> None:

@@ -39,7 +39,7 @@ def _name_pod(key: str) -> str:
 def _draw_block(box: Box, style: Style, *captions: str) -> str:
     """Draw a block with the first of its captions that fits."""
     fill, edge, ink = style
-    body = draw_rect(*box, fill=fill, stroke=edge, dash="4 3" if edge else "")
+    body = draw_rect(*box, fill=fill, stroke=edge, dash="4 3" if edge and box.w > 12 else "")
     for words in captions:
         if words and box.h > 12 and measure_text(words, 12) <= box.w - 4:
             x, y = box.x + box.w / 2, box.y + box.h / 2 + 4
@@ -50,14 +50,14 @@ def _draw_block(box: Box, style: Style, *captions: str) -> str:
 def draw_usage(data: Frame, row: Frame, resource: str, box: Box) -> str:
     """Draw the requests for one resource by workload, followed by that of the new pod."""
     usage, request, tone = get_usage(data, row, resource), data["requests"][resource], data["tone"]
-    amounts: Counter[str] = Counter()
+    amounts: Counter[tuple[str, Style]] = Counter()
     for block in usage["blocks"]:
-        name = "terminating" if block.get("terminating") else _name_pod(block["pod"])
-        amounts[name if box.h > 12 else ""] += block["amount"]
+        name = _name_pod(block["pod"]) if box.h > 12 else ""
+        amounts[name, LEAVING if block.get("terminating") else OTHER] += block["amount"]
     body = draw_rect(*box, fill="paper", stroke="rule", width=1)
     x, end, scale = box.x, box.x + box.w, box.w / max(usage["capacity"], 1)
-    for name, amount in (+amounts).most_common():
-        w, style = min(amount * scale, end - x), LEAVING if name == "terminating" else OTHER
+    for (name, style), amount in (+amounts).most_common():
+        w = min(amount * scale, end - x)
         body += _draw_block(box._replace(x=x, w=max(w - 1, w / 2)), style, name)
         x += w
     is_short = row["plugin"] == "NodeResourcesFit" and request > usage["free"]["value"]

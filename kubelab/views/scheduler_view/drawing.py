@@ -168,10 +168,14 @@ def _iter_notes(data: Frame) -> Iterator[Note]:
     elif data["done"] and not data["winner"]:
         yield (
             "message",
-            f"FailedScheduling: {data['message'].partition(' preemption:')[0]}",
+            f"FailedScheduling: {data['message'].partition('. ')[0].rstrip('.')}.",
             "muted",
             [data["message_source"]],
         )
+    blocks = (block for row in data["rows"] for block in row.get("blocks", ()))
+    if leaving := [one["pod"].rpartition("/")[2] for one in blocks if one.get("terminating")]:
+        words = f"Terminating pods count until they are gone: {join_names(leaving, 2)}."
+        yield "terminating", words, "muted", [constant(len(leaving) - 2)]
     if others := [entry for entry in data["waiting"] if entry["name"] != data["pod"]]:
         names = [f"{entry['name'].rpartition('/')[2]} ({entry['state']})" for entry in others]
         yield "queue", f"Also waiting: {join_names(names, 2)}.", "muted", [constant(len(names) - 2)]
@@ -188,7 +192,7 @@ def _add_notes(picture: Picture, data: Frame, notes: list[Note], y: float) -> No
             and y + 16 * len(wrap_text(words, room, 12)) > HEIGHT - 28
         ):
             room -= BUTTONS_WIDTH
-        # Only the first note is worth showing in part. The text form has them all.
+        # Only the first note is worth showing in part.
         if index and len(wrap_text(words, room, 12)) > max_lines:
             continue
         indent = 20 * (key == "obstacle")

@@ -248,7 +248,7 @@ def build_frame(cluster: ClusterLike, cursor: Cursor, options: dict[str, Any]) -
 def _list_changed_nodes(cluster: ClusterLike, decision: Event, moment: SnapshotLike) -> list[str]:
     """List the nodes that were added, removed, labeled, tainted or cordoned since a decision."""
     before, after = (
-        {name_of(node): (node["spec"], labels_of(node)) for node in one.list("Node")}
+        {name_of(node): (node.get("spec"), labels_of(node)) for node in one.list("Node")}
         for one in (cluster.at(event=decision.id), moment)
     )
     return [name for name in before | after if before.get(name) != after.get(name)]

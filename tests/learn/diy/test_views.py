@@ -76,11 +76,11 @@ def test_the_students_choice_supersedes_an_earlier_decision_of_the_built_in_sche
     c.kubectl("taint node node-1 busy=yes:NoSchedule")
     c.kubectl("run web --image=nginx")
     c.settle()
-    assert "No node fits" in get_markup(views.scheduler(c, "web"))
+    assert "FailedScheduling" in get_markup(views.scheduler(c, "web"))
     c.replace("scheduler", pin_to("node-1"))
     c.settle()
     markup = get_markup(views.scheduler(c, "web"))
-    assert "Mine picked node-1" in markup and "No node fits" not in markup
+    assert "Mine picked node-1" in markup and "FailedScheduling" not in markup
 
 
 def test_the_scheduler_view_shows_a_mistake():

@@ -9,6 +9,7 @@ from kubelab import Cluster, views
 from kubelab.views.core.widget import LiveView
 from tests.project.bench.bench_views import Page
 from tests.project.bench.harness import Result, sizes, stopwatch
+from tests.views.scheduler_scenes import uneven
 
 COUNT = 20
 STEPS = [{"command": "step"}] * COUNT
@@ -32,7 +33,7 @@ def send(view, messages) -> Result:
 
 
 def open_scheduler(nodes):
-    return views.scheduler(Cluster(nodes=nodes)).use("scene-uneven")
+    return views.scheduler(uneven(nodes))
 
 
 def open_dns(nodes):

@@ -288,7 +288,9 @@ def test_a_link_repeats_controls_and_undo():
 def test_a_link_repeats_the_laboratories_but_no_what_if():
     browser = Browser()
     browser.ask("open")
-    for tab, scene in (("scheduler", "uneven"), ("etcd", "history"), ("dns", "outside")):
+    browser.reply("select", kind="tab", name="scheduler")
+    assert not browser.use("new-pod")
+    for tab, scene in (("etcd", "history"), ("dns", "outside")):
         browser.reply("select", kind="tab", name=tab)
         assert not browser.use(f"scene-{scene}")
         browser.ask("tick", seconds=0.3)

@@ -6,6 +6,7 @@ from kubelab import Cluster
 from tests.project.site.conftest import LAPTOP, find_outside_window
 from tests.project.site.test_play import SCREEN, VIEW, copy_link, enter
 from tests.views.browser.bench import Bench
+from tests.views.scheduler_scenes import type_uneven_loads
 
 pytestmark = [pytest.mark.browser, pytest.mark.native, pytest.mark.slow]
 
@@ -41,7 +42,7 @@ def test_scale_an_app_undo_and_share_it(bench, visit):
 
 
 def test_drag_a_request_until_another_node_wins(bench):
-    bench.tab("Scheduler").use("scene-uneven").drag("cpu", 1000, 2000, 3000)
+    type_uneven_loads(bench).drag("cpu", 1000, 2000, 3000)
     assert "would go to node-2 instead of node-1" in bench.sentence
     assert find_outside_window(bench.page, f"{VIEW} .kl-below") == []
     bench.use("apply")

@@ -34,7 +34,7 @@ def test_a_filter_drops_the_nodes_with_their_numbers(notebook: Notebook) -> None
             break
     assert failed == 3
     assert "rules out 3 nodes with the NodeResourcesFit" in notebook.said(view)
-    assert notebook.drawn(view).count("2 is free") >= 3
+    assert notebook.drawn(view).count("has 2 CPU free, needs 3") >= 3
     for _ in range(4):
         if notebook.thing(view, kind="answer").count():
             break
@@ -42,7 +42,7 @@ def test_a_filter_drops_the_nodes_with_their_numbers(notebook: Notebook) -> None
     message = notebook.python('c.scheduler.explain("big").message')
     assert message.startswith("0/3 nodes are available: 3 Insufficient cpu.")
     rows = notebook.thing(view, kind="answer").locator("text").all_text_contents()
-    assert " ".join(rows) == f"No node fits. {message}"
+    assert " ".join(rows) == "FailedScheduling: 0/3 nodes are available: 3 Insufficient cpu."
     assert "undefined" not in notebook.thing(view, kind="answer").get_attribute("aria-label")
 
 
@@ -52,8 +52,8 @@ def test_a_pending_pod_is_explained_by_one_click(notebook: Notebook) -> None:
     view.locator("[data-input=problem-0]").click()
     notebook.lab.idle(notebook.page)
     words = notebook.drawn(view)
-    assert "No node fits" in words
-    assert words.count("1 more free cpu") == 3
+    assert "Smallest change" in words
+    assert words.count("has 2 CPU free, needs 3") == 3
 
 
 AFFINE = """

@@ -22,6 +22,17 @@ def start(open_bench):
     return open_scene
 
 
+@pytest.fixture
+def schedule(open_bench):
+    def open_scene(scene, *, alone=False, keyboard=False):
+        view = "views.scheduler(c)" if alone else "c.show()"
+        source = f"from tests.views.scheduler_scenes import {scene}\nc = {scene}()\n{view}"
+        bench = open_bench(source, keyboard=keyboard)
+        return bench if alone else bench.tab("Scheduler")
+
+    return open_scene
+
+
 def get_node(bench, pod="report"):
     return bench.python(f"c.get('pod/{pod}')['spec'].get('nodeName')")
 
@@ -30,8 +41,8 @@ def get_lookup(bench, field):
     return bench.python(f"{LAST_LOOKUP}[{field!r}]")
 
 
-def test_drag_the_requests_until_the_winner_changes_and_nothing_fits(start):
-    bench = start("Scheduler", "uneven")
+def test_drag_the_requests_until_the_winner_changes_and_nothing_fits(schedule):
+    bench = schedule("uneven")
     assert get_node(bench) == "node-1"
     bench.drag("cpu", 1000, 2000, 3000)
     assert "would go to node-2 instead of node-1" in bench.sentence
@@ -46,11 +57,11 @@ def test_drag_the_requests_until_the_winner_changes_and_nothing_fits(start):
     assert get_node(bench)
 
 
-def test_taint_a_node_and_tolerate_it(start):
-    bench = start("Scheduler", "uneven")
-    bench.use("edit-node-1")
+def test_taint_a_node_and_tolerate_it(schedule):
+    bench = schedule("uneven")
+    bench.select("Node", "node-1")
     bench.use("selected-taint")
-    assert "is not tolerated" in bench.drawn
+    assert "has the untolerated taint" in bench.drawn
     bench.use("apply")
     assert get_node(bench) == "node-2"
     bench.use("toleration")
@@ -59,10 +70,10 @@ def test_taint_a_node_and_tolerate_it(start):
     assert bench.python("len(c.get('node/node-1')['spec']['taints'])") == 1
 
 
-def test_label_zones_and_spread_over_them(start):
-    bench = start("Scheduler", "uneven", alone=True)
+def test_label_zones_and_spread_over_them(schedule):
+    bench = schedule("uneven", alone=True)
     for number, zone in enumerate("aab", 1):
-        bench.use(f"edit-node-{number}")
+        bench.select("Node", f"node-{number}")
         bench.use("selected-labels", labels=f"{ZONE}={zone}")
     bench.use("spread")
     bench.use("apply")
@@ -71,8 +82,8 @@ def test_label_zones_and_spread_over_them(start):
     assert "zone=a has 1 peer" in bench.drawn
 
 
-def test_switch_between_spreading_and_bin_packing(start):
-    bench = start("Scheduler", "uneven")
+def test_switch_between_spreading_and_bin_packing(schedule):
+    bench = schedule("uneven")
     for strategy, node in (("MostAllocated", "node-3"), ("LeastAllocated", "node-1")):
         bench.use("strategy", strategy)
         assert f"would go to {node}" in bench.sentence
@@ -80,8 +91,8 @@ def test_switch_between_spreading_and_bin_packing(start):
         assert get_node(bench) == node
 
 
-def test_raise_the_priority_until_the_pod_preempts_by_keyboard(start):
-    bench = start("Scheduler", "full", keyboard=True)
+def test_raise_the_priority_until_the_pod_preempts_by_keyboard(schedule):
+    bench = schedule("full", keyboard=True)
     assert get_node(bench) is None
     assert "would stay Pending" in bench.drag("priority", 200).sentence
     assert "would preempt backup on node-2" in bench.drag("priority", 300).sentence

@@ -3,6 +3,7 @@
 import pytest
 
 from kubelab import Cluster, views
+from tests.views.browser.bench import Bench
 from tests.views.browser.cast import pod
 from tests.views.truth import frames
 from tests.views.worlds import (
@@ -29,7 +30,7 @@ def test_no_text_is_clipped_or_overlaps(stage, show, screen):
         assert stage.layout_problems() == [], view.told
 
 
-def test_a_group_of_nodes_opens_on_click(stage):
+def test_a_group_of_nodes_offers_its_members(stage):
     cluster = Cluster(nodes=20, dns=False)
     cluster.settle()
     cluster.kubectl("cordon node-1 node-2")
@@ -39,5 +40,6 @@ def test_a_group_of_nodes_opens_on_click(stage):
     stage.show(view)
     assert stage.layout_problems() == []
     stage.click(next(row["group"] for row in view.frame["rows"] if row["plugin"]))
-    assert [row["name"] for row in view.frame["rows"]] == ["", "node-1", "node-2"]
+    Bench(stage.root).use("selected-node", "node-2")
+    assert view.frame["rows"][-1]["name"] == "node-2"
     assert stage.layout_problems() == []

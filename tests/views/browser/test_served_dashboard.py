@@ -11,6 +11,7 @@ from kubelab.tools.kubeconfig.registry import Record
 from tests.tools.serve import test_proxied_apps
 from tests.tools.serve.test_dashboard import HUB, get_url
 from tests.views.browser.bench import Bench
+from tests.views.scheduler_scenes import type_uneven_loads
 
 pytestmark = [pytest.mark.browser, pytest.mark.slow]
 jupyter = test_proxied_apps.jupyter
@@ -80,7 +81,7 @@ def test_a_fork_has_undo_and_redo(bench):
 
 
 def test_drag_a_request_until_the_winner_changes(bench, server):
-    bench.tab("Scheduler").use("scene-uneven").drag("cpu", 1000, 2000, 3000)
+    type_uneven_loads(bench).drag("cpu", 1000, 2000, 3000)
     wait_for_update(bench)
     assert "would go to node-2 instead of node-1" in bench.sentence
     bench.use("apply")

@@ -18,7 +18,7 @@ from kubelab.learn.packs.checks import InitialState
 from kubelab.learn.packs.items import Item, ScriptCommand
 from kubelab.learn.packs.labels import load_labels
 from kubelab.learn.packs.runner import Runner
-from kubelab.learn.packs.stage import Stage
+from kubelab.learn.packs.stage import SetupError, Stage
 from kubelab.learn.packs.verdicts import CheckFailedError, fork_cluster, truncate_value
 from kubelab.sim.kernel import SECOND, Event
 from kubelab.sim.links import is_user_client
@@ -35,6 +35,8 @@ _experiments: dict[str, _Experiment] = {}
 
 def build_question(item: Item) -> PredictionQuestion:
     """Convert a pack's question. Raises SetupError or CommandFailedError if its scripts fail."""
+    if any(option.when.look.kind == "result" for option in item.options):
+        raise SetupError(f"{item.id} checks a `result`, which a cell has not; use `what_if`")
     key = repr(item)
     experiment = _experiments[key] = _experiments.get(key) or _Experiment(item)
     if len(_experiments) > MAX_CACHED_QUESTIONS:
@@ -120,7 +122,7 @@ class _Experiment:
         failures = self._check_options(cluster, self._find_start(cluster))
         true = [self.item.lettered[letter] for letter in failures if failures[letter] is None]
         observed = {one.looked_at: one.saw for one in failures.values() if one is not None}
-        if len(true) == 1 and (look := true[0].when.look).kind in ("kubectl", "ssh"):
+        if len(true) == 1 and (look := true[0].when.look).kind in ("kubectl", "ssh", "etcdctl"):
             runner = Runner(cluster.fork(), self.item)
             runner.run(true[0].when.after)
             result = runner.step(ScriptCommand(0, look.kind, look.what))

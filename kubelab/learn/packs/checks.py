@@ -19,7 +19,7 @@ from kubelab.api.regexp.machine import compile_regexp
 from kubelab.api.status_conditions import is_ready
 from kubelab.cluster.cluster import Cluster
 from kubelab.learn.packs import access, changes, probes
-from kubelab.learn.packs.items import Check, CheckSpec, ScriptCommand
+from kubelab.learn.packs.items import Check, CheckSpec, Script, ScriptCommand
 from kubelab.learn.packs.runner import CommandFailedError, Runner
 from kubelab.learn.packs.verdicts import CheckFailedError, fork_cluster, require, truncate_value
 from kubelab.sim.history import EventLimitReached
@@ -95,6 +95,7 @@ def run_check(
 ) -> CheckFailedError | None:
     """Run one check on a fork of the cluster, and return its failure or None."""
     runner = Runner(cluster.fork(), said.item, said.answer, said.cause)
+    runner.done = list(said.done)
     try:
         runner.run(check.after)
         for _ in range(max(1, check.lasts // ROUND_SECONDS)):
@@ -151,11 +152,15 @@ def _check_kubectl(runner: Runner, spec: CheckSpec, _: InitialState) -> None:
     _check_command_output(f"kubectl {spec.what}", spec.wants, status, out, err)
 
 
-def _check_ssh(runner: Runner, spec: CheckSpec, _: InitialState) -> None:
-    done = runner.step(ScriptCommand(0, "ssh", spec.what))
-    _check_command_output(
-        f"ssh {spec.what}", spec.wants, done.status, done.out, done.err or done.out
-    )
+def _check_program(runner: Runner, spec: CheckSpec, _: InitialState) -> None:
+    runner.run(Script("", (ScriptCommand(0, spec.kind, spec.what),)), strict=False)
+    done = runner.done[-1]
+    _check_command_output(done.step.shown, spec.wants, done.status, done.out, done.err or done.out)
+
+
+def _check_result(runner: Runner, spec: CheckSpec, _: InitialState) -> None:
+    done = runner.done[spec.what - 1]
+    _check_command_output(done.step.shown, spec.wants, done.status, done.out, done.err or done.out)
 
 
 def _check_access(runner: Runner, spec: CheckSpec, before: InitialState) -> None:
@@ -363,7 +368,9 @@ def is_powered_off(cluster: Cluster, node: str) -> bool:
 CHECKERS = {
     "wait": _check_wait,
     "kubectl": _check_kubectl,
-    "ssh": _check_ssh,
+    "ssh": _check_program,
+    "etcdctl": _check_program,
+    "result": _check_result,
     "access": _check_access,
     "curl": _check_curl,
     "same": _check_same,

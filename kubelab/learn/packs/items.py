@@ -25,11 +25,18 @@ class ScriptCommand:
     stdin: str = ""
     # Whether `$(…)` is expanded in the here-document. A quoted delimiter turns that off.
     filled: bool = True
+    # Whether the line begins with `!`, which means that the command must fail.
+    fails: bool = False
 
     @property
     def shown(self) -> str:
         """The command as it is typed."""
         return f"{self.word} {self.rest}".rstrip()
+
+    @property
+    def is_wait(self) -> bool:
+        """Whether the command only lets time pass."""
+        return self.word in ("skip", "settle")
 
 
 @dataclass(frozen=True)
@@ -115,6 +122,10 @@ class Item:
     alternatives: tuple[Script, ...] = ()
     # The commands for authors that the learner may also use in a notebook.
     allowed: tuple[str, ...] = ()
+    # The view that tells a question's story, what it is about, and what to try afterward.
+    view: str = "map"
+    subject: dict[str, str] = field(default_factory=dict)
+    suggestion: str = ""
 
     @property
     def lettered(self) -> dict[str, Option]:

@@ -36,7 +36,8 @@ from kubelab.learn.packs.source import LocatedMapping, PackError, Scalar
 BUILT_IN_PACKS = Path(__file__).parent / "packs"
 HEAD = "pack.yaml"
 GROUP = "kubelab.packs"
-FORMAT = 1
+# Version 2 only added fields, commands and checks, so version 1 needs no conversion.
+FORMAT = 2
 MAX_ITEMS = 500
 FIELDS = ("format", "title", "author", "licence", "domains", "order")
 # Recognizes supporting files, such as manifests, values and kustomizations.
@@ -86,10 +87,10 @@ def read_pack(folder: Path, name: str = "") -> Pack:
         _require_inside(head)
         given = source.parse_source(source.read_pack_file(head), HEAD)
         fields = Fields(HEAD, given, FIELDS, "a pack")
-        if fields.get_int("format", FORMAT) != FORMAT:
+        if fields.get_int("format", FORMAT) > FORMAT:
             raise fields.build_error(
                 "format",
-                f"this version of kubelab only reads `format: {FORMAT}`; try upgrading kubelab",
+                f"this version of kubelab only reads formats 1 to {FORMAT}; try upgrading kubelab",
             )
         title, author = str(fields.get_string("title", title)), str(fields.get_string("author", ""))
         licence, domains = str(fields.get_string("licence", "")), _parse_domains(fields)

@@ -38,7 +38,17 @@ SOLVED = ("text", "checks", "hints", "solution", "alternatives", "cheats")
 FIELDS = {
     TASK: (*ALL, *SOLVED, "allow"),
     INCIDENT: (*ALL, *SOLVED, "break", "since"),
-    QUESTION: (*ALL, "ask", "then", "options"),
+    QUESTION: (*ALL, "ask", "then", "options", "view", "subject", "try"),
+}
+# The views that can tell a question's story, and the fields of `subject` that each one needs.
+VIEWS = {
+    "map": (),
+    "scheduler": ("pod",),
+    "etcd": ("prefix",),
+    "raft": (),
+    "dns": ("pod", "name"),
+    "node": ("pod",),
+    "request": ("pod", "url"),
 }
 # The `Cluster` arguments that an item may set. The others could escape the sandbox.
 OPTIONS = (
@@ -167,6 +177,7 @@ class _ItemParser:
         """Parse the whole item."""
         fields = self.fields
         question = self.kind == QUESTION
+        view, subject = self._parse_view()
         item = Item(
             id=self.id,
             kind=self.kind,
@@ -192,12 +203,30 @@ class _ItemParser:
             files=self._parse_files(),
             allowed=self._parse_allowed(),
             notebooks=tuple(map(str, fields.get_strings("notebooks"))),
+            view=view,
+            subject=subject,
+            suggestion=str(fields.get_string("try", "")).strip(),
         )
         if self.kind == INCIDENT and not item.broken.steps:
             raise fields.build_error(
                 "break", "an Incident needs a `break` script that causes the problem"
             )
         return item
+
+    def _parse_view(self) -> tuple[str, dict[str, str]]:
+        view = str(self.fields.get_string("view", "map"))
+        if view not in VIEWS:
+            near = scripts.suggest(view, list(VIEWS))
+            raise self.fields.build_error("view", f"`view` cannot be `{view}`{near}")
+        if "subject" not in self.fields.table:
+            return view, {}
+        if not VIEWS[view]:
+            raise self.fields.build_error("subject", f"the view `{view}` takes no `subject`")
+        fields = Fields(self.path.name, self.fields.table["subject"], VIEWS[view], "`subject`")
+        subject = {name: str(fields.get_string(name)) for name in VIEWS[view]}
+        if "/" not in subject.get("pod", "/"):
+            subject["pod"] = f"default/{subject['pod']}"
+        return view, subject
 
     def _parse_allowed(self) -> tuple[str, ...]:
         words, known = self.fields.get_strings("allow"), [*scripts.VERBS, "etcdctl"]
@@ -314,6 +343,8 @@ class _ItemParser:
 
     def _build_check(self, fields: Fields, that: str) -> Check:
         spec = probes.parse_check(fields)
+        if spec.kind == "result" and spec.what > len(self.fields.get_script("then").steps):
+            raise fields.build_error("result", f"`then` has no command number {spec.what}")
         return Check(
             that,
             spec,

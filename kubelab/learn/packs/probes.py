@@ -6,6 +6,7 @@ options. This module validates them, and `checks.py` runs them.
 
 from __future__ import annotations
 
+from functools import partial
 from typing import Any
 
 from kubelab.api import jsonpath, quantity
@@ -21,6 +22,8 @@ CHECK_TYPES: dict[str, tuple[str, ...]] = {
     "wait": ("within",),
     "kubectl": OUTPUT_FIELDS,
     "ssh": OUTPUT_FIELDS,
+    "etcdctl": OUTPUT_FIELDS,
+    "result": OUTPUT_FIELDS,
     "access": ("can", "cannot", "limit"),
     "curl": ("from", "gives", "times"),
     "same": (),
@@ -78,12 +81,17 @@ def _parse_kubectl(fields: Fields) -> CheckSpec:
     )
 
 
-def _parse_ssh(fields: Fields) -> CheckSpec:
-    text = fields.get_string("ssh")
-    steps = scripts.parse(text.with_text(f"ssh {text.strip()}"), fields.file).steps
+def _parse_program(fields: Fields, word: str) -> CheckSpec:
+    text = fields.get_string(word)
+    steps = scripts.parse(text.with_text(f"{word} {text.strip()}"), fields.file).steps
     if len(steps) != 1:
-        raise fields.build_error("ssh", "`ssh` must be a single command; put any others in `after`")
-    return CheckSpec("ssh", steps[0].rest, _get_expected_output(fields))
+        message = f"`{word}` must be a single command; put any others in `after`"
+        raise fields.build_error(word, message)
+    return CheckSpec(word, steps[0].rest, _get_expected_output(fields))
+
+
+def _parse_result(fields: Fields) -> CheckSpec:
+    return CheckSpec("result", fields.get_int("result", 1, most=500), _get_expected_output(fields))
 
 
 def _parse_access(fields: Fields) -> CheckSpec:
@@ -233,7 +241,9 @@ def _parse_not_forced(fields: Fields) -> CheckSpec:
 READERS = {
     "wait": _parse_wait,
     "kubectl": _parse_kubectl,
-    "ssh": _parse_ssh,
+    "ssh": partial(_parse_program, word="ssh"),
+    "etcdctl": partial(_parse_program, word="etcdctl"),
+    "result": _parse_result,
     "access": _parse_access,
     "curl": _parse_curl,
     "same": _parse_same,

@@ -7,11 +7,14 @@ stopped after a fixed number of events, so the limit is the same on every machin
 
 from __future__ import annotations
 
+import re
 import shlex
 from collections.abc import Callable
+from dataclasses import replace
 from functools import partial
 from typing import TYPE_CHECKING, NamedTuple
 
+from kubelab.api import etcdctl_lines
 from kubelab.api.client.verbs import run_verb
 from kubelab.learn.packs import helm, scripts
 from kubelab.learn.packs.items import Item, Script, ScriptCommand
@@ -20,6 +23,7 @@ from kubelab.learn.packs.verdicts import truncate_value
 from kubelab.network import podclient
 from kubelab.sim.history import EventLimitReached
 from kubelab.tools.kubectl import commands, filesystem
+from kubelab.views.etcd_members import Members
 
 if TYPE_CHECKING:
     from kubelab.cluster.cluster import Cluster
@@ -27,6 +31,7 @@ if TYPE_CHECKING:
 # The event budget of a setup, solution or check, which takes about 20 seconds. An hour of a
 # three-node cluster uses about 1,000.
 MAX_EVENTS = 60_000
+_ROLE = re.compile(r"\$(leader|follower\d?)\b")
 
 
 class CommandResult(NamedTuple):
@@ -42,7 +47,10 @@ class CommandFailedError(Exception):
     """Raised when a script's command fails. `done` has the details."""
 
     def __init__(self, done: CommandResult) -> None:
-        super().__init__(f"`{truncate_value(done.step.shown, 100)}` failed: {done.err.strip()}")
+        outcome = (
+            f"failed: {done.err.strip()}" if done.status else "succeeded, but `!` says it fails"
+        )
+        super().__init__(f"`{truncate_value(done.step.shown, 100)}` {outcome}")
         self.done = done
 
 
@@ -71,13 +79,34 @@ class Runner:
         self.done: list[CommandResult] = []
 
     def run(self, script: Script, *, strict: bool = True) -> None:
-        """Run a script. If `strict` is true, raise CommandFailedError when a command fails."""
+        """Run a script. If `strict` is true, raise CommandFailedError at an unexpected result."""
         self.limit_events()
-        for step in script.steps:
+        for step in self.fill_roles(script):
             done = self.step(step)
             self.done.append(done)
-            if done.status and strict:
+            if strict and bool(done.status) != step.fails:
                 raise CommandFailedError(done)
+
+    def fill_roles(self, script: Script) -> list[ScriptCommand]:
+        """Return a script's commands with the etcd members that have each role at this moment."""
+
+        def find_member(role: re.Match[str]) -> str:
+            members = Members(self.cluster)
+            followers = [name for name in members.ids if name != members.leader]
+            names = {f"follower{number}": name for number, name in enumerate(followers, 1)}
+            names |= {"leader": members.leader, "follower": names.get("follower1", "")}
+            if not names.get(role[1]):
+                raise CommandFailedError(CommandResult(step, 1, "", f"etcd has no {role[1]}"))
+            return names[role[1]]
+
+        steps = []
+        for step in script.steps:
+            # In kubectl and ssh, `$leader` can be a variable of a pod's or a node's shell.
+            has_roles = step.word == "etcdctl" or step.word in scripts.VERBS
+            steps.append(
+                replace(step, rest=_ROLE.sub(find_member, step.rest)) if has_roles else step
+            )
+        return steps
 
     def limit_events(self) -> None:
         """Limit the cluster to `MAX_EVENTS` more events."""
@@ -99,6 +128,10 @@ class Runner:
                 return CommandResult(
                     step, *self.kubectl(self.substitute_commands(step.rest), stdin)
                 )
+            if step.word == "etcdctl":
+                stdin = f" <<< {shlex.quote(self._get_stdin(step))}" if step.stdin else ""
+                out, status = etcdctl_lines.run_line(self.cluster.history, step.shown + stdin)
+                return CommandResult(step, status, *(("", out) if status else (out, "")))
             if step.word == "helm":
                 args = shlex.split(self.substitute_commands(step.rest))
                 status, out = helm.run_helm(self.cluster, self.item, args)

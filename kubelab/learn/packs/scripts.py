@@ -1,10 +1,10 @@
 """The restricted script language of packs, which are not trusted.
 
 A script consists of `kubectl` lines in shell syntax, including quotes, line continuations,
-here-documents and `$(kubectl …)`. It can also use `helm`, `ssh NODE 'COMMAND'`, `skip 5m` and
-`settle` to advance time, `answer WORD`, and the fault commands in `VERBS`. Other shell syntax (`|`,
-`>`, `;`)
-is rejected, so that a script behaves the same when it is pasted into a real shell.
+here-documents and `$(kubectl …)`. It can also use `etcdctl`, `helm`, `ssh NODE 'COMMAND'`,
+`skip 5m` and `settle` to advance time, `answer WORD`, and the fault commands in `VERBS`. A command
+that follows `!` must fail. Other shell syntax (`|`, `>`, `;`) is rejected, so that a script behaves
+the same when it is pasted into a real shell.
 """
 
 from __future__ import annotations
@@ -12,6 +12,7 @@ from __future__ import annotations
 import difflib
 import re
 from collections.abc import Iterator
+from dataclasses import replace
 
 from kubelab.api.client.verbs import VERBS as VERBS
 from kubelab.api.client.verbs import parse_duration as parse_duration
@@ -20,7 +21,7 @@ from kubelab.learn.packs.source import PackError, Scalar
 
 # The commands that repair faults, which learners can also use.
 REPAIR_VERBS = ("start", "start_node", "heal", "free_disk", "free_pids")
-WORDS = ("kubectl", "skip", "settle", "answer", "cause", "ssh", "helm")
+WORDS = ("kubectl", "skip", "settle", "answer", "cause", "ssh", "helm", "etcdctl")
 MAX_COMMANDS = 500
 # The size of one command, not counting its here-document.
 MAX_COMMAND_LINES = 200
@@ -28,6 +29,8 @@ MAX_COMMAND_LENGTH = 20_000
 MAX_SUBSTITUTIONS = 50
 _BALANCED = re.compile(r"""(?:[^'"\\]|\\.|'[^']*'|"(?:[^"\\]|\\.)*")*""", re.S)
 _HEREDOC = re.compile(r"<<-?\s*(['\"]?)(\w+)\1")
+# The one pipe that a script may have, because a lease's ID cannot be known in advance.
+_NEW_LEASE = re.compile(r"--lease=\$\(etcdctl lease grant \d+ \| cut -d' ' -f2\)$")
 _SHELL = {
     "|": "pipes are not supported",
     ">": "scripts cannot write files",
@@ -84,8 +87,8 @@ def split_steps(text: str, file: str = "script") -> Iterator[ScriptCommand]:
                 )
             stdin, filled = "\n".join(lines[begin:at]) + "\n", not mark[1]
             line, at = f"{line[: mark.start()]}{line[mark.end() :]}".rstrip(), at + 1
-        word, _, rest = _strip_comment(line).partition(" ")
-        yield ScriptCommand(place(first), word, rest.strip(), stdin, filled)
+        word, _, rest = _strip_comment(line).removeprefix("! ").lstrip().partition(" ")
+        yield ScriptCommand(place(first), word, rest.strip(), stdin, filled, line.startswith("! "))
 
 
 def _is_continued(line: str) -> bool:
@@ -154,6 +157,10 @@ def validate_step(step: ScriptCommand) -> str:
     """Return the error in a command, or "" if it is valid."""
     if len(re.findall(r"\$\(\s*kubectl", step.rest + step.stdin)) > MAX_SUBSTITUTIONS:
         return f"a command is limited to {MAX_SUBSTITUTIONS} uses of `$(kubectl …)`"
+    if step.word == "etcdctl":
+        step = replace(step, rest=_NEW_LEASE.sub("", step.rest))
+        if "$(" in step.rest:
+            return "etcdctl accepts only `--lease=$(etcdctl lease grant 8 | cut -d' ' -f2)`, last"
     spans = find_substitutions(step.rest)
     for begin, end, _ in spans:
         inner = step.rest[begin + 2 : end - 1].strip()

@@ -1,0 +1,20 @@
+kind: Question
+title: What if a request is forbidden?
+ask: The user ann may only view, and she tries to delete web. Which component stops her?
+start:
+  do: |
+    kubectl create deployment web --image=nginx:1.27 --replicas=3
+    kubectl create rolebinding ann-views --clusterrole=view --user=ann
+    settle
+then: "! kubectl delete deployment web --as=ann"
+options:
+- say: None. The Deployment is deleted.
+  when: {kubectl: get deployment web, fails: not found}
+  because: RBAC denies whatever no role allows, and the role view has only get, list and watch.
+- say: The API server, before etcd is asked.
+  when: {result: 1, fails: Forbidden}
+  because: The API server authenticates and authorizes every request first. Nothing is stored, so no controller hears of it.
+- say: A controller, which restores web.
+  when: {result: 1, matches: deleted}
+  because: Controllers see only what is stored, and do not know who asked. Permissions are checked before that.
+try: Type `kubectl auth can-i --list --as=ann` to see what she may do.

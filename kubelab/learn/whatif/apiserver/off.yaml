@@ -1,0 +1,24 @@
+kind: Question
+title: What if it is switched off?
+ask: Clients are using web, and you stop the API server. What happens to their requests?
+start:
+  do: |
+    kubectl create deployment web --image=nginx:1.27 --replicas=3
+    kubectl expose deployment web --port=80
+    settle
+    load http://web/ 20
+    skip 3s
+then: |
+  stop apiserver-1
+  skip 1m
+options:
+- say: They succeed as before.
+  when: {curl: "http://web/", from: app=web}
+  because: Traffic never passes through the API server. The pods, the rules and CoreDNS's records are all in place.
+- say: They fail, because DNS stops working.
+  when: {curl: "http://web/", from: app=web, gives: unknown}
+  because: CoreDNS keeps answering from its own copy of the Services.
+- say: They fail, because the pods stop.
+  when: {curl: "http://web/", from: app=web, gives: refused}
+  because: A kubelet keeps its pods running while it cannot reach the API server.
+try: Type `kubectl get pods`. What can you no longer do?

@@ -1,0 +1,3 @@
+format: 2
+title: Controllers
+order: [delete-pod, broken-version, stopped, rolling-update, autoscale, lost-label]

@@ -1,0 +1,22 @@
+kind: Question
+title: What if a kubelet stops?
+ask: The kubelet on node-1 stops, but the machine stays on. What is true of its pod a minute later?
+start:
+  do: |
+    kubectl create deployment web --image=nginx:1.27 --replicas=3
+    kubectl expose deployment web --port=80
+    settle
+then: |
+  stop kubelet/node-1
+  skip 1m
+options:
+- say: It has stopped with the kubelet.
+  when: {ssh: node-1 "crictl ps", lacks: nginx}
+  because: The runtime runs the containers. The kubelet only tells it what to start and stop.
+- say: It runs, and still counts as Ready.
+  when: {kubectl: "get deployment web -o jsonpath={.status.readyReplicas}", says: "3"}
+  because: Without heartbeats, the control plane cannot tell this from a dead node, and marks its pods as not ready.
+- say: It runs, but counts as not ready.
+  when: {ssh: node-1 "crictl ps", matches: nginx}
+  because: The container never notices. The node's heartbeats stop, however, so the control plane gives up on its pods.
+try: Type `start kubelet/node-1`. What does the kubelet do with the old pod?

@@ -1,0 +1,3 @@
+format: 2
+title: Nodes
+order: [power-cut, crash, kube-proxy-stops, out-of-memory, liveness, kubelet-stops, runtime-stops]

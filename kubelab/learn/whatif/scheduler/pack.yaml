@@ -1,0 +1,3 @@
+format: 2
+title: Scheduler
+order: [too-big, taint, preemption, uneven, zones, drain, stopped]

@@ -1,0 +1,29 @@
+kind: Question
+title: What if an urgent pod arrives?
+ask: Every node is full, and a pod with top priority arrives. Of the running pods, backup has the lowest priority. What happens?
+view: scheduler
+subject: {pod: urgent}
+files: [urgent.yaml]
+start:
+  do: |
+    kubectl create priorityclass low --value=200
+    kubectl create priorityclass medium --value=400
+    kubectl create priorityclass high --value=600
+    kubectl create priorityclass urgent --value=1000
+    settle
+    kubectl apply -f full.yaml
+    settle
+then: |
+  kubectl apply -f urgent.yaml
+  skip 1m
+options:
+- say: It waits at the front of the queue.
+  when: {kubectl: "get pod urgent -o jsonpath={.status.phase}", says: Pending}
+  because: Priority does order the queue, but it also lets the scheduler remove less important pods.
+- say: backup is deleted to make room.
+  when: {kubectl: get pods -o name, matches: urgent, lacks: backup}
+  because: The scheduler preempts where it does the least harm. backup has no controller, so it does not come back.
+- say: It squeezes in beside backup.
+  when: {kubectl: get pods --field-selector=status.phase=Running -o name, count: 4}
+  because: Priority does not change the arithmetic. The requests on a node must still fit its capacity.
+try: Type `kubectl events --for pod/backup` to see what its owner would find.

@@ -8,6 +8,7 @@
     check("01.a", c)            compare your prediction with what happened
     check("01.1", c)            check your solution to an exercise
     challenge("cka/refused")    solve a task in the workbench
+    what_if("etcd/race")        predict what happens, and step through it
     incident(1)                 get a broken cluster to repair
     practice("cka/refused")     start a task from a practice pack
     report()                    show your progress and the topics to review
@@ -38,9 +39,11 @@ if TYPE_CHECKING:
     from kubelab.learn.session import check, hint, predict, recall
     from kubelab.learn.statements import card
     from kubelab.learn.student import set_seed
+    from kubelab.learn.whatif.menu import add_questions, what_if
     from kubelab.learn.work import restore_work, save_work
 
 __all__ = [
+    "add_questions",
     "card",
     "challenge",
     "check",
@@ -57,11 +60,13 @@ __all__ = [
     "save_work",
     "set_seed",
     "show_manifest",
+    "what_if",
 ]
 
 export_lazily(
     __name__,
     {
+        "add_questions": "whatif.menu",
         "card": "statements",
         "challenge": "challenge_widget",
         "check": "session",
@@ -78,6 +83,7 @@ export_lazily(
         "save_work": "work",
         "set_seed": "student",
         "show_manifest": "manifest_display",
+        "what_if": "whatif.menu",
     },
 )
 

@@ -197,10 +197,14 @@ class Stage:
 
     def find_true_options(self) -> str:
         """Return the letters of a question's options that turn out to be true."""
-        later = self.fork()
-        later.run(self.item.broken)
-        return "".join(
-            letter
-            for letter, option in self.item.lettered.items()
-            if checks.run_check(later.cluster, option.when, later, self.before) is None
-        )
+        return find_true_options(self.fork(), self.before)
+
+
+def find_true_options(runner: Runner, before: InitialState) -> str:
+    """Run a question's commands, and return the letters of the options that are then true."""
+    runner.run(runner.item.broken)
+    return "".join(
+        letter
+        for letter, option in runner.item.lettered.items()
+        if checks.run_check(runner.cluster, option.when, runner, before) is None
+    )

@@ -14,6 +14,7 @@ from kubelab.views.core import actions, by_chapter, images
 from kubelab.views.core.arguments import Misuse
 from kubelab.views.core.controls import messages
 from kubelab.views.core.controls.control import Control, join_command
+from kubelab.views.core.experiment import get_open_experiment
 from kubelab.views.core.kind import BY_CHAPTER, SWEEP
 
 if TYPE_CHECKING:
@@ -106,7 +107,7 @@ def _on_compare(live: LiveView, content: Content) -> None:
 
 
 def _on_guess(live: LiveView, content: Content) -> None:
-    live.view.guess(str(content.get("value", "")), int(content.get("sure", 1)))
+    live.view.owner.guess(str(content.get("value", "")), int(content.get("sure", 1)))
 
 
 def _on_use(live: LiveView, content: Content) -> None:
@@ -118,7 +119,7 @@ def _on_select(live: LiveView, content: Content) -> None:
     kind, name = str(content.get("kind", "")), str(content.get("name", ""))
     if kind == "outcome":
         live.show_result(live.view.descend(name))
-    elif kind == "tab" and live.root.describe_tabs():
+    elif kind in ("tab", "question") and live.root.describe_tabs():
         live.root.select(kind, name)
     else:
         live.view.select(kind, name)
@@ -142,13 +143,18 @@ def _on_action(live: LiveView, content: Content) -> None:
 
 def _on_leave(live: LiveView, content: Content) -> None:
     """Close the what-if or the preview that is displayed."""
-    if live.view is not live.root and live.view.outer is not None:
-        live.view.outer.show_inside(None)
+    view, outer = live.view, live.view.outer
+    if view is not live.root and outer is not None:
+        outer.show_inside(None)
+        if view.desk.experiment and view.cluster is not outer.cluster:
+            live.root.select("tab", "map")
 
 
 def _on_finish(live: LiveView, content: Content) -> None:
     """Go toward the end of the story. While a search is under way, the page asks again."""
     view, by = live.view, live.view.by
+    if get_open_experiment(view):
+        view.step()
     if by == SWEEP or view.game is not None:
         view.step()
         return

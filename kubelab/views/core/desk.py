@@ -18,6 +18,7 @@ from kubelab.sim.kernel import Event
 
 if TYPE_CHECKING:
     from kubelab.explain.chapter import Position
+    from kubelab.views.core.experiment import Experiment
     from kubelab.views.core.view import View
 
 _DESKS: weakref.WeakKeyDictionary[Any, Desk] = weakref.WeakKeyDictionary()
@@ -36,6 +37,7 @@ class Desk:
         # The length of the trace when the user moved into the past.
         self.size = 0
         self.selection: tuple[str, str] | None = None
+        self.experiment: Experiment | None = None
         # The event that all views use as the baseline for a comparison.
         self.since: int | None = None
         # The last chain of causes with its descriptions, most of which the next step shares.

@@ -21,6 +21,7 @@ from kubelab.views.core import by_chapter, search
 from kubelab.views.core.arguments import Misuse, require_integer
 from kubelab.views.core.cursor import Cursor, Stops
 from kubelab.views.core.desk import Desk, lock_of
+from kubelab.views.core.experiment import get_open_experiment
 from kubelab.views.core.kind import BY_CHAPTER, SWEEP, Kind
 from kubelab.views.core.landing import DecisionEffects
 from kubelab.views.core.quiz import CHOOSE, QuizSession
@@ -255,6 +256,9 @@ class Navigation:
             self.desk.size = len(self.cluster.trace)
 
     def _step(self) -> None:
+        if experiment := get_open_experiment(self):  # type: ignore[arg-type]
+            experiment.run(self)  # type: ignore[arg-type]
+            return
         game = self.game
         if game is not None and game.is_open():
             self.alert = CHOOSE

@@ -22,6 +22,7 @@ from kubelab.views.core.controls.control import Control, Refused, Value
 from kubelab.views.core.controls.journal import get_journal, get_terminal, run_command
 from kubelab.views.core.cursor import Cursor, get_time_ns
 from kubelab.views.core.desk import get_desk, lock_of
+from kubelab.views.core.experiment import add_experiment, get_open_experiment
 from kubelab.views.core.kind import (
     BY_CHAPTER,
     DETAIL_LEVELS,
@@ -325,6 +326,10 @@ class View(Navigation, Nesting, PublicApi):
 
     def guess(self, answer: str, sure: int = 1) -> View:
         """Submit the learner's answer to the current question. The next Step reveals the result."""
+        if experiment := get_open_experiment(self):
+            with lock_of(self.cluster):
+                experiment.run(self, answer)
+            return self
         if self.game is None:
             raise Misuse("this view asks no questions; create it with play=True")
         self.game.commit(answer, sure)
@@ -492,6 +497,7 @@ class View(Navigation, Nesting, PublicApi):
             picture.alt = words.alt
             top = header.build_header(self, frame, words)
             top |= dispatch.describe_controls(self, frame, picture)
+            add_experiment(top, self.owner)
             if self.origin is not None:
                 top |= {
                     "mode": "fork",

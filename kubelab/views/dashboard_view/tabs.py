@@ -54,6 +54,8 @@ def open_tab(cluster: ClusterLike, tab: str, cursor: Cursor) -> View:
         **dict.fromkeys(("node", "kubelet"), partial(_open_node, kind=kind, name=name)),
     }
     view = (openers.get(tab) or getattr(views, tab))(cluster)
+    if (experiment := view.desk.experiment) and experiment.tab == tab and not kind:
+        return view.change(**experiment.subject)
     narrowed = answers.choose_tab_view(cluster, tab, cursor)
     return view.change(**narrowed[1]) if narrowed else view
 

@@ -25,6 +25,7 @@ from kubelab.views.core.kind import BY_CHAPTER
 from kubelab.views.core.landing import are_alike
 from kubelab.views.core.picture import Picture
 from kubelab.views.core.view import View
+from kubelab.views.dashboard_view import questions
 from kubelab.views.dashboard_view.attention import list_problems
 from kubelab.views.dashboard_view.links import list_links
 from kubelab.views.dashboard_view.saving import build_save_form
@@ -56,29 +57,43 @@ def dashboard(
     """
     size = "decision" if by is None else by
     bench = Workbench(cluster, KIND, {}, by=size, play=play, projector=projector)
-    bench.steps_by_chapter = by is None and not play
+    bench.steps_by_chapter = bench.offers_start = by is None and not play
     return bench.select("tab", MAP)
 
 
 class Workbench(View):
     """A view of the map that displays one of its tabs."""
 
-    _internal = ("home", "steps_by_chapter", "tab")
+    _internal = ("home", "offers_start", "steps_by_chapter", "tab")
 
     tab = home = MAP
-    steps_by_chapter = False
+    steps_by_chapter = offers_start = False
     # The view of each tab that has been open, and the selection for which it was opened.
     _views: dict[str, tuple[View, object]] | None = None
 
     def select(self, kind: str, name: str) -> View:
+        if kind == "question":
+            self._ask(questions.open_question(name))
+            return self
         if kind != "tab":
             return super().select(kind, name)
         with lock_of(self.cluster):
             self._switch_to(require_one_of(MAP if name == "cluster" else name, list(TABS), "a tab"))
         return self
 
+    def _ask(self, question: View) -> None:
+        """Show a question's view as a fork is shown, inside the tab that it belongs to."""
+        assert question.desk.experiment is not None
+        self._get_tab_view().show_inside(None)
+        self.select("tab", question.desk.experiment.tab)
+        question.has_acted = True
+        self._get_tab_view().show_inside(question)
+
+    def _get_tab_view(self) -> View:
+        return self.inner if self.inner is not None and self.inner.is_tab else self
+
     def _switch_to(self, tab: str) -> None:
-        previous = self.inner if self.inner is not None and self.inner.is_tab else self
+        previous = self._get_tab_view()
         shown = self.innermost.owner
         if self._views and self.tab in NARROWING_TABS:
             # What was selected inside a tab is no reason to open that tab afresh.
@@ -104,7 +119,8 @@ class Workbench(View):
         if shown.cluster is not self.cluster and hasattr(shown.cluster, "kubectl"):
             # A what-if stays open in the other tabs.
             twin = open_tab(shown.cluster, tab, shown.cursor)
-            twin.origin = view
+            twin.origin, twin.has_acted = None if twin.desk.experiment else view, True
+            twin.beside(shown)
             view.show_inside(twin)
 
     def _get_view(self, tab: str, cursor: Cursor) -> View:
@@ -144,13 +160,24 @@ class Workbench(View):
             self.settle()
 
     def describe_tabs(self) -> dict[str, object]:
-        return {"kind": KIND.name, "tab": self.tab, "tabs": list_tabs(self.tab, self.home)}
+        return {
+            "kind": KIND.name,
+            "tab": self.tab,
+            "tabs": list_tabs(self.tab, self.home),
+            "questions": questions.list_groups(),
+            "starts": self._shows_start(self.innermost),
+        }
+
+    def _shows_start(self, shown: View) -> bool:
+        is_home = self.tab == MAP and shown.cluster is self.cluster
+        return self.offers_start and is_home and questions.is_untouched(shown)
 
     def list_shared_controls(self, shown: View) -> list[Control]:
         if not hasattr(shown.cluster, "kubectl"):
             return []
         add = replace(additions.build_add_menu(shown), place="header", style="plain")
         links = list_links(shown, self.tab, partial(self.select, "tab"))
+        links += [questions.DEPLOY_WEB] if self._shows_start(shown) else []
         return [add, *links, additions.WAIT, build_save_form(shown)]
 
 

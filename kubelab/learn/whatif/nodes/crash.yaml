@@ -10,7 +10,7 @@ start:
     settle
 then: |
   kill_container web web
-  skip 20s
+  skip 2s
 options:
 - say: The pod fails, and stays that way.
   when: {kubectl: "get pod web -o jsonpath={.status.phase}", says: Failed}

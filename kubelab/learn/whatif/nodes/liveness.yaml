@@ -8,7 +8,7 @@ start:
   apply: [probed.yaml]
 then: |
   kubectl exec web -- touch /tmp/stuck
-  skip 30s
+  skip 20s
 options:
 - say: It only keeps traffic away.
   when: {kubectl: "get pod web -o jsonpath={.status.containerStatuses[0].restartCount}", says: "0"}

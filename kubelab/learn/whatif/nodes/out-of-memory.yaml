@@ -7,7 +7,7 @@ files: [cache.yaml]
 start: {nodes: 2}
 then: |
   kubectl apply -f cache.yaml
-  skip 1m
+  skip 10s
 options:
 - say: It borrows the node's spare memory.
   when: {kubectl: get pod cache, matches: "Running +0 "}

@@ -15,7 +15,7 @@ start:
     settle
 then: |
   kubectl apply -f urgent.yaml
-  skip 1m
+  settle
 options:
 - say: It waits at the front of the queue.
   when: {kubectl: "get pod urgent -o jsonpath={.status.phase}", says: Pending}

@@ -8,7 +8,7 @@ start: {apply: [loaded.yaml]}
 then: |
   kubectl taint node node-2 dedicated=gpu:NoSchedule
   kubectl apply -f report.yaml
-  skip 10s
+  settle
 options:
 - say: To node-2 anyway.
   when: {kubectl: "get pod report -o jsonpath={.spec.nodeName}", says: node-2}

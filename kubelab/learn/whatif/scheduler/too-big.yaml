@@ -7,7 +7,7 @@ files: [big.yaml]
 start: {apply: [half-full.yaml]}
 then: |
   kubectl apply -f big.yaml
-  skip 10s
+  settle
 options:
 - say: It runs, split over two nodes.
   when: {kubectl: "get pod big -o jsonpath={.spec.nodeName}", matches: node.*node}

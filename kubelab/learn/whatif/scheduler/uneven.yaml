@@ -7,7 +7,7 @@ files: [report.yaml]
 start: {apply: [loaded.yaml]}
 then: |
   kubectl apply -f report.yaml
-  skip 10s
+  settle
 options:
 - say: node-1, to fill it up first.
   when: {kubectl: "get pod report -o jsonpath={.spec.nodeName}", says: node-1}

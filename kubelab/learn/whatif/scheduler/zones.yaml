@@ -11,7 +11,7 @@ start:
     settle
 then: |
   kubectl scale deployment store --replicas=4
-  skip 10s
+  settle
 options:
 - say: To zone a, which has more room.
   when: {kubectl: get pods --field-selector=spec.nodeName!=node-3 -o name, count: 3}

@@ -209,8 +209,7 @@ class Journal:
         if kind == "run":
             output, status = run_command(self.cluster, session, text or "")
             self.prompt, self.editor = "$ ", None
-            self.last_command, self.last_output = text or "", output
-            self._print(f"$ {text}\n{output}")
+            self.show_command(text or "", output)
             is_whole = True
         elif kind in KEYBOARD_INPUTS and session is not None:
             # A script would lose the indentation that all its lines share.
@@ -221,6 +220,11 @@ class Journal:
             raise ValueError(f"unknown kind of input {kind!r}")
         self.entries.append(Entry(kind, text, start, self.mark(), is_whole))
         return output, status
+
+    def show_command(self, command: str, output: str) -> None:
+        """Show a command that has run, and its output."""
+        self.last_command, self.last_output = command, output
+        self._print(f"$ {command}\n{output}")
 
     def observe(self, kind: str, text: str | None, start: Mark) -> None:
         """Record an input that a terminal widget has applied since `start`."""

@@ -35,6 +35,7 @@ export function watchKeys({ root, parts, open, send, toggle }, signal) {
         parts.tools.more.open = false;
         return;
       }
+      if (parts.questions.closeList()) return;
       const panel = ["help", "details"].find((name) => open[name]);
       if (panel) {
         toggle(panel);

@@ -4,17 +4,21 @@ import { chain, effects, passed, reasons } from "./causes.js";
 import { facts, placePanel, revealPanel } from "./details.js";
 import { button, make, put, table } from "./dom.js";
 import { help } from "./help.js";
+import { createExperiment, createQuestionMenu } from "./questions.js";
 import { fitHeadline, showSentence } from "./sentence.js";
 import { createTabs } from "./tabs.js";
 import { createTermTip, listTerms } from "./terms.js";
 
-export function buildSections({ root, parts, open, send, toggle }) {
+export function buildSections({ root, parts, open, send, toggle, redraw }) {
+  parts.questions = createQuestionMenu(root, send, redraw);
+  parts.experiment = createExperiment(send);
   parts.holder = make("div", { class: "kl-drawing", tabindex: "-1" }, parts.stage.svg);
   parts.tabs = createTabs(send);
   const { shared, more, commandLine } = parts.controls;
-  parts.header = make("div", { class: "kl-header", hidden: "" }, parts.tabs.box, shared);
+  parts.header = make("div", { class: "kl-header", hidden: "" });
+  parts.header.append(parts.tabs.box, parts.questions.opener, shared);
   parts.since = make("div", { class: "kl-since", role: "status", hidden: "" });
-  parts.tools.bar.append(parts.quiz.note);
+  parts.tools.bar.append(parts.quiz.note, parts.experiment.box);
   parts.tools.own.append(more);
   parts.sentence = make("div", { class: "kl-sentence", "aria-live": "polite", role: "status" });
   parts.alert = make("div", { class: "kl-alert", role: "alert" });
@@ -41,6 +45,7 @@ export function buildSections({ root, parts, open, send, toggle }) {
     parts.header,
     parts.tools.more,
     parts.headline,
+    parts.questions.box,
     parts.holder,
     parts.help,
     parts.tools.bar,
@@ -77,6 +82,7 @@ export function showSections({ root, parts, open, send, toggle, sizing }, head, 
   parts.controls.show(head);
   parts.quiz.show({ ...head, projector: large() }, open.revealed);
   parts.tabs.show(head);
+  parts.experiment.show(head);
   parts.header.hidden = !head.tabs;
   parts.since.hidden = !head.since;
   put(
@@ -91,7 +97,7 @@ export function showSections({ root, parts, open, send, toggle, sizing }, head, 
   parts.tools.show({ ...head, projector: large() });
   // A screen reader should not announce every tick of a countdown.
   parts.sentence.ariaBusy = head.between_steps ? "true" : null;
-  showSentence(parts.sentence, head);
+  showSentence(parts.sentence, parts.questions.show(head));
   if (parts.alert.textContent !== head.alert) parts.alert.textContent = head.alert;
   fitHeadline(parts.headline);
   parts.closer.hidden = !open.why && !open.table && parts.story.hidden;

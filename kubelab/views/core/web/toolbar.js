@@ -157,7 +157,8 @@ export function controls(send, toggle, playback) {
     ];
     place.textContent = [head.clock, ...states.filter(Boolean)].join(" · ");
     const isFork = head.mode === "fork";
-    const left = isFork ? "Leave the fork" : head.preview ? "Leave the preview" : "Close this view";
+    const close = head.experiment ? "Leave the question" : "Close this view";
+    const left = isFork ? "Leave the fork" : head.preview ? "Leave the preview" : close;
     Object.assign(leave, { hidden: !head.can_leave, textContent: left });
     now.hidden = head.mode !== "past" || head.is_recording;
     const steps = head.chapters?.note ?? "";

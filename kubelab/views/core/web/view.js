@@ -45,6 +45,7 @@ export function render({ model, el, signal }) {
     asked = ["select", "point"].includes(message.command) && !["", "tab"].includes(message.kind);
     if (asked) document.dispatchEvent(new CustomEvent("kl-select", { detail: root }));
     if (!["tick", "fit", "whole"].includes(message.command)) parts.controls.refusal.hide();
+    parts.questions.onCommand(message);
     connection.send(message);
   };
   const open = {
@@ -80,7 +81,7 @@ export function render({ model, el, signal }) {
   };
   const sizing = createSizing({ root, parts, send }, large);
   const { screen, fit } = sizing;
-  const view = { root, parts, open, send, toggle, sizing };
+  const view = { root, parts, open, send, toggle, sizing, redraw: () => words(shown.head) };
   parts.controls = createControls(view, parts.stage.svg, connection);
   buildSections(view);
   function words(head) {

@@ -1,0 +1,1 @@
+"""The What if… questions. Each folder is a pack, and `menu.py` lists them for the workbench."""

@@ -1,0 +1,170 @@
+"""The What if… menu, and the functions that open a question and add a pack.
+
+Every workbench imports this module for its first picture, so it repeats the questions' titles and
+reads no files. A test keeps the two in agreement.
+"""
+
+from __future__ import annotations
+
+import os
+from pathlib import Path
+from typing import TYPE_CHECKING, NamedTuple
+
+from kubelab.views.core.arguments import Misuse
+
+if TYPE_CHECKING:
+    from kubelab.learn.packs.items import Pack
+    from kubelab.views.core.view import View
+
+
+class Group(NamedTuple):
+    """A pack in the menu. `questions` has the title of each ID."""
+
+    title: str
+    color: str
+    questions: dict[str, str]
+
+
+GROUPS = {
+    "scheduler": Group(
+        "Scheduler",
+        "scheduler",
+        {
+            "scheduler/too-big": "What if a pod fits on no node?",
+            "scheduler/taint": "What if a node is tainted?",
+            "scheduler/preemption": "What if an urgent pod arrives?",
+            "scheduler/uneven": "What if some nodes are busier?",
+            "scheduler/zones": "What if I spread over zones?",
+            "scheduler/drain": "What if I drain a node?",
+            "scheduler/stopped": "What if it is switched off?",
+        },
+    ),
+    "etcd": Group(
+        "etcd",
+        "etcd",
+        {
+            "etcd/leader-dies": "What if the leader dies?",
+            "etcd/race": "What if two writers race?",
+            "etcd/no-quorum": "What if the quorum is lost?",
+            "etcd/isolated-leader": "What if the leader is cut off?",
+            "etcd/four-members": "What if it has four members?",
+            "etcd/history": "What if I overwrite a key?",
+            "etcd/lease": "What if a lease runs out?",
+        },
+    ),
+    "dns": Group(
+        "DNS and Services",
+        "dns",
+        {
+            "dns/other-namespace": "What if I use another namespace?",
+            "dns/coredns-down": "What if CoreDNS is down?",
+            "dns/not-ready": "What if a pod is not ready?",
+            "dns/outside-name": "What if I look up an outside name?",
+            "dns/headless": "What if a Service is headless?",
+            "dns/network-policy": "What if a policy limits egress?",
+        },
+    ),
+    "controllers": Group(
+        "Controllers",
+        "controllers",
+        {
+            "controllers/delete-pod": "What if I delete a pod?",
+            "controllers/broken-version": "What if a new version is broken?",
+            "controllers/stopped": "What if the controllers stop?",
+            "controllers/rolling-update": "What if I roll out a new version?",
+            "controllers/autoscale": "What if the traffic grows?",
+            "controllers/lost-label": "What if a pod loses its label?",
+        },
+    ),
+    "nodes": Group(
+        "Nodes",
+        "kubelet",
+        {
+            "nodes/power-cut": "What if a node loses power?",
+            "nodes/crash": "What if a container crashes?",
+            "nodes/kube-proxy-stops": "What if kube-proxy stops?",
+            "nodes/out-of-memory": "What if a pod exceeds its memory?",
+            "nodes/liveness": "What if a liveness probe fails?",
+            "nodes/kubelet-stops": "What if a kubelet stops?",
+            "nodes/runtime-stops": "What if the runtime stops?",
+        },
+    ),
+    "apiserver": Group(
+        "API server",
+        "api",
+        {
+            "apiserver/off": "What if it is switched off?",
+            "apiserver/forbidden": "What if a request is forbidden?",
+            "apiserver/quota": "What if a quota is used up?",
+            "apiserver/one-of-two": "What if one of two replicas dies?",
+            "apiserver/stored": "What if I create a Deployment?",
+        },
+    ),
+}
+_added: dict[str, tuple[Group, Pack]] = {}
+
+
+def list_groups() -> list[Group]:
+    """Return the groups of the menu, beginning with those that `add_questions` has added."""
+    return [*(group for group, _ in _added.values()), *GROUPS.values()]
+
+
+def add_questions(pack: str | os.PathLike[str]) -> None:
+    """Add the questions of a pack to the What if… menu of every workbench.
+
+    Args:
+        pack: The pack's name, folder, archive or URL.
+
+    Raises:
+        LookupError: There is no such pack.
+        ValueError: The pack is invalid, has no questions, or has the name of a built-in group.
+
+    Example:
+        >>> learn.add_questions("week3")  # doctest: +SKIP
+    """
+    from kubelab.learn.packs import items, packs
+
+    loaded = packs.load_pack(pack)
+    if loaded.name in GROUPS:
+        raise Misuse(f"the menu already has a group named {loaded.name!r}; rename your pack")
+    parsed = (packs.load_item(loaded, name) for name in loaded.order or loaded.files)
+    questions = {item.id: item.title for item in parsed if item.kind == items.QUESTION}
+    if not questions:
+        raise Misuse(f"the pack {loaded.name!r} has no item with `kind: Question`")
+    _added[loaded.name] = Group(loaded.title, "proxy", questions), loaded
+
+
+def what_if(question: str | os.PathLike[str], *, tabs: bool = True, seed: int = 0) -> View:
+    """Ask a question on a cluster of its own, and step through what happens.
+
+    Args:
+        question: An ID such as `scheduler/too-big`, or the path of a question's file.
+        tabs: Whether to open the whole workbench, instead of only the question's view.
+        seed: The seed of the cluster.
+
+    Returns:
+        The interactive view. Its `guess` method takes the letter of an option.
+
+    Raises:
+        LookupError: There is no such question.
+        ValueError: The question is invalid.
+
+    Example:
+        >>> view = learn.what_if("scheduler/too-big").guess("c")
+    """
+    from kubelab.learn.packs import packs
+    from kubelab.learn.whatif.experiment import open_question
+
+    group, _, name = os.fspath(question).partition("/")
+    if any(question in one.questions for one in list_groups()):
+        pack = (
+            _added[group][1] if group in _added else packs.read_pack(Path(__file__).parent / group)
+        )
+    elif group in GROUPS and not os.path.isdir(group):
+        known = ", ".join(GROUPS[group].questions)
+        raise packs.NotFoundError(f"there is no question {question!r}; expected one of: {known}")
+    else:
+        pack, name = packs.resolve_location(question)
+    if not name:
+        raise Misuse(f"{pack.name!r} is a whole pack; name one question, such as 'etcd/race'")
+    return open_question(packs.load_item(pack, name, seed), seed, tabs=tabs)

@@ -1,0 +1,48 @@
+"""What the views know about the What if… question for which a cluster was set up."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING, Any, Protocol
+
+if TYPE_CHECKING:
+    from kubelab.views.core.view import View
+
+
+class Experiment(Protocol):
+    """A question, whose story the view `tab` tells with the options in `subject`."""
+
+    tab: str
+    subject: dict[str, str]
+
+    def is_open(self, view: View) -> bool:
+        """Check whether the cluster still waits for the question's commands."""
+
+    def run(self, view: View, choice: str = "") -> None:
+        """Record the letter of the prediction, if any, and begin the story."""
+
+    def describe(self, view: View) -> dict[str, object]:
+        """Return the question while it is open, the verdict at the ending, and else nothing."""
+
+
+def get_open_experiment(view: View) -> Experiment | None:
+    experiment = view.desk.experiment
+    return experiment if experiment and experiment.is_open(view) else None
+
+
+def add_experiment(head: dict[str, Any], view: View) -> None:
+    """Add a question or its verdict to a header. A question replaces the headline."""
+    if view.desk.experiment is None:
+        return
+    state = head["experiment"] = view.desk.experiment.describe(view)
+    if "options" in state and not head["preview"]:
+        what, why = state["what"], state["why"]
+        head["sentence"] = {
+            "actor": "",
+            "who": "",
+            "what": what,
+            "why": why,
+            "text": f"{what} {why}",
+        }
+        head["headline"] = [[(what, "")], [(why, "")]]
+        if head["console"]:
+            head["console"]["preview"] = state["commands"]

@@ -1,0 +1,35 @@
+"""The workbench's What if… menu and start screen. The questions themselves are in `learn`."""
+
+from __future__ import annotations
+
+from kubelab.learn.whatif import menu
+from kubelab.views.core.arguments import require_one_of
+from kubelab.views.core.controls.additions import IMAGE
+from kubelab.views.core.controls.control import Control
+from kubelab.views.core.controls.journal import get_journal
+from kubelab.views.core.view import View
+
+DEPLOY_WEB = Control(
+    "deploy-web",
+    "Deploy a web app",
+    run=[
+        f"kubectl create deployment web --image={IMAGE} --replicas=3",
+        "kubectl expose deployment web --port=80",
+    ],
+)
+list_groups = menu.list_groups
+
+
+def is_untouched(view: View) -> bool:
+    """Check whether a view shows the present of a cluster in which nothing has been done yet."""
+    cluster = view.cluster
+    if cluster.history.followed or "scheduler" not in cluster.world.components:
+        return False
+    is_exploring = view.desk.experiment or view.desk.selection or not view.is_present
+    return not is_exploring and not get_journal(cluster).has_changes(0)
+
+
+def open_question(id: str) -> View:
+    """Open a question of the menu. A page cannot name any other file or URL."""
+    known = [one for group in list_groups() for one in group.questions]
+    return menu.what_if(require_one_of(id, known, "a question"), tabs=False)

@@ -20,7 +20,7 @@ class TaskJournal(Journal):
 
     def __init__(self, stage: Stage) -> None:
         super().__init__(stage.cluster)
-        self.stage = stage
+        self.stage, self.is_task = stage, True
         self.session = self._open_terminal()
         self._task_start = self.mark()
         self.install()

@@ -123,6 +123,7 @@ class Playground(worker.Page):
             journal.session.commands["skip"] = self._skip_time
             if self.session is not None:
                 restrict_to_learner(journal.session, PROBING_VERBS)
+                journal.is_task = True
             journal.install()
         self.journal = journal
 

@@ -22,11 +22,11 @@ list_groups = menu.list_groups
 
 def is_untouched(view: View) -> bool:
     """Check whether a view shows the present of a cluster in which nothing has been done yet."""
-    cluster = view.cluster
-    if cluster.history.followed or "scheduler" not in cluster.world.components:
+    cluster, journal = view.cluster, get_journal(view.cluster)
+    if journal.is_task or cluster.history.followed or "scheduler" not in cluster.world.components:
         return False
     is_exploring = view.desk.experiment or view.desk.selection or not view.is_present
-    return not is_exploring and not get_journal(cluster).has_changes(0)
+    return not is_exploring and not journal.has_changes(0)
 
 
 def open_question(id: str) -> View:

@@ -57,17 +57,17 @@ def dashboard(
     """
     size = "decision" if by is None else by
     bench = Workbench(cluster, KIND, {}, by=size, play=play, projector=projector)
-    bench.steps_by_chapter = bench.offers_start = by is None and not play
+    bench.steps_by_chapter = by is None and not play
     return bench.select("tab", MAP)
 
 
 class Workbench(View):
     """A view of the map that displays one of its tabs."""
 
-    _internal = ("home", "offers_start", "steps_by_chapter", "tab")
+    _internal = ("home", "steps_by_chapter", "tab")
 
     tab = home = MAP
-    steps_by_chapter = offers_start = False
+    steps_by_chapter = False
     # The view of each tab that has been open, and the selection for which it was opened.
     _views: dict[str, tuple[View, object]] | None = None
 
@@ -170,7 +170,7 @@ class Workbench(View):
 
     def _shows_start(self, shown: View) -> bool:
         is_home = self.tab == MAP and shown.cluster is self.cluster
-        return self.offers_start and is_home and questions.is_untouched(shown)
+        return self.steps_by_chapter and is_home and questions.is_untouched(shown)
 
     def list_shared_controls(self, shown: View) -> list[Control]:
         if not hasattr(shown.cluster, "kubectl"):

@@ -21,6 +21,8 @@ CLOSED_MENU = (
     "xpath=ancestor::details[not(@open)]/summary"
     " | ancestor::*[contains(@class, 'kl-entries')]/parent::*[@class='kl-dropdown']/button"
 )
+IS_BEHIND_START = """target =>
+  Boolean(target.closest("[data-questions=start] > :is(.kl-drawing, .kl-bar)"))"""
 IS_BEHIND_MENU = """target => Boolean(document.activeElement.closest(".kl-open-menu"))
   && !target.closest(".kl-open-menu")"""
 
@@ -52,6 +54,8 @@ class Bench:
 
     def _reveal(self, target):
         """Open the menus that hold a control, from the outermost one."""
+        if target.evaluate(IS_BEHIND_START):
+            self.press("Show the empty cluster")
         if target.evaluate(IS_BEHIND_MENU):
             self.page.keyboard.press("Escape")
         while (opener := target.locator(CLOSED_MENU).first).count():

@@ -107,6 +107,7 @@ class Journal:
         undo_refusal: Why the cluster cannot go back, if it cannot.
         has_command_line: Whether the user can type commands into a view.
         downloads: Whether Save sends the file to the browser instead of writing it.
+        is_task: Whether the cluster belongs to a task, whose workbench has no start screen.
     """
 
     def __init__(self, cluster: ClusterLike) -> None:
@@ -120,7 +121,7 @@ class Journal:
         self.on_change: Callable[[], object] = lambda: None
         self.undo_refusal = ""
         self.has_command_line = cluster.has_terminal
-        self.downloads = False
+        self.downloads = self.is_task = False
         self.screen = self.last_command = self.last_output = ""
         self.prompt, self.saved_as = "$ ", ""
         # The path and the text of the file that a typed command wants to edit.

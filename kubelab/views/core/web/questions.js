@@ -30,13 +30,20 @@ export function createQuestionMenu(root, send, redraw) {
   }
   function buildGroup([title, color, questions], count) {
     const ask = ([name, text]) =>
-      button(text.replace(/^What if /, ""), () => send({ command: "select", kind: "question", name }), {
-        "data-question": name,
-        "aria-label": text,
-      });
+      button(
+        text.replace(/^What if /, ""),
+        () => send({ command: "select", kind: "question", name }),
+        {
+          "data-question": name,
+          "aria-label": text,
+        },
+      );
     return make(
       "section",
-      { "aria-label": title, style: `--tint: var(--kl-tint-${color}); --deep: var(--kl-deep-${color})` },
+      {
+        "aria-label": title,
+        style: `--tint: var(--kl-tint-${color}); --deep: var(--kl-deep-${color})`,
+      },
       make("header", {}, make("b", { text: title }), make("span", { text: "What if…" })),
       ...Object.entries(questions).slice(0, count).map(ask),
     );
@@ -67,7 +74,8 @@ export function createQuestionMenu(root, send, redraw) {
     Object.assign(opener, { hidden: !head.questions, ariaExpanded: String(isListOpen) });
     root.dataset.questions = mode;
     const key = mode && JSON.stringify([mode, head.questions]);
-    if (key !== drawn) put(box, ...(mode ? (isListOpen ? buildList : buildStart)(head.questions) : []));
+    if (key !== drawn)
+      put(box, ...(mode ? (isListOpen ? buildList : buildStart)(head.questions) : []));
     drawn = key;
     return mode ? { ...head, headline: HEADLINES[mode].map((text) => [[text, ""]]) } : head;
   }
@@ -78,7 +86,12 @@ export function createQuestionMenu(root, send, redraw) {
     const opensMap = kind === "tab" && name === "map" && drawn;
     if (opensMap || ["step", "back", "finish"].includes(command)) isDismissed ||= Boolean(drawn);
   }
-  const closeList = () => isListOpen && (setListOpen(false), true);
+  // Returns false if the list is not open.
+  function closeList() {
+    const wasOpen = isListOpen;
+    if (wasOpen) setListOpen(false);
+    return wasOpen;
+  }
   return { box, opener, show, onCommand, closeList };
 }
 
@@ -92,20 +105,29 @@ export function createExperiment(send) {
   let drawn = "";
   const guess = (value) => () => send({ command: "guess", value });
   const buildOptions = ({ options }) => [
-    ...Object.entries(options).map(([letter, text]) => button(text, guess(letter), { class: "kl-option" })),
+    ...Object.entries(options).map(([letter, text]) =>
+      button(text, guess(letter), { class: "kl-option" }),
+    ),
     link("Skip", guess("")),
   ];
   function buildVerdict({ answer, choice, because, suggestion }) {
     const lead = choice === answer ? "✓ You were right: " : "The answer: ";
     const title = make("b", { text: lead + answer, "data-right": String(choice === answer) });
     const reason = choice && choice !== answer ? [`You chose “${choice}” `] : [];
-    const next = suggestion ? [make("p", {}, make("b", { text: "Now try: " }), ...withCode(suggestion))] : [];
+    const next = suggestion
+      ? [make("p", {}, make("b", { text: "Now try: " }), ...withCode(suggestion))]
+      : [];
     const hide = () => {
       put(box);
       box.hidden = true;
     };
     return [
-      make("div", { role: "status" }, make("p", {}, title, " ", ...reason, ...withCode(because)), ...next),
+      make(
+        "div",
+        { role: "status" },
+        make("p", {}, title, " ", ...reason, ...withCode(because)),
+        ...next,
+      ),
       button("×", hide, { "aria-label": "Hide the verdict", title: "Show the track" }),
     ];
   }

@@ -184,6 +184,9 @@ class StandIn:
             revision = done[-1] if done else 1
         return Moment(self.writes, revision)
 
+    def moment(self) -> Moment:
+        return self.at(event=len(self.trace))
+
     def tell(self, event: Event) -> str:
         """Describe an event in a sentence."""
         return f"{event.target} handles {event.verb} of {event.actor}."

@@ -7,8 +7,8 @@ import pytest
 from kubelab import Cluster, views
 from kubelab.sim.links import get_role
 from kubelab.tools.kubectl.errors import KubectlError
-from kubelab.views.architecture_view.layout import MAP_HEIGHT
 from kubelab.views.architecture_view.steps import is_write
+from kubelab.views.core.picture import HEIGHT
 from tests.views import worlds
 from tests.views.truth import Audit, find_problems, frames
 from tests.views.worlds import random_world, seeds
@@ -78,9 +78,9 @@ def test_a_pod_travels_through_the_whole_map():
         [("you", "apiserver-1"), ("apiserver-1", "etcd-1")],
         [("etcd-1", "apiserver-1"), ("apiserver-1", "scheduler")],
         [("scheduler", "apiserver-1"), ("apiserver-1", "etcd-1")],
-        [("etcd-1", "apiserver-1"), ("apiserver-1", f"kubelet/{node}")],
+        [("etcd-1", "apiserver-1"), ("apiserver-1", f"node/{node}")],
         [(f"kubelet/{node}", f"runtime/{node}")],
-        [(f"kubelet/{node}", "apiserver-1"), ("apiserver-1", "etcd-1")],
+        [(f"node/{node}", "apiserver-1"), ("apiserver-1", "etcd-1")],
     ):
         assert expected in seen
     places = {
@@ -146,7 +146,7 @@ def test_requests_flow_and_failed_ones_are_marked():
         return [p.state for p in views.architecture(cluster).picture().pieces if p.kind == "flow"]
 
     cluster.curl("default/client", "http://web/")
-    assert flows() == ["ready"]
+    assert flows() == ["ready", "ready"]
     cluster.kubectl("scale deployment web --replicas=0")
     cluster.run(10)
     assert flows() == []
@@ -161,7 +161,7 @@ def test_every_pod_is_visible_at_any_size(nodes):
     cluster.settle()
     view = views.architecture(cluster)
     picture = view.picture()
-    assert picture.height == MAP_HEIGHT
+    assert picture.height == HEIGHT
     assert list(find_problems(cluster, picture, view.cursor.event)) == []
     dots = sum(piece.body.count("h.01") for piece in picture.pieces)
     heptagons = sum(piece.key.startswith("pod/") for piece in picture.pieces)
@@ -191,7 +191,8 @@ def test_a_dead_node_shows_what_the_api_server_believes():
     for seconds, reported, unready in ((10, "Ready", 0), (60, "NotReady", 1)):
         c.run(seconds)
         view = views.architecture(c.fork())
-        assert f">off, API says {reported}<" in view.picture().piece("node/node-2").body
+        words = "off, API says Ready" if reported == "Ready" else "off · NotReady"
+        assert f">{words}<" in view.picture().piece("node/node-2").body
         pods = [
             row["status"] for row in view.frame["objects"] if row["name"].startswith("default/web")
         ]
@@ -211,9 +212,9 @@ def test_objects_that_do_not_fit_are_counted():
     view = views.architecture(c)
     assert view.frame["hidden"]["text"] == "and 35 more objects"
     picture = view.select("Deployment", "default/web").picture()
-    assert sum(piece.key.startswith("object/Pod/") for piece in picture.pieces) == 30
-    assert any("and 4 more Pods" in piece.body for piece in picture.pieces)
-    assert "30 more rows" in picture.piece("objects").body
+    assert sum(piece.key.startswith("pod/default/") for piece in picture.pieces) == 34
+    assert ">web: wants 34, has 34<" in picture.piece("workload").body
+    assert "and 4 more Pods" in [row["title"] for row in view.frame["objects"]]
     assert not list(find_problems(c, picture, view.cursor.event))
 
 
@@ -227,10 +228,11 @@ def test_a_large_application_is_named_and_everything_can_be_selected():
     view = views.architecture(c)
     pieces = {(piece.kind, piece.name): piece for piece in view.picture().pieces}
     for name in names:
-        assert ("Deployment", f"default/{name}") in pieces
+        view.use(f"objects-Deployment-default/{name}")
+        assert view.picture().piece("workload").name == f"default/{name}"
         (pod,) = view.select("Service", f"default/{name}").frame["selected_pods"]
-        assert not view.picture().piece(f"object/Service/default/{name}").passing
-        assert f">{name}<" in pieces["Pod", pod].body
+        assert f">Service {name}<" in view.picture().piece(f"service/default/{name}").body
+        assert pod.partition("/")[2] in pieces["Pod", pod].label
     assert len({row["tone"] for row in view.frame["objects"] if row["title"] in names}) == 12
 
     start = len(c.trace)
@@ -239,8 +241,10 @@ def test_a_large_application_is_named_and_everything_can_be_selected():
     for cursor in frames(view, start):
         event = c.trace[cursor.focus - 1]
         if is_write(event):
-            (row,) = (p for p in view.picture().pieces if p.ring and p.key.startswith("object/"))
-            assert event.detail["key"].endswith(row.name) and not row.passing
+            (row,) = (one for one in view.frame["objects"] if one["highlighted"])
+            assert event.detail["key"].endswith(row["name"])
+            kind = row["kind"].replace("Pod", "pod")
+            assert f" 1 {kind}<" in view.picture().piece("etcd-1").body
 
 
 def test_a_workload_keeps_its_color_in_every_view(tmp_path):
@@ -259,16 +263,16 @@ def test_a_workload_keeps_its_color_in_every_view(tmp_path):
             assert pods and all("var(--kl-amber)" in pod.body for pod in pods), show
 
 
-def test_kubeadm_components_are_drawn_once_and_stop_with_their_manifests():
+def test_kubeadm_components_have_static_pods_and_stop_with_their_manifests():
     c = Cluster(nodes=1, control_plane="kubeadm")
     c.settle()
     picture = views.architecture(c).picture()
     pod, box = (
         picture.piece("pod/kube-system/kube-scheduler-control-plane"),
-        picture.piece("scheduler"),
+        picture.piece("node/control-plane"),
     )
-    assert pod.x < box.x < pod.x + pod.w and box.y < pod.y < box.y + box.h
-    assert "4 static pods" in picture.piece("static/control-plane").body
+    assert box.x < pod.x < box.x + box.w and box.y < pod.y < box.y + box.h
+    assert "4 static pods" in picture.piece("system/control-plane").body
     healthy = len(c.trace)
     c.shell("control-plane", "mv /etc/kubernetes/manifests/kube-scheduler.yaml /tmp/")
     c.shell("node-1", "systemctl stop kubelet")
@@ -276,3 +280,63 @@ def test_kubeadm_components_are_drawn_once_and_stop_with_their_manifests():
     view = views.architecture(c)
     assert view.frame["stopped"] == ["kubelet/node-1", "scheduler"]
     assert view.jump(healthy).frame["stopped"] == []
+
+
+def build_shop():
+    c = Cluster(nodes=3)
+    c.kubectl("create deployment web --image=nginx --replicas=3")
+    c.kubectl("expose deployment web --port=80")
+    c.settle()
+    return c
+
+
+def test_a_chapter_lights_its_actor_and_new_pods_wait_beside_the_scheduler():
+    c = build_shop()
+    c.kubectl("scale deployment web --replicas=8")
+    view = views.architecture(c, by="chapter").replay().step(2)
+    picture = view.picture()
+    assert ">ReplicaSet controller<" in picture.piece("controller-manager").body
+    assert ">web: wants 8, has 3 → 8<" in picture.piece("workload").body
+    labels = [piece.label for piece in picture.pieces if piece.kind == "message"]
+    assert labels == ["1 watch", "2 create pod", "3 store"]
+    card, waiting = picture.piece("scheduler"), [p for p in picture.pieces if p.state == "waiting"]
+    assert len(waiting) == 5
+    assert all(card.x < pod.x < card.x + card.w and pod.y < card.h for pod in waiting)
+    assert not list(find_problems(c, picture, view.cursor.event))
+    bound = view.step().picture()
+    assert all(pod.glides and bound.piece(pod.key).y > 100 for pod in waiting)
+
+
+def test_failing_requests_are_marked_where_they_fail():
+    c = build_shop()
+    c.load.start("http://web/", rps=20)
+    c.run(3)
+
+    def find_failures(cluster):
+        view = views.architecture(cluster, by="chapter")
+        assert not list(find_problems(cluster, view.picture(), view.cursor.event))
+        return {piece.key for piece in view.picture().pieces if piece.state == "failed"}
+
+    assert find_failures(c) == set()
+    dead, nameless = c.fork(), c.fork()
+    victim = next(pod for pod in c.list("Pod") if pod["metadata"]["name"].startswith("web"))
+    dead.faults.stop_node(victim["spec"]["nodeName"])
+    dead.run(15)
+    assert find_failures(dead) == {"clients", f"flow/default/{victim['metadata']['name']}"}
+    nameless.kubectl("-n kube-system scale deployment coredns --replicas=0")
+    nameless.run(60)
+    assert find_failures(nameless) == {"clients", "flow/clients"}
+    assert "no name resolves" in views.architecture(nameless).picture().svg()
+
+
+def test_pods_name_their_namespace_if_several_are_in_use():
+    c = Cluster(nodes=1, dns=False)
+    c.kubectl("run client --image=nginx")
+    c.settle()
+    assert ">default/client<" not in views.architecture(c).picture().svg()
+    c.kubectl("create namespace shop")
+    c.settle()
+    c.kubectl("run client --image=nginx -n shop")
+    c.settle()
+    svg = views.architecture(c).picture().svg()
+    assert ">default/client<" in svg and ">shop/client<" in svg

@@ -112,7 +112,7 @@ def test_the_scheduler_does_not_hold_a_pod_that_names_another_one():
     c.kubectl("""run lost --image=nginx --overrides='{"spec": {"schedulerName": "mine"}}'""")
     c.kubectl("run late --image=nginx")
     c.run(5)
-    assert "no pod for this scheduler" in views.architecture(c).picture().svg()
+    assert ">0 in its queue<" in views.architecture(c).picture().svg()
     assert "no scheduler can take it" in repr(views.scheduler(c, "late"))
 
 
@@ -162,7 +162,7 @@ def test_the_cluster_view_shows_an_orphaned_replica_set():
     c = build_web(1)
     c.kubectl("delete deployment web --cascade=orphan")
     c.run(10)
-    assert "ReplicaSet" in [row["kind"] for row in views.cluster(c).frame["records"]]
+    assert views.cluster(c).picture().piece("workload").kind == "ReplicaSet"
 
 
 def test_a_replica_set_grows_before_its_pods_are_created():
@@ -182,7 +182,8 @@ def test_a_refused_eviction_creates_no_pod():
     with pytest.raises(Exception, match="disruption budget"):
         c.kubectl("drain node-1 --timeout=1s")
     view = views.cluster(c)
-    assert {view.frame["refused"] for _ in frames(view)} == {"", "create eviction"}
+    refused = [hop["label"] for _ in frames(view) for hop in view.frame["hops"] if hop["failed"]]
+    assert set(refused) == {"evict"}
 
 
 def test_a_job_at_its_deadline_says_why_its_pod_and_then_the_job_are_deleted():
@@ -269,6 +270,6 @@ def test_the_cluster_view_shows_every_replica_of_the_scheduler():
         picture = view.state()["picture"]
         assert not list(find_problems(c, picture, cursor.event))
         drawn |= {piece.key for piece in picture.pieces}
-    assert {"actor/scheduler", "actor/scheduler-2"} <= drawn
+    assert {"scheduler", "scheduler-2"} <= drawn
     c.faults.stop("scheduler-2")
-    assert "Stopped: Scheduler 1 and Scheduler 2." in repr(views.cluster(c))
+    assert "Stopped: scheduler and scheduler-2." in repr(views.cluster(c))

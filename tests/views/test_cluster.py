@@ -7,7 +7,8 @@ import pytest
 from kubelab import Cluster, views
 from kubelab.api.podstatus import PodSummary
 from kubelab.sim.tree import VIEW_CACHE_LIMIT
-from kubelab.views.cluster_view.frame import get_pod_state
+from kubelab.views.architecture_view.pod_rows import get_pod_state
+from kubelab.views.core.picture import HEIGHT
 from tests.views.browser import cast
 from tests.views.stand_in import StandIn, node, pod, story
 
@@ -37,40 +38,39 @@ def test_stopped_parts_follow_from_the_faults_up_to_the_moment() -> None:
     cluster.settle()
     view = views.cluster(cluster)
     assert {p.name: p.state for p in view.picture().pieces}["scheduler"] == "stopped"
-    assert "Stopped: Scheduler." in view.state()["words"].alt
+    assert "Stopped: scheduler." in view.state()["words"].alt
     view.back()
-    assert {p.name: p.state for p in view.picture().pieces}["scheduler"] == "ready"
+    assert {p.name: p.state for p in view.picture().pieces}["scheduler"] == "running"
 
 
 @pytest.mark.parametrize("nodes", [0, 1, 3, 4, 5, 60, 1000])
 @pytest.mark.parametrize("width", [360, 900, 1240])
 def test_any_number_of_nodes_is_drawn(nodes: int, width: int) -> None:
-    """Up to four nodes are drawn in full. Larger clusters show a mosaic and three full nodes."""
+    """Up to eight nodes are drawn in full. Larger clusters show tiles and one full node."""
     cluster = story(nodes=nodes)
     cluster.settle()
     view = views.cluster(cluster)
     view.width = width
     picture = view.picture()
-    drawn = [p.name for p in picture.pieces if p.kind == "Node" and p.key.startswith("no/")]
-    assert len(drawn) == (nodes if nodes <= 4 else 3)
-    assert len(picture.pieces) <= 60
-    assert width < 860 or picture.height <= 560
+    drawn = [p.name for p in picture.pieces if p.kind == "Node" and p.key.startswith("node/")]
+    assert len(drawn) == (nodes if nodes <= 8 else 1)
+    assert len(picture.pieces) <= 30 + min(nodes * 6, 60)
+    assert width < 860 or picture.height == HEIGHT
 
 
 def test_a_click_on_a_cell_means_its_node() -> None:
-    """Every node in a mosaic can be clicked, and clicking outside the cells selects nothing."""
-    cluster = story(nodes=300)
+    """Every node of a very large cluster can be clicked."""
+    cluster = story(nodes=130)
     cluster.settle()
     view = views.cluster(cluster)
     data, picture = view.frame, view.picture()
-    piece = picture.piece("mosaic")
+    piece = picture.piece("zone/")
     found = {
-        view.kind.at(data, picture, "mosaic", x, y)[1]
-        for x in range(0, int(piece.w), 2)
-        for y in range(20, int(piece.h), 2)
+        view.kind.at(data, picture, "zone/", x, y)[1]
+        for x in range(0, int(piece.w), 20)
+        for y in range(28, int(piece.h), 14)
     }
-    assert found - {""} == {node["name"] for node in data["nodes"]}
-    assert view.kind.at(data, picture, "mosaic", 5, 2) == ("", "")
+    assert found == {node["name"] for node in data["nodes"]}
 
 
 def test_states_are_told_in_words_of_kubectl() -> None:
@@ -104,9 +104,8 @@ def test_the_pod_that_is_worked_on_is_shown() -> None:
     pulls = next(event.id for event in cluster.trace if event.verb == "pull_image")
     view.scrub(pulls)
     data = view.frame
-    assert data["doing"] == {"default/web": "pulls nginx:latest"}
-    assert [row["name"] for row in data["records"]] == ["default/web"]
-    assert "pulls nginx:latest" in view.picture().svg()
+    assert data["subjects"] == ["default/web"]
+    assert ">PullImage<" in view.picture().svg()
 
 
 @pytest.mark.parametrize("width", [390, 860, 1176])
@@ -122,9 +121,9 @@ def test_a_node_before_the_mosaic_holds_its_pods(width: int) -> None:
     view = views.cluster(cluster, by="message").now()
     view.width = width
     picture = view.picture()
-    card = picture.piece("no/node-0")
-    named = [piece for piece in picture.pieces if piece.key.startswith(("po/", "more/node-0"))]
-    assert card is not None and len(named) == 6
+    card = picture.piece("node/node-0")
+    named = [piece for piece in picture.pieces if piece.key.startswith("pod/")]
+    assert card is not None and len(named) == 9
     assert all(piece.y + piece.h <= card.y + card.h for piece in named)
 
 
@@ -145,41 +144,14 @@ def test_a_picture_of_more_pods_than_are_usually_remembered(monkeypatch) -> None
     assert not tallied
 
 
-def test_the_pod_of_a_step_is_drawn_on_a_full_node() -> None:
-    """The pod that the kubelet is working on is shown even if the node's card is full."""
-    cluster = Cluster(nodes=1, dns=False)
-    cluster.apply(cast.deployment("app", 8))
-    cluster.settle()
-    cluster.kubectl("run web --image=redis")
-    cluster.settle()
-    view, drawn = views.cluster(cluster), []
-    for _ in range(6):
-        view.back()
-        if "default/web" in view.frame["doing"]:
-            drawn.append(any(one.key == "po/default/web" for one in view.picture().pieces))
-    assert len(drawn) > 1 and all(drawn)
-
-
 @pytest.mark.parametrize("wrong", ["--image=ngnix:1.99", "--image=busybox -- false"])
 def test_a_failing_pod_is_drawn_on_a_full_node(wrong: str) -> None:
-    """A failing pod is shown individually, even if the current step does not involve it."""
+    """Every pod is drawn, and a failing one is marked even if the step does not involve it."""
     cluster = Cluster(nodes=1, dns=False)
     cluster.apply(cast.deployment("app", 8))
     cluster.kubectl(f"run web {wrong}")
     cluster.run(100)
     cluster.kubectl("create configmap elsewhere")
-    drawn = [one.key for one in views.cluster(cluster).picture().pieces]
-    assert "more/node-1" in drawn and "po/default/web" in drawn
-
-
-def test_a_changed_pod_is_drawn_among_failing_ones() -> None:
-    """The pod that a step changed is shown even if failing pods fill the node's card."""
-    cluster = Cluster(nodes=1, dns=False)
-    cluster.kubectl("create deployment app --image=ngnix:1.99 --replicas=8")
-    cluster.run(100)
-    cluster.kubectl("run web --image=redis")
-    cluster.run_until("pod/web condition=Ready")
-    view = views.cluster(cluster)
-    view.scrub(view.stops.ids[-1])
-    assert "default/web" not in view.frame["doing"]
-    assert "po/default/web" in [one.key for one in view.picture().pieces]
+    pods = [one for one in views.cluster(cluster).picture().pieces if one.kind == "Pod"]
+    assert len(pods) == 9
+    assert [one.name for one in pods if "deep-alarm" in one.body] == ["default/web"]

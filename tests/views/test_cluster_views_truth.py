@@ -72,9 +72,10 @@ def test_a_rejected_update_comes_from_its_sender():
     with pytest.raises(KubectlError):
         cluster.kubectl("""patch deployment web -p '{"spec":{"replicas":-1}}'""")
     picture = views.cluster(cluster).picture()
-    assert [piece.ends for piece in picture.pieces if piece.ends] == [("actor/you", "api")]
-    assert picture.piece("actor/etcd-1") is None
-    assert "spec.replicas" in picture.piece("rejection").body
+    assert [piece.ends for piece in picture.pieces if piece.ends] == [("you", "apiserver-1")]
+    view = views.cluster(cluster)
+    assert view.frame["stages"]["apiserver-1"]["validation"] == "failed"
+    assert "spec.replicas" in view.told
 
 
 def test_controllers_are_labeled_as_controllers_and_taints_are_shown():
@@ -84,9 +85,10 @@ def test_controllers_are_labeled_as_controllers_and_taints_are_shown():
     cluster.apply(deployment("web"))
     cluster.settle()
     view = views.cluster(cluster)
-    picture = view.scrub(view.stops.ids[-1]).picture()
-    assert ">ReplicaSet controller<" in picture.piece("actor/controller/replicaset").body
-    assert "taint: gpu" in picture.piece("no/node-1").body
+    pictures = [view.picture() for _ in frames(view, len(cluster.trace) - 600)]
+    cards = [picture.piece("controller-manager").body for picture in pictures]
+    assert any(">ReplicaSet controller<" in card for card in cards)
+    assert "taint gpu" in pictures[-1].piece("node/node-1").body
 
 
 def test_the_dashboard_explains_restarts_with_the_liveness_probe():

@@ -43,7 +43,7 @@ def test_all_views_mark_what_differs_from_a_moment(built: Any) -> None:
     )
     (fresh,), (lost,) = new - old, old - new
     head = whole.state()["head"]
-    assert f"po/default/{fresh}" in head["differs"]
+    assert f"pod/default/{fresh}" in head["differs"]
     assert lost in head["since"]
     rows = {row["key"].rpartition("/")[2]: row["what"] for row in store.frame["since"]["rows"]}
     assert (rows[fresh], rows[lost]) == ("created", "deleted")

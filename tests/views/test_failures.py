@@ -102,8 +102,9 @@ def test_the_side_without_a_quorum_is_marked_and_raft_draws_any_event():
         name for name in ("etcd-1", "etcd-2", "etcd-3") if not c.world.components[name].raft.leader
     ]
     assert view.frame["no_quorum"] == leaderless == ["etcd-1"]
-    marks = {key for key in view.picture().keys if key.startswith(("cut/", "divide/"))}
-    assert marks == {"cut/etcd-1", "cut/apiserver-1", "divide/etcd-2", "divide/apiserver-2"}
+    marks = {piece.key for piece in view.picture().pieces if piece.state == "cut off"}
+    assert marks == {"etcd-1", "apiserver-1"}
+    assert ">etcd-1 is cut off<" in view.picture().svg()
     start = len(c.trace)
     c.faults.heal()
     c.kubectl("scale deployment shop --replicas=2")

@@ -268,7 +268,7 @@ def test_a_stopped_coredns_is_neither_running_nor_a_usable_endpoint():
     pods = [pod for node in views.cluster(c).frame["nodes"] for pod in node["pods"]]
     assert {pod["word"] for pod in pods if "coredns" in pod["name"]} == {"stopped"}
     write = find_last(c, lambda one: one.verb == "txn" and "endpointslices" in str(one.detail))
-    assert "none ready" in views.architecture(c).jump(write.id).state()["picture"].svg()
+    assert "has no ready pod" in views.architecture(c).jump(write.id).state()["picture"].svg()
 
 
 def test_the_timeline_gives_the_age_of_an_old_decision():
@@ -314,7 +314,7 @@ def test_earlier_writes_are_not_drawn_as_effects_of_a_fault():
     c.run(10)
     c.faults.stop("scheduler")
     event = find_last(c, lambda one: one.target == "faults")
-    assert not views.cluster(c).jump(event.id).frame["sent"]
+    assert not views.cluster(c).jump(event.id).frame["hops"]
 
 
 def test_a_rejection_says_that_the_listed_endpoints_are_not_ready():
@@ -491,11 +491,11 @@ def test_a_watcher_whose_pod_has_ended_is_not_merely_behind():
     assert any(row["stopped"] for row in rows if row["label"].startswith("CoreDNS"))
 
 
-@pytest.mark.parametrize(("kind", "state"), [("ha", "ready"), ("default", "stopped")])
-def test_controllers_are_not_drawn_as_stopped_after_a_failover(kind, state):
+@pytest.mark.parametrize(("kind", "is_red"), [("ha", False), ("default", True)])
+def test_controllers_are_not_drawn_as_stopped_after_a_failover(kind, is_red):
     picture = views.cluster(break_cluster("stop controller-manager", 20, kind)).state()["picture"]
-    chips = [one for one in picture.pieces if one.key.startswith("actor/controller/")]
-    assert {one.state for one in chips} == {state}
+    card = picture.piece("group/controller-manager") or picture.piece("controller-manager")
+    assert ("deep-alarm" in card.body) == is_red
 
 
 def test_a_stopped_api_server_is_not_said_to_be_notifying():

@@ -158,7 +158,7 @@ def test_a_count_over_several_workloads_is_a_total():
     assert "adds a total of 2 ready endpoints" in titles
 
 
-def test_the_cluster_view_counts_a_pending_pod_that_has_no_card():
+def test_the_cluster_view_draws_a_pending_pod_in_every_step():
     c = build_node()
     c.kubectl("create deployment web --image=nginx --replicas=0")
     c.kubectl("cordon node-1")
@@ -168,6 +168,4 @@ def test_the_cluster_view_counts_a_pending_pod_that_has_no_card():
     c.run(1)
     view = views.cluster(c).replay()
     for _ in range(8):
-        frame = view.step().frame
-        cards = [f"{row['kind']} {row['name']}" for row in frame["records"]]
-        assert "Pod default/late" in cards + (frame["others"] or {"names": []})["names"]
+        assert view.step().picture().piece("pod/default/late").state == "waiting"

@@ -260,7 +260,7 @@ def test_the_job_controller_is_the_one_that_fails_a_job():
     cluster = start(nodes=1)
     run_job(cluster, 2, backoffLimit=1)
     view = step_to(views.cluster(cluster, by="chapter"), "render as Failed (BackoffLimitExceeded)")
-    assert view.frame["acts"] == "controller/job"
+    assert ">Job controller<" in view.picture().piece("controller-manager").body
 
 
 def test_a_deletion_that_only_sets_a_timestamp_is_not_called_an_update():
@@ -275,15 +275,6 @@ def test_the_retry_delay_of_a_pull_is_the_whole_back_off():
     cluster.kubectl("run web --image=nginx:bad-tag")
     cluster.run(100)
     assert views.kubelet(cluster, "web").frame["waits"].endswith("retry delay 80 s")
-
-
-def test_the_text_of_a_step_says_when_it_holds_back_other_changes():
-    cluster = start(nodes=3)
-    deploy(cluster, "web", 5, {})
-    cluster.settle()
-    cluster.kubectl("drain node-2 --ignore-daemonsets")
-    view = step_to(views.cluster(cluster, by="outcome"), "Other changes made meanwhile")
-    assert any(view.frame["read_at"])
 
 
 def test_the_pod_that_is_being_filtered_does_not_wait_for_its_turn():

@@ -91,7 +91,7 @@ def test_a_view_without_a_load_offers_to_start_one_and_steps_through_time(quiet)
 
 def test_traffic_flows_on_the_architecture_map(spike):
     c = spike.fork()
-    flows = pieces(views.architecture(c), "flow/")
+    flows = pieces(views.architecture(c), "flow/default/")
     assert {piece.facts[1]["value"] for piece in flows} == set(pods(c))
     assert {piece.state for piece in flows} == {"ready"}
     c.load.set_rate(500)

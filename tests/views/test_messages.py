@@ -1,10 +1,11 @@
-"""The messages in a picture match the trace, and nothing changes without a message.
+"""The messages in a picture match the trace, and a step shows what its decision writes.
 
 These tests run scenarios on a full cluster and check each step of the cluster view.
 """
 
 from __future__ import annotations
 
+from itertools import pairwise
 from typing import Any
 
 import pytest
@@ -12,6 +13,7 @@ import pytest
 from kubelab import Cluster, views
 from kubelab.views.core.picture import LABELS
 from tests.views.browser.cast import client, deployment, pod, service
+from tests.views.truth import find_problems
 
 STEPS = 24
 
@@ -42,49 +44,30 @@ def steps(told: Any) -> Any:
 
 
 def test_each_message_is_an_event_of_the_trace(told: Any) -> None:
-    """A write goes from its requester to the object, and a watch event goes to its watcher."""
+    """A decision's watch event, its request and the write to etcd form one unbroken chain."""
     cluster, _ = told
     seen = 0
     for view in steps(told):
-        data = view.frame
-        for number, kind, name, who, _ in data["sent"]:
-            event = cluster.trace[number - 1]
-            assert event.target.startswith("etcd")
-            assert event.detail["key"].endswith(name) and event.detail["change"]
-            request = cluster.trace[event.cause - 1]
-            part = "controller-manager" if who.startswith("controller/") else who
-            assert (request.detail["kind"], request.actor) == (kind, part)
-        for kind, name, _, who, number in data["heard"]:
-            chain = cluster.why(number)
-            part = "controller-manager" if who.startswith("controller/") else who
-            assert any(
-                event.verb == "watched"
-                and event.target == part
-                and event.detail["kind"] == kind
-                and name.endswith(event.detail["name"])
-                for event in chain
-            )
-        seen += len(data["sent"]) + len(data["heard"])
+        hops = view.frame["hops"]
+        assert not list(find_problems(cluster, view.picture(), view.cursor.event))
+        for first, second in pairwise(hops):
+            assert first["receiver"]["value"] == second["sender"]["value"]
+            assert first["receiver"]["event"] < second["receiver"]["event"]
+        seen += len(hops)
     assert seen > STEPS
 
 
-def test_an_object_changes_only_by_a_message(told: Any) -> None:
-    """Every object that differs from the previous step was written during this step."""
-    for view in steps(told):
-        data = view.frame
-        written = {(kind, name) for _, kind, name, *_ in data["sent"]}
-        for row in data["records"]:
-            if row["was"] != dict(row["fields"]):
-                assert (row["kind"], row["name"]) in written, view.told
+RISES = ("Pending", "ContainerCreating", "not ready", "Running")
 
 
-RISES = ("Pending", "ContainerCreating", "Running, not ready", "Running")
+def list_pods(frame: Any) -> Any:
+    return [*frame["tray"], *(pod for node in frame["nodes"] for pod in node["pods"])]
 
 
 def test_no_step_takes_anything_back() -> None:
     """A pod's status never moves backward, even when nodes report at almost the same time.
 
-    Cards also never overlap, even with a pending pod that is unrelated to the step.
+    Pods also never overlap, even with a pending pod that is unrelated to the step.
     """
     cluster = Cluster(nodes=3)
     cluster.settle()
@@ -96,12 +79,12 @@ def test_no_step_takes_anything_back() -> None:
     view = views.cluster(cluster).jump(begin + 1)
     reached: dict[str, int] = {}
     while not view.step().alert:
-        for row in view.frame["records"]:
-            if row["kind"] == "Pod":
-                now = RISES.index(dict(row["fields"])["status"])
+        for row in list_pods(view.frame):
+            if row["name"].startswith("default/"):
+                now = RISES.index("Running" if row["state"] == "ready" else row["status"])
                 assert now >= reached.get(row["name"], 0), view.told
                 reached[row["name"]] = now
-        cards = [piece for piece in view.picture().pieces if piece.key.startswith("rec/")]
+        cards = [piece for piece in view.picture().pieces if piece.key.startswith("pod/")]
         assert len({(piece.x, piece.y) for piece in cards}) == len(cards), view.told
     assert sorted(reached.values()) == [0, 3, 3, 3]
 
@@ -116,36 +99,31 @@ def test_a_decision_is_told_with_what_it_writes(told: Any) -> None:
             continue
         picked += 1
         pod, node = event.detail["pod"], event.detail["node"]
-        assert ["Pod", pod, "scheduler", node] in [row[1:] for row in view.frame["sent"]]
-        row = next(row for row in view.frame["records"] if row["name"] == pod)
-        assert (row["was"]["node"], dict(row["fields"])["node"]) == ("none", node)
-        # Before this step, the pod is not on any node.
-        assert pod not in [
-            one["name"] for each in view.frame["was"]["nodes"] for one in each["pods"]
+        assert [hop["label"] for hop in view.frame["hops"]][-2:] == ["bind", "store"]
+        places = [
+            next(row["node"] for row in list_pods(frame) if row["name"] == pod)
+            for frame in (view.frame["before"], view.frame)
         ]
+        assert places == ["", node]
     assert picked >= 2
 
 
 def test_before_landing_nothing_has_changed(told: Any) -> None:
-    """While messages are in flight, the picture shows the previous state."""
+    """While messages are in flight, the picture shows the previous state in the same places."""
+    created = 0
     for view in steps(told):
         before, after = view.before_step(), view.picture()
+        if before is None:
+            continue
         assert not any(piece.way for piece in before.pieces)
-        data = view.frame
-        for row in data["records"]:
-            piece = before.piece(f"rec/{row['kind']}/{row['name']}")
-            assert (piece is None) == (row["was"] is None)
-            for value in (row["was"] or {}).values():
-                assert value in piece.body
-        # Actors do not move when the messages arrive.
         for piece in before.pieces:
-            if piece.key.startswith("actor/") and after.piece(piece.key) is not None:
-                assert piece.x == after.piece(piece.key).x, view.told
-        for row in data["records"]:
-            piece = before.piece(f"rec/{row['kind']}/{row['name']}")
-            # Objects that remain keep their positions.
-            same = after.piece(f"rec/{row['kind']}/{row['name']}")
-            assert piece is None or (piece.x, piece.y, piece.w) == (same.x, same.y, same.w)
+            if piece.kind in ("component", "Node") and not piece.key.startswith("pod/"):
+                assert (piece.x, piece.y) == (after.piece(piece.key).x, after.piece(piece.key).y)
+        if view.frame["hops"][-2:][0]["label"] == "create pod":
+            created += 1
+            for name in view.frame["subjects"]:
+                assert after.piece(f"pod/{name}") and not before.piece(f"pod/{name}")
+    assert created
 
 
 def test_labels_rest_in_the_lanes(told: Any) -> None:
@@ -159,7 +137,7 @@ def test_labels_rest_in_the_lanes(told: Any) -> None:
             things = [
                 (p.x, p.y, p.w, p.h)
                 for p in picture.pieces
-                if p.key.startswith(("rec/", "actor/", "po/"))
+                if p.kind in ("component", "Node", "Pod")
             ]
             for at, box in enumerate(boxes):
                 for other in [*boxes[at + 1 :], *things]:
@@ -203,12 +181,12 @@ def test_what_you_do_is_a_step(told: Any) -> None:
     cluster.kubectl("scale deployment web --replicas=2")
     view = views.cluster(cluster)
     data = view.frame
-    assert data["acts"] == "you" and view.told.endswith("to patch deployments/web/scale.")
-    assert ["Deployment", "default/web", "you"] in [row[1:4] for row in data["sent"]]
+    assert "you" in data["involved"] and view.told.endswith("to patch deployments/web/scale.")
+    assert data["stored"]["text"] == "updates 1 Deployment"
 
 
 def test_what_you_do_by_hand_is_seen_where_you_do_it(told: Any) -> None:
-    """Arrows go to a powered-off node or a rejecting API server, and a response shows both pods."""
+    """A powered-off node and a rejecting API server are marked, and a response is shown."""
     cluster = told[0].fork()
     cluster.apply(client())
     cluster.settle()
@@ -218,14 +196,13 @@ def test_what_you_do_by_hand_is_seen_where_you_do_it(told: Any) -> None:
         act(fork)
         view = views.cluster(fork)
         picture = view.picture()
-        assert sum(piece.label == "You" for piece in picture.pieces) == 1
         sent = {(p.name, p.label) for p in picture.pieces if p.layer == LABELS}
         return sent, picture.svg()
 
-    sent, _ = seen(lambda c: c.faults.stop_node("node-1"))
-    assert ("actor/you>actor/kubelet/node-1", "power off") in sent
+    _, drawn = seen(lambda c: c.faults.stop_node("node-1"))
+    assert ">off, API says Ready<" in drawn
     bad = {"apiVersion": "v1", "kind": "Pod", "metadata": {"name": "x"}, "spec": {}}
     sent, _ = seen(lambda c: c.request("POST", "/api/v1/namespaces/default/pods", bad))
-    assert ("actor/you>api", "create Pod") in sent
+    assert ("you>apiserver-1", "create pod") in sent
     _, drawn = seen(lambda c: c.curl("default/client", "http://web/"))
-    assert "receives 200" in drawn and "replies 200" in drawn
+    assert ">gets HTTP 200<" in drawn

@@ -130,7 +130,10 @@ def test_a_stopped_scheduler_is_drawn_beside_a_running_one():
     c.run(20)
     c.kubectl("create configmap settings")
     picture = views.cluster(c).picture()
-    assert picture.piece("actor/scheduler") and picture.piece("actor/scheduler-2")
+    assert [picture.piece(one).state for one in ("scheduler", "scheduler-2")] == [
+        "stopped",
+        "leader",
+    ]
 
 
 @pytest.mark.parametrize(("role", "unit"), [("kubelet", "kubelet"), ("runtime", "containerd")])

@@ -415,7 +415,8 @@ def test_a_container_that_exits_at_once_is_not_marked_as_pending():
     c.run(10)
     event = find_last(c, lambda one: one.detail.get("call") == "start_container")
     view = views.cluster(c, by="message").jump(event.id)
-    assert view.frame["doing"] == {"default/once": "reports Error"}
+    assert view.frame["subjects"] == ["default/once"]
+    assert "The API keeps the earlier status" in view.told
 
 
 def test_a_finished_shutdown_is_not_announced_as_future():
@@ -478,7 +479,9 @@ def test_pending_pods_are_counted_with_their_siblings():
     c.faults.stop("scheduler")
     c.kubectl("scale deployment web --replicas=5")
     c.run(5)
-    assert "5 more Pods" in views.cluster(c).picture().svg()
+    picture = views.cluster(c).picture()
+    assert ">web: wants 5, has 5<" in picture.svg()
+    assert sum(piece.state == "waiting" for piece in picture.pieces) == 2
 
 
 def test_a_request_to_the_wrong_port_of_a_service_names_the_missing_rule():

@@ -100,8 +100,11 @@ def describe_frame(data: Frame) -> Words:
     if "scheduler" in roles:
         picks = f"nodes for {len(same)} more pods" if len(same) > 1 else join_names(same)
         why = f"At the same time, it picks {picks}."
+    if not same:
+        # The map's reason for a write belongs to its own sentence, which this view does not use.
+        why = "" if "sentence" in data else data.get("why", "")
     alt = view.describe_frame(data).alt
-    return Words(alt=alt, why=why if same else "", tables=tuple(one for one in tables if one.rows))
+    return Words(alt=alt, why=why, tables=tuple(one for one in tables if one.rows))
 
 
 KIND = replace(

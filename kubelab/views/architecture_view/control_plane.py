@@ -103,7 +103,7 @@ def _add_card(
         ink = note_ink = "deep-alarm"
     chips = len(names) * (REPLICA_SIZE + 3) if len(names) > 1 else 0
     if is_bar:
-        words = f"{title}: {trouble}" if trouble else title
+        words = ": ".join(filter(None, (title, trouble or _describe_replicas(data, role))))
         x, anchor = (12, "start") if extra else (box.w / 2, "middle")
         body += draw_label(x, 16.5, words, box.w - 2 * chips, bold=True, fill=ink, anchor=anchor)
     else:
@@ -126,7 +126,8 @@ def _add_replica(picture: Picture, box: Box, data: Frame, replica: Frame, number
     name, tone = replica["name"], get_deep_shade(get_actor(replica["name"]))
     state, middle = get_state(data, name), box.w / 2
     leads = replica["leader"] is not None and state != "stopped"
-    is_out = state == "stopped" or name in data["isolated"]
+    state = "cut off" if state == "running" and name in data["isolated"] else state
+    is_out = state in ("stopped", "cut off")
     edge = "deep-alarm" if is_out else tone if leads or is_lit(data, [name]) else "edge"
     body = draw_rect(
         0,
@@ -144,7 +145,7 @@ def _add_replica(picture: Picture, box: Box, data: Frame, replica: Frame, number
         ink = "paper" if leads else "ink"
         body += draw_text(middle, 14.5, str(number), size=12, fill=ink, anchor="middle", bold=leads)
     facts = [constant(number), *([replica["leader"]] if leads else [])]
-    add_component(picture, data, box, name, body, state="leader" if leads else "", facts=facts)
+    add_component(picture, data, box, name, body, state="leader" if leads else state, facts=facts)
 
 
 def _describe_replicas(data: Frame, role: str) -> str:
@@ -208,7 +209,7 @@ def _draw_scheduler(picture: Picture, box: Box, data: Frame) -> None:
     count, waiting = data["unscheduled"], data["tray"]
     note = _describe_replicas(data, "scheduler") or "no pod is waiting"
     if waiting:
-        note = f"{count['value']} waiting" if count["value"] else "none is its own"
+        note = f"{count['value']} waiting" if count["value"] else "0 in its queue"
     rejected = [pod["rejection"] for pod in waiting if pod["rejection"]]
     extra, facts = "", [count]
     if rejected and not _find_trouble(data, "scheduler"):
@@ -225,11 +226,11 @@ def _draw_scheduler(picture: Picture, box: Box, data: Frame) -> None:
 def _draw_add_ons(picture: Picture, box: Box, data: Frame) -> None:
     """Draw one card for the other API clients. It names the one that takes part in the step."""
     name, *others = _list_add_ons(data)
-    # A real control plane program must not look like the simulated one beside it.
-    title = name.replace("outside/kube-", "real kube-").split("/", 1)[-1]
-    is_stopped = name in data["stopped"]
+    title, is_stopped = name.split("/", 1)[-1], name in data["stopped"]
     note = {"operator": "your controller", "outside": "your program"}.get(get_role(name), "add-on")
-    note = "stopped" if is_stopped else f"and {len(others)} more" if others else note
+    note = f"and {len(others)} more" if others else note
+    # A real control plane program must not look like the simulated one beside it.
+    note = "stopped" if is_stopped else "the real one" if name.startswith("outside/kube-") else note
     body = diagram.draw_component(
         box.w,
         box.h,

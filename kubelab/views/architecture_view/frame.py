@@ -21,6 +21,7 @@ from kubelab.views.architecture_view.control_loop import describe_control_loop
 from kubelab.views.architecture_view.layout import MAX_DETAILED_NODES
 from kubelab.views.architecture_view.pod_rows import CONTROL_PLANE, describe_pods
 from kubelab.views.core.cursor import Cursor
+from kubelab.views.core.decisions import is_refusal
 from kubelab.views.core.desk import get_desk
 from kubelab.views.core.evidence import Fact, cite, cite_object, compute
 from kubelab.views.core.stand_ins import get_stand_in_names
@@ -64,6 +65,8 @@ def build_frame(cluster: ClusterLike, cursor: Cursor, options: dict[str, Any]) -
     messages = steps.get_step_messages(trace, event, is_whole=is_whole) if event else []
     server, stages = steps.get_api_stages(trace, event, messages) if event else ("", {})
     hops = [steps.describe_hop(trace, message, is_brief=is_whole) for message in messages]
+    if event and is_refusal(event):
+        hops[-1]["failed"] = True
     requests = traffic.list_recent_requests(trace, index, cursor.event)
     involved = [hop[end]["value"] for hop in hops for end in ("sender", "receiver")]
     for one in events:
@@ -187,7 +190,7 @@ def _read_state(
         "selection": [kind, selected],
         "selected_pods": tree.list_pods_of(selection),
         "subject": f"{subject[1]}/{subject[2]}" if subject and subject[0] == "Pod" else "",
-        "subjects": [pod for one in events if (pod := store.get_pod_name(one))],
+        "subjects": [pod for one in events if (pod := store.get_pod_name(cluster.trace, one))],
         "service": store.find_service(tree),
         **describe_control_loop(tree, selection, colors, moment),
         "stopped": sorted(stopped - outages.unstarted),
@@ -209,7 +212,9 @@ def _list_pods(
     """
     pods = {key_of(pod): pod for pod in cluster.at(event=moment).list("Pod")}
     read_at = {
-        store.get_pod_name(one): one.id for one in told if steps.is_write(one) and one.id < moment
+        store.get_pod_name(cluster.trace, one): one.id
+        for one in told
+        if steps.is_write(one) and one.id < moment
     }
     read_at = {
         key: at for key, at in read_at.items() if get(pods.get(key), "status", "phase") == "Pending"

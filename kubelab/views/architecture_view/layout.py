@@ -19,7 +19,7 @@ CARD_HEIGHT, BAR_HEIGHT, NETWORK_HEIGHT = 46, 24, 40
 # The space between neighbors, and between rows, where the messages travel.
 GAP, LANE = 10, 24
 # The relative widths of the cards in the top row.
-CARD_WIDTHS = {"you": 76, "controller-manager": 256, "scheduler": 232, "add-ons": 150, "etcd": 196}
+CARD_WIDTHS = {"you": 76, "controller-manager": 256, "scheduler": 232, "add-ons": 176, "etcd": 196}
 # On a phone, the nodes form a column, and their links to the API server run down its left side.
 STACKED_NODE_HEIGHT, STACKED_BUS = 140, 5
 

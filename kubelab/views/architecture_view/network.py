@@ -219,7 +219,7 @@ def _draw_endpoints(
             )
             continue
         has_failed = any(flow["failed"] for flow in used)
-        points[-1] = x, y + 8 * (has_failed and y < bottom)
+        points[-1] = x, y + 12 * (has_failed and y < bottom)
         facts = (used[0]["client"], used[0]["server"])
         _add_flow(picture, pods[0]["name"], points, has_failed=has_failed, facts=facts)
 

@@ -15,7 +15,13 @@ from kubelab.control_plane.controllers.narration import ACTORS
 from kubelab.explain.actions import REJECTION_CODES, is_user_action
 from kubelab.explain.milestones import read_object
 from kubelab.explain.transitions import summarize_update
-from kubelab.explain.writers import get_author, get_decision, iter_causes, list_messages
+from kubelab.explain.writers import (
+    get_author,
+    get_decision,
+    get_request,
+    iter_causes,
+    list_messages,
+)
 from kubelab.sim.kernel import SECOND, Event
 from kubelab.sim.links import get_role
 from kubelab.sim.trace import Trace
@@ -185,6 +191,8 @@ def get_step_messages(trace: Trace, event: Event, *, is_whole: bool = False) -> 
         decision = get_decision(event) if is_whole else None
         earlier = get_step_messages(trace, trace[decision.event - 1]) if decision else []
         return [one for one in earlier if one.verb == "watched"] + list_messages(trace, event)
+    if is_refusal(event):
+        return [get_request(trace, event) or event]
     if event.verb in QUEUED and event.cause:
         cause = trace[event.cause - 1]
         event = cause if event.ns - cause.ns <= SECOND else event

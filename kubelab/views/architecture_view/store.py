@@ -4,14 +4,17 @@ from __future__ import annotations
 
 import json
 from collections.abc import Iterator
+from itertools import islice
 from typing import TypedDict
 
 from kubelab.api.clusterlike import ClusterLike, SnapshotLike
 from kubelab.api.objects import Obj, get, labels_of
 from kubelab.api.status_conditions import get_condition
 from kubelab.explain.past import find_object
+from kubelab.explain.writers import iter_causes
 from kubelab.sim.kernel import Event
 from kubelab.sim.plurals import get_natural_sort_key
+from kubelab.sim.trace import Trace
 from kubelab.sim.tree import VIEW_CACHE_LIMIT, memoize_by_identity
 from kubelab.views.architecture_view.pod_rows import get_pod_state
 from kubelab.views.architecture_view.steps import is_write
@@ -25,6 +28,7 @@ from kubelab.views.core.workload_colors import WorkloadColors
 MAX_CHILDREN = 30
 # If the user has no more objects than this, none is folded into its owner.
 MAX_UNFOLDED = 6
+MAX_POD_CAUSES = 4
 # Pods are listed separately, because the nodes need them too.
 WORKLOAD_KINDS = ("Deployment", "StatefulSet", "DaemonSet", "CronJob", "Job", "ReplicaSet")
 KINDS = (*WORKLOAD_KINDS, "Service")
@@ -89,12 +93,15 @@ def find_subject(cluster: ClusterLike, event: Event) -> tuple[Identity | None, O
     return None, None
 
 
-def get_pod_name(event: Event) -> str:
+def get_pod_name(trace: Trace, event: Event) -> str:
     """Return the pod that an event is about as `namespace/name`, or an empty string."""
     key = str(event.detail.get("key", ""))
     if key.startswith("/registry/pods/"):
         return key.removeprefix("/registry/pods/")
-    return str(event.detail.get("pod") or "")
+    # A call to the runtime, such as a pull, need not name the pod that it is made for.
+    is_on_node = event.target.startswith(("kubelet/", "runtime/"))
+    causes = islice(iter_causes(trace, event), MAX_POD_CAUSES if is_on_node else 1)
+    return next((str(one.detail["pod"]) for one in causes if one.detail.get("pod")), "")
 
 
 def describe_writes(cluster: ClusterLike, events: list[Event]) -> Caption | None:

@@ -57,6 +57,12 @@ def describe_frame(data: Frame) -> Words:
         f"{plural(len(pods), 'pod')}."
     )
     alt += "".join(f" From {sender} to {receiver}: {label}." for sender, receiver, label in hops)
+    if down := [f"{node['name']} ({node['status']})" for node in nodes if node["failed"]]:
+        alt += f" Down: {join_names(down)}."
+    if failing := [
+        f"{pod['title']} ({pod['status']})" for pod, _ in pods if pod["state"] == "failed"
+    ]:
+        alt += f" Failing: {join_names(failing)}."
     if data["tray"]:
         alt += f" Without a node: {plural(len(data['tray']), 'pod')}."
     if clients := data["clients"]:

@@ -48,7 +48,7 @@ def test_the_views_name_the_students_classes(deployed):
     assert scheduler.kind.title(scheduler.frame).startswith("Mine · ")
     assert get_sentence(scheduler).startswith("Mine ")
     assert "Mine picked node-1 for this pod." in scheduler.kind.words(scheduler.frame).alt
-    chip = views.cluster(c).picture().piece("actor/kubelet/node-1")
+    chip = views.cluster(c).picture().piece("kubelet/node-1")
     assert ">SimpleKubelet<" in chip.body
     owners = views.owners(c, by="message").mine()
     subjects = {get_sentence(owners.step()).partition(" updates ")[0] for _ in range(15)}

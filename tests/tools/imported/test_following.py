@@ -230,7 +230,7 @@ def test_views_work_before_and_after_changes(mock, live):
     assert view.now().state()["head"]["sentence"]["text"]
     board = views.cluster(live).state()
     assert board["head"]["sentence"]["text"] == "Pod web was created by helm."
-    assert any(piece.key == "rec/Pod/default/web" for piece in board["picture"].pieces)
+    assert any(piece.key == "pod/default/web" for piece in board["picture"].pieces)
     assert view.back().is_past
     then = view.jump(of_cluster(live)[0].id - 1).fork().cluster
     assert [pod["metadata"]["name"] for pod in then.list("Pod")] == ["big"]

@@ -156,7 +156,7 @@ def test_the_real_scheduler_is_named(c, tmp_path):
     assert "The ReplicaSet controller" in story
     assert re.search(rf"kube-scheduler sends .*/binding, .* Pod {name} \(inferred\)", story)
     assert any(
-        piece.name == "outside/kube-scheduler" and ">real kube-scheduler<" in piece.body
+        piece.name == "outside/kube-scheduler" and ">the real one<" in piece.body
         for piece in views.architecture(c).picture().pieces
     )
     assert "kube-scheduler bound this pod" in repr(views.scheduler(c, pod=name))

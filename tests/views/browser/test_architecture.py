@@ -56,7 +56,7 @@ def test_the_layout_check_finds_problems(stage, cluster):
         """root => {
           root.querySelector('[data-key=scheduler] text').textContent = 'W'.repeat(26);
           root.querySelector('[data-key=you] text').setAttribute('font-size', 9);
-          root.querySelector('[data-key=plane] text').setAttribute('y', -20);
+          root.querySelector('[data-key=etcd-1] text').setAttribute('y', -20);
           root.style.paddingBottom = '140px';
         }"""
     )

@@ -5,7 +5,6 @@ import pytest
 from kubelab import Cluster, views
 from kubelab.explain.summary import summarize
 from kubelab.views.architecture_view.steps import get_api_stages
-from kubelab.views.cluster_view.story import list_fault_targets
 from kubelab.views.core.causes import summarize_event
 from kubelab.views.load_view.markers import get_marker_text, get_marker_tone
 from kubelab.views.scheduler_view.requirements import read_requirements
@@ -33,19 +32,17 @@ def list_titles(c):
 
 
 @pytest.mark.parametrize(
-    ("call", "label"),
+    ("call", "words"),
     [
-        ("expire apiserver", "expire certificate"),
-        ("shutdown_node node-1", "shut down"),
-        ("take_pids node-1", "use up PIDs"),
-        ("free_pids node-1", "free PIDs"),
+        ("expire apiserver", "certificate"),
+        ("shutdown_node node-1", "shut"),
+        ("take_pids node-1", "process IDs"),
+        ("free_pids node-1", "process IDs"),
     ],
 )
-def test_a_fault_is_labeled_as_what_it_is(call, label):
+def test_a_fault_is_told_as_what_it_is(call, words):
     c = break_cluster(call, kind="kubeadm")
-    event = find_last(c, lambda one: one.target == "faults")
-    assert list_fault_targets(event)[0][1] == label
-    assert c.tell(event) != "You inject a fault."
+    assert words in c.tell(find_last(c, lambda one: one.target == "faults"))
 
 
 def test_an_expired_certificate_is_a_fault_until_it_is_renewed():

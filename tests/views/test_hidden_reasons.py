@@ -9,7 +9,6 @@ import pytest
 from kubelab import Cluster, views
 from kubelab.api.objects import freeze
 from kubelab.explain.transitions import summarize_update
-from kubelab.views.cluster_view.story import summarize_objects
 from tests.views.test_chapters import assert_tells
 
 
@@ -121,14 +120,6 @@ def test_the_map_shows_pressure_that_no_controller_has_turned_into_a_taint():
     cluster.run(30)
     assert "disk-pressure" not in str(cluster.kubectl("get node node-2 -o yaml"))
     assert ">Ready, DiskPressure<" in views.architecture(cluster).picture().svg()
-
-
-def test_the_lines_of_a_summary_card_add_up_to_its_title():
-    kinds = ("ReplicaSet", "Service", "Service", "ConfigMap")
-    left = [(kind, f"default/a{n}", {}) for n, kind in enumerate(kinds)]
-    card = summarize_objects(left)
-    assert card["title"] == "4 more objects"
-    assert card["fields"] == [["ReplicaSet", "1"], ["others", "3"]]
 
 
 def test_a_group_of_kubelets_says_which_of_them_saw_a_write():

@@ -60,10 +60,16 @@ def read_state(c):
     return c.world.now, moment.revision, [moment.list(kind) for kind in kinds], events
 
 
+def deploy_web(page):
+    """Add an app with a Service, and wait until it runs."""
+    assert page.use("add-deployment", {"cpu": "100m"}) == page.use("selected-expose") == ""
+    page.ask("type", kind="feed", text="settle")
+
+
 @pytest.fixture(scope="module")
 def scene():
     c = Cluster()
-    c.show().use("scene-web")
+    deploy_web(Page(c.show()))
     return c
 
 
@@ -79,7 +85,7 @@ def page(c):
 
 def test_a_new_app_is_selected_and_its_story_is_not_given_away():
     page = Page(Cluster().show())
-    assert page.use("first-app") == ""
+    assert page.use("add-deployment") == ""
     assert page.head["selected"]["title"] == "Deployment web"
     assert (page.head["mode"], len(page.head["chapters"]["items"])) == ("now", 1)
     assert page.head["console"]["output"] == "deployment.apps/web created"
@@ -155,7 +161,7 @@ def act_at_random(page, chance):
 def test_undo_and_the_copied_cell_are_exact(seed):
     chance, c = random.Random(seed), Cluster(seed=seed)
     page, journal, before = Page(c.show()), get_journal(c), []
-    page.use("scene-web")
+    deploy_web(page)
     for _ in range(8):
         twin, count = c.fork(), len(journal.done)
         act_at_random(page, chance)
@@ -331,13 +337,12 @@ def test_a_verb_explains_a_bad_argument(c, line, error):
     assert output.status == 1 and error in output
 
 
-def test_the_command_line_shows_what_a_scene_did_without_its_waits():
-    page = Page(Cluster().show())
-    page.use("scene-web")
+def test_the_command_line_shows_what_an_action_did_without_its_waits(page):
+    page.use("add-namespace")
     console = page.head["console"]
-    assert console["command"].startswith("kubectl create")
-    assert console["command"].endswith("kubectl expose deployment web --port=80")
-    assert console["output"] == "service/web exposed"
+    assert console["command"].startswith("kubectl create namespace")
+    assert console["command"].endswith("--namespace=team")
+    assert console["output"] == "deployment.apps/team created"
     page.use("skip-10s")
     assert page.head["console"]["command"] == "skip 10s"
 
@@ -384,12 +389,15 @@ def test_a_larger_node_takes_a_pod_that_fits_nowhere_else(c, page):
     assert c.get("node/node-4")["status"]["allocatable"]["memory"] == "16Gi"
 
 
-@pytest.mark.parametrize("name", ["web", "shop", "autoscaled"])
-def test_a_scene_ends_on_a_summary(name):
-    page = Page(Cluster().show())
-    assert page.use(f"scene-{name}") == ""
-    expected = "3 of 3 nodes" if name == "shop" else "web is running with"
-    assert page.head["summary"] and expected in page.head["sentence"]["text"]
+def test_an_action_of_several_commands_ends_on_a_summary(page):
+    assert page.use("add-configured-app") == ""
+    assert page.head["summary"] and "is running with" in page.head["sentence"]["text"]
+
+
+def test_typed_output_opens_only_if_it_does_not_fit_beside_its_command(page):
+    assert page.ask("type", kind="feed", text="kubectl get pods")["shows_output"]
+    assert not page.ask("type", kind="feed", text="kubectl create ns a")["shows_output"]
+    assert page.head["console"]["output"] == "namespace/a created"
 
 
 @pytest.mark.parametrize("tab", ["map", "owners"])
@@ -498,7 +506,8 @@ def test_the_ending_says_what_has_changed(page, kind, control, value, outcome):
 
 def test_the_ending_survives_an_undo_in_another_tab():
     page = Page(Cluster().show())
-    page.use("scene-web")
+    page.use("add-deployment")
+    finish(page)
     before = page.head["sentence"]
     page.select("tab", "dns")
     page.use("look-up")

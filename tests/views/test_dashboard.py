@@ -125,7 +125,8 @@ def test_every_selection_can_be_drawn() -> None:
 
 def test_an_empty_cluster_says_what_to_do() -> None:
     view = views.dashboard(Cluster(nodes=1, dns=False))
-    assert view.state()["head"]["controls"]["selection"][0]["label"] == "Add an app…"
+    (add,) = view.state()["head"]["controls"]["header"]
+    assert (add["label"], add["fields"][0]["label"]) == ("+ Add", "App (Deployment)…")
     view.step(5)
     assert view.cursor.event > 0
 

@@ -28,6 +28,7 @@ HEAL = Control("heal", "Heal all links", run="heal")
 
 # Selectable items that are neither API objects nor components.
 NON_OBJECT_KINDS = (
+    "load",
     "key",
     "hop",
     "failure",

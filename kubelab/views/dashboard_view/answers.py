@@ -93,9 +93,9 @@ def _find_request(
 ) -> dict[str, Any] | None:
     """Return the traffic view's options for the last request whose pod and host are wanted."""
     for item in _iter_recent_events(cluster, event):
-        if item.verb in PROGRAMS and item.target.startswith("tools/") and item.detail.get("url"):
-            pod, url = str(item.detail.get("pod")), str(item.detail["url"])
-            if is_wanted(pod, parse_host_port(url)[0]):
+        if item.verb in PROGRAMS and item.target.startswith("tools/"):
+            pod, url = item.detail.get("pod"), item.detail.get("url")
+            if pod and url and is_wanted(pod, parse_host_port(url)[0]):
                 return {"pod": pod, "url": url, "protocol": "TCP"}
     return None
 

@@ -19,7 +19,7 @@ WEB = ("Deployment", "default/web")
 
 @pytest.fixture
 def bench(open_bench):
-    return open_bench(SANDBOX).press("A web app")
+    return open_bench(SANDBOX).use("add-deployment", cpu="100m").press("Expose").finish()
 
 
 def read(bench, kind):
@@ -110,7 +110,7 @@ def test_the_controls_stay_in_view_in_a_narrow_window(bench):
         bench.page.wait_for_function(
             "root => root.offsetHeight > innerHeight", arg=bench.root.element_handle()
         )
-        bench.select("component", "scheduler").root.evaluate("root => root.scrollIntoView()")
+        bench.select("component", "scheduler")
         assert 0 < bench.find("selected-stop").bounding_box()["y"] < 680
     finally:
         bench.page.set_viewport_size(size)
@@ -159,7 +159,7 @@ SLOW_DRAG = """async slider => {
 
 def test_dragging_over_a_slow_link_builds_no_backlog(stage):
     c = Cluster()
-    c.show().use("scene-web").select(*WEB).use("selected-traffic").select("", "")
+    c.show().settle().use("add-deployment").use("selected-expose").use("selected-traffic")
     bench, size = Bench(stage.show(views.load(c), "bench").root), len(c.trace)
     result = bench.find("rps").evaluate(SLOW_DRAG)
     assert result["backlog"] <= 1 and result["last"] == "60"
@@ -173,3 +173,30 @@ def test_look_up_uses_a_name_that_was_typed_without_enter(stage):
     bench = Bench(stage.show(view, "bench").root)
     bench.find("name").fill("example.com")
     assert "example.com" in bench.wait().press("Look up").sentence
+
+
+@pytest.mark.parametrize("keyboard", [False, True])
+def test_an_objects_menu_opens_beside_it_and_gives_the_focus_back(stage, keyboard):
+    c = Cluster()
+    view = c.show().settle().use("add-deployment").settle()
+    bench, keys = Bench(stage.show(view, "bench").root, keyboard=keyboard), stage.page.keyboard
+    (pod,) = (one for one in c.list("Pod", "default") if one["spec"]["nodeName"] == "node-3")
+    name, frame = f"default/{pod['metadata']['name']}", bench.root.bounding_box()
+    piece, menu = bench.root.locator(f'g[data-name="{name}"]'), bench.root.get_by_role("dialog")
+    assert bench.select("Pod", name).list_menu()[0] == "Why is it on node-3?"
+    box, target = menu.bounding_box(), piece.bounding_box()
+    assert box["x"] + box["width"] <= target["x"] or box["x"] >= target["x"] + target["width"]
+    assert box["x"] + box["width"] < frame["width"] and box["y"] + box["height"] < frame["height"]
+    for key in ("ArrowUp", "ArrowRight"):
+        keys.press(key)
+    assert "Logs" in bench.list_menu()
+    keys.press("Escape")
+    assert not menu.count() and piece.evaluate("piece => piece === document.activeElement")
+    assert "Expose" in bench.select("Pod", name).press("Select its Deployment").list_menu()
+    bench.root.locator(".kl-sentence").click(position={"x": 2, "y": 2})
+    assert not menu.count()
+    # Neither a form nor the output moves the rows.
+    assert bench.press("Job…").root.bounding_box() == frame
+    assert bench.press("Cancel").type("kubectl get pods -A").root.bounding_box() == frame
+    keys.press("Escape")
+    assert bench.use("power-node-1", False).command == "stop_node node-1"

@@ -1,10 +1,10 @@
-"""The Add and Wait menus, and the scenes that an empty cluster offers."""
+"""The Add and Wait menus."""
 
 from __future__ import annotations
 
 from collections.abc import Callable
 from dataclasses import replace
-from functools import cache, partial
+from functools import partial
 from itertools import count
 from typing import TYPE_CHECKING
 
@@ -121,19 +121,6 @@ def _build_form(
     return Control(name, label, "form", text="Create", fields=list_fields, run=run, then=then)
 
 
-def build_app_form(view: View) -> Control:
-    return _build_form(
-        view,
-        "Deployment",
-        "App (Deployment)…",
-        "web",
-        partial(_build_workload, "Deployment"),
-        make_field("image", "Image", IMAGE, 100),
-        make_field("replicas", "Replicas", 3, 40),
-        make_field("cpu", "CPU", "", 54),
-    )
-
-
 def build_add_menu(view: View) -> Control:
     """Return the menu of everything that can be added to a cluster."""
     form, image = partial(_build_form, view), make_field("image", "Image", IMAGE, 140)
@@ -143,13 +130,21 @@ def build_add_menu(view: View) -> Control:
     return make_menu(
         "add",
         "+ Add",
-        build_app_form(view),
+        form(
+            "Deployment",
+            "App (Deployment)…",
+            "web",
+            partial(_build_workload, "Deployment"),
+            image,
+            make_field("replicas", "Replicas", 3, 40),
+            make_field("cpu", "CPU", "", 54),
+        ),
         form(
             "Pod",
             "Single pod…",
             "solo",
             lambda name, image, **spec: run_pod(name, image, spec),
-            replace(image, width=90),
+            image,
             make_field("nodeName", "Node", "", 70),
             make_field("schedulerName", "Scheduler", "", 70),
         ),
@@ -188,8 +183,8 @@ def build_add_menu(view: View) -> Control:
             lambda name, data: _create("configmap", name, f"--from-literal={data}"),
             data,
         ),
-        replace(configured, name="add-configured-app", then=partial(_show_scene, kind="ConfigMap")),
-        replace(namespace, then=partial(_show_scene, kind="Namespace")),
+        replace(configured, name="add-configured-app", then=partial(_show_outcome, "ConfigMap")),
+        replace(namespace, then=partial(_show_outcome, "Namespace")),
         form(
             "ResourceQuota",
             "Quota…",
@@ -223,41 +218,8 @@ def build_add_menu(view: View) -> Control:
     )
 
 
-def _show_scene(view: View, start: int, kind: str = "Deployment") -> None:
-    """Show the state that a scene has set up, instead of its last step."""
+def _show_outcome(kind: str, view: View, start: int) -> None:
+    """Show the state that several commands have set up, instead of its last step."""
     view.cursor = view.cursor._replace(shows=STATE, ns=view.cluster.world.now)
     view.desk.on_view_moved(view)
     _select_newest(kind, view, start)
-
-
-@cache
-def list_scenes() -> list[Control]:
-    """Return a button for each prepared scene."""
-
-    def serve(name: str, replicas: int, cpu: str = "100m", image: str = IMAGE) -> list[str]:
-        create = _build_workload("Deployment", name, image, str(replicas), cpu)
-        return [create, f"kubectl expose deployment {name} --port=80"]
-
-    database = _build_workload("StatefulSet", "db", "redis:7", "1", "500m")
-    autoscale = "kubectl autoscale deployment web --min=1 --max=8 --cpu=50%"
-    scenes = {
-        ("web", "A web app"): [*serve("web", 3), "settle"],
-        ("shop", "A shop under traffic"): [
-            *serve("checkout", 3, "500m"),
-            *serve("catalog", 2, "250m"),
-            database,
-            "settle",
-            "load http://checkout/ 20 checkout",
-            "skip 5s",
-        ],
-        ("autoscaled", "An autoscaled app"): [
-            *serve("web", 1, "500m", "registry.k8s.io/hpa-example"),
-            autoscale,
-            "settle",
-            "skip 30s",
-        ],
-    }
-    return [
-        Control(f"scene-{name}", label, run=["settle", *commands], then=_show_scene)
-        for (name, label), commands in scenes.items()
-    ]

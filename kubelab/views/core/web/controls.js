@@ -60,7 +60,8 @@ export function createControls({ root, send, toggle }, svg, connection) {
   const [syncShared, syncMore] = [shared, more].map((box) => syncControls(box, host));
   const syncPlaced = syncControls(layer, host, buildPlacedControl);
   root.append(menus.box, form.box, refusal.box);
-  let subject = "",
+  let subject = "[]",
+    hasNewItem = false,
     edited = "null",
     selectionMenu = null,
     clicked = null;
@@ -88,11 +89,8 @@ export function createControls({ root, send, toggle }, svg, connection) {
     const fields = [{ type: "note", name: "subject", label }, ...controls.selection];
     const text = selected?.yaml ? "Details and YAML" : "Details";
     const at = fields.length - Number(fields.at(-1).name === "selected-more");
-    fields.splice(
-      at,
-      0,
-      offer("details", text, () => toggle("details")),
-    );
+    const details = offer("details", text, () => toggle("details"));
+    if (selected?.rows?.length || selected?.description) fields.splice(at, 0, details);
     return [{ type: "menu", name: "selection", label, fields }];
   }
   function show(head) {
@@ -117,6 +115,7 @@ export function createControls({ root, send, toggle }, svg, connection) {
     const next = JSON.stringify([head.tab, head.selected?.kind, head.selected?.name]);
     if (next !== subject && form.box.dataset.form !== "editor") closeForm();
     if (next !== subject) menus.close();
+    hasNewItem = next !== subject && JSON.parse(subject)[0] === JSON.parse(next)[0];
     subject = next;
     commandLine.show(head);
     showEditor(head.console?.editor ?? null);
@@ -154,8 +153,11 @@ export function createControls({ root, send, toggle }, svg, connection) {
       openSelectionMenu(clicked);
       clicked = null;
     }
-    // The owner's menu takes the place of the pod's.
-    if (message.used === "selected-owner" && selectionMenu) menus.replace(selectionMenu);
+    // An entry that only selects something else leads on to the menu of that item.
+    if (message.used && message.shows_output === undefined && hasNewItem && selectionMenu) {
+      const piece = svg.querySelector(".kl-selected");
+      menus.open(selectionMenu, piece ?? root.querySelector(".kl-more > summary"));
+    }
     if (message.form)
       form.open(message.form, {
         onSubmit: (values) => host.use(message.form, values),

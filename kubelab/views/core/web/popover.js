@@ -82,5 +82,5 @@ export function createMenuBox(root) {
     const isInside = (node) => event.composedPath().includes(node);
     if (path.length && ![box, path[0].opener].some(isInside)) showPath([]);
   }
-  return { box, open, replace: (menu) => showPath([menu]), close, closeIfOutside };
+  return { box, open, close, closeIfOutside };
 }

@@ -45,7 +45,7 @@ bench = trial.cluster.show().select("Deployment", "default/web")
 for tab in TABS:
     bench.select("tab", tab).innermost.state()
 bench.select("tab", "etcd").use("scene-history").use("race", {}).innermost.state()
-bench.select("tab", "dns").use("scene-outside").use("ndots", "2").innermost.state()
+bench.select("tab", "dns").use("name", "www.example.com").use("ndots", "2").innermost.state()
 with TemporaryDirectory() as folder:
     trial.journal.save_cluster(Path(folder, "trial.kubelab"))
 session.start(trial.empty)

@@ -34,6 +34,35 @@ def shop():
     return cluster
 
 
+# Services in two namespaces, one of them headless, and a client with DNS tools in each namespace.
+TWO_NAMESPACES = """
+kubectl create namespace shop
+kubectl create deployment api --image=nginx --replicas=2
+kubectl expose deployment api --port=80
+settle
+kubectl run client --image={image} --command -- sleep infinity
+kubectl run client -n shop --image={image} --command -- sleep infinity
+""".format(image="registry.k8s.io/e2e-test-images/jessie-dnsutils:1.3")
+
+
+def build_namespaces():
+    cluster = Cluster()
+    cluster.terminal(TWO_NAMESPACES)
+    probe = {"exec": {"command": ["test", "!", "-e", "/tmp/unready"]}, "periodSeconds": 2}
+    for name in ("kv-0", "kv-1", "kv-2"):
+        spec = {
+            "hostname": name,
+            "subdomain": "kv-headless",
+            "container": {"readinessProbe": probe},
+        }
+        cluster.apply(pod(name, image="nginx", labels={"app": "kv"}, **spec))
+    headless = service("kv-headless", "kv", clusterIP="None")
+    headless["spec"]["ports"][0]["name"] = "http"
+    cluster.apply([headless, service("kv", "kv")])
+    cluster.run(15)
+    return cluster
+
+
 def add_policy(cluster, name, spec, namespace="default"):
     policy = manifest("networking.k8s.io/v1", "NetworkPolicy", name, spec=spec)
     policy["metadata"]["namespace"] = namespace
@@ -86,6 +115,11 @@ def stale_rules(cluster):
     return request(run(cluster, "delete pod -l app=web --wait=false"), "http://web/")
 
 
+def stale_dns_rules(cluster):
+    cluster.faults.stop(f"kube-proxy/{cluster.get('Pod', 'client')['spec']['nodeName']}")
+    return look_up(run(cluster, "delete pod -n kube-system -l k8s-app=kube-dns"), "web")
+
+
 def node_port(cluster):
     run(cluster, """patch service web -p '{"spec": {"type": "NodePort"}}'""")
     port = cluster.get("Service", "web")["spec"]["ports"][0]["nodePort"]
@@ -127,6 +161,7 @@ DNS = {
     "upstream-blocked": lambda c: look_up(
         add_policy(c, "no-egress", EGRESS, "kube-system"), "example.com."
     ),
+    "stale-rules": stale_dns_rules,
     "many-records": lambda c: look_up(many_pods(c), "peers"),
     "reverse": lambda c: look_up(
         c, ".".join(cluster_ip(c).split(".")[::-1]) + ".in-addr.arpa.", "PTR"

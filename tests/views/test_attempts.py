@@ -36,8 +36,8 @@ def test_a_leader_that_is_told_to_time_out_starts_no_election():
 
 def test_stopped_coredns_pods_are_not_ready_and_refuse_no_connection():
     cluster = stories.stopped(stories.shop().fork(), "coredns")
-    text = read(views.dns(cluster, "nope").picture(), "waiting")
-    assert "stopped" in text and "waiting for a query" not in text
+    text = read(views.dns(cluster, "nope").picture(), "server")
+    assert "stopped" in text and "0 ready" in text
     view = stories.look_up(cluster, "web")
     assert any("refuses a UDP packet" in view.told for _ in frames(view))
 

@@ -74,7 +74,7 @@ def test_a_query_that_a_partition_lost_is_not_still_awaited(alpine):
     bodies = []
     for _ in range(4):
         c.dns.resolve("web", pod="other")
-        bodies.append(views.dns(c, "web", pod="other").picture().piece("waiting").body)
+        bodies.append(views.dns(c, "web", pod="other").picture().piece("response").body)
     assert not any("waiting for" in body for body in bodies)
 
 

@@ -6,12 +6,14 @@ import pytest
 
 from kubelab import Cluster, views
 from kubelab.views.core.controls.journal import get_journal
-from tests.views.test_scheduler import drawn_text
+from tests.views.request_stories import build_namespaces
+from tests.views.test_request_truth import check_meaning, read
+from tests.views.truth import Audit
 
 
 @cache
 def build_scene():
-    return views.dns(Cluster()).use("scene-headless").use("scene-namespaces").cluster
+    return views.dns(build_namespaces()).use("name", "api").cluster
 
 
 @pytest.fixture
@@ -30,12 +32,6 @@ def summarize(view):
         ([("name", "api.")], ("NXDOMAIN", 1, 0)),
         ([("name", "10.96.0.10")], ("NOERROR", 1, 1)),
         ([("name", "kv-headless"), ("type", "SRV")], ("NOERROR", 1, 3)),
-        ([("name", "kv-headless"), ("unready", "")], ("NOERROR", 1, 2)),
-        ([("name", "kv-headless"), ("unready", ""), ("ready", "")], ("NOERROR", 1, 3)),
-        ([("name", "kv-headless"), ("unready", ""), ("publish", "")], ("NOERROR", 1, 3)),
-        ([("replicas", {"replicas": "0"})], ("NOERROR", 1, 1)),
-        ([("delete-service", ""), ("scene-namespaces", "")], ("NOERROR", 1, 1)),
-        ([("delete-service", "")], ("NXDOMAIN", 4, 0)),
         ([("external-name", {"name": "pay", "target": "example.com"})], ("NOERROR", 1, 2)),
         ([("new-client", {"namespace": "test"})], ("NXDOMAIN", 4, 0)),
         ([("pod", "shop/client"), ("new-service", {"name": "api"})], ("NOERROR", 1, 1)),
@@ -70,9 +66,61 @@ def test_applying_a_draft_does_what_its_preview_showed(view, client, edits, expe
     assert summarize(view.use("apply")) == expected
 
 
-def test_the_controls_of_a_selected_service_repeat_the_lookup(view):
+def test_the_menus_of_drawn_objects_repeat_the_lookup(view):
     view.use("look-up").select("Service", "default/api").use("selected-delete")
     assert summarize(view) == ("NXDOMAIN", 4, 0)
+    card = view.picture().piece("server")
+    view.select(card.kind, card.name).use("selected-replicas", "0")
+    assert "because CoreDNS is down" in view.told
+
+
+def test_an_unready_pod_leaves_only_a_headless_name(view):
+    view.use("name", "kv-headless").select("Pod", "default/kv-2").use("selected-fail-probe")
+    assert summarize(view) == ("NOERROR", 1, 2) and "kv-2 not ready" in read(view.picture())
+    assert summarize(view.use("publish")) == ("NOERROR", 1, 3)
+    view.cluster.kubectl("scale deployment api --replicas=0")
+    view.cluster.settle()
+    assert summarize(view.now().use("name", "api")) == ("NOERROR", 1, 1)
+
+
+def get_placed(view):
+    return {one["name"]: one["label"] for one in view.state()["head"]["controls"]["picture"]}
+
+
+def test_a_name_from_another_namespace_shows_where_it_is_and_what_to_try(view):
+    view.use("pod", "shop/client")
+    events, picture = len(view.cluster.trace), view.picture()
+    assert view.frame["current"] == "api.shop.svc.cluster.local."
+    assert "shop has no api" in read(picture, "query/1") and "no api here" in read(picture)
+    assert [piece.name for piece in picture.pieces if piece.state == "match"] == ["default/api"]
+    assert get_placed(view)["remedy"] == "Try api.default" and len(get_placed(view)) <= 6
+    assert len(view.cluster.trace) == events
+    assert summarize(view.use("remedy")) == ("NOERROR", 2, 1)
+
+
+def test_a_remedy_is_offered_only_if_it_works_for_that_pod(view):
+    view.use("pod", "shop/client").use("dns-policy", {"policy": "None", "server": "10.96.0.10"})
+    assert get_placed(view.use("apply"))["remedy"] == "Try its full name"
+    view.use("dns-policy", {"policy": "Default", "server": ""}).use("apply")
+    assert view.frame["result"] == "NXDOMAIN" and "remedy" not in get_placed(view)
+
+
+def test_one_click_is_enough_in_an_empty_cluster():
+    view = views.dns(Cluster(nodes=1))
+    assert get_placed(view)["look-up"] == "Look up"
+    assert "www.example.com resolves to 192.0.2.80" in view.use("look-up").told
+
+
+def test_a_lookup_continues_into_its_request(view):
+    view.climb("chapter").use("look-up").use("request")
+    assert "The request to api gets HTTP 200" in view.told
+    labels = [chapter.label for chapter in view.chapters]
+    assert labels[:4] == ["resolv.conf", "Query 1", "Address", "Rules"] and labels[-1] == "Response"
+    assert view.picture().piece("rules").name == "default/api"
+    assert view.go_to_chapter(2).picture().piece("query/1").state == "ready"
+    audit = Audit()
+    audit.check(view.climb("message"), also=check_meaning)
+    audit.assert_true(claimed={"lookup", "transmit", "received", "answered"})
 
 
 def test_bad_input_is_refused_and_changes_nothing(view):
@@ -92,14 +140,15 @@ def test_bad_input_is_refused_and_changes_nothing(view):
 def test_long_names_are_shown_in_full(view, width):
     view.width, name = width, "_http._tcp.kv-headless"
     view.use("name", name).use("type", "SRV")
-    text = drawn_text(view).replace(" ", "")
+    text = read(view.picture()).replace(" ", "")
     for host in (name, *(f"kv-{n}.kv-headless" for n in range(3))):
-        assert f"{host}.default.svc.cluster.local." in text
-    assert "x" * 63 in drawn_text(view.use("name", "x" * 63), "query/1").replace(" ", "")
+        assert f"{host}.default.svc.cluster.local" in text
+    assert "x" * 63 in read(view.use("name", "x" * 63).picture(), "query/1").replace(" ", "")
 
 
 def test_a_cluster_ip_answers_without_coredns(view):
     journal = get_journal(view.use("coredns", "0").cluster)
     assert "--replicas=0" in journal.last_command
     view.use("request-ip")
-    assert "200 OK" in journal.last_output
+    assert "gets HTTP 200" in view.told and "needed no DNS" in view.told
+    assert view.picture().piece("rules").name == "default/api"

@@ -125,7 +125,7 @@ def test_a_packet_that_wakes_a_node_has_only_its_own_hops():
             assert c.trace[number - 1].target.startswith(
                 ("kernel/", "runtime/", "tools/", "resolver/")
             )
-    assert "status 200" in view.told
+    assert "HTTP 200" in view.told
 
 
 @pytest.mark.parametrize(

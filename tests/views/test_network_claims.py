@@ -82,7 +82,7 @@ def test_a_node_port_is_not_presented_as_the_address_of_the_service(c):
 def test_a_request_to_the_api_server_involves_the_control_plane(c):
     view = views.traffic(c, "client", "https://kubernetes/")
     assert "a request from a client on the network" in read_steps(view, 10)
-    assert "not on this path" not in draw(view)
+    assert "Service kubernetes" in draw(view)
 
 
 def test_a_query_that_a_policy_drops_is_not_called_the_packet(c):
@@ -168,7 +168,7 @@ def test_a_dual_stack_service_is_shown_in_the_family_of_the_request():
     c.run(2)
     assert not any("web, which selects 2 pods" in c.tell(event) for event in c.trace)
     assert len(views.traffic(c, "client", "http://web/").step(12).frame["endpoints"]) == 1
-    assert "clusterIP: fd00:" in draw(views.dns(c, "web", type="AAAA").step(8))
+    assert views.dns(c, "web", type="AAAA").step(8).frame["records"]["default/web"][:5] == "fd00:"
 
 
 def test_a_terminating_endpoint_that_still_serves_is_named_as_such(c):

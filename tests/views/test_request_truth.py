@@ -63,7 +63,7 @@ def check_meaning(view, frame, picture):
                         yield f"{piece.name} does not have the address {address}"
     blocked = [p for p in picture.pieces if p.kind == "NetworkPolicy" and p.state == "failed"]
     rules = picture.piece("rules") or picture.piece("network")
-    if blocked and rules.state == "failed":
+    if blocked and rules and rules.state == "failed":
         yield "a policy's drop is blamed on the Service rules"
     is_last_part = view.cursor.part == view.parts(event.id) - 1
     if "no rule in" in str(event.detail.get("why")) and is_last_part and not blocked:
@@ -86,7 +86,8 @@ def test_random_worlds():
         world.resolve(world.random.choice(["web", "example.com", "kube-dns.kube-system", "nope"]))
         world.curl(world.random.choice(["http://web/", "http://web:81/", "http://example.com/"]))
         options = {"since": world.start, "context": world, "also": check_meaning}
-        dns.check(views.dns(world.cluster), **options)
+        # A request's steps are drawn by the traffic view's code, which is checked next.
+        dns.check(views.dns(world.cluster).change(requests=False), **options)
         traffic.check(views.traffic(world.cluster), **options)
     dns.assert_true(claimed={*DNS_EVENTS, "forward plugin", "cache hit", "refused"})
     traffic.assert_true(claimed={*TRAFFIC_EVENTS, "expire", "dropped", "refused"})
@@ -125,21 +126,23 @@ def test_every_frame_of_a_story_is_true(kind, name):
 @pytest.mark.parametrize(
     ("name", "expected"),
     [
-        ("cluster-ip", ["0 dots, fewer than ndots:5", "1 query sent", "clusterIP: 10.", "TTL 30"]),
-        ("headless", ["2 queries sent", "no such Service", "A: 2 records", "db-2", "not ready"]),
-        ("pod-name", ["A: 1 record", "db-1 TTL 30"]),
-        ("unready-pod-name", ["ends with a dot", "No ready endpoint is named db-2"]),
-        ("srv", ["SRV: 2 records", "ports: sql 80/TCP", "db-0.db.default"]),
-        ("external-name", ["CNAME example.com. TTL 30 A 192.0.2.80", "192.0.2.53"]),
-        ("outside", ["8 queries sent", "A, AAAA: NXDOMAIN", "1 record each", "stores for 30 s"]),
-        ("cache-hit", ["hit, 30 s left", "for names outside the cluster"]),
-        ("negative-cache", ["hit, 30 s left", "negative response", "NXDOMAIN"]),
-        ("no-pods", ["A ×2: connection refused", "REJECT", "0 pods"]),
-        ("stopped", ["never reaches CoreDNS"]),
-        ("egress-policy", ["A ×2, AAAA ×2: timed out", "NetworkPolicy no-egress", "skipped"]),
+        ("cluster-ip", ["0 dots, fewer than ndots:5", "1 query sent", "web 10.", "TTL 30"]),
+        ("headless", ["2 queries sent", "no such Service", "2 records", "db-2 not ready"]),
+        ("pod-name", ["1 record", "db-1 10.", "TTL 30"]),
+        ("unready-pod-name", ["ends with a dot", "no such ready pod", "db-2 not ready"]),
+        ("srv", ["2 records", "SRV 0 50 8080 db-0.db.default"]),
+        ("external-name", ["CNAME example.com.", "A 192.0.2.80", "192.0.2.53"]),
+        ("outside", ["8 queries sent", "not a Service name", "2 records", "Upstream DNS"]),
+        ("cache-hit", ["cache hit, 30 s left"]),
+        ("negative-cache", ["cache hit, 30 s left", "unknown (cached)"]),
+        ("no-pods", ["2 queries sent, all connection refused", "Rejected on", "no CoreDNS pods"]),
+        ("stopped", ["never reaches CoreDNS", "stopped"]),
+        ("egress-policy", ["8 queries sent, all timed out", "NetworkPolicy no-egress"]),
         ("ingress-policy", ["NetworkPolicy deny-all"]),
         ("upstream-blocked", ["SERVFAIL", "NetworkPolicy no-egress"]),
-        ("many-records", ["A: 12 records", "12 of 12 endpoints ready", "more"]),
+        ("many-records", ["12 records", "12 of 12 ready", "more"]),
+        ("many-domains", ["10 queries sent, all NXDOMAIN", "7 more"]),
+        ("stale-rules", ["Stale rule on"]),
         ("node-resolver", ["CoreDNS is not involved"]),
         ("hosts-file", ["No query is needed", "0 queries sent"]),
     ],
@@ -152,13 +155,13 @@ def test_the_last_dns_picture_explains_the_lookup(name, expected):
 @pytest.mark.parametrize(
     ("name", "expected"),
     [
-        ("service", ["HTTP 200 from pod web-", "3 endpoints", "replies 200"]),
+        ("service", ["HTTP 200 from pod web-", "3 endpoints", "rewrites the destination"]),
         ("no-endpoints", ["has no endpoints", "connect to server"]),
         ("ingress-policy", ["NetworkPolicy deny-all", "timed out"]),
         ("egress-policy", ["NetworkPolicy no-egress", "timed out"]),
         ("dns-blocked", ["NetworkPolicy no-egress drops the DNS query"]),
         ("allowed", ["NetworkPolicy allow-all", "HTTP 200"]),
-        ("stale", ["picked · stale"]),
+        ("stale", ["picked · stale rule", "cannot update these rules"]),
     ],
 )
 def test_the_last_traffic_picture_explains_the_request(name, expected):
@@ -208,9 +211,9 @@ def test_the_container_runtime_is_not_on_the_path():
     assert not any("runtime" in view.told for _ in frames(view))
 
 
-def test_clicking_the_picked_endpoint_shows_its_rule():
+def test_clicking_the_choice_of_an_endpoint_shows_its_rule():
     view = stories.request(stories.shop().fork(), "http://web/")
-    (picked,) = [piece for piece in view.picture().pieces if piece.state == "picked"]
+    picked = next(piece for piece in view.picture().pieces if piece.state == "picked")
     view.select(picked.kind, picked.name)
     assert "KUBE-SEP-" in dict(view.state()["head"]["selected"]["rows"])["rule"]
 
@@ -223,8 +226,8 @@ def test_the_network_box_expands_into_the_traffic_picture():
     audit = Audit()
     audit.check(view, also=check_meaning)
     audit.assert_true()
-    back = view.picture().piece("collapse")
-    assert view.select(back.kind, back.name).picture().piece("resolv.conf")
+    assert view.use("details").picture().piece("query/1")
+    assert "options ndots:5" in read(view.use("details").picture(), "resolv.conf")
 
 
 def test_play_mode_does_not_show_the_next_name():

@@ -406,7 +406,7 @@ def test_a_coredns_pod_that_has_ended_is_no_alternative():
     c.kubectl("run client --image=busybox -- sleep infinity")
     c.run(10)
     c.dns.resolve("kubernetes", pod="client")
-    assert "one of 2 ready pods" in views.dns(c, "kubernetes", pod="client").picture().svg()
+    assert ">2 ready<" in views.dns(c, "kubernetes", pod="client").picture().svg()
 
 
 def test_a_container_that_exits_at_once_is_not_marked_as_pending():
@@ -491,5 +491,5 @@ def test_a_request_to_the_wrong_port_of_a_service_names_the_missing_rule():
     c.settle()
     address = c.get("Service", "web")["spec"]["clusterIP"]
     c.curl("client", "http://web:81/")
-    picture = views.traffic(c, "client", "http://web:81/").picture().svg()
-    assert f"no Service rule or host matches {address}:81" in picture
+    picture = views.traffic(c, "client", "http://web:81/").picture().piece("rules").body
+    assert f"no Service rule or host matches {address}:81" in re.sub("(<[^>]+>)+", " ", picture)

@@ -79,7 +79,7 @@ def test_a_service_without_endpoints_refuses_at_once(cluster: Any) -> None:
     assert any(hop["bad"] and "no endpoints" in hop["rule"] for hop in view.frame["hops"])
     assert view.frame["failed"] and "curl: (7)" in view.frame["end"]
     (rules,) = [p for p in view.picture().pieces if p.kind == "Service"]
-    assert rules.state == "failed" and "has no endpoints" in rules.label
+    assert rules.state == "failed" and "0 endpoints" in rules.label
     assert not [p for p in view.picture().pieces if p.name == "nobody"]
 
 

@@ -322,7 +322,7 @@ def _add_coredns(picture: Picture, data: Frame, x: float, y: float, w: float) ->
         state="failed" if is_down else "ready",
         label=f"CoreDNS, {count}",
         facts=(ready,),
-        stands_for=(path["server"], *get_packet_patterns(path["address"])),
+        stands_for=(f"*/{path['server'].partition('/')[2]}", *get_packet_patterns(path["address"])),
         acts=actor,
     )
     chosen = [one for one in servers if one["address"] == path["address"] != ""]

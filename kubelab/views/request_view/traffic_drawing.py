@@ -13,15 +13,15 @@ from kubelab.views.core.diagram import (
     draw_verdict,
 )
 from kubelab.views.core.evidence import constant
-from kubelab.views.core.fonts import shorten_host_name, shorten_name
+from kubelab.views.core.fonts import measure_text, shorten_host_name, shorten_name
 from kubelab.views.core.picture import GROUND, STACK_BELOW, Picture, draw_rect
 from kubelab.views.core.scrolling import add_scrolling_list
 from kubelab.views.core.words import plural
 from kubelab.views.request_view.hops import (
     OUTSIDE,
-    describe_drop,
     get_gate_key,
     get_packet_patterns,
+    shorten_policy_names,
 )
 from kubelab.views.request_view.scene import STALE_REMARKS, Backend, Scene, describe_unready
 from kubelab.views.request_view.shapes import (
@@ -125,6 +125,10 @@ def _add_rules(picture: Picture, scene: Scene, x: float, y: float, w: float) -> 
     body += draw_label(w, -8, "rules on every node", 130, size=12, fill="muted", anchor="end")
     body += draw_label(12, 22, title, w - 24, size=14, bold=True)
     text, height = draw_paragraph(12, 40, note, w - 24, fill="muted")
+    lost = [hop for hop in scene["hops"] if hop["does"] == "lost" and not hops]
+    for hop in lost[:1]:
+        words = f"The packet is {hop['what']}."
+        text += draw_paragraph(12, 50 + height, words, w - 24, max_lines=4, fill="deep-alarm")[0]
     picture.put(
         "rules",
         x,
@@ -137,7 +141,7 @@ def _add_rules(picture: Picture, scene: Scene, x: float, y: float, w: float) -> 
         name=service,
         state="failed" if is_rejected else "ready",
         label=f"{title}, as rules on every node: {note}",
-        facts=(scene["endpoint_count"],),
+        facts=(scene["endpoint_count"], *(fact for hop in lost for fact in hop["facts"])),
         stands_for=(f"kernel/{scene['node']}",),
     )
 
@@ -232,12 +236,13 @@ def _add_backend(
     remarks = [one for one in remarks if one and not (is_picked and one.startswith("replies"))]
     place = "outside the cluster" if row["node"] == OUTSIDE else row["node"] or "no such pod"
     room, top = w - 50, 16 if remarks else 23
+    line = " · ".join(remarks if measure_text(" · ".join(remarks), 12) <= room else remarks[:2])
     title = shorten_name(name, room, 13, True) or address
     details = f"{address} · {shorten_host_name(place, room / 2, 12)}" if name else place
     body += draw_label(44, top, title, room, bold=True)
     body += draw_label(44, top + 15, details, room, size=12, fill="muted")
     ink = "deep-alarm" if has_failed else "ink"
-    body += draw_label(44, top + 30, " · ".join(remarks), room, size=12, fill=ink)
+    body += draw_label(44, top + 30, line, room, size=12, fill=ink)
     facts = [fact for hop in scene["hops"] if hop["pod"] for fact in hop["facts"]]
     picture.put(
         # Pods on the host network share their node's address.
@@ -265,7 +270,8 @@ def _add_packet(picture: Picture, scene: Scene, x: float, y: float) -> None:
     if words:
         body = draw_verdict(10, 14, passed=not scene["failed"])
         if not scene["address"]:
-            words += "".join(f" {describe_drop(gate, 'DNS query')}" for gate in scene["gates"])
+            names = map(shorten_policy_names, scene["gates"])
+            words += "".join(f" NetworkPolicy {one} drops the DNS query." for one in names)
     elif hop is not None:
         words = f"Packet from {hop['after'].replace(' > ', ' to ')}"
         changed = [end for end in hop["before"].split(" > ") if end not in hop["after"].split()]

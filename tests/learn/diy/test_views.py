@@ -113,7 +113,7 @@ def test_the_dns_view_does_not_vouch_for_a_wrong_answer(deployed):
     c.run(5)
     markup = get_markup(views.dns(c, "web").step(4))
     assert "192.0.2.1" in markup and "This response comes from Liar." in markup
-    assert ">kubernetes<" not in markup and "ClusterIP, whether" not in markup
+    assert "kubernetes ›" not in markup and "Liar ›" in markup
 
 
 def test_the_traffic_view_names_the_proxy_that_wrote_the_rules(deployed):

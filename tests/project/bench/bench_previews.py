@@ -37,7 +37,7 @@ def open_scheduler(nodes):
 
 
 def open_dns(nodes):
-    return views.dns(Cluster(nodes=nodes)).use("scene-outside")
+    return views.dns(Cluster(nodes=nodes)).use("name", "www.example.com")
 
 
 @sizes("nodes", small=3, usual=(3, 50))

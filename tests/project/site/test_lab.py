@@ -292,7 +292,7 @@ def test_a_link_repeats_the_laboratories_but_no_what_if():
     assert not browser.use("new-pod")
     for tab, scene in (("etcd", "history"), ("dns", "outside")):
         browser.reply("select", kind="tab", name=tab)
-        assert not browser.use(f"scene-{scene}")
+        assert not browser.use("look-up" if tab == "dns" else f"scene-{scene}")
         browser.ask("tick", seconds=0.3)
     browser.reply("act")
     head = browser.reply("step")["update"]["head"]

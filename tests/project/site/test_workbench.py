@@ -57,7 +57,7 @@ def test_race_two_writers(bench):
 
 
 def test_drag_ndots_and_count_the_queries(bench):
-    assert "4 queries sent" in bench.tab("DNS").use("scene-outside").drag("ndots", 3).drawn
+    assert "4 queries sent" in bench.tab("DNS").use("name", "www.example.com").drag("ndots", 3).drawn
     assert "1 query sent" in bench.drag("ndots", 2).drawn
     bench.use("apply")
     assert read(bench.page, "k exec client -- grep ndots /etc/resolv.conf") == "options ndots:2"

@@ -46,7 +46,7 @@ views.dns(c, "api.prod", by="decision")
         ["api.prod.default.svc.cluster.local. A", "failed"],
         ["api.prod.svc.cluster.local. A", "ready"],
     ]
-    assert "NXDOMAIN" in notebook.drawn(view)
+    assert "no such Service" in notebook.drawn(view)
     notebook.click(view, kind="query", state="ready")
     for one in (view, other):
         assert "Service api" in one.locator(".kl-side h4").first.inner_text()
@@ -94,7 +94,7 @@ def test_a_hundred_requests_are_spread(notebook: Notebook) -> None:
     assert len(counts) == 3
     assert sum(counts) == 100
     assert all(20 <= count <= 47 for count in counts)
-    assert "Control plane: not on this path." in notebook.drawn(view)
+    assert "kube-proxy only writes these rules" in notebook.drawn(view)
 
 
 def test_a_stale_node_sends_to_a_dead_address(notebook: Notebook) -> None:
@@ -124,7 +124,8 @@ views.traffic(c, "near", "http://web/", by="decision")
         notebook.press(view, "Step")
     words = notebook.drawn(view)
     live = notebook.python('[p["status"]["podIP"] for p in c.list("Pod", "default", "app=web")]')
-    chosen = notebook.thing(view, kind="hop", state="picked").locator("text").first.text_content()
+    chosen = notebook.thing(view, kind="hop", state="picked").first.get_attribute("aria-label")
+    chosen = re.search(r"chooses ([\d.]+)", chosen)[1]
     assert chosen.startswith("10.244.")
     assert chosen not in live
     assert "timed out" in words
@@ -153,7 +154,7 @@ views.traffic(c, "client", "http://web/")
     assert "default/web has no endpoints" in notebook.said(view)
     refused = notebook.thing(view, kind="Service", name="default/web", state="failed")
     assert refused.count() == 1
-    assert "refused" in notebook.drawn(view)
+    assert "rejects the packet" in notebook.drawn(view)
     owners = notebook.play("views.owners(c)")
     drawn = notebook.thing(owners, kind="Service", name="default/web")
     assert drawn.get_attribute("data-state") == "failed"

@@ -101,17 +101,29 @@ def test_raise_the_priority_until_the_pod_preempts_by_keyboard(schedule):
     assert "backup" not in bench.python("str(c.kubectl('get pods'))")
 
 
-def test_look_up_one_name_from_two_namespaces(start):
-    bench = start("DNS", "namespaces")
+@pytest.fixture
+def look_up(open_bench):
+    def open_lookup(name, *, objects=False, alone=False, keyboard=False):
+        setup = "from tests.views.request_stories import build_namespaces\nc = build_namespaces()"
+        view = "views.dns(c)" if alone else "c.show()"
+        bench = open_bench(f"{setup if objects else 'c = Cluster()'}\n{view}")
+        bench.keyboard = keyboard
+        return (bench if alone else bench.tab("DNS")).use("name", name)
+
+    return open_lookup
+
+
+def test_look_up_one_name_from_two_namespaces(look_up):
+    bench = look_up("api", objects=True)
     assert bench.python("c.get('service/api')['spec']['clusterIP']") in bench.drawn
     bench.use("pod", "shop/client")
     assert get_lookup(bench, "result") == "NXDOMAIN"
-    bench.use("name", "api.default")
+    bench.press("Try api.default")
     assert (get_lookup(bench, "result"), get_lookup(bench, "questions")) == ("NOERROR", 2)
 
 
-def test_drag_ndots_and_count_the_queries_by_keyboard(start):
-    bench = start("DNS", "outside", keyboard=True)
+def test_drag_ndots_and_count_the_queries_by_keyboard(look_up):
+    bench = look_up("www.example.com", keyboard=True)
     bench.drag("ndots", 3)
     assert "4 queries sent" in bench.drawn
     bench.drag("ndots", 2)
@@ -122,19 +134,19 @@ def test_drag_ndots_and_count_the_queries_by_keyboard(start):
     assert bench.python("c.get('pod/client')['spec']['dnsConfig']['options'][0]['value']") == "2"
 
 
-def test_compare_a_headless_service_with_a_normal_one_while_a_pod_is_unready(start):
-    bench = start("DNS", "headless", alone=True)
+def test_compare_a_headless_service_with_a_normal_one_while_a_pod_is_unready(look_up):
+    bench = look_up("kv-headless", objects=True, alone=True)
     assert "3 records" in bench.drawn
-    bench.use("unready")
-    assert bench.python("c.get('statefulset/kv')['status']['readyReplicas']") == 2
+    bench.select("Pod", "default/kv-2").use("selected-fail-probe")
+    assert bench.python("c.get('pod/kv-2')['status']['containerStatuses'][0]['ready']") is False
     assert "2 records" in bench.drawn and "not ready" in bench.drawn
     bench.use("name", "kv")
     address = bench.python("c.get('service/kv')['spec']['clusterIP']")
     assert get_lookup(bench, "answers") == [f"A {address}"]
 
 
-def test_scale_coredns_to_zero_and_then_block_it(start):
-    bench = start("DNS", "outside")
+def test_scale_coredns_to_zero_and_then_block_it(look_up):
+    bench = look_up("www.example.com")
     bench.use("coredns", 0)
     assert "coredns" not in bench.python("str(c.kubectl('get pods -A'))")
     assert "connection refused" in bench.drawn

@@ -100,7 +100,7 @@ def test_put_a_key_twice_and_read_the_old_revision(bench, server):
 
 
 def test_look_up_one_name_from_two_namespaces(bench, server):
-    wait_for_update(bench.tab("DNS").use("scene-namespaces"))
+    wait_for_update(bench.tab("DNS").use("look-up"))
     address = server.cluster.get("service/api")["spec"]["clusterIP"]
     assert address in bench.drawn
     bench.use("pod", "shop/client")

@@ -169,7 +169,7 @@ def test_dragging_over_a_slow_link_builds_no_backlog(stage):
 
 
 def test_look_up_uses_a_name_that_was_typed_without_enter(stage):
-    view = views.dns(Cluster()).use("scene-namespaces")
+    view = views.dns(Cluster()).use("look-up")
     bench = Bench(stage.show(view, "bench").root)
     bench.find("name").fill("example.com")
     assert "example.com" in bench.wait().press("Look up").sentence

@@ -247,3 +247,11 @@ def test_a_stopped_kubelet_is_marked_and_does_nothing(cluster, width):
         assert picture.piece("kubelet").state == "stopped"
         assert "deep-kubelet" not in "".join(piece.body for piece in picture.pieces)
         assert picture.height == pytest.approx(HEIGHT)
+
+
+def test_a_static_pod_is_known_to_its_kubelet():
+    c = Cluster(nodes=1, control_plane="kubeadm")
+    c.settle()
+    view = views.kubelet(c, "kube-system/etcd-control-plane")
+    assert view.frame["node"] == "control-plane"
+    assert get_tasks(view)["Start"] == ("ready", "etcd: running")

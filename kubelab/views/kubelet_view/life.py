@@ -227,6 +227,9 @@ class PodLifecycle:
             }
         )
         if event.verb == "run_pod_sandbox":
+            # A static pod does not arrive from the API server.
+            self.node = self.node or event.target.partition("/")[2]
+            self.done.setdefault("bound", 0)
             # One response can release several pods, and its event names only one of them.
             self.done.setdefault("secrets, volumes", event.cause or event.id)
             self.station, self.address = "sandbox, address", str(detail.get("ip") or "")

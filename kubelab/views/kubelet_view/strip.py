@@ -47,6 +47,9 @@ def draw(data: Frame, width: float) -> Picture:
         return diagram.draw_empty_picture("There are no pods yet. Add an app first.", width)
     if not data["exists"] and not data["node"]:
         return diagram.draw_empty_picture(explain_missing_pod(data), width)
+    if _is_kubelet_stopped(data):
+        # The last step's messages date from before the kubelet stopped.
+        data = data | {"sends": [], "reports": []}
     picture, is_narrow = Picture(HEIGHT, width=width), width < STACK_BELOW
     top = _draw_pod_card(picture, data) + 10
     _draw_components(picture, data, top, width if is_narrow else COLUMN)
@@ -54,6 +57,10 @@ def draw(data: Frame, width: float) -> Picture:
     (_draw_calls if data["shows_calls"] else _draw_tasks)(picture, data, left, top)
     _draw_connections(picture, data)
     return picture
+
+
+def _is_kubelet_stopped(data: Frame) -> bool:
+    return f"kubelet/{data['node'] or data['bound']}" in data["stopped"]
 
 
 def _draw_pod_card(picture: Picture, data: Frame) -> float:
@@ -71,6 +78,7 @@ def _draw_pod_card(picture: Picture, data: Frame) -> float:
     else:
         notes = {"ready": " and Ready", "working": ", not Ready"}
         status = word + notes.get(state, "") * (word == "Running")
+        status += ", as last reported" * (bool(data["node"]) and _is_kubelet_stopped(data))
         ink = "deep-alarm" if has_failed else "ink"
         body += draw_label(x, y, status, width - x - 12, size=14, bold=True, fill=ink)
     picture.put("card", 0, 0, width, h, body, layer=GROUND)
@@ -84,7 +92,7 @@ def _draw_pod_card(picture: Picture, data: Frame) -> float:
 def _find_current_task(data: Frame) -> str:
     """Return the name of the task that the kubelet is busy with or stuck on, if it is running."""
     names = [task["name"] for task in data["tasks"] if task["state"] in ("working", "failed")]
-    return names[-1] if names and f"kubelet/{data['node']}" not in data["stopped"] else ""
+    return names[-1] if names and not _is_kubelet_stopped(data) else ""
 
 
 def _draw_components(picture: Picture, data: Frame, top: float, w: float) -> None:
@@ -97,7 +105,8 @@ def _draw_components(picture: Picture, data: Frame, top: float, w: float) -> Non
     picture.put("node", 0, top + 72, w, 200, body, layer=GROUND, **named)
     actors = {message["source"] for beat in data["sends"] for message in beat}
     if not actors and (task := _find_current_task(data)):
-        actors = {"kubelet", "runtime"} if task in RUNTIME_TASKS else {"kubelet"}
+        has_failed = any(one["state"] == "failed" for one in data["tasks"])
+        actors = {"kubelet", "runtime"} if task in RUNTIME_TASKS and not has_failed else {"kubelet"}
     kubelet, runtime = data.get("stand_in", "kubelet"), data["flavour"] or "runtime"
     for key, title, role, component, x, y, h in (
         ("api", "API server", "", data["server"], 0, 0, 34),
@@ -140,7 +149,7 @@ def _draw_tasks(picture: Picture, data: Frame, left: float, top: float) -> None:
     is_busy = bool(_find_current_task(data))
     lines = {task["name"]: 1 for task in tasks}
     for task in sorted(tasks, key=lambda task: task["state"] != "failed"):
-        spare = 3 if is_narrow else len(tasks) + 3 - sum(lines.values())
+        spare = 3 if is_narrow else len(tasks) + 2 - sum(lines.values())
         lines[task["name"]] += min(max(len(wrap_text(task["text"], w - x - 10, 13)) - 1, 0), spare)
     extra = LINE_HEIGHT * (sum(lines.values()) - len(tasks))
     pitch = 32 if is_narrow else (COLUMN_HEIGHT + 4 - extra) / len(tasks)
@@ -247,6 +256,6 @@ def _draw_connections(picture: Picture, data: Frame) -> None:
             failed=message.get("stop", False),
             beat=beat,
         )
-    if "api" in labels and kubelet.state != "stopped":
+    if "api" in labels:
         body = draw_label(x - 10, 23, labels["api"], x - 10, size=12, fill="muted", anchor="end")
         picture.add("reports", 0, routes["api"][-1][1], body)

@@ -99,8 +99,12 @@ def _apply_hold(tasks: dict[str, Task], hold: Hold, now_ns: int) -> None:
     name = "stopping" if hold.values.get("hook") == "preStop" else HELD_TASKS.get(hold.reason)
     if name is None or (name == "ready" and tasks[name]["state"] == "failed"):
         return
+    if hold.reason == "pull failed":
+        # The runtime wraps the registry's answer in several prefixes, which the details show.
+        answer = str(hold.values["message"]).rpartition(": ")[2]
+        hold = hold._replace(values=Obj({**hold.values, "message": answer}))
     text, pod = describe_hold(hold, now_ns), name_subject(hold.subject)
-    for mention in (f" of {pod}", f" in {pod}", f"{pod} "):
+    for mention in (f" of {pod}", f" in {pod}", f"{pod} ", "cannot start, because "):
         text = text.replace(mention, "", 1)
     has_failed = get_reason(hold).is_retry or hold.reason in ("network", "attached elsewhere")
     state = "failed" if has_failed else "working"

@@ -201,9 +201,9 @@ def _draw_errors(picture: Picture, chart: Chart, data: Frame) -> None:
         start, end = columns[0]["from"], columns[-1]["to"]
         left = chart.time_to_x(start)
         w, hatching = max(chart.time_to_x(end) - left, 3), ""
-        for x in range(1, int(w), 4):
-            errors = columns[int(x / w * len(columns))]["errors"]
-            hatching += f"M{x} {chart.h}V{min(chart.value_to_y(errors), chart.h - 4):.0f}"
+        for offset in range(1, int(w), 4):
+            errors = columns[int(offset / w * len(columns))]["errors"]
+            hatching += f"M{offset} {chart.h}V{min(chart.value_to_y(errors), chart.h - 4):.0f}"
         # The transparent column makes even a single error easy to click.
         edge = "ink" * (kind == data["selected"])
         body = draw_rect(0, 0, w, chart.h, stroke=edge, radius=0)

@@ -41,7 +41,7 @@ def test_a_failed_readiness_probe_kills_nothing(notebook: Notebook) -> None:
     for _ in range(3):
         notebook.press(view, "Run 10 s")
     words = notebook.drawn(view)
-    assert "0 restarts" in words
+    assert "no restarts" in words
     assert (
         notebook.python(
             '[x["conditions"]["ready"] for s in c.list("EndpointSlice", "default", '
@@ -66,7 +66,7 @@ views.kubelet(c, "app", by="decision")
     assert station.get_attribute("data-state") == "failed"
     words = notebook.drawn(view)
     assert 'secret "db" not found' in words
-    assert "you can create it" in words
+    assert "next try in" in words
     uid = notebook.python('c.get("Pod", "app")["metadata"]["uid"]')
     notebook.cell(
         'c.apply({"apiVersion": "v1", "kind": "Secret", "metadata": {"name": "db"}, '
@@ -74,7 +74,7 @@ views.kubelet(c, "app", by="decision")
     )
     for _ in range(12):
         notebook.press(view, "Step")
-        ready = notebook.thing(view, kind="station", name="ready")
+        ready = notebook.thing(view, kind="station", name="start")
         if ready.get_attribute("data-state") == "ready":
             break
     assert ready.get_attribute("data-state") == "ready"

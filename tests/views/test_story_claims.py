@@ -416,7 +416,7 @@ def test_a_container_that_exits_at_once_is_not_marked_as_pending():
     event = find_last(c, lambda one: one.detail.get("call") == "start_container")
     view = views.cluster(c, by="message").jump(event.id)
     assert view.frame["subjects"] == ["default/once"]
-    assert "The API keeps the earlier status" in view.told
+    assert "exited immediately" in view.told
 
 
 def test_a_finished_shutdown_is_not_announced_as_future():

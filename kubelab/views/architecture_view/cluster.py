@@ -6,6 +6,7 @@ from dataclasses import replace
 from typing import Any
 
 from kubelab.api.clusterlike import ClusterLike
+from kubelab.explain.actions import is_user_action
 from kubelab.sim.kernel import Event
 from kubelab.sim.links import get_role
 from kubelab.sim.plurals import join_names
@@ -55,7 +56,8 @@ def cluster(
 def build_frame(cluster: ClusterLike, cursor: Cursor, options: dict[str, Any]) -> Frame:
     """Return the map's frame for a decision, the similar ones beside it, and their writes."""
     trace, same = cluster.trace, []
-    if cursor.focus and not options.get("events") and is_decision(trace[cursor.focus - 1]):
+    event = trace[cursor.focus - 1] if cursor.focus and not options.get("events") else None
+    if event and (is_decision(event) or is_user_action(event)):
         effects = DecisionEffects(trace, cursor.focus, LANDS_NS, are_alike)
         same = [number for number in effects.decisions if number <= cursor.event]
         writes = [number for number in effects.writes if number <= cursor.event]

@@ -69,8 +69,7 @@ def _draw_links(picture: Picture, layout: Layout, data: Frame) -> None:
 
 def _find_host(picture: Picture, name: str) -> Piece | None:
     """Return the card, the bar or the node that a component or a pod belongs to."""
-    found = (one for one in picture.pieces if name in one.stands_for)
-    return next((one for one in found if not one.key.startswith("tile/")), None)
+    return next((one for one in picture.pieces if name in one.stands_for), None)
 
 
 def _get_box(piece: Piece) -> Box:

@@ -8,7 +8,7 @@ from math import ceil
 from kubelab.sim.plurals import get_natural_sort_key
 from kubelab.views.architecture_view.frame import Frame
 from kubelab.views.architecture_view.layout import Box, fit_grid, split_row
-from kubelab.views.architecture_view.nodes import label_node, list_names
+from kubelab.views.architecture_view.nodes import label_node
 from kubelab.views.architecture_view.pieces import choose_wording
 from kubelab.views.core.diagram import draw_panel, draw_verdict, get_deep_shade
 from kubelab.views.core.evidence import compute, constant
@@ -49,7 +49,6 @@ def place_tiles(data: Frame, fleet: Box) -> Iterator[tuple[str, Box, list[Tile]]
 
 
 def draw_fleet(picture: Picture, fleet: Box, data: Frame) -> None:
-    as_pieces = len(data["nodes"]) <= MAX_TILE_PIECES
     for zone, box, tiles in place_tiles(data, fleet):
         count = compute("count", *(node["facts"][0] for node, _ in tiles))
         failed = compute("count", *(node["facts"][0] for node, _ in tiles if node["failed"]))
@@ -58,56 +57,66 @@ def draw_fleet(picture: Picture, fleet: Box, data: Frame) -> None:
         if failed["value"]:
             down = f"{failed['value']} down"
             wordings, ink = [f"{title} · {down}", f"{zone} · {down}", down], "deep-alarm"
-        title = choose_wording(wordings, box.w - 20, 13)
-        body = draw_panel(box.w, box.h) + draw_text(10, 19, title, fill=ink)
-        fields = {} if as_pieces else {"kind": "mosaic", "name": title, "label": title}
-        body += "" if as_pieces else _draw_tiles(tiles, data)
-        facts = (count, failed, constant(zone))
-        picture.put(
-            f"zone/{zone}", box.x, box.y, box.w, box.h, body, layer=GROUND, facts=facts, **fields
-        )
-        for node, tile in tiles if as_pieces else ():
+        words = choose_wording(wordings, box.w - 20, 13)
+        body = draw_panel(box.w, box.h) + draw_text(10, 19, words, fill=ink)
+        place, facts = (box.x, box.y, box.w, box.h), (count, failed, constant(zone))
+        picture.put(f"zone/{zone}", *place, body, layer=GROUND, facts=facts)
+        if len(data["nodes"]) > MAX_TILE_PIECES:
+            # The frames rarely change, so a step only has to send what is inside them.
+            for key, body in (
+                ("tiles", _draw_frames(tiles)),
+                ("dots", _draw_contents(tiles, data)),
+            ):
+                picture.put(f"{key}/{zone}", *place, body, kind="mosaic", name=title, label=title)
+            continue
+        for node, tile in tiles:
+            alone = [(node, Box(0, 0, tile.w, tile.h))]
             picture.put(
                 f"tile/{node['name']}",
                 box.x + tile.x,
                 box.y + tile.y,
                 tile.w,
                 tile.h,
-                _draw_tiles([(node, Box(0, 0, tile.w, tile.h))], data),
+                _draw_frames(alone) + _draw_contents(alone, data),
                 kind="Node",
                 name=node["name"],
                 state=node["status"],
                 label=label_node(node),
-                stands_for=() if node["detailed"] else list_names(node),
                 facts=tuple(node["facts"]),
             )
 
 
-def _draw_tiles(tiles: list[Tile], data: Frame) -> str:
-    """Draw nodes as small frames with a dot for each pod, using one path for each style."""
-    frames: dict[tuple[float, str, str], list[str]] = {}
+def _outline(tile: Box) -> str:
+    x, y, w, h = map(format_number, (tile.x, tile.y, tile.w, tile.h))
+    return f"M{x} {y}h{w}v{h}h-{w}z"
+
+
+def _draw_frames(tiles: list[Tile]) -> str:
+    outlines = "".join(_outline(tile) for _, tile in tiles)
+    return draw_path(outlines, fill="paper", stroke="rule", width=1 if tiles[0][1].h > 6 else 0.4)
+
+
+def _draw_contents(tiles: list[Tile], data: Frame) -> str:
+    """Mark the nodes that stand out, and draw a dot for each pod, with one path for each style."""
     dots: dict[tuple[str, float], list[str]] = {}
-    crosses = ""
+    marks = ""
     for node, tile in tiles:
-        x, y, w, h = map(format_number, (tile.x, tile.y, tile.w, tile.h))
-        style = (1 if tile.h > 6 else 0.4), "paper", "rule"
         if node["failed"]:
-            style = 1.5, "tint-alarm", "deep-alarm"
-            crosses += draw_verdict(tile.cx, tile.cy, passed=False, r=max(tile.h / 3, 3))
-        elif node["detailed"]:
-            style = 1.5, "paper", "ink"
-        frames.setdefault(style, []).append(f"M{x} {y}h{w}v{h}h-{w}z")
-        if node["restrictions"] and not node["failed"]:
-            side = format_number(min(tile.h / 2, 9))
-            corner = f"M{x} {y}m{w} {h}h-{side}l{side} -{side}z"
-            frames.setdefault((2, "deep-etcd", ""), []).append(corner)
+            marks += draw_path(_outline(tile), fill="tint-alarm", stroke="deep-alarm")
+            marks += draw_verdict(tile.cx, tile.cy, passed=False, r=max(tile.h / 3, 3))
+            continue
+        if node["detailed"]:
+            marks += draw_path(_outline(tile), stroke="ink")
+        if node["restrictions"]:
+            x, y, side = map(format_number, (tile.right, tile.bottom, min(tile.h / 2, 9)))
+            marks += draw_path(f"M{x} {y}h-{side}l{side} -{side}z", fill="deep-etcd")
+        if not node["pods"]:
+            continue
         inset = min(3, tile.h / 8)
         pitch = fit_grid(len(node["pods"]), tile.w - 2 * inset, tile.h - 2 * inset, largest=9)
         columns = max(int((tile.w - 2 * inset) // pitch), 1)
         for at, pod in enumerate(node["pods"]):
-            tone = (
-                "rule" if node["failed"] or pod["name"].startswith("kube-system/") else pod["tone"]
-            )
+            tone = "rule" if pod["name"].startswith("kube-system/") else pod["tone"]
             # A pod that is not ready is smaller and a failing one larger, so that color is not the
             # only difference.
             size = pitch * (0.82 if pod["state"] in ("ready", "unreported") else 0.5)
@@ -119,11 +128,7 @@ def _draw_tiles(tiles: list[Tile], data: Frame) -> str:
             center = tile.x + inset + (column + 0.5) * pitch, tile.y + inset + (row + 0.5) * pitch
             dot = f"M{format_number(center[0])} {format_number(center[1])}h.01"
             dots.setdefault((get_deep_shade(tone), round(size, 1)), []).append(dot)
-    body = "".join(
-        draw_path("".join(outlines), fill=fill, stroke=edge, width=width)
-        for (width, fill, edge), outlines in sorted(frames.items())
-    )
     markup = "".join(
         draw_path("".join(points), stroke=tone, width=size) for (tone, size), points in dots.items()
     )
-    return f'{body}<g stroke-linecap="round">{markup}</g>{crosses}'
+    return f'{marks}<g stroke-linecap="round">{markup}</g>'

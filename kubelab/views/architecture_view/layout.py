@@ -21,7 +21,7 @@ GAP, LANE = 10, 24
 # The relative widths of the cards in the top row.
 CARD_WIDTHS = {"you": 76, "controller-manager": 256, "scheduler": 232, "add-ons": 176, "etcd": 196}
 # On a phone, the nodes form a column, and their links to the API server run down its left side.
-STACKED_NODE_HEIGHT, STACKED_BUS = 140, 5
+STACKED_NODE_HEIGHT, STACKED_BUS = 152, 5
 
 
 @dataclass(frozen=True)

@@ -28,7 +28,7 @@ PARTS_TOP, PART_HEIGHT, FOOTER_HEIGHT = 29, 20, 20
 SWITCH_WIDTH = 30
 
 
-def list_names(node: Frame) -> tuple[str, ...]:
+def _list_names(node: Frame) -> tuple[str, ...]:
     """Return the names in the trace of everything that is on a node."""
     parts = (f"{role}/{node['name']}" for role in (*NODE_PARTS, *HIDDEN_PARTS))
     names = (name for pod in node["pods"] for name in (pod["name"], pod["component"]))
@@ -91,7 +91,7 @@ def _draw_node(picture: Picture, box: Box, data: Frame, node: Frame, most: int) 
     if data["shows_requests"]:
         body, top = body + _draw_requests(node, box.w, top + 10), top + 18
         facts = [*facts, node["requested"], node["allocatable"]]
-    names = list_names(node)
+    names = _list_names(node)
     picture.put(
         f"node/{name}",
         box.x,
@@ -164,7 +164,8 @@ def _draw_parts(picture: Picture, node: Box, data: Frame, name: str, runtime: st
         for one in names
     ]
     single = [title * (at == ranks.index(min(ranks))) for at, title in enumerate(full)]
-    for titles in (full, ["kubelet", "runtime", "proxy"], single):
+    short = [stand_ins.get(role, role.removeprefix("kube-")) for role in NODE_PARTS]
+    for titles in (full, short, single):
         widths = [measure_text(title, 12) + 8 for title in titles]
         if sum(widths) <= room:
             break

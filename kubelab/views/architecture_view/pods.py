@@ -106,12 +106,12 @@ def is_large(area: Box, most: int) -> bool:
 
 def draw_pods(picture: Picture, area: Box, data: Frame, pods: Sequence[Frame], most: int) -> None:
     """Draw a node's pods in the style that suits the fullest node, which has `most` of them."""
-    rows = int(area.h // ROW)
+    rows = max(int(area.h // ROW), 1)
     if is_large(area, most):
         cell = min(area.w / max(most, 1), MAX_CELL)
         for at, pod in enumerate(pods):
             _draw_large_pod(picture, data, pod, Box(area.x + at * cell, area.y, cell, area.h))
-    elif area.w / ceil(most / rows) >= MIN_LIST_WIDTH:
+    elif ceil(most / rows) * MIN_LIST_WIDTH <= area.w:
         w = area.w / max(ceil(len(pods) / rows), 1)
         for at, pod in enumerate(pods):
             row = Box(area.x + at // rows * w, area.y + at % rows * ROW, w, ROW)

@@ -132,7 +132,7 @@ def find_node_at(data: Frame, picture: Picture, key: str, x: float, y: float) ->
     """Return the node nearest to a click in a zone of a very large cluster."""
     fleet = build_layout(data, picture.width).fleet
     for zone, _, tiles in place_tiles(data, fleet) if fleet else ():
-        if f"zone/{zone}" == key:
+        if key.partition("/")[2] == zone:
             node, _ = min(tiles, key=lambda one: abs(one[1].cx - x) + abs(one[1].cy - y))
             return "Node", node["name"]
     return "", ""

@@ -75,7 +75,7 @@ def test_a_query_that_a_partition_lost_is_not_still_awaited(alpine):
     for _ in range(4):
         c.dns.resolve("web", pod="other")
         bodies.append(views.dns(c, "web", pod="other").picture().piece("response").body)
-    assert not any("waiting for" in body for body in bodies)
+    assert all("reach" in body for body in bodies)
 
 
 def is_taking(frame):

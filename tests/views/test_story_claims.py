@@ -1,5 +1,7 @@
 """Endings, waits and steps in stories whose stored status hides what has happened."""
 
+import re
+
 import pytest
 
 from kubelab import Cluster, views

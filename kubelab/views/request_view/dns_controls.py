@@ -472,7 +472,8 @@ class DnsControls:
         )
 
     def _build_request(self, name: str, label: str, host: str, port: int) -> Control:
-        url = f"http://{join_host_port(host, port)}/".replace(":80/", "/")
+        scheme = "https" if port == 443 else "http"
+        url = f"{scheme}://{join_host_port(host, port).removesuffix(':80')}/"
         command = join_command("send_requests", self.query["pod"], url, 1)
         return Control(name, label, run=command, then=partial(self._show, requests=True))
 

@@ -137,7 +137,7 @@ def _add_queries(picture: Picture, data: Frame, x: float, y: float, w: float) ->
         rows = [_describe_earlier_lookups(row) for row in data["earlier"]]
         heading, summary = "Earlier lookups" if rows else "The queries will appear here.", ""
     lines = 2 if picture.width < STACK_BELOW else 1
-    body = draw_paragraph(2, 22 - 8 * lines, heading, w, max_lines=lines, size=12, fill="muted")[0]
+    body = draw_paragraph(2, 26 - 12 * lines, heading, w, max_lines=lines, size=12, fill="muted")[0]
     picture.put("ndots", x, y, w, 20, body, facts=tuple(data["facts"]))
     picture.put("queries", x, y + 242, w, 26, draw_heading(2, 18, summary, w - 126), facts=(total,))
     room = w - 20 - RESULT_WIDTH

@@ -238,7 +238,11 @@ def build_scene(
     for name in (pod, *(row["name"] for row in scene["backends"])):
         scene["tones"][name] = get_workload_tone(cluster, name, "api")
     arrows = [_find_arrow(scene, hop, cluster.trace[hop["event"] - 1], request) for hop in hops]
-    scene["trail"] = list(filter(None, arrows))
+    closed = [
+        gate["pod"] for gate in gates if not gate["passed"] and gate["direction"] == "ingress"
+    ]
+    unreached = [f"pod/{row['address']}" for row in scene["backends"] if row["name"] in closed]
+    scene["trail"] = [one for one in arrows if one and one["target"] not in unreached]
     if hops and hops[-1]["event"] == focus:
         scene["arrow"] = arrows[-1]
     return scene

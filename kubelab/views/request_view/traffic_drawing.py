@@ -222,8 +222,7 @@ def _add_backend(
     remark = scene["remarks"].get(address, describe_unready(row) if name else "")
     reached = [one["target"] for one in scene["trail"] if one["target"].startswith("pod/")]
     is_picked, count = address == scene["picked"], scene["counts"].get(row["name"])
-    is_to_blame = scene["failed"] and all(gate["passed"] for gate in scene["gates"])
-    has_failed = remark in STALE_REMARKS or (is_to_blame and [key] == reached[-1:])
+    has_failed = remark in STALE_REMARKS or (scene["failed"] and [key] == reached[-1:])
     is_active = is_picked or key in reached
     tone = scene["tones"][row["name"]]
     body = draw_card(
@@ -234,7 +233,7 @@ def _add_backend(
     remarks = ["picked" * is_picked, remark, f"answered {count['value']}×" if count else ""]
     # The arrow from the picked endpoint already shows its reply.
     remarks = [one for one in remarks if one and not (is_picked and one.startswith("replies"))]
-    place = "outside the cluster" if row["node"] == OUTSIDE else row["node"] or "no such pod"
+    place = "outside the cluster" if row["node"] == OUTSIDE else row["node"] or "no known pod"
     room, top = w - 50, 16 if remarks else 23
     line = " · ".join(remarks if measure_text(" · ".join(remarks), 12) <= room else remarks[:2])
     title = shorten_name(name, room, 13, True) or address
@@ -297,6 +296,10 @@ def _add_path(picture: Picture, scene: Scene) -> None:
     """Draw the way there and back so far, and the message of the current step."""
     arrow = scene["arrow"]
     trail = {(one["source"], one["target"]): one for one in scene["trail"]}
+    reply, picked = trail.get(("rules", "client")), f"pod/{scene['picked']}"
+    if reply and ("rules", picked) in trail and any(hop["pod"] for hop in scene["hops"]):
+        # A reply from the same node comes all the way back in one hop.
+        trail.setdefault((picked, "rules"), reply)
     if arrow is not None:
         trail.pop((arrow["source"], arrow["target"]), None)
         add_message(picture, arrow, "you", SPREAD)

@@ -22,6 +22,7 @@ control_plane/scheduler/*
 learn/packs/test_checks.py
 learn/packs/test_reading.py
 learn/test_session.py
+learn/whatif/test_format.py
 network/dns/*
 network/test_node_commands.py
 network/test_packet.py
@@ -69,6 +70,7 @@ TESTS = {
     "learn/test_experiments.py": "*",
     "learn/test_replay.py": "*0[345]-*",
     "learn/test_moments.py": "test_the_answer_is_read_from_the_trace?*.a]",
+    "learn/whatif/test_questions.py": "test_the_menu_*",
     "project/public_api/test_declared.py": "*",
     "tools/serve/test_access.py": "*",
     "cli/test_demo.py": "*",

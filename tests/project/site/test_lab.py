@@ -335,6 +335,27 @@ def test_save_downloads_the_cluster_with_the_visitors_files():
     assert output == "kept\nconfigmap/mine\n"
 
 
+def test_a_link_that_used_scenes_opens():
+    """Release c517777 made it, with a scene of each of four tabs."""
+    link = json.loads(Path(__file__).with_name("link_c517777.json").read_text("utf-8"))
+    browser = Browser()
+    assert not browser.ask("restore", link=link)["differs"]
+    assert browser.ask("open", name=link["view"]["scene"])["whole"]["head"]["tab"] == "dns"
+    assert all(name in browser.run("k get pods -A") for name in ("web-", "report", "api-", "shop"))
+    assert "blue" in browser.run("etcdctl get /demo/color")
+
+
+def test_a_question_leaves_the_link_and_the_visitors_cluster_alone():
+    browser = Browser()
+    assert browser.ask("open")["whole"]["head"]["starts"]
+    events = browser.events
+    browser.reply("select", kind="question", name="dns/other-namespace")
+    assert browser.reply("finish")["update"]["head"]["experiment"]["answer"]
+    assert (browser.events, browser.ask("state")["actions"]) == (events, [])
+    assert not browser.ask("tick", seconds=1)["stale_view"]
+    browser.share().ask("open")
+
+
 def test_a_link_of_version_2_opens():
     """Release 9db6b6d made it, with buttons of its DNS and Objects tabs."""
     link = json.loads(Path(__file__).with_name("link_9db6b6d.json").read_text("utf-8"))

@@ -1,0 +1,97 @@
+"""The fields, commands and checks that format 2 added to packs."""
+
+import pytest
+import yaml
+
+from kubelab import Cluster, learn
+from kubelab.learn.packs import packs
+from kubelab.learn.packs.runner import CommandFailedError
+from kubelab.learn.packs.source import PackError
+from kubelab.learn.packs.stage import Stage
+from kubelab.learn.whatif import menu
+from tests.views.test_controls import Page
+
+QUESTION = {
+    "kind": "Question",
+    "title": "What if the pod is missing?",
+    "ask": "There is no pod web. What does kubectl say?",
+    "start": {"nodes": 1},
+    "then": "! kubectl get pod web",
+    "options": [
+        {"say": "Nothing.", "when": {"result": 1, "says": ""}},
+        {"say": "Not found.", "when": {"result": 1, "fails": "NotFound"}},
+    ],
+}
+
+
+@pytest.fixture
+def write(tmp_path):
+    def write(**fields):
+        (tmp_path / "mine.yaml").write_text(yaml.safe_dump(QUESTION | fields))
+        return packs.load_item(packs.read_pack(tmp_path), "mine")
+
+    return write
+
+
+@pytest.mark.parametrize(
+    ("fields", "error"),
+    [
+        ({"view": "shceduler"}, "`view` cannot be `shceduler`; did you mean `scheduler`"),
+        ({"subject": {"pod": "web"}}, "the view `map` takes no `subject`"),
+        ({"view": "dns", "subject": {"pod": "web"}}, "`name` of `subject` is missing"),
+        ({"view": "etcd", "subject": "/demo/"}, "must be a mapping with fields such as `prefix"),
+        ({"then": ""}, "`then` has no command number 1"),
+        ({"then": "! python3 -V"}, "unknown command `python3`"),
+        ({"then": "etcdctl get a | sort"}, "pipes are not supported"),
+        ({"then": "etcdctl put a $(kubectl version)"}, "etcdctl accepts only `--lease="),
+        ({"try": ["a", "b"]}, "`try` of a Question must be a string"),
+    ],
+)
+def test_a_mistake_is_refused_with_its_line(write, fields, error):
+    with pytest.raises(PackError, match=r"mine\.yaml:\d+: ") as caught:
+        write(**fields)
+    assert error in str(caught.value)
+
+
+@pytest.mark.parametrize(
+    ("then", "error"),
+    [
+        ("! kubectl get nodes", "succeeded, but `!` says it fails"),
+        ("stop $follower", "etcd has no follower"),
+        ("etcdctl snapshot save copy.db", "writing a file"),
+    ],
+)
+def test_an_unexpected_result_stops_the_script(write, then, error):
+    with pytest.raises(CommandFailedError, match=error):
+        Stage(write(then=then)).find_true_options()
+
+
+def test_a_role_names_the_same_member_throughout_a_script(write):
+    then = "stop $leader\nskip 5s\nstart $leader\nkubectl create cm a --from-literal=a='$leader'"
+    stage = Stage(write(start={"nodes": 1, "with": {"etcd": 3}}, then=then))
+    stage.runner.run(stage.item.broken)
+    stop, _, start, _ = (done.step.rest for done in stage.runner.done)
+    assert stop == start and stop.startswith("etcd-")
+    assert stage.cluster.get("configmap", "a")["data"] == {"a": "$leader"}
+
+
+def test_formats_1_and_2_open_and_a_newer_one_asks_for_an_upgrade(tmp_path):
+    for number in (1, 2):
+        (tmp_path / "pack.yaml").write_text(f"format: {number}\ntitle: Mine")
+        assert packs.read_pack(tmp_path).title == "Mine"
+    (tmp_path / "pack.yaml").write_text("format: 3")
+    with pytest.raises(PackError, match="try upgrading"):
+        packs.read_pack(tmp_path)
+
+
+def test_a_teachers_pack_comes_first_in_the_menu(write, tmp_path, monkeypatch):
+    monkeypatch.setattr(menu, "_added", {})
+    with pytest.raises(ValueError, match="has no item with `kind: Question`"):
+        learn.add_questions(tmp_path)
+    id = write().id
+    learn.add_questions(tmp_path)
+    page = Page(Cluster().show())
+    assert page.head["questions"][0].questions == {id: QUESTION["title"]}
+    page.select("question", id)
+    page.ask("finish")
+    assert page.head["experiment"]["answer"] == "Not found."

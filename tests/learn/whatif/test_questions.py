@@ -1,0 +1,147 @@
+"""Every What if… question gives its answer, and its story leads to the verdict."""
+
+import re
+from pathlib import Path
+
+import pytest
+
+from kubelab import Cluster, learn
+from kubelab.learn.packs import packs
+from kubelab.learn.packs.stage import Stage
+from kubelab.learn.whatif import menu
+from kubelab.views.core.controls.journal import get_journal
+from tests.views.test_controls import Page
+
+FOLDER = Path(menu.__file__).parent
+# What Kubernetes does, as the letter of the option that says so.
+ANSWERS = {
+    "scheduler": "too-big c, taint b, preemption b, uneven b, zones b, drain b, stopped b",
+    "etcd": "leader-dies a, race a, no-quorum b, isolated-leader b, four-members b, history b, "
+    "lease b",
+    "dns": "other-namespace b, coredns-down b, not-ready c, outside-name b, headless c, "
+    "network-policy b",
+    "controllers": "delete-pod c, broken-version b, stopped b, rolling-update c, autoscale b, "
+    "lost-label c",
+    "nodes": "power-cut b, crash b, kube-proxy-stops a, out-of-memory b, liveness b, "
+    "kubelet-stops c, runtime-stops b",
+    "apiserver": "off a, forbidden b, quota c, one-of-two a, stored c",
+}
+QUESTIONS = dict(
+    f"{group}/{one}".split() for group, row in ANSWERS.items() for one in row.split(", ")
+)
+
+
+def load(id, seed=0):
+    group, name = id.split("/")
+    return packs.load_item(packs.read_pack(FOLDER / group), name, seed)
+
+
+def test_the_menu_agrees_with_the_files():
+    for name, group in menu.GROUPS.items():
+        pack = packs.read_pack(FOLDER / name)
+        assert (group.title, sorted(pack.order)) == (pack.title, sorted(pack.files))
+        titles = [(f"{name}/{one}", packs.load_item(pack, one).title) for one in pack.order]
+        assert list(group.questions.items()) == titles
+    assert [id for group in menu.GROUPS.values() for id in group.questions] == list(QUESTIONS)
+
+
+@pytest.mark.parametrize("id", QUESTIONS)
+def test_a_question_gives_its_answer_on_two_more_seeds(id):
+    assert [Stage(load(id, seed), seed).find_true_options() for seed in (1, 2)] == [
+        QUESTIONS[id]
+    ] * 2
+
+
+@pytest.mark.parametrize("id", QUESTIONS)
+def test_the_story_ends_in_the_verdict_and_the_suggestion_runs(id):
+    item, page = load(id), Page(learn.what_if(id, tabs=False))
+    assert 2 <= len(page.head["experiment"]["options"]) <= 4
+    assert all(option.because for option in item.options)
+    page.ask("guess", value="a")
+    page.ask("finish")
+    while page.head["searching"]:
+        page.ask("finish")
+    assert page.head["experiment"] == {
+        "answer": item.lettered[QUESTIONS[id]].says,
+        "choice": item.options[0].says,
+        "because": item.options[0].because,
+        "suggestion": item.suggestion,
+    }
+    journal = get_journal(page.live.view.cluster)
+    for command in re.findall("`(.*?)`", item.suggestion):
+        output, status = journal.perform("run", command)
+        assert bool(status) == (id == "apiserver/off"), output
+
+
+def open_question(id):
+    page = Page(Cluster().show())
+    page.select("question", id)
+    return page
+
+
+def test_step_skips_the_prediction_and_does_not_give_the_answer_away():
+    page = open_question("controllers/delete-pod")
+    assert re.fullmatch(r"kubectl delete pod/web-\S+ --wait=false", page.head["console"]["preview"])
+    for expected in ("You delete", "The ReplicaSet controller creates"):
+        page.ask("step")
+        assert page.head["sentence"]["what"].startswith(expected)
+        assert page.head["experiment"] == {}
+    page.ask("finish")
+    assert page.head["experiment"]["choice"] == ""
+    page.ask("back")
+    assert page.head["experiment"] == {}
+
+
+def test_every_tab_shows_the_question_and_the_users_cluster_never_changes():
+    page = Page(Cluster().show())
+    own = page.live.root.cluster
+    before = len(own.trace), own.now
+    page.select("question", "scheduler/too-big")
+    assert (page.head["tab"], page.head["starts"]) == ("scheduler", False)
+    page.ask("guess", value="c")
+    for tab in ("map", "etcd", "dns", "node", "scheduler"):
+        page.select("tab", tab)
+        assert page.live.view.cluster.get("pod", "big") and page.head["can_leave"]
+    page.ask("finish")
+    assert page.head["experiment"]["choice"] == page.head["experiment"]["answer"]
+    assert page.use("add-node") == ""
+    page.select("question", "etcd/race")
+    page.ask("leave")
+    assert (page.head["tab"], page.head["starts"], page.head["can_leave"]) == ("map", True, False)
+    assert (len(own.trace), own.now) == before
+
+
+def test_a_changed_cluster_gets_no_question_and_no_verdict_until_undo():
+    page = open_question("scheduler/stopped")
+    page.use("add-node")
+    assert page.head["experiment"] == {}
+    page.ask("undo")
+    page.ask("guess", value="b")
+    page.ask("finish")
+    verdict = page.head["experiment"]
+    page.ask("type", kind="feed", text="start scheduler")
+    page.ask("finish")
+    assert page.head["experiment"] == {}
+    page.ask("undo")
+    assert page.head["experiment"] == verdict != {}
+
+
+def test_the_start_screen_is_only_for_an_untouched_cluster():
+    page = Page(Cluster().show())
+    assert page.head["starts"] and page.use("deploy-web") == ""
+    assert not page.head["starts"] and page.live.root.cluster.get("service", "web")
+    page.ask("undo")
+    assert page.head["starts"]
+    assert not Page(Cluster().show(by="message")).head["starts"]
+    assert not Page(learn.what_if("apiserver/stored").select("tab", "map")).head["starts"]
+    assert not Page(learn.challenge("ckad/cron-job").view).head["starts"]
+
+
+def test_a_page_can_open_only_the_questions_of_the_menu():
+    with pytest.raises(ValueError, match="a question"):
+        Cluster().show().select("question", "kcna/node-dies")
+    assert "options" in Page(learn.what_if("kcna/node-dies")).head["experiment"]
+    with pytest.raises(LookupError, match="expected one of: etcd/leader-dies"):
+        learn.what_if("etcd/lader")
+    with pytest.raises(ValueError, match="is not a question"):
+        learn.what_if("cka/refused")

@@ -90,6 +90,10 @@ class Story:
     def read_until(self, cluster: ClusterLike, end: int) -> None:
         """Read the events up to `end` that are new."""
         trace = cluster.trace
+        if not (self.seen or self._action or getattr(cluster.world, "is_reopened", False)):
+            # Before the first action, a booting cluster does nothing that a chapter would tell.
+            self.seen = min(find_event_at(trace, self.reader.boot_ends_ns - 1, 0), end)
+            self.newest = trace[self.seen - 1] if self.seen else None
         changes: dict[int, list[HoldChange]] = {}
         for change in list_hold_changes(cluster, self.seen, end) if self.seen < end else ():
             if not (change.before and change.after and change.before.reason == change.after.reason):

@@ -12,7 +12,7 @@ from kubelab.explain.sentences import to_lower, to_upper
 from kubelab.explain.story import get_story
 from kubelab.explain.summary import summarize
 from kubelab.explain.titles import DETAILS, MAX_REASON_LENGTH
-from kubelab.explain.waits import Wait, format_duration
+from kubelab.explain.waits import Wait, format_duration, list_pending_waits
 from kubelab.sim.kernel import SECOND
 from kubelab.views.core import by_chapter
 from kubelab.views.core.cursor import get_time_ns
@@ -60,6 +60,8 @@ def find_wait(view: View) -> Wait | None:
     """Return the timer that is running at a moment between steps."""
     cluster, cursor = view.cluster, view.cursor
     if cursor.shows in (STEP, CHAPTER):
+        return None
+    if cursor.event == len(cluster.trace) and not list_pending_waits(cluster.world):
         return None
     now_ns = get_time_ns(cluster.trace, cursor)
     return get_story(cluster, cursor.event).find_wait_at(cluster, cursor.event, now_ns)

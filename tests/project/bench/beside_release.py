@@ -13,7 +13,15 @@ from pathlib import Path
 from statistics import median
 
 ROOT = Path(__file__).resolve().parents[3]
-STAGES = ("import", "import and boot", "import, boot and first picture", "300 pods")
+STAGES = (
+    "import",
+    "import and boot",
+    "import, boot and first picture",
+    "drawing the first picture",
+    "ten steps of the map",
+    "ten previews of the scheduler",
+    "300 pods",
+)
 PROGRAM = """
 from time import process_time
 start = process_time()
@@ -23,7 +31,21 @@ c = Cluster(nodes=3)
 c.settle()
 print(process_time() - start)
 from kubelab import views
-views.architecture(c).picture().svg()
+show, loaded = views.architecture, process_time()
+show(c).picture().svg()
+print(process_time() - start, process_time() - loaded)
+small = c.fork()
+small.kubectl("create deployment shop --image=nginx --replicas=3")
+small.settle()
+view, start = show(small).mine(), process_time()
+for _ in range(10):
+    view.step().state()
+print(process_time() - start)
+view = views.scheduler(small, small.list("Pod", "default")[0]["metadata"]["name"])
+view.state()
+start = process_time()
+for tenths in range(1, 11):
+    view.use("cpu", str(tenths * 100)).innermost.state()
 print(process_time() - start)
 c.kubectl("create deployment web --image=nginx --replicas=300")
 start = process_time()

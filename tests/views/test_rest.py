@@ -48,7 +48,7 @@ def test_the_first_step_sends_a_request_of_its_own(cluster: Any) -> None:
     for _ in range(20):
         if view.step().alert:
             break
-    assert "Press Send again" in view.alert
+    assert "Choose ⋯ › Send again" in view.alert
 
 
 def test_a_view_that_shows_probes_waits_for_the_next(cluster: Any) -> None:

@@ -115,6 +115,7 @@ def test_it_flows_into_one_column(notebook: Notebook) -> None:
     view = notebook.play(SHOP + "views.cluster(c)")
     notebook.thing(view, kind="Node", name="node-1").locator("text").first.click()
     notebook.lab.idle(page)
+    notebook.press(view, "Details and YAML")
     view.evaluate("root => { root.parentElement.style.width = '320px'; }")
     page.wait_for_timeout(200)
     drawing = view.locator(".kl-drawing").bounding_box()

@@ -67,7 +67,7 @@ def test_every_tab_fits_with_few_controls_and_no_small_text(stage, nodes, apps, 
 
 
 def test_a_wide_window_enlarges_the_picture_and_the_headline_but_not_the_buttons(stage):
-    view, heights = views.etcd(build_cluster()), []
+    view, heights = views.architecture(build_cluster()), []
     for screen in ("cell", "wide"):
         parts = stage.show(view, screen).root.locator(".kl-headline, .kl-drawing, .kl-main")
         heights.append(parts.evaluate_all("parts => parts.map(part => part.offsetHeight)"))

@@ -40,6 +40,7 @@ views.cluster(c)
     )
     view = notebook.play(source)
     notebook.click(view, kind="Pod", name="default/evil")
+    notebook.press(view, "Details and YAML")
     view.locator(".kl-side summary").click()
     words = view.locator(".kl-side pre").inner_text()
     assert "<script>bad=1</script>" in words
@@ -53,6 +54,7 @@ def test_an_object_that_was_deleted_says_so(notebook: Notebook) -> None:
     """The details panel says that the pod no longer exists, and Back shows it again."""
     view = notebook.play(SMALL + 'c.apply(pod("gone"))\nc.settle()\nviews.cluster(c)')
     notebook.click(view, kind="Pod", name="default/gone")
+    notebook.press(view, "Details and YAML")
     notebook.cell('c.delete("Pod", "gone")\nc.run(60)')
     assert "not at this point in time" in view.locator(".kl-side").inner_text()
     notebook.press(view, "Back", 2)

@@ -21,9 +21,10 @@ def c():
 
 
 def test_the_help_defines_only_the_terms_that_are_shown(stage, c):
-    stage.show(views.traffic(c, "client", "http://web/")).press("Keys")
+    view = views.traffic(c, "client", "http://web/", by="decision").replay().step()
+    stage.show(view).press("Keys")
     terms = stage.root.locator(".kl-terms b").all_inner_texts()
-    assert {"KUBE-SEP", "connection tracking, conntrack", "kube-proxy"} <= set(terms)
+    assert {"KUBE-SEP", "kube-proxy"} <= set(terms)
     assert not {"minions", "request"} & set(terms)
 
 

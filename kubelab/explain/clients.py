@@ -11,8 +11,10 @@ from kubelab.api.clusterlike import ClusterLike
 from kubelab.api.objects import Obj, get, labels_of
 from kubelab.explain.holds import format_duration
 from kubelab.explain.milestones import read_object
+from kubelab.explain.transitions import list_ready_endpoints
+from kubelab.network.kernel import ANY_PORT
 from kubelab.sim.kernel import Event
-from kubelab.sim.plurals import format_count
+from kubelab.sim.plurals import format_count, join_names
 from kubelab.sim.templates import truncate_words
 
 if TYPE_CHECKING:
@@ -52,6 +54,7 @@ class EndpointHistory:
         # For each Service, the times and the totals, beginning with the total before the story.
         self.totals: dict[str, list[tuple[int, int]]] = {}
         self._slices: dict[str, dict[str, int]] = {}
+        self._latest: dict[str, Obj | None] = {}
         self._seen = 0
 
     def read(self, cluster: ClusterLike, event: Event) -> None:
@@ -67,9 +70,29 @@ class EndpointHistory:
                 name = labels_of(new or {}).get("kubernetes.io/service-name")
                 if name and (name != "kube-dns" or key.split("/")[3] != "kube-system"):
                     slices = self._slices.setdefault(f"{key.split('/')[3]}/{name}", {})
-                    totals = self.totals.setdefault(name, [(event.ns, _count_ready(old))])
-                    slices[key] = _count_ready(new)
+                    totals = self.totals.setdefault(
+                        name, [(event.ns, len(list_ready_endpoints(old)))]
+                    )
+                    slices[key], self._latest[name] = len(list_ready_endpoints(new)), new
                     totals.append((event.ns, sum(slices.values())))
+
+    def find_closed_port(self, cluster: ClusterLike) -> tuple[str, str] | None:
+        """Recognize a Service whose pod listens on none of its target ports, but on others."""
+        for name, obj in self._latest.items():
+            wanted = [row.get("port") for row in get(obj, "ports") or ()]
+            for row in (get(obj, "endpoints") or ())[:1] if all(wanted) else ():
+                kernel = cluster.world.components.get(f"kernel/{row.get('nodeName')}")
+                keys = getattr(kernel, "listeners", ())
+                ports = sorted({port for ip, _, port in keys if ip in row["addresses"]})
+                if wanted and ports and set(ports).isdisjoint([*wanted, ANY_PORT]):
+                    title = (
+                        f"Service {name} sends to port {wanted[0]}, where its pods do not listen"
+                    )
+                    return (
+                        title,
+                        f"They listen on {join_names(map(str, ports))}, so check its targetPort",
+                    )
+        return None
 
     def describe(self, power_cut_ns: int, *, is_fault: bool) -> str:
         """Describe the first Service that had endpoints before the story and has some again."""
@@ -91,8 +114,3 @@ class EndpointHistory:
             ):
                 return f"Service {name} always had at least {format_count(least, 'endpoint')}."
         return ""
-
-
-def _count_ready(obj: Obj | None) -> int:
-    rows = get(obj, "endpoints") or ()
-    return sum(get(row, "conditions", "ready") is not False for row in rows)

@@ -33,5 +33,7 @@ def describe_actor(actor: str) -> str:
 def describe_decision(decision: Decision) -> DecisionText:
     """Return who decided, what it does and why."""
     row = REASONS[decision.reason]
-    action, reason = (fill_decision(text, decision) for text in (row.action, row.because))
+    action, reason = (
+        fill_decision(text, decision) for text in (row.action, row.detail or row.because)
+    )
     return DecisionText(describe_actor(decision.actor), action, reason)

@@ -10,36 +10,44 @@ from __future__ import annotations
 from typing import NamedTuple
 
 from kubelab.api.clusterlike import ClusterLike
-from kubelab.api.objects import Obj, get, name_of, namespace_of
+from kubelab.api.objects import name_of
 from kubelab.explain import outcomes
 from kubelab.explain.clients import EndpointHistory, describe_traffic
 from kubelab.explain.comparison import MAX_RESULTS, Comparison, is_system
 from kubelab.explain.faults import name_component
 from kubelab.explain.holds import describe_hold, find_subject
-from kubelab.explain.inference import get_subject, is_active
+from kubelab.explain.inference import get_subject
+from kubelab.explain.logs import read_errors
 from kubelab.explain.outages import PERMANENT, Outages
 from kubelab.explain.problems import Problem
-from kubelab.explain.sentences import join_sentences, to_upper
+from kubelab.explain.sentences import join_sentences, shorten_note, split_title, to_upper
 from kubelab.explain.summary import describe_counts, list_troubles
-from kubelab.explain.transitions import USER
+from kubelab.explain.titles import MAX_REASON_LENGTH
+from kubelab.explain.transitions import DROPPED, USER, describe_memory_limit, get_container
 from kubelab.sim.kernel import Event
 from kubelab.sim.plurals import format_count, join_names
-from kubelab.sim.reasons import Subject
-from kubelab.sim.templates import truncate_words
 
 DONE, SETTLED, STUCK = "Done", "Settled", "Stuck"
 # The space for the headline and the rest together, in the smallest type.
 MAX_LENGTH = 300
-MAX_MESSAGE_WORDS = 22
+SETTINGS = ("ConfigMap", "Secret")
 # Why a change to an object of some kind leaves the running pods alone.
 NO_EFFECT = {
-    **dict.fromkeys(("ConfigMap", "Secret"), "pods are not restarted when their settings change"),
+    **dict.fromkeys(SETTINGS, "pods are not restarted when their settings change"),
     **dict.fromkeys(("ResourceQuota", "LimitRange"), "these limits apply only to new pods"),
     "Node": "this change to the node affects only where new pods go",
     "NetworkPolicy": "a NetworkPolicy only filters their connections",
     "PodDisruptionBudget": "a budget only limits evictions",
+    **dict.fromkeys(
+        ("Role", "ClusterRole", "RoleBinding", "ClusterRoleBinding"),
+        "the API server checks permissions anew for each request",
+    ),
 }
-KEPT = "Environment variables and subPath mounts keep their values until the container restarts"
+REFRESH = (
+    "The kubelet refreshes the mounted files in about a minute. Environment variables and files "
+    "mounted with subPath are not refreshed until the container restarts"
+)
+KEEPS_RUNNING = "Pods that are running keep running, because they do not need the control plane"
 # What a cluster cannot do while it lacks a role.
 OUTAGES = {
     "apiserver": "nothing can be changed through the API",
@@ -93,24 +101,37 @@ def write_ending(
                 details.insert(0, outcomes.describe_turnover(old, app))
     else:
         title, *details = _describe_other_change(story, endpoints)
-    remains = _list_remains(story, stuck, " ".join([title, *details]))
+    if not (stuck or cycle or refusal) and (closed := endpoints.find_closed_port(story.cluster)):
+        title, details, is_failure = closed[0], [closed[1], title, *details], True
+    title, cause = split_title(title)
+    remains = _list_remains(story, stuck, " ".join([title, cause, *details]))
     is_fault = action is not None and action.target == "faults"
     cut_ns = action.ns if action and story.is_power_cut else 0
     clients = traffic or endpoints.describe(cut_ns, is_fault=is_fault)
     is_open = remains or story.problems.faults or is_waiting
     label = STUCK if is_failure else SETTLED if is_open else DONE
-    why = _fit(MAX_LENGTH - len(title), details, clients, remains, stuck.remedy if stuck else "")
-    return Ending(label, to_upper(title), why)
+    room = min(MAX_LENGTH - len(title), MAX_REASON_LENGTH) - len(cause)
+    why = _fit(room, details, clients, remains, stuck.remedy if stuck else "")
+    return Ending(label, to_upper(title), join_sentences([cause, why]))
 
 
 def _list_evidence(story: Comparison, root: Problem) -> list[str]:
-    """Say that a cause is only inferred, or that the API server refuses the failing pod."""
+    """Add what lies behind a root cause, or say that it is only inferred."""
     name = root.subject.key.rpartition("/")[2]
-    for one in story.milestones:
+    pod = find_subject(story.problems.stored.moment, root.subject)
+    for one in story.milestones if root.subject.kind == "Pod" else ():
         if one.transition.label == "Refused" and one.actor.endswith(f"/{name}"):
-            if root.subject.kind == "Pod":
-                message = truncate_words(one.transition.why, MAX_MESSAGE_WORDS)
-                return [f"The API server refuses its requests: {message}"]
+            return [f"The API server refuses its requests: {one.transition.why}"]
+        if one.transition.label == DROPPED:
+            return [f"A NetworkPolicy drops connections: {one.transition.why}"]
+    if pod and root.reason == "crash back-off":
+        container = get_container(pod, root.values["container"])
+        if root.values["exit_reason"] == "OOMKilled":
+            return [describe_memory_limit(container)]
+        return [
+            f"Its log says: {shorten_note(line)}"
+            for line in read_errors(story.cluster, pod, container)[:1]
+        ]
     return ["This is inferred from the stored objects"] if root.is_inferred else []
 
 
@@ -118,7 +139,7 @@ def _describe_refusal(story: Comparison) -> list[str]:
     """Tell the API server's refusal of the user's last request, and any budget behind it."""
     for one in reversed(story.milestones):
         if one.transition.label == "Refused" and one.actor == "you":
-            message = truncate_words(one.transition.why, MAX_MESSAGE_WORDS)
+            message = one.transition.why
             holds = [hold for holds in story.problems.holds.values() for hold in holds]
             budgets = [hold for hold in holds if hold.reason == "budget" and "budget" in message]
             text = f"the API server refused your request: {message}"
@@ -134,8 +155,10 @@ def _describe_other_change(story: Comparison, endpoints: EndpointHistory) -> lis
     for one in reversed(story.milestones):
         if one.transition.label in ("Response", "DNS"):
             return [one.transition.note]
+    is_headless = problems.has_api and any(map(problems.find_outage, OUTAGES))
+    spared = [KEEPS_RUNNING] if is_headless and not all(map(is_system, story.apps)) else []
     if clauses := _describe_components(story):
-        return clauses
+        return [*clauses, *spared]
     if action is None:
         return [counts]
     if (nodes := len(problems.stored.list_kind("Node"))) != story.before.nodes:
@@ -146,7 +169,15 @@ def _describe_other_change(story: Comparison, endpoints: EndpointHistory) -> lis
             if fault.subject.key == name and fault.reason == "paused":
                 return [fault.text]
         if label == "Delete":
-            return [f"{kind} {name} is deleted, and no pod changed"]
+            effect = "Its name and address no longer lead to the pods" * (kind == "Service")
+            return [f"{kind} {name} is deleted, and no pod changed", effect]
+        if kind == "Ingress" and not any(
+            one.transition.label == "Address" for one in story.milestones
+        ):
+            if label == "Create":
+                return [
+                    f"Ingress {name} has no address, because no ingress controller serves it yet"
+                ]
         if kind == "Service" and (totals := endpoints.totals.get(name)):
             return [f"Service {name} has {format_count(totals[-1][1], 'ready endpoint')}"]
         for subject, app in story.apps.items():
@@ -154,19 +185,9 @@ def _describe_other_change(story: Comparison, endpoints: EndpointHistory) -> lis
             if old and (subject.kind, name_of(app.obj)) == (kind, name):
                 if rule := outcomes.explain_old_pods(old, app):
                     return [f"no pod changed, because {rule}"]
-        if kind in ("ConfigMap", "Secret") and (mounts := _list_mounts(story, action, kind, name)):
-            if all(one.get("subPath") or one.get("subPathExpr") for one in mounts):
-                return [
-                    "no pod changed, because files mounted with subPath are not refreshed",
-                    KEPT,
-                ]
-            return [
-                "no pod restarts, but the kubelet refreshes the mounted files in about a minute",
-                KEPT,
-            ]
-        is_edit = label != "Create" or kind not in ("ConfigMap", "Secret")
+        is_edit = label != "Create" or kind not in SETTINGS
         if kind in NO_EFFECT and is_edit and not all(map(is_system, story.apps)):
-            return [f"no pod changed, because {NO_EFFECT[kind]}"]
+            return [f"no pod changed, because {NO_EFFECT[kind]}", REFRESH * (kind in SETTINGS)]
     if story.written:
         names = join_names(f"{kind} {name}" for kind, name in story.written)
         return [f"Your change to {names} is stored, and no pod changed"]
@@ -175,35 +196,10 @@ def _describe_other_change(story: Comparison, endpoints: EndpointHistory) -> lis
     if action.target == "faults" and problems.faults:
         lacking = next((text for role, text in OUTAGES.items() if problems.find_outage(role)), "")
         title = problems.faults[0].text + (f", and {lacking}" if lacking else "")
-        return [title, "The same pods are on the same nodes as before"]
+        return [title, *(spared or ["The same pods are on the same nodes as before"])]
     if action.verb == "ask":
         return ["Nothing changed, because your request asked for nothing new", counts]
     return ["No pod changed", counts]
-
-
-def _list_mounts(story: Comparison, action: Event, kind: str, name: str) -> list[Obj]:
-    """Return the volume mounts of a ConfigMap or Secret whose data the story has changed."""
-    moments = story.cluster.at(event=action.id - 1), story.problems.stored.moment
-    mounts: list[Obj] = []
-    for pod in filter(is_active, story.problems.stored.list_kind("Pod")):
-        volumes = [
-            volume["name"]
-            for volume in get(pod, "spec", "volumes") or ()
-            for source in (volume, *get(volume, "projected", "sources", default=()))
-            if (ref := source.get("secret" if kind == "Secret" else "configMap"))
-            and name in (ref.get("name"), ref.get("secretName"))
-        ]
-        if not volumes:
-            continue
-        old, new = (
-            find_subject(one, Subject(kind, f"{namespace_of(pod)}/{name}")) for one in moments
-        )
-        if old and any(get(old, field) != get(new, field) for field in ("data", "binaryData")):
-            for container in pod["spec"]["containers"]:
-                mounts += [
-                    one for one in container.get("volumeMounts") or () if one["name"] in volumes
-                ]
-    return mounts
 
 
 def _describe_components(story: Comparison) -> list[str]:
@@ -255,7 +251,9 @@ def _list_remains(story: Comparison, stuck: Problem | None, said: str) -> list[s
             is_told = root.reason in reasons or problem.reason == "left over"
         elif problem.subject.kind == "Pod":
             # The system's pods on a failed node are part of that node's fault.
-            is_told = is_system(problem.subject) and root.subject.kind == "Node"
+            is_told = is_system(problem.subject) and any(
+                one.subject.kind == "Node" for one in problem.chain
+            )
         else:
             is_told = root.brief in said
         if not is_told and problem.subject not in subjects:

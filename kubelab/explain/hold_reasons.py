@@ -58,13 +58,12 @@ HOLD_REASONS = {
         "Requeue", "{who} will reconcile {subject} again", "before it reconciles again", recurs=True
     ),
     # Workloads.
-    # `surge`, `unavailable`. A Deployment waits on its new ReplicaSet.
+    # A Deployment waits on its new ReplicaSet.
     "maxUnavailable": HoldReason(
         "maxUnavailable",
-        "{subject} keeps its old pods, because {least} must stay available (maxUnavailable is "
-        "{unavailable})",
+        "{subject} keeps its remaining old pods, because {least} must stay available "
+        "(maxUnavailable is {unavailable}, maxSurge is {surge})",
         "for new pods to become available",
-        "maxSurge limits the extra pods, and maxUnavailable limits the missing ones.",
     ),
     # On an old pod.
     "Recreate": HoldReason(
@@ -89,6 +88,7 @@ HOLD_REASONS = {
         "minReadySeconds",
         "a pod of {subject} is available only after it has been Ready for {seconds} s",
         "for new pods to stay Ready (minReadySeconds)",
+        "A pod counts as available after it has been Ready for {seconds} s.",
     ),
     "ordered": HoldReason(
         "In order",
@@ -124,6 +124,7 @@ HOLD_REASONS = {
         "Job deadline",
         "{subject} may run for {seconds} s (activeDeadlineSeconds)",
         "for the Job's deadline",
+        "The Job may run for {seconds} s (activeDeadlineSeconds).",
     ),
     # A Job or a CronJob.
     "suspended": _timer("Suspended", "{subject} is suspended", "to be resumed"),
@@ -142,6 +143,7 @@ HOLD_REASONS = {
         "TTL",
         "{subject} is kept for {seconds} s after it finished (ttlSecondsAfterFinished)",
         "for the finished Job's TTL to expire",
+        "Its ttlSecondsAfterFinished is {seconds}.",
     ),
     # On a pod that is not Ready, if there is one. It blocks only a client that wants to evict.
     "budget": _timer(
@@ -216,6 +218,7 @@ HOLD_REASONS = {
         "In use",
         "{subject} is not removed while {on} uses it",
         "until the storage is no longer in use",
+        "A protection finalizer keeps storage Terminating for as long as it is in use.",
     ),
     "dependents": HoldReason(
         "Dependents",
@@ -277,14 +280,16 @@ HOLD_REASONS = {
     "toleration": HoldReason(
         "Toleration",
         "{subject} is not evicted yet, because it tolerates the taint of {on} for a while",
-        "for the pods' toleration of the taint to expire",
-        "Until then, a replica is replaced only if it is reported as ended or is deleted.",
+        "for the pods' toleration to expire",
+        "Until its tolerationSeconds are over, a replica is replaced only if it is reported as "
+        "ended or is deleted.",
     ),
     # A pod, on its node.
     "node deleted": HoldReason(
         "Pod GC",
         "{subject} is kept in case the deleted {on} comes back",
-        "before it deletes the pods that a node has left behind",
+        "before it deletes the node's pods",
+        "It keeps the pods that a node has left behind for a while, in case the node comes back.",
     ),
     "next eviction": HoldReason(
         "Eviction",
@@ -374,18 +379,21 @@ HOLD_REASONS = {
     ),
     "hook": HoldReason(
         "Hook",
-        "the {hook} hook of container {container} in {subject} is running",
-        "for a lifecycle hook to finish",
+        "the {hook} hook of {subject} is running",
+        "for the {hook} hook to finish",
     ),
     "probe delay": HoldReason(
         "Probe delay",
-        "{subject} gets no {probe} probe in its first {seconds} s (initialDelaySeconds)",
-        "before the first {probe} probe (initialDelaySeconds is {seconds})",
+        "{subject} is not Ready yet, because it gets no {probe} probe in its first {seconds} s "
+        "(initialDelaySeconds)",
+        "before the first {probe} probe",
+        "Probes run at fixed intervals, but not in the first {seconds} s (initialDelaySeconds).",
     ),
     "liveness delay": _timer(
         "Probe delay",
         "{subject} gets no liveness probe in its first {seconds} s (initialDelaySeconds)",
-        "before the first liveness probe (initialDelaySeconds is {seconds})",
+        "before the first liveness probe",
+        "Probes run at fixed intervals, but not in the first {seconds} s (initialDelaySeconds).",
     ),
     # The container is not ready or has not started, and stays so until a probe succeeds.
     "probe fails": HoldReason(
@@ -398,7 +406,8 @@ HOLD_REASONS = {
     "failure threshold": HoldReason(
         "Probe",
         "{subject} has begun to fail its {probe} probe: {message:…}",
-        "for {threshold:failure} of the {probe} probe in a row (failureThreshold)",
+        "for more results of the {probe} probe",
+        "It acts only after {threshold:failure} in a row (failureThreshold).",
     ),
     "next probe": _timer(
         "Probe",
@@ -421,7 +430,7 @@ HOLD_REASONS = {
         "Grace period",
         "container {container} of {subject} has not exited since it was told to stop",
         "for the grace period to end",
-        "A container that still runs is then killed.",
+        "The container has not exited on its stop signal (normally SIGTERM), so SIGKILL is next.",
     ),
     # Autoscalers.
     "first check": _timer(
@@ -443,6 +452,13 @@ HOLD_REASONS = {
     ),
     "no metrics": HoldReason(
         "No metrics", "{subject} cannot scale: {message:…}", "for usable metrics"
+    ),
+    # The subject has no kind.
+    "scan": _timer(
+        "Autoscaler",
+        "the cluster autoscaler has yet to look at the pending pods",
+        "for its next scan",
+        "It looks for pods that fit on no node every 10 s.",
     ),
     "provisioning": HoldReason(
         "Provisioning", "the cloud is starting {subject}", "for the cloud to start a node"

@@ -304,7 +304,7 @@ def _infer_container(stored: Stored, pod: Obj, status: Obj) -> Inference | None:
     state = waiting.get("reason", "")
     values = {"container": status["name"], "state": state, "message": get_message(waiting)}
     if "Image" in state or state == "RegistryUnavailable":
-        image = transitions.get_wanted_image(pod, status)
+        image = transitions.get_container(pod, status["name"]).get("image", "")
         return Inference("pull failed", {**values, "image": image})
     if state not in ("", "CrashLoopBackOff", *transitions.STARTING_REASONS):
         return Inference("cannot start", values)

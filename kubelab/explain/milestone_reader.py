@@ -11,7 +11,7 @@ from kubelab.control_plane.controllers.deployment.rolling import REVISION
 from kubelab.explain import transitions
 from kubelab.explain.actions import REJECTION_CODES
 from kubelab.explain.decisions import describe_decision
-from kubelab.explain.holds import describe_hold, get_reason
+from kubelab.explain.holds import describe_hold, fill_hold_text, get_reason
 from kubelab.explain.milestones import (
     HOLD,
     MAX_WAVE_NS,
@@ -23,11 +23,12 @@ from kubelab.explain.milestones import (
     read_object,
 )
 from kubelab.explain.past import find_object, split_name
-from kubelab.explain.sentences import join_sentences
-from kubelab.explain.transitions import NETWORK, USER, Transition
+from kubelab.explain.sentences import join_sentences, shorten_message
+from kubelab.explain.transitions import DROPPED, NETWORK, USER, Transition
 from kubelab.explain.waits import MIN_WAIT_NS
 from kubelab.explain.writers import get_author, get_decision, iter_causes, list_messages
 from kubelab.sim.kernel import SECOND, Event
+from kubelab.sim.plurals import join_names
 from kubelab.sim.reasons import Decision, Hold
 from kubelab.sim.templates import format_subject
 from kubelab.sim.trace import Trace
@@ -51,8 +52,11 @@ SIDE_EFFECTS = (
 )  # fmt: skip
 # The prefix of the decisions in which a kubelet kills a container.
 KILL = "kill-"
+ALWAYS_PULLS = "The node has the image, but imagePullPolicy Always asks the registry again"
+RESERVED = ", counting the room reserved for higher-priority pods"
 OWN_CONTROLLERS = ("operator/", "outside/")
-LEASE_CHANGES = {
+# The decisions that are told although they write nothing. `{note}` is the decision's action.
+ANNOUNCEMENTS = {
     "lead": Transition(
         "New leader",
         "{who} acquire{s} the leader Lease",
@@ -63,6 +67,9 @@ LEASE_CHANGES = {
         "{who} lose{s} the leader Lease",
         why="A leader that cannot renew its Lease must stop working",
     ),
+    "signal-after-hook": Transition("Signal", "{actor} tell{v} {who} to stop"),
+    "add-nodes": Transition("Scale-up", "{actor} {note}"),
+    KILL: Transition("Killed", "{actor} kill{v} the container in {who}"),
 }
 
 
@@ -75,9 +82,7 @@ class MilestoneReader:
         # The pods that the story has created, as opposed to those that it found.
         self.new_pods: set[str] = set()
         self.growing_workloads: set[str] = set()
-        # The priority of each pod that is nominated for a node, by UID.
-        self.nominated: dict[str, int] = {}
-        self.has_fault = False
+        self.has_fault = self.may_drop = self.is_retrying = False
         # The last milestone in each event, and the first event that applied each revision.
         self.events: dict[int, Milestone] = {}
         self.writes: dict[int, int] = {}
@@ -117,16 +122,17 @@ class MilestoneReader:
     def _read_hold(self, cluster: ClusterLike, event: Event, hold: Hold) -> list[Milestone]:
         """Tell a rule that holds something up. A long timer gets a countdown instead."""
         row = get_reason(hold)
-        is_short_delay = (
-            hold.reason == "probe delay" and hold.values["seconds"] * SECOND < MIN_WAIT_NS
-        )
-        is_rule = row.blocks and not hold.until_ns and hold.reason not in RESTATED_HOLDS
+        # While a drain repeats its eviction, no pause is long enough for a countdown.
+        is_short = self.is_retrying or hold.until_ns - event.ns < MIN_WAIT_NS
+        is_short_delay = hold.reason == "probe delay" and is_short
+        is_open = not hold.until_ns or hold.reason == "hook"
+        is_rule = row.blocks and is_open and hold.reason not in RESTATED_HOLDS
         if not (is_rule or is_short_delay or hold.reason in ORDER_RULES):
             return []
         if self._is_boot(cluster.trace, event):
             return []
         what, _, why = re.sub(", because ", "\n", describe_hold(hold), count=1).partition("\n")
-        why = join_sentences([why, row.rule])
+        why = join_sentences([why, fill_hold_text(row.rule, hold) * (not is_short_delay)])
         transition = Transition(row.label, "{notes}", what, HOLD + hold.reason, True, why)
         namespace, name = split_name(hold.subject.key)
         subject = hold.subject.kind, name, "" if hold.subject.kind == "Pod" else name
@@ -156,6 +162,11 @@ class MilestoneReader:
             return [milestone]
         if milestone is None or self._is_boot(cluster.trace, event):
             return []
+        if milestone.transition.label == DROPPED:
+            # Drops can go on forever, so only the first after a relevant change is news.
+            is_news, self.may_drop = self.may_drop, False
+            return [milestone] if is_news else []
+        self.is_retrying |= event.target == "you" and detail.get("code") == 429
         if milestone.kind == "Pod":
             kind, name, group = self._identify_pod(cluster, event, milestone.name)
             milestone = milestone._replace(kind=kind, name=name, group=group)
@@ -194,12 +205,20 @@ class MilestoneReader:
                 continue
             if obj := new or old:
                 subject = self._identify(cluster, revision, obj, is_new=old is None)
-                self._track_nomination(obj, is_deleted=new is None)
+                self.may_drop |= obj["kind"] == "NetworkPolicy" or (
+                    obj["kind"] == "Pod" and (old is None or author == "you")
+                )
+                mutations = event.detail.get("mutations", Obj())
+                is_told = new and (author == "you" or old is None)
+                effects = list(
+                    transitions.iter_server_effects(old, obj, mutations) if is_told else ()
+                )
                 decided, is_system = request.cause or 0, namespace_of(obj) == SYSTEM
                 for one in _list_transitions(obj, old, new, author, request):
                     # The kill has been told, and the exit is no further news.
                     if not (one.label == "Exit" and decision and decision.reason.startswith(KILL)):
-                        one, reason = self._qualify(one, obj), _get_reason(decision, one)
+                        reason = _get_reason(decision, one)
+                        reason = join_sentences([reason, *effects]) if effects else reason
                         fact = Milestone(event.id, event.ns, one, *subject, actor, decided)
                         yield fact._replace(source=source, is_system=is_system, reason=reason)
             elif write.get("expired"):
@@ -209,21 +228,6 @@ class MilestoneReader:
                 verb = str(write["change"])
                 edit = Transition(verb.title(), f"You {verb} {{who}}", topic=USER)
                 yield Milestone(event.id, event.ns, edit, "Key", key)
-
-    def _track_nomination(self, obj: Obj, *, is_deleted: bool) -> None:
-        uid = str(obj["metadata"].get("uid"))
-        self.nominated.pop(uid, None)
-        if obj["kind"] == "Pod" and get(obj, "status", "nominatedNodeName"):
-            if not (is_deleted or get(obj, "spec", "nodeName")):
-                self.nominated[uid] = _get_priority(obj)
-
-    def _qualify(self, transition: Transition, obj: Obj) -> Transition:
-        """Mention a nomination, which takes up room on a node where no picture shows a pod."""
-        if transition.label == "No node":
-            if any(priority > _get_priority(obj) for priority in self.nominated.values()):
-                why = f"{transition.why}, counting the room reserved for higher-priority pods"
-                return transition._replace(why=why)
-        return transition
 
     def _identify(
         self, cluster: ClusterLike, revision: int, obj: Obj, *, is_new: bool
@@ -251,6 +255,11 @@ class MilestoneReader:
 
 def _get_reason(decision: Decision | None, transition: Transition) -> str:
     """Return what a write's decision says about one of its transitions."""
+    if transition.label == "No node" and decision:
+        # A nomination takes up room on a node where no picture shows a pod.
+        why = transition.why + RESERVED * bool(decision.values.get("is_reserved"))
+        taints = decision.values.get("taints")
+        return f"{why}. The pod has no toleration for {join_names(taints)}" if taints else why
     if decision is None or transition.topic == USER or transition.label in SIDE_EFFECTS:
         return ""
     if transition.label == "Pods unready" and decision.subject.kind != "Pod":
@@ -261,11 +270,6 @@ def _get_reason(decision: Decision | None, transition: Transition) -> str:
     if text.reason or transition.why or decision.reason.startswith("report-"):
         return text.reason
     return f"It {text.action}"
-
-
-def _get_priority(pod: Obj) -> int:
-    priority = get(pod, "spec", "priority")
-    return priority if isinstance(priority, int) else 0
 
 
 def _is_outdated(cluster: ClusterLike, revision: int, part: Obj) -> bool:
@@ -328,7 +332,9 @@ def _read_other_event(cluster: ClusterLike, event: Event) -> Milestone | None:
     if verb == "pull_image" and "image" in detail and "error" not in detail:
         kind, name = "Node", node
         image = detail["image"].rpartition("/")[2]
-        why = "The node lacks the image, or the pod's imagePullPolicy is Always"
+        check = cluster.trace[(event.cause or event.id) - 1].detail
+        is_cached = check.get("present") and check.get("policy") == "Always"
+        why = ALWAYS_PULLS if is_cached else "The node has no copy of the image that it can use"
         result = Transition("Image pull", "{actor} pull{v} {notes}", image, "", True, why)
     elif verb == "start_container" and pod.startswith(SYSTEM) and pod.endswith(f"-{node}"):
         text = "{actor} start{v} {notes} from its manifest"
@@ -342,7 +348,10 @@ def _read_other_event(cluster: ClusterLike, event: Event) -> Milestone | None:
     elif verb == "sync" and detail.get("changed") and event.target.startswith("kube-proxy"):
         # Hollow nodes have no kube-proxy of their own, so a list of nodes would leave them out.
         where = "" if "kubelets" in cluster.world.components else " on {notes}"
-        text, why = f"kube-proxy updates its rules{where}", "A Service or its endpoints changed"
+        text, why = (
+            f"kube-proxy updates its rules{where}",
+            "These rules send the packets for each Service's address to its endpoints",
+        )
         result = Transition("Rules", text, node if where else "", NETWORK, True, why)
     elif verb == "halt" and event.actor == "faults" and detail.get("node"):
         kind, name = "Node", detail["node"]
@@ -350,13 +359,6 @@ def _read_other_event(cluster: ClusterLike, event: Event) -> Milestone | None:
     elif verb == "vote_result" and detail.get("role") == "leader":
         text, why = "{actor} is elected as the etcd leader", "A majority has voted for it"
         result = Transition("Election", text, why=why)
-    elif (
-        (decision := get_decision(event))
-        and decision.reason in LEASE_CHANGES
-        and "leader" in detail
-    ):
-        name, actor = format_subject(event.target), ""
-        result = LEASE_CHANGES[decision.reason]
     elif verb == "response" and _is_refusal(event):
         source = cluster.trace[(event.cause or event.id) - 1]
         message = str(detail.get("message") or source.detail.get("message") or detail["code"])
@@ -367,15 +369,18 @@ def _read_other_event(cluster: ClusterLike, event: Event) -> Milestone | None:
         purpose = f" to create {resource}" if is_create else ""
         purpose = " to evict a pod" if resource == "eviction" else purpose
         whose = "your request" if actor == "you" else "a request from {actor}"
-        why = message.rpartition(" is forbidden: ")[2]
+        why = shorten_message(message)
         text = f"The API server refuses {whose}{purpose}"
         result = Transition("Refused", text, str(detail["code"]), "", True, why)
-    elif decision and decision.reason.startswith(KILL):
-        kind, name, why = "Pod", decision.subject.key, describe_decision(decision).reason
-        result = Transition("Killed", "{actor} kill{v} the container in {who}", why=why)
-    elif decision and decision.reason == "add-nodes":
-        _, action, why = describe_decision(decision)
-        result = Transition("Scale-up", "{actor} {note}", action, why=why)
+    elif (decision := get_decision(event)) and (result := _announce(decision, event)):
+        if decision.subject.kind == "Pod":
+            kind, name = decision.subject
+            pod = name
+        elif "{who}" in result.text:
+            name, actor = format_subject(event.target), ""
+    elif verb == "kill_now" and "signal" in detail:
+        kind, name, why = "Pod", pod, "Its grace period is over, and it is still running"
+        result = Transition("SIGKILL", "{actor} kill{v} {who} with SIGKILL", why=why)
     elif detail.get("outcome") == "failure" and detail.get("in_a_row") == 1:
         kind, name, why = "Pod", pod, reported.partition(" failed: ")[2]
         text = f"{{actor}} find{{v}} that {{who}} fail{{s}} the {detail['probe']} probe"
@@ -393,15 +398,28 @@ def _read_other_event(cluster: ClusterLike, event: Event) -> Milestone | None:
         label = "Response" if verb == "answered" else "DNS"
         result = Transition(label, "{note}", cluster.tell(event).rstrip("."))
     elif verb in ("packet", "transmit") and detail.get("why") and detail.get("verdict") != "late":
-        if not _find_user_tool(cluster.trace, event):
+        if _find_user_tool(cluster.trace, event):
+            # Without the source address, the title has room for the reason.
+            note = re.sub(r"packet \S+ > ", "a packet to ", cluster.tell(event)).rstrip(".")
+            result = Transition("Not delivered", "{note}", note, is_minor=True)
+        elif detail.get("verdict") == "dropped" and detail["rules"][-1][0] == "NetworkPolicy":
+            why = detail["why"].replace("default/", "")
+            result = Transition(DROPPED, "A NetworkPolicy drops a connection", why=why)
+        else:
             return None
-        # Without the source address, the title has room for the reason.
-        note = re.sub(r"packet \S+ > ", "a packet to ", cluster.tell(event)).rstrip(".")
-        result = Transition("Not delivered", "{note}", note, is_minor=True)
     else:
         return None
     is_system = pod.startswith(f"{SYSTEM}/")
     return Milestone(event.id, event.ns, result, kind, name, "", actor, is_system=is_system)
+
+
+def _announce(decision: Decision, event: Event) -> Transition | None:
+    row = ANNOUNCEMENTS.get(KILL if decision.reason.startswith(KILL) else decision.reason)
+    # The requests that follow a decision repeat its record.
+    if row is None or decision.event != event.id:
+        return None
+    _, action, why = describe_decision(decision)
+    return row._replace(note=action if "{note}" in row.text else "", why=row.why or why)
 
 
 def _find_user_tool(trace: Trace, event: Event) -> str:

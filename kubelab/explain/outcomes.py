@@ -10,7 +10,7 @@ from kubelab.explain.holds import name_subject
 from kubelab.explain.inference import get_subject, is_active
 from kubelab.explain.problems import WORKLOADS, Problem, Problems
 from kubelab.explain.summary import explain
-from kubelab.explain.transitions import list_container_statuses
+from kubelab.explain.transitions import list_container_statuses, list_images
 from kubelab.sim.plurals import format_count, join_names
 from kubelab.sim.reasons import Subject
 
@@ -79,7 +79,7 @@ def describe_success(old: App | None, new: App) -> str:
     updated = _count_updated(obj) if explain_old_pods(old, new) else count
     if is_replaced and updated and _has_new_template(old, new):
         pods = pods if updated == count else f"{updated} of {pods}"
-        images = [one for one in _list_images(obj) if one not in _list_images(old.obj)]
+        images = [one for one in list_images(obj) if one not in list_images(old.obj)]
         return f"{name} now runs {join_names(images, empty='the new template')} in {pods}"
     if inference.count_wanted_pods(obj) != wanted:
         return f"{name} now has {pods} instead of {wanted}"
@@ -109,6 +109,10 @@ def describe_turnover(old: App, new: App) -> str:
     before, after = ({uid_of(pod): pod for pod in app.active} for app in (old, new))
     lost = [pod for uid, pod in before.items() if uid not in after]
     gained = [pod for uid, pod in after.items() if uid not in before]
+    spec = new.obj["spec"]
+    if lost and not gained and spec.get("volumeClaimTemplates"):
+        is_kept = get(spec, "persistentVolumeClaimRetentionPolicy", "whenScaled") != "Delete"
+        return "The claims of the removed pods are kept, with their data" * is_kept
     if lost and gained and new.obj["kind"] != "Pod":
         text = f"It lost {_locate(lost, 'pod')} and got {_locate(gained, 'new pod')}"
         is_same = sorted(map(name_of, lost)) == sorted(map(name_of, gained))
@@ -149,12 +153,6 @@ def _count_updated(obj: Obj) -> int:
 
 def _count_restarts(pod: Obj) -> int:
     return sum(status.get("restartCount", 0) for status in list_container_statuses(pod))
-
-
-def _list_images(obj: Obj) -> list[str]:
-    return [
-        str(one.get("image")) for one in get(obj, "spec", "template", "spec", "containers") or ()
-    ]
 
 
 def _list_nodes(pods: list[Obj]) -> list[str]:

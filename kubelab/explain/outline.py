@@ -13,10 +13,11 @@ from dataclasses import dataclass, field
 
 from kubelab.explain.chapter import ACTION, CHANGE, REPEAT, WAIT, Chapter
 from kubelab.explain.milestones import Milestone
-from kubelab.explain.sentences import join_sentences, shorten_note
+from kubelab.explain.sentences import join_sentences, shorten_note, split_title
 from kubelab.explain.titles import (
     DETAILS,
     MAX_REASON_LENGTH,
+    MINOR_DETAILS,
     describe_repeats,
     write_reason,
     write_title,
@@ -26,7 +27,7 @@ from kubelab.explain.waits import UNNAMED, Timer, Wait, format_duration
 from kubelab.sim.kernel import SECOND
 
 WAVE_GAP_NS = SECOND // 4
-MAX_CHAPTERS = 15
+MAX_CHAPTERS, ROOMY_CHAPTERS = 15, 11
 
 
 @dataclass
@@ -63,7 +64,7 @@ class _Draft:
 class Outline:
     """The chapters for the waves of a story."""
 
-    def __init__(self, start: int, waves: Sequence[Wave]) -> None:
+    def __init__(self, start: int, waves: Sequence[Wave], *, has_own_pods: bool = False) -> None:
         self.start = start
         self.chapters: list[Chapter] = []
         # The timers that the story has already waited for.
@@ -72,9 +73,12 @@ class Outline:
         self._known: set[object] = set()
         # The latest chapter if it has repeats, to which the next wave can add.
         self._repeats: _Draft | None = None
-        self._has_own_pods = self._is_about_system = self._has_endpoints = False
+        self._has_own_pods, self._is_about_system = has_own_pods, False
         for wave in waves:
+            known = len(self.chapters)
             self._add_wave(wave)
+            # A story that is getting long saves its room for the waves that may follow.
+            self._omit(MINOR_DETAILS, ROOMY_CHAPTERS, known + bool(wave.pause) * 2)
         self._add_repeats()
         self._shorten()
 
@@ -87,6 +91,8 @@ class Outline:
         )
         if self._has_own_pods and not self._is_about_system:
             wave = [one for one in wave if not one.is_system]
+        # Rules for a Service without endpoints yet would only come before their cause.
+        first = next((one.event for one in wave if one.transition.label == "Endpoints"), 0)
         ready = {one.name for one in wave if one.transition.label == "Ready"}
         deleted = {
             (one.subject, one.actor) for one in wave if one.transition.label == "Terminating"
@@ -95,6 +101,7 @@ class Outline:
             one
             for one in wave
             if not (one.transition.label == "Running" and one.name in ready)
+            and not (one.transition.label == "Rules" and one.event < first)
             and not (
                 one.transition.label.endswith(" removed") and (one.subject, one.actor) in deleted
             )
@@ -125,6 +132,9 @@ class Outline:
             # An object's changes are in order, and so are an actor's decisions about one object.
             links: list[object] = [one.subject] if one.name else []
             links += [(one.actor, one.source)] if one.source else []
+            if one.transition.label == "Endpoints":
+                # Each endpoint follows its own pod, whatever has happened to the others.
+                links = []
             causes = [x for link in (one.cause, one.source, *links) for x in told.get(link, ())]
             draft = self._place(one, causes, drafts)
             if draft is not None:
@@ -147,10 +157,9 @@ class Outline:
                         host.rules.append(one)
                         self._steps.add(one.step)
                         return None
-            if self._has_own_pods and not self._has_endpoints:
-                # Rules for a Service without endpoints would only interrupt the story of its pods.
+            if self._has_own_pods:
+                # On their own, the rules would only interrupt the story of the pods.
                 return None
-        self._has_endpoints |= transition.label == "Endpoints"
         self._steps.add(one.step)
         earlier = {draft for cause in set(causes) for draft in cause.list_ancestors()}
         free = [draft for draft in drafts if draft not in earlier]
@@ -177,10 +186,10 @@ class Outline:
     def _add(self, draft: _Draft) -> None:
         group = draft.milestones
         if not draft.is_repeat:
-            title, why = write_title(group), write_reason(group)
+            (title, rest), why = split_title(write_title(group)), write_reason(group)
             label = group[0].transition.label
             kind = ACTION if group[0].transition.topic == USER else CHANGE
-            why = join_sentences([why, write_title(draft.rules) if draft.rules else ""])
+            why = join_sentences([rest, why, write_title(draft.rules) if draft.rules else ""])
         elif len({one.key for one in group}) > 1 and all(
             one.transition.topic == NETWORK for one in group
         ):
@@ -196,17 +205,22 @@ class Outline:
         events = tuple(one.event for one in group)
         self.chapters.append(Chapter(title, label, kind, start, end, ns, why, events=events))
 
+    def _omit(self, labels: Sequence[str], most: int, first: int = 1) -> None:
+        """Remove chapters with these labels from an index on, while there are more than `most`."""
+        chapters = self.chapters
+        for label in labels:
+            for at in reversed(range(max(first, 1), len(chapters))):
+                if len(chapters) > most and chapters[at].label == label:
+                    start = chapters.pop(at).start
+                    chapters[at : at + 1] = [x._replace(start=start) for x in chapters[at : at + 1]]
+
     def _shorten(self) -> None:
         """Leave room for the ending: omit details, and then fold what is still too much."""
         chapters = self.chapters
-        for label in DETAILS:
-            for at in reversed(range(1, len(chapters) - 1)):
-                if len(chapters) >= MAX_CHAPTERS and chapters[at].label == label:
-                    start = chapters.pop(at).start
-                    chapters[at] = chapters[at]._replace(start=start)
+        self._omit(DETAILS, MAX_CHAPTERS - 1)
         if len(chapters) >= MAX_CHAPTERS:
             folded = chapters[MAX_CHAPTERS - 3 : -1]
-            why = shorten_note(join_sentences(one.title for one in folded), 2 * MAX_REASON_LENGTH)
+            why = shorten_note(join_sentences(one.title for one in folded), MAX_REASON_LENGTH)
             events = tuple(event for one in folded for event in one.events)
             title, start, last = f"{len(folded)} more steps follow", folded[0].start, folded[-1]
             fold = Chapter(title, "More", CHANGE, start, last.end, last.ns, why, events=events)

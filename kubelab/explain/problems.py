@@ -28,6 +28,7 @@ from kubelab.explain.holds import fill_hold_text, find_subject, get_hold_log, ge
 from kubelab.explain.inference import Inference, Stored, get_subject, is_active, is_ready
 from kubelab.explain.milestones import is_well_formed
 from kubelab.explain.outages import Outages
+from kubelab.explain.sentences import shorten_message
 from kubelab.sim.links import get_role
 from kubelab.sim.reasons import Hold, Subject
 
@@ -156,12 +157,13 @@ def _from_hold(hold: Hold, cause: Problem | None = None) -> Problem:
     is_oom = hold.values.get("exit_reason") == "OOMKilled" and reason == "crash back-off"
     brief = BRIEFS.get("out of memory" if is_oom else reason, sentence)
     remedy = REMEDIES.get(reason, row.remedy)
+    short = Obj({**hold.values, "message": shorten_message(str(hold.values.get("message")))})
     is_timed = bool(hold.until_ns) and not row.recurs and reason not in LASTING
     return Problem(
         hold.subject,
         reason,
         fill_hold_text(sentence, hold),
-        fill_hold_text(brief, hold),
+        fill_hold_text(brief, hold._replace(values=short)),
         cause,
         hold.values,
         fill_hold_text(remedy, hold),
@@ -259,21 +261,17 @@ class Problems:
                     return _from_hold(hold) if get_reason(hold).is_retry else None
         return None
 
-    def find(self, subject: Subject) -> Problem | None:
+    def find(self, subject: Subject, obj: Obj | None = None) -> Problem | None:
         """Return what is wrong with an object or a component, or None if nothing is known to be."""
         if subject not in self._problems:
             # Two objects can wait on each other.
             self._problems[subject] = None
-            self._problems[subject] = self._classify(subject)
+            self._problems[subject] = self._classify_object(obj) if obj else self._classify(subject)
         return self._problems[subject]
 
     def find_for(self, obj: Obj) -> Problem | None:
         """Like `find`, for an object of this moment."""
-        subject = get_subject(obj)
-        if subject not in self._problems:
-            self._problems[subject] = None
-            self._problems[subject] = self._classify_object(obj)
-        return self._problems[subject]
+        return self.find(get_subject(obj), obj)
 
     def list_all(self) -> list[Problem]:
         """Return the problem of every object that has one, except for nodes (see `faults`)."""

@@ -2,9 +2,12 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Iterable
 
 MAX_NOTE_LENGTH = 130
+# A title fills one line at about 75 characters. One that is clearly longer is split.
+MAX_TITLE_LENGTH = 85
 SENTENCE_STARTS = (
     "You ", "Your ", "The ", "A ", "No ", "Pod ", "Key ", "It ", "Its ", "Every ", "Controller ",
     "Scheduler ",
@@ -12,8 +15,8 @@ SENTENCE_STARTS = (
 # A clause that starts with any other word may start with a name.
 COMMON_WORDS = (
     "a", "all", "an", "at", "claim", "container", "controller", "couldn't", "every", "exceeded",
-    "failed", "it", "its", "key", "messages", "must", "no", "only", "pod", "pods", "scheduler",
-    "the", "they", "unable", "volume", "you",
+    "each", "failed", "it", "its", "key", "messages", "must", "no", "only", "pod", "pods", "pull",
+    "scheduler", "the", "they", "unable", "violates", "volume", "you",
 )  # fmt: skip
 
 
@@ -31,6 +34,20 @@ def join_sentences(clauses: Iterable[str]) -> str:
     """Make a sentence of each clause that is not empty."""
     sentences = [to_upper(one.strip().rstrip(".")) for one in clauses if one]
     return " ".join(one if one.endswith("…") else f"{one}." for one in sentences)
+
+
+def split_title(title: str) -> tuple[str, str]:
+    """Take the reason or the consequence out of a title that is too long."""
+    parts = re.split(", because |, so | so that |: ", title, maxsplit=1)
+    return (parts[0], parts[1]) if parts[1:] and len(title) > MAX_TITLE_LENGTH else (title, "")
+
+
+def shorten_message(message: str) -> str:
+    """Leave out the outer layers of a wrapped error and, if it is still long, its asides."""
+    message = message.rpartition(" is forbidden: ")[2].rpartition("failed to resolve image: ")[2]
+    if len(message) > MAX_NOTE_LENGTH:
+        message = re.sub(r" \([^()]*\)|: server message: .*", "", message)
+    return shorten_note(message, MAX_NOTE_LENGTH + 40)
 
 
 def shorten_note(note: str, limit: int = MAX_NOTE_LENGTH) -> str:

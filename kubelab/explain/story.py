@@ -8,7 +8,7 @@ from kubelab.api.clusterlike import ClusterLike
 from kubelab.explain import idle, waits
 from kubelab.explain.chapter import ENDING, Chapter
 from kubelab.explain.clients import EndpointHistory
-from kubelab.explain.comparison import Baseline, Comparison
+from kubelab.explain.comparison import Baseline, Comparison, is_system
 from kubelab.explain.cycles import CycleDetector
 from kubelab.explain.ending import write_ending
 from kubelab.explain.holds import list_hold_changes
@@ -26,6 +26,7 @@ from kubelab.explain.milestones import (
 )
 from kubelab.explain.outages import Outages
 from kubelab.explain.outline import (
+    ROOMY_CHAPTERS,
     WAVE_GAP_NS,
     Outline,
     Wave,
@@ -66,7 +67,8 @@ class Story:
             # A member that catches up applies the writes of earlier stories once more.
             self.reader.revision = cluster.at(event=start - 1).revision
         self.waves: list[Wave] = []
-        self.is_latest = True
+        # The user's pods may wait out a toleration while the cluster's own are already evicted.
+        self.is_latest, self._has_own_pods = True, False
         self.cycles, self._endpoints = CycleDetector(), EndpointHistory()
         self._baseline: Baseline | None = None
         # The action, until a milestone has told what it did.
@@ -107,6 +109,8 @@ class Story:
                     self._forget(change.before)
                 if change.after:
                     begun.append(change.after)
+                    if change.after.reason == "toleration" and not is_system(change.after.subject):
+                        self._has_own_pods = True
             for milestone in self.reader.read(cluster, event, begun):
                 self._add(cluster, milestone)
             if self.waves and event.id <= self.waves[-1].milestones[-1].event + SPARE_EVENTS:
@@ -152,10 +156,16 @@ class Story:
         return min(self.quiet_ns + WAVE_GAP_NS, first_ns + MAX_WAVE_NS)
 
     @property
+    def has_effects(self) -> bool:
+        return any(one.transition.topic != USER for wave in self.waves for one in wave.milestones)
+
+    @property
     def outline(self) -> Outline:
         if self._outline is None:
             first = [Wave([self._action], self.start)] if self._action else []
-            self._outline = Outline(self.start, [*first, *self.waves])
+            self._outline = Outline(
+                self.start, [*first, *self.waves], has_own_pods=self._has_own_pods
+            )
         return self._outline
 
     def list_chapters(self, cluster: ClusterLike) -> list[Chapter]:
@@ -207,7 +217,9 @@ class Story:
             return False
         if not wait.timer.recurs or wait.timer is waits.EVICTION or self._is_first_retry(wait):
             return True
-        return wait.cause >= self.start and wait.timer not in self.outline.timers
+        # A long story has no room for another round.
+        has_room = len(self.outline.chapters) <= ROOMY_CHAPTERS
+        return has_room and wait.cause >= self.start and wait.timer not in self.outline.timers
 
     def _is_first_retry(self, wait: Wait) -> bool:
         """Check for a retry of something that failed before a change that may have fixed it."""
@@ -218,7 +230,7 @@ class Story:
         return (
             cluster.world.now < self.quiet_ns + AUTOSCALER_REACTION_NS
             and len(self.waves) == 1
-            and all(one.transition.topic == USER for one in self.waves[0].milestones)
+            and not self.has_effects
             and "apiserver-1" in cluster.world.components
             and bool(cluster.at(event=self.seen).list("HorizontalPodAutoscaler"))
         )

@@ -106,10 +106,15 @@ def list_troubles(problems: Problems) -> list[Problem]:
 
 def _describe_status(problems: Problems, pod: Obj, problem: Problem) -> str:
     status, node = PodSummary(pod).label, get(pod, "spec", "nodeName", default="")
-    if status in ("Pending", *transitions.STARTING_REASONS):
+    if status in ("Pending", "Terminating", *transitions.STARTING_REASONS):
         key = get_subject(pod).key
         if problems.outages.correct_pod(key, node, "working", status)[0] == "unreported":
-            return f"running, but still reported as {status}"
+            is_leaving = status == "Terminating"
+            return (
+                "Terminating but still running"
+                if is_leaving
+                else f"running, but still reported as {status}"
+            )
     if status == "Running" and is_ready(pod):
         return "down" if problem.reason == "node lost" else "being restarted repeatedly"
     if status == "Running":

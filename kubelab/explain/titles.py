@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Container, Iterable, Sequence
 
 from kubelab.explain.decisions import describe_actor
@@ -13,11 +14,15 @@ from kubelab.sim.plurals import format_count, get_natural_sort_key, join_names
 # The space below a title, in characters.
 MAX_REASON_LENGTH = 210
 # A crowded story leaves out the steps with these labels, in this order.
-DETAILS = (
+MINOR_DETAILS = (
     "Rules", "VolumeAttachment created", "VolumeAttachment removed", "VolumeAttachment deleted",
-    "Running", "Image pull", "Released", "Pods removed", "PersistentVolume created", "Repeats",
-    "CrashLoopBackOff", "ImagePullBackOff", "Endpoints", "Scheduled",
+    "Running", "Image pull", "Released", "Pods removed", "PersistentVolume created",
 )  # fmt: skip
+DETAILS = (
+    *MINOR_DETAILS, "Repeats", "CrashLoopBackOff", "ImagePullBackOff", "Endpoints", "Scheduled",
+)  # fmt: skip
+# If one of these repeats for the same pods, it stands for the whole round.
+FAILURES = ("Killed", "Exit", "Pull fails")
 # If the recorded reasons for these differ from pod to pod, their rule says more than an example.
 GENERAL_REASONS = ("Scheduled", "Pods removed")
 # In these steps, it adds nothing to call a pod new.
@@ -25,6 +30,7 @@ AGELESS_STEPS = (
     "Create", "Killed", "Exit", "Restart", "Completed", "Terminating", "Pods removed",
     "Pods deleted",
 )  # fmt: skip
+SHORT_NAME = r"\1…"
 COMMON_NOUNS = {
     "Pod": "pod",
     "Node": "node",
@@ -116,8 +122,9 @@ def describe_repeats(milestones: Sequence[Milestone], known: Container[object]) 
         is_new = group[0].transition.label.startswith(("Scaled", "Endpoints"))
         title = f"{title} again" if all(is_known) and not is_new else title
         clauses.append((group[0].transition.label, title))
-    if len(groups) == 1:
-        return clauses[0][1], join_sentences([write_reason(groups[0]), effect])
+    for group, (label, title) in zip(groups, clauses, strict=True):
+        if len(groups) == 1 or (label in FAILURES and title.endswith(" again")):
+            return title, join_sentences([write_reason(group), effect])
     while len(clauses) > 2 and sum(len(text) for _, text in clauses) > MAX_REASON_LENGTH:
         details = (one for label in (*DETAILS, "Ready") for one in clauses if one[0] == label)
         clauses.remove(next(details, clauses[-2]))
@@ -159,7 +166,8 @@ def _name_kind(group: list[Milestone], more: str) -> str:
     # A StatefulSet's pods are known by their names, and other pods by their workload.
     is_named = not first.group or names[0].removeprefix(f"{first.group}-").isdigit()
     if len(names) == 1 and kind != "Pod":
-        return f"{age}{noun} {names[0]}"
+        # A provisioned volume is named after the UID of its claim.
+        return f"{age}{noun} {re.sub('^(pvc-.{8})-.{27}$', SHORT_NAME, names[0])}"
     if len(names) == 1 and is_named:
         return f"pod {names[0]}"
     counted = format_count(len(names), more + age + noun)

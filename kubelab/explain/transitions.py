@@ -11,11 +11,18 @@ from collections.abc import Iterator
 from typing import NamedTuple, TypeGuard
 
 from kubelab.api.objects import Obj, get
+from kubelab.api.podresources import get_pod_requests, to_node_units
 from kubelab.api.podstatus import PodSummary, is_true
 from kubelab.api.status_conditions import get_condition
+from kubelab.control_plane.apiserver.admission import limitranger
+from kubelab.control_plane.controllers.deployment.rolling import REVISION
+from kubelab.control_plane.controllers.util.pods import is_terminating
+from kubelab.control_plane.scheduler.whatif.closest_miss import format_amount
+from kubelab.explain.sentences import shorten_message
 from kubelab.sim.plurals import format_count, join_names
 
 USER, NETWORK, NODE = "user", "network", "node"
+DROPPED = "Dropped"
 PRESSURES = ("MemoryPressure", "DiskPressure", "PIDPressure")
 STARTING_REASONS = ("ContainerCreating", "PodInitializing")
 BACK_OFFS = {
@@ -24,6 +31,12 @@ BACK_OFFS = {
 }
 # A new block with more values than this is named as a whole, because most of them are defaults.
 MAX_ADDED_VALUES = 3
+# What the admission plugins that record their mutations have done.
+MUTATIONS = {
+    "DefaultStorageClass": "Admission gives it the default StorageClass, {}",
+    "DefaultIngressClass": "Admission gives it the default IngressClass, {}",
+    "dynamic": "A mutating admission webhook or policy changes it before it is stored",
+}
 RESTARTED_AT = ("spec", "template", "metadata", "annotations", "kubectl.kubernetes.io/restartedAt")
 
 
@@ -48,9 +61,9 @@ def describe_user_write(old: Obj | None, new: Obj | None, subresource: str) -> T
     """Describe a write that the user requested, or return None if it is only a side effect."""
     if old is None:
         return Transition("Create", "You create {who}", topic=USER)
-    if new is None or _is_deleting(new) != _is_deleting(old):
+    if new is None or is_terminating(new) != is_terminating(old):
         verb = "evict" if subresource == "eviction" else "delete"
-        if _is_deleting(old) and get(old, "metadata", "finalizers"):
+        if is_terminating(old) and get(old, "metadata", "finalizers"):
             return Transition("Release", "You remove the finalizers of {who}", topic=USER)
         return Transition(verb.title(), f"You {verb} {{who}}", topic=USER)
     if subresource == "eviction":
@@ -67,7 +80,7 @@ def describe_user_write(old: Obj | None, new: Obj | None, subresource: str) -> T
             return Transition("Restart", "You restart {who}", topic=USER)
     if _has_changed(old, new, "spec", "template") and _is_written_by(old, new, "kubectl-rollout"):
         return Transition("Roll back", "You roll back {who}", topic=USER)
-    if images := [image for image in _list_images(new) if image not in _list_images(old)]:
+    if images := [image for image in list_images(new) if image not in list_images(old)]:
         return Transition("New image", "You set the image of {who} to {note}", images[0], USER)
     fields = _list_changed_fields(old, new) or ["the status"]
     if len(fields) == 1 and fields[0].startswith("spec.replicas="):
@@ -75,11 +88,33 @@ def describe_user_write(old: Obj | None, new: Obj | None, subresource: str) -> T
     return Transition("Edit", "You change {who}: {note}", join_names(fields, 2), USER)
 
 
+def iter_server_effects(old: Obj | None, new: Obj, mutations: Obj) -> Iterator[str]:
+    """Say what the API server has added to a request: defaults, addresses or a delay."""
+    yield from (MUTATIONS[name].format(value) for name, value in mutations.items())
+    meta, spec = new["metadata"], new.get("spec")
+    if old and is_terminating(new) and not is_terminating(old):
+        if seconds := meta.get("deletionGracePeriodSeconds"):
+            yield f"The API server only marks it Terminating, with a grace period of {seconds} s"
+        elif names := meta.get("finalizers"):
+            yield f"It stays Terminating while it has the finalizer {join_names(names)}"
+        elif new["kind"] == "Pod":
+            yield "Its grace period is 0, so the API server does not wait for any kubelet"
+    elif old is None and (text := get(meta, "annotations", limitranger.ANNOTATION)):
+        yield f"Admission adds a LimitRange's defaults: {text.partition(': ')[2]}"
+    elif new["kind"] == "Service" and _has_changed(old or Obj(), new, "spec", "type"):
+        ports = [get(row, "nodePort") for row in get(spec, "ports") or ()]
+        names = [f"the ClusterIP {get(spec, 'clusterIP')}", *(f"node port {n}" for n in ports if n)]
+        if get(spec, "clusterIP") == "None":
+            yield "It is headless, so it gets no ClusterIP, and DNS returns its pods' addresses"
+        elif get(spec, "clusterIP"):
+            yield f"The API server reserves {join_names(names)} for it"
+
+
 def iter_transitions(kind: str, old: Obj | None, new: Obj | None) -> Iterator[Transition]:
     """Yield what a component's write does to an object."""
     noun = "Pods" if kind == "Pod" else kind
     if kind == "EndpointSlice":
-        before, after = _list_ready_endpoints(old), _list_ready_endpoints(new)
+        before, after = list_ready_endpoints(old), list_ready_endpoints(new)
         why = "A Service sends traffic only to the Ready pods that match its selector"
         for text, changed in (
             ("{actor} remove{v} {total} from {who}", before - after),
@@ -92,15 +127,15 @@ def iter_transitions(kind: str, old: Obj | None, new: Obj | None) -> Iterator[Tr
         yield Transition("Node created", "{actor} add{v} {who} to the cluster", why=why)
     elif old is None:
         yield Transition(f"{noun} created", "{actor} create{v} {who}")
-    elif new is None and not _is_deleting(old):
+    elif new is None and not is_terminating(old):
         yield Transition(f"{noun} deleted", "{actor} delete{v} {who}")
     elif new is None:
         why = "Nothing holds up the deletion any longer"
         if kind == "Pod" and not get(old, "metadata", "finalizers"):
             why = "A deleted pod stays Terminating until its containers have stopped"
         yield Transition(f"{noun} removed", "{actor} remove{v} {who}", why=why)
-    elif _is_deleting(new):
-        if not _is_deleting(old):
+    elif is_terminating(new):
+        if not is_terminating(old):
             yield _describe_deletion(new)
     elif _has_changed(old, new, "metadata", "ownerReferences"):
         if _get_owner(new):
@@ -139,7 +174,7 @@ def summarize_update(old: Obj, new: Obj) -> str:
     """Say what an update changes, in a clause that follows the object's name."""
     if new["kind"] == "EndpointSlice":
         total = format_count(len(new.get("endpoints") or ()), "endpoint")
-        return f"it now has {len(_list_ready_endpoints(new))} of {total} ready"
+        return f"it now has {len(list_ready_endpoints(new))} of {total} ready"
     if fields := _list_changed_fields(old, new):
         return _describe_fields(fields, 2)
     if new["kind"] == "Pod" and PodSummary(old).label != (label := PodSummary(new).label):
@@ -166,15 +201,34 @@ def explain_unschedulable(pod: Obj) -> str:
     return message.split(". ")[0].split("available: ")[-1].rstrip(".")
 
 
+def _describe_demands(pod: Obj, reasons: str) -> str:
+    """Name the requests and the node selector that the scheduler's reasons refer to."""
+    requests = to_node_units(get_pod_requests(pod))
+    demands = [
+        f"{format_amount(name, amount)} {name}"
+        for name, amount in requests.items()
+        if f"Insufficient {name}" in reasons
+    ]
+    if "selector" in reasons:
+        demands += map(
+            "the label {0[0]}={0[1]}".format, pod["spec"].get("nodeSelector", {}).items()
+        )
+    return f" (the pod asks for {join_names(demands)})" if demands else ""
+
+
 def list_container_statuses(pod: Obj) -> list[Obj]:
     fields = ("initContainerStatuses", "containerStatuses")
     return [status for field in fields for status in get(pod, "status", field) or ()]
 
 
-def get_wanted_image(pod: Obj, status: Obj) -> str:
-    """Return a container's image in the spec. Its status names the image that ran last."""
+def get_container(pod: Obj, name: object) -> Obj:
+    """Return the spec of a container or an init container, which is empty if there is none."""
     specs = [*(get(pod, "spec", "initContainers") or ()), *(get(pod, "spec", "containers") or ())]
-    return next((str(one.get("image")) for one in specs if one.get("name") == status["name"]), "")
+    return next((one for one in specs if one.get("name") == name), Obj())
+
+
+def describe_memory_limit(container: Obj) -> str:
+    return f"its memory limit is {get(container, 'resources', 'limits', 'memory') or 'not set'}"
 
 
 def describe_exit(terminated: Obj) -> str:
@@ -187,7 +241,7 @@ def _iter_pod_transitions(old: Obj, new: Obj) -> Iterator[Transition]:
     phase, node = get(new, "status", "phase"), get(new, "spec", "nodeName")
     if not node:
         if (reasons := explain_unschedulable(new)) and not explain_unschedulable(old):
-            why = f"Every node is ruled out: {reasons}"
+            why = f"Every node is ruled out: {reasons}{_describe_demands(new, reasons)}"
             yield Transition("No node", "{actor} find{v} no node for {who}", reasons, why=why)
     elif not get(old, "spec", "nodeName"):
         why = "Each pod goes to the node with the best score among those that fit it"
@@ -261,19 +315,22 @@ def _iter_container_transitions(old: Obj, new: Obj) -> Iterator[Transition]:
                     text = "{actor} find{v} {who} dead, with {note}"
                     why = "The container ended while the kubelet could not report it"
                 elif ended.get("reason") == "OOMKilled":
-                    why = "The kernel killed it for using more memory than it could have"
+                    limit = describe_memory_limit(get_container(new, status["name"]))
+                    why = f"The kernel killed it for using too much memory, and {limit}"
                 yield Transition("Exit", text, describe_exit(ended), why=why)
         yield from restarts
         reason = get(status, "state", "waiting", "reason")
         if reason in (None, *STARTING_REASONS, get(before, "state", "waiting", "reason")):
             continue
-        why = get(status, "state", "waiting", "message") or reason
+        why = shorten_message(get(status, "state", "waiting", "message") or reason)
         if reason in BACK_OFFS:
             text = "{actor} put{v} {who} in {note}"
             yield Transition(reason, text, reason, is_minor=True, why=BACK_OFFS[reason])
         elif reason == "ErrImagePull":
             text = "{actor} fail{v} to pull {note} for {who}"
-            yield Transition("Pull fails", text, get_wanted_image(new, status), why=why)
+            yield Transition(
+                "Pull fails", text, get_container(new, status["name"]).get("image", ""), why=why
+            )
         else:
             text = "{actor} cannot start {who}"
             yield Transition("Cannot start", text, reason, is_minor=True, why=why)
@@ -287,6 +344,7 @@ def _iter_node_transitions(old: Obj, new: Obj) -> Iterator[Transition]:
         why = get_condition(new, name).get("message", "")
         if name == "Ready":
             word = "Ready" if now else "NotReady"
+            why = "Its kubelet reports that the runtime and the network work" if now else why
             yield Transition(f"Node {word}", "{actor} mark{v} {who} {note}", word, NODE, why=why)
         else:
             text = "{actor} report{v} {note}" if now else "{actor} no longer report{v} {note}"
@@ -303,6 +361,8 @@ def _iter_node_transitions(old: Obj, new: Obj) -> Iterator[Transition]:
 
 
 def _iter_other_transitions(kind: str, old: Obj, new: Obj) -> Iterator[Transition]:
+    if kind == "ReplicaSet" and _has_changed(old, new, "metadata", "annotations", REVISION):
+        yield Transition("Reused", "{actor} reuse{v} {who}")
     before, after = get(old, "spec", "replicas"), get(new, "spec", "replicas")
     if isinstance(before, int) and isinstance(after, int) and before != after:
         way = "up" if after > before else "down"
@@ -313,7 +373,11 @@ def _iter_other_transitions(kind: str, old: Obj, new: Obj) -> Iterator[Transitio
         why = "A volume matches the claim, and is now reserved for it"
         yield Transition("Bound", "{actor} bind{v} {who}", why=why)
     elif phase and phase != "Bound":
-        why = "Its claim was deleted" if phase == "Released" else ""
+        why = (
+            "Its claim was deleted, so its reclaim policy now applies"
+            if phase == "Released"
+            else ""
+        )
         yield Transition(str(phase), "{actor} mark{v} {who} as {note}", str(phase), why=why)
     if _has_changed(old, new, "status", "loadBalancer"):
         for entry in get(new, "status", "loadBalancer", "ingress") or ():
@@ -334,10 +398,6 @@ def _iter_other_transitions(kind: str, old: Obj, new: Obj) -> Iterator[Transitio
     # An autoscaler that scales at once has shown that it can.
     if active == ["False", "True"] and not _has_changed(old, new, "status", "lastScaleTime"):
         yield Transition("Metrics", "{who} can scale now", why="The metrics have arrived")
-
-
-def _is_deleting(obj: Obj) -> bool:
-    return bool(get(obj, "metadata", "deletionTimestamp"))
 
 
 def _has_changed(old: Obj, new: Obj, *path: str) -> bool:
@@ -362,7 +422,7 @@ def _get_owner(obj: Obj) -> str:
     return f"{owners[0]['kind']} {owners[0]['name']}" if owners else ""
 
 
-def _list_ready_endpoints(obj: Obj | None) -> set[str]:
+def list_ready_endpoints(obj: Obj | None) -> set[str]:
     rows = get(obj, "endpoints") or ()
     return {str(row["addresses"]) for row in rows if get(row, "conditions", "ready") is not False}
 
@@ -377,7 +437,7 @@ def _list_new_taints(old: Obj, new: Obj) -> list[str]:
     return [taint.removeprefix("node.kubernetes.io/") for taint in after if taint not in before]
 
 
-def _list_images(obj: Obj) -> list[str]:
+def list_images(obj: Obj) -> list[str]:
     containers = get(obj, "spec", "template", "spec", "containers") or get(
         obj, "spec", "containers"
     )

@@ -86,6 +86,8 @@ def _build_wait(hold: Hold, others: list[Hold], since_ns: int, until_ns: int) ->
     # The fault's timer stands for the operating system of the node that shuts down.
     holder = f"kernel/{hold.subject.key}" if hold.reason == "power-off" else hold.holder
     timer = TIMERS.get(hold.reason) or _build_timer(get_reason(hold))
+    if "{" in timer.why:
+        timer = timer._replace(why=fill_hold_text(timer.why, hold))
     return Wait(timer, holder, hold.controller, since_ns, until_ns, 0, hold)
 
 

@@ -63,15 +63,17 @@ class Origin(NamedTuple):
         decision: The record of its decision, if it made one.
         request_event: The event in which the API server received the request, or 0.
         call_event: The event in which etcd received the call, or 0.
+        mutations: What admission has set in the object, by the name of the plugin.
     """
 
     author: str
     decision: Obj | None = None
     request_event: int = 0
     call_event: int = 0
+    mutations: Obj | None = None
 
     def to_detail(self) -> dict[str, object]:
-        names = ("author", DECISION_KEY, "request_event", "call_event")
+        names = ("author", DECISION_KEY, "request_event", "call_event", "mutations")
         return {name: value for name, value in zip(names, self, strict=True) if value}
 
 

@@ -4,7 +4,7 @@ import pytest
 
 from kubelab import Cluster, views
 from tests.explain.hold_checker import check_story
-from tests.views.stories import build_cluster, manifest, prepare, service
+from tests.views.stories import CLAIM, build_cluster, manifest, prepare, service
 from tests.views.test_chapters import assert_tells, get_sentence, step_until
 
 
@@ -29,7 +29,7 @@ def test_each_step_of_a_new_deployment_shows_an_actor_and_a_reason():
 def test_max_unavailable_is_told_before_an_old_pod_is_deleted():
     c = build_cluster()
     c.kubectl("set image deployment web nginx=nginx:1.27")
-    assert_tells(finish(c), "3 must stay available (maxUnavailable is 0)|Ready|deletes 1 old pod")
+    assert_tells(finish(c), "3 must stay available (maxUnavailable is 0,|Ready|deletes 1 old pod")
 
 
 def test_recreate_is_told_between_the_old_pods_and_the_new():
@@ -118,3 +118,90 @@ def test_many_workloads_and_actions_still_fit_in_one_story(count):
         c.kubectl(f"label node node-1 step={number} --overwrite")
     c.settle()
     assert_tells(finish(c), "You create|step=")
+
+
+HOOK = {"lifecycle": {"preStop": {"sleep": {"seconds": 9}}}}
+CALLS_BACK = {"exec": {"command": ["wget", "-qT", "1", "http://back"]}, "timeoutSeconds": 2}
+DENY = {
+    "apiVersion": "networking.k8s.io/v1",
+    "kind": "NetworkPolicy",
+    "metadata": {"name": "deny"},
+    "spec": {"podSelector": {"matchLabels": {"app": "back"}}},
+}
+STRESS = ["stress", "--vm", "1", "--vm-bytes", "250M"]
+HOG = {"image": "polinux/stress", "command": STRESS, "resources": {"limits": {"memory": "100Mi"}}}
+WEB = manifest("web", 1)
+# What exists, what the user then does, and the links that a teacher would tell.
+LINKS = {
+    "addresses": (
+        [WEB],
+        "expose deployment web --port=80 --type=NodePort",
+        "reserves the ClusterIP 10.|node port 3|adds 1 ready endpoint|kube-proxy|Done",
+    ),
+    "target port": (
+        [WEB],
+        "expose deployment web --port=80 --target-port=8080",
+        "Stuck: Service web sends to port 8080|listen on 80",
+    ),
+    "admission": (
+        [],
+        {"apiVersion": "v1", "kind": "PersistentVolumeClaim", **CLAIM},
+        "You create claim|the default StorageClass, standard",
+    ),
+    "finalizer": (
+        [WEB],
+        "delete deployment web --cascade=orphan --wait=false",
+        "has the finalizer orphan|releases|left 1 pod running",
+    ),
+    "hook": (
+        [manifest("web", 1, **HOOK)],
+        "delete pod -l app=web --wait=false",
+        "grace period of 30 s|preStop hook of pod|to stop|SIGTERM|removes",
+    ),
+    "taint": (
+        [],
+        "taint node --all gpu:NoSchedule;run late --image=nginx",
+        "finds no node|no toleration for gpu",
+    ),
+    "limit": ([], manifest("hog", 1, **HOG), "limit is 100Mi|Stuck|limit is 100Mi"),
+    "log": ([], manifest("db", 1, image="postgres:16"), "Stuck|Its log says|password"),
+    "policy": (
+        [
+            manifest("back", 1),
+            service("back"),
+            manifest("front", 1, image="nginx:alpine", readinessProbe=CALLS_BACK),
+        ],
+        DENY,
+        "NetworkPolicy drops a connection|fails the readiness probe|Stuck|no rule in deny",
+    ),
+}
+
+
+@pytest.mark.parametrize(("objects", "change", "phrases"), LINKS.values(), ids=LINKS)
+def test_a_story_tells_each_link_in_a_title_that_fits(objects, change, phrases):
+    c = prepare(*objects)
+    if isinstance(change, str):
+        for command in change.split(";"):
+            c.kubectl(command)
+    else:
+        c.apply(change)
+    view = finish(c)
+    assert_tells(view, phrases)
+    assert all(len(one.title) <= 85 and len(one.why) <= 210 for one in view.chapters)
+    assert "same steps repeat for 1 pod" not in str(view.chapters)
+
+
+def test_a_rollback_reuses_a_replica_set():
+    c = prepare(WEB)
+    c.kubectl("set env deployment web MODE=sale")
+    c.run(10)
+    c.kubectl("rollout undo deployment web")
+    assert_tells(finish(c), "reuses ReplicaSet|revision 3|up to 1")
+
+
+def test_diagnose_names_a_binding_for_an_account_in_another_namespace():
+    c = prepare()
+    c.kubectl("create rolebinding r --clusterrole=view --serviceaccount=kube-system:default")
+    c.kubectl("run lister --image=bitnami/kubectl --restart=Never --command -- kubectl get pods")
+    c.run(20)
+    assert "to ServiceAccount kube-system/default" in c.diagnose("lister").text()

@@ -97,7 +97,7 @@ def test_a_victim_is_deleted_for_its_preemptor():
     writes = list_writes(c, "pods/default/small", since)
     assert list_sentences(write for write in writes if get_author(write) == "scheduler") == {
         "The scheduler / preempts pod small on node-1 / "
-        "pod urgent has a higher priority and fits on no node"
+        "pod urgent has a higher priority (1000 against 0) and fits on no node"
     }
     assert get_decision(writes[-1]).reason == "remove-pod"
     reasons = [get_decision(one).reason for one in list_writes(c, "pods/default/urgent", since)]

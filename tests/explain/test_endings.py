@@ -72,7 +72,7 @@ ENDINGS = {
     "class": (use_missing_class, "Stuck: album|StorageClass fast does not exist|Create Storage"),
     "host port": (
         roll_out_on_host_port,
-        "Stuck|an old pod holds the host port|maxUnavailable to 1",
+        "Stuck|An old pod holds the host port|maxUnavailable to 1",
     ),
     "all cut off": (
         lambda c, n: c.faults.partition(["node-1", "node-2", "node-3"], ["apiserver-1"]),
@@ -106,8 +106,8 @@ def test_a_story_ends_in_its_answer_and_step_then_leaves_the_clock_alone(name):
     ("kind", "strategy", "phrases"),
     [
         ("StatefulSet", {"rollingUpdate": {"partition": 1}}, "in 1 of 2 pods|ordinal below 1"),
-        ("StatefulSet", {"type": "OnDelete"}, "No pod changed, because the OnDelete strategy"),
-        ("DaemonSet", {"type": "OnDelete"}, "No pod changed, because the OnDelete strategy"),
+        ("StatefulSet", {"type": "OnDelete"}, "No pod changed. The OnDelete strategy"),
+        ("DaemonSet", {"type": "OnDelete"}, "No pod changed. The OnDelete strategy"),
     ],
 )
 def test_an_ending_counts_only_the_pods_with_the_new_template(kind, strategy, phrases):

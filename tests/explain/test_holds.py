@@ -4,11 +4,11 @@ import pytest
 
 from kubelab import Cluster
 from kubelab.explain.hold_reasons import HOLD_REASONS
-from kubelab.explain.holds import describe_hold, list_holds
+from kubelab.explain.holds import describe_hold
 from kubelab.explain.waits import list_pending_waits
 from kubelab.sim.kernel import SECOND
 from kubelab.sim.reasons import Subject
-from tests.explain.hold_checker import PREDICATES, check_story, find_false_holds
+from tests.explain.hold_checker import PREDICATES, check_story, find_false_holds, list_holds
 from tests.views.stories import CLAIM, build_cluster, idle_scale_down, manifest, resource
 
 SLEEP = {"image": "busybox", "command": ["sleep", "9999"]}
@@ -80,7 +80,7 @@ CASES = {
     ),
     "maxUnavailable": (
         ["set image deployment web nginx=nginx:nope", 9],
-        "Deployment web keeps its old pods, because 3 must stay available (maxUnavailable is 0)",
+        "remaining old pods, because 3 must stay available (maxUnavailable is 0,",
         "ReplicaSet default/web-",
     ),
     "Recreate": (

@@ -61,8 +61,8 @@ def test_a_rollback_is_not_told_as_another_command(change):
     assert list_titles(c)[0].startswith(("You set the image", "You restart"))
     c.kubectl("rollout undo deployment web")
     c.run(1)
-    title = list_titles(c)[0]
-    assert title == "You roll back Deployment web" or title.endswith("restartedAt is removed")
+    first = views.cluster(c).chapters[0]
+    assert first.title == "You roll back Deployment web" or "restartedAt is removed" in first.why
 
 
 def test_the_restart_of_a_daemon_set_is_no_rollback():
@@ -229,7 +229,7 @@ def test_a_hook_is_not_the_program_of_its_container():
     c.kubectl("scale deployment web --replicas=0")
     for seconds in (1, 20):
         c.run(seconds)
-        assert_tells(views.cluster(c), "for a lifecycle hook to finish")
+        assert_tells(views.cluster(c), "for the preStop hook to finish")
 
 
 @pytest.mark.parametrize(

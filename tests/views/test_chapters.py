@@ -33,11 +33,10 @@ def begin(name, replicas=3, by="chapter"):
 
 
 def step_until(view, kind="ending"):
-    # A story that outgrows its 15 chapters drops a few details that Step has already shown.
-    for _ in range(18):
+    for _ in range(15):
         if view.step().chapters[-1].kind == kind:
             return view
-    pytest.fail(f"no {kind} after 18 steps:\n{view.chapters}")
+    pytest.fail(f"no {kind} after 15 steps:\n{view.chapters}")
 
 
 def assert_tells(view, phrases):

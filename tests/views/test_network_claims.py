@@ -204,7 +204,7 @@ def test_the_rules_chapter_of_a_large_cluster_singles_out_no_nodes():
     c.settle()
     c.kubectl("expose pod web --port=80")
     c.run(3)
-    c.kubectl("delete pod web")
+    c.kubectl("delete service web")
     c.run(3)
     [title] = [one.title for one in views.dashboard(c).chapters if "its rules" in one.title]
     assert title.endswith("kube-proxy updates its rules")

@@ -55,7 +55,7 @@ def test_a_crash_loop_names_the_probe_behind_it():
     probe = {"httpGet": {"port": 81}, "periodSeconds": 1}
     spec = {"containers": [{"name": "app", "image": "nginx", "livenessProbe": probe}]}
     c.apply({"apiVersion": "v1", "kind": "Pod", "metadata": {"name": "ill"}, "spec": spec})
-    assert_tells(finish(c), "Stuck|keeps killing|because its liveness probe fails")
+    assert_tells(finish(c), "Stuck|keeps killing|Its liveness probe fails")
 
 
 def test_the_waits_of_node_pressure_are_named():

@@ -91,7 +91,7 @@ def test_deleted_objects_are_neither_evicted_nor_short_of_replicas():
     c = break_cluster("stop kubelet/node-1;stop kubelet/node-2", 1)
     c.kubectl("delete deployment,pod --all --cascade=foreground --wait=false")
     c.run(70)
-    assert "Terminating, because the kubelet on node-" in list_problems(c)
+    assert "Terminating but still running, because the kubelet on node-" in list_problems(c)
     assert "Replica mismatches" not in repr(views.controllers(c))
 
 

@@ -207,6 +207,7 @@ class ClusterAutoscaler(Scheduler):
             self.cancel(self.timer)
             seconds = (self.due_ns - self.now) / SECOND
             self.timer = self.after(seconds, "scan", background=False)
+            self.hold(Subject("", NAME), "scan", until_ns=self.due_ns, timer=self.timer)
 
     def scan(self) -> None:
         """Run one iteration of the main loop."""

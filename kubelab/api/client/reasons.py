@@ -22,12 +22,14 @@ class Reason(NamedTuple):
         action: What the actor does, such as `creates {count:pod}`.
         because: Why it does so, as a clause. It is empty if the action says it all.
         link: What joins the action and the clause in one sentence.
+        detail: A fuller clause that replaces `because` in a chapter, which has a line for it.
     """
 
     act: str
     action: str
     because: str = ""
     link: str = " because "
+    detail: str = ""
 
     @property
     def sentence(self) -> str:
@@ -99,6 +101,8 @@ REASONS = {
         "create {count}",
         "creates {count:pod}",
         "{resource} wants {desired} and has {current} active",
+        detail="{resource} wants {desired} and has {current} active. Its parallelism and its "
+        "missing completions set that number",
     ),
     "delete-job-pods": Reason(
         "delete {count}",
@@ -115,14 +119,19 @@ REASONS = {
     ),
     "complete-job": Reason("complete", "marks Job {key} as Complete", "{succeeded:pod} succeeded"),
     "complete-empty-job": Reason("complete", "marks Job {key} as Complete"),
-    "fail-job": Reason("failed", "marks Job {key} as Failed", "{why:…}", ": "),
+    "fail-job": Reason("failed", "marks Job {key} as Failed", "{why:…}", ": ", "{rule}"),
     "ignore-job": Reason(
         "leave it to {manager}", "ignores Job {key}", "it is managed by {manager}"
     ),
     "release-job-pod": Reason(
         "", "removes its finalizer from pod {pod}", "Job {key} no longer needs to track it"
     ),
-    "start-job": Reason("create {job}", "creates Job {job}", "CronJob {key} is due to run"),
+    "start-job": Reason(
+        "create {job}",
+        "creates Job {job}",
+        "CronJob {key} is due to run",
+        detail="CronJob {key} is due to run, as it is whenever the time matches {schedule}",
+    ),
     "skip-job": Reason(
         "skip: the previous Job is still running",
         "skips a run of CronJob {key}",
@@ -148,12 +157,16 @@ REASONS = {
         "create {count} claims for {pod}",
         "creates {count:PersistentVolumeClaim} for pod {pod} from the StatefulSet's "
         "volumeClaimTemplates",
+        detail="each pod of a StatefulSet gets its own claims, from the volumeClaimTemplates",
     ),
     "create-stateful-pod": Reason(
         "create {pod}", "creates pod {pod}", "{resource} wants {desired:pod} and has {current}"
     ),
     "delete-old-stateful-pod": Reason(
-        "delete {pod}", "deletes pod {pod}", "the pod template changed"
+        "delete {pod}",
+        "deletes pod {pod}",
+        "the pod template changed",
+        detail="the pod template changed, and a StatefulSet replaces its highest ordinal first",
     ),
     "delete-terminated-stateful-pod": Reason(
         "delete {pod}",
@@ -220,7 +233,10 @@ REASONS = {
         "Deployment {key} wants {desired:replica}",
     ),
     "mark-revision": Reason(
-        "mark {name} as revision {number}", "marks ReplicaSet {name} as revision {number}"
+        "mark {name} as revision {number}",
+        "marks ReplicaSet {name} as revision {number}",
+        detail="it was kept from an earlier rollout and has this pod template, so it becomes "
+        "revision {number}",
     ),
     "record-revision": Reason(
         "record revision {number}", "records that Deployment {key} is at revision {number}"
@@ -272,6 +288,7 @@ REASONS = {
     "publish-load-balancer": Reason(
         "assign {address}",
         "publishes the load balancer address {address} in the status of Service {key}",
+        detail="the Service has the type LoadBalancer, and the cloud has created one for it",
     ),
     "update-load-balancer": Reason(
         "update the load balancer",
@@ -299,6 +316,7 @@ REASONS = {
     "orphan-dependents": Reason(
         "orphan {count}",
         "orphans {count:dependent} of {resource} instead of deleting {count:it|them}",
+        detail="the orphan finalizer asks it to remove the owner reference and keep the dependent",
     ),
     "look-up-owners": Reason(
         "look up owners", "asks the API server whether the owner of {resource} still exists"
@@ -400,12 +418,14 @@ REASONS = {
         "resize to {size}",
         "scales the target of HPA {key} from {current} to {desired}",
         "all metrics are below target",
+        detail="{rule}",
     ),
     "autoscale": Reason(
         "resize to {size}",
         "scales the target of HPA {key} from {current} to {desired}",
         "{why:…}",
         ": ",
+        "{rule}",
     ),
     "lack-scale-target": Reason("no scale", "cannot find the scale target of HPA {key}"),
     "lack-metrics": Reason(
@@ -479,9 +499,16 @@ REASONS = {
         "free {name}", "makes volume {name} available again", "its reclaim policy is Recycle"
     ),
     "set-volume-phase": Reason("set {name} {phase}", "marks volume {name} as {phase}"),
-    "provision-volume": Reason("create {name}", "provisions volume {name} for claim {key}"),
+    "provision-volume": Reason(
+        "create {name}",
+        "provisions volume {name} for claim {key}",
+        detail="no existing volume is bound to claim {key}, so its StorageClass provides one",
+    ),
     "delete-storage": Reason(
-        "delete 1", "deletes the storage behind volume {key}", "its claim was deleted"
+        "delete 1",
+        "deletes the storage behind volume {key}",
+        "its claim was deleted",
+        detail="its claim was deleted and its reclaim policy is Delete, so the data is lost",
     ),
     "protect-claim": Reason(
         "protect", "adds a finalizer to {key} so that it cannot be removed while a pod uses it"
@@ -612,7 +639,10 @@ REASONS = {
     ),
     "report-unschedulable": Reason("", "cannot schedule pod {key}", "{message:…}", ": "),
     "preempt": Reason(
-        "", "preempts pod {victim} on {node}", "pod {key} has a higher priority and fits on no node"
+        "",
+        "preempts pod {victim} on {node}",
+        "pod {key} has a higher priority and fits on no node",
+        detail="pod {key} has a higher priority ({priority} against {lower}) and fits on no node",
     ),
     # The kubelet.
     "register-node": Reason("", "registers {key}"),
@@ -642,6 +672,11 @@ REASONS = {
     ),
     "kill-after-hook": Reason(
         "", "kills container {container} of pod {key}", "its postStart hook failed"
+    ),
+    "signal-after-hook": Reason(
+        "",
+        "tells container {container} of pod {key} to stop",
+        "its preStop hook is over, which had delayed the stop signal (normally SIGTERM)",
     ),
     "terminate-pod": Reason("", "stops pod {key}", "{why}"),
     "evict-pod": Reason("", "evicts pod {key}", "{message:…}", ": "),

@@ -242,7 +242,9 @@ class Member(WatchServer):
             else:
                 self._read(read, validation.is_serializable(request))
         else:
-            origin = Origin(*(entry.origin or Origin(client))[:3], self.world.current or 0)
+            origin = Origin(*(entry.origin or [client]))._replace(
+                call_event=self.world.current or 0
+            )
             self.propose(Entry(entry.method, request, client, call_id, origin))
 
     def apply_write(self, entry: Entry) -> None:

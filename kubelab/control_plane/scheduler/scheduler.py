@@ -11,7 +11,7 @@ Upstream: pkg/scheduler (scheduler.go, schedule_one.go). Extenders are not suppo
 
 from __future__ import annotations
 
-from collections.abc import Iterable
+from collections.abc import Iterable, Sequence
 from typing import Any
 
 from kubelab.api.client.events import EventRecorder
@@ -366,8 +366,10 @@ class Scheduler(Candidate):
         self, queued: QueuedPodInfo, decision: Decision, reason: str, nominated: str | None
     ) -> None:
         self.record_decision(decision, queued)
+        failures = decision.failures if "TaintToleration" in decision.refused_by else ()
+        taints = {one.detail["taint"]["key"] for _, one in failures if "taint" in one.detail}
         self.handle_scheduling_failure(
-            queued, decision.refused_by, reason, decision.message, nominated
+            queued, decision.refused_by, reason, decision.message, nominated, taints=sorted(taints)
         )
 
     def handle_scheduling_failure(
@@ -379,12 +381,13 @@ class Scheduler(Candidate):
         nominated: str | None = None,
         *,
         denied: bool = False,
+        taints: Sequence[str] = (),
     ) -> None:
         """Requeue a pod, and report the failure in an Event and in its status.
 
         `nominated` is the node that preemption made room on, "" to clear the nomination, or None to
         leave it unchanged. `denied` means that the scheduler lacked an RBAC permission, in which
-        case `settle` waits for the retry.
+        case `settle` waits for the retry. `taints` are the keys that the pod does not tolerate.
         """
         pod = queued.pod
         self.count_result(pod, "error" if reason == REASON_ERROR else "unschedulable")
@@ -409,7 +412,15 @@ class Scheduler(Candidate):
         self.record_event(
             pod, "Warning", "FailedScheduling", truncate_message(message), "Scheduling"
         )
-        self.decide(Subject("Pod", pod.key), "report-unschedulable", message=message)
+        rivals = (one for pods in self.nominator.by_node.values() for one in pods.values())
+        is_reserved = any(one.priority > pod.priority for one in rivals)
+        self.decide(
+            Subject("Pod", pod.key),
+            "report-unschedulable",
+            message=message,
+            is_reserved=is_reserved,
+            taints=taints,
+        )
         self._patch_condition(current, reason, message, nominated)
         self._schedule_backoff_flush(background=None if denied else True)
         self._schedule_unschedulable_flush()

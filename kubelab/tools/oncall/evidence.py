@@ -8,8 +8,13 @@ import shlex
 from kubelab.api.clusterlike import ClusterLike
 from kubelab.api.objects import Obj, get, key_of, name_of, namespace_of
 from kubelab.explain.holds import find_subject
+from kubelab.explain.logs import read_log
 from kubelab.explain.problems import Problem
-from kubelab.explain.transitions import list_container_statuses
+from kubelab.explain.transitions import (
+    describe_memory_limit,
+    get_container,
+    list_container_statuses,
+)
 from kubelab.node.programs.fileserver import FileServer
 from kubelab.node.runtime.resource_usage import own_program
 from kubelab.node.runtime.work import LiveProgram
@@ -32,8 +37,7 @@ def list_evidence(cluster: ClusterLike, root: Problem) -> list[str]:
         return []
     name, facts = container["name"], []
     if root.values.get("exit_reason") == "OOMKilled":
-        limit = get(container, "resources", "limits", "memory", default="not set")
-        return [f"it runs out of memory (OOMKilled), and its memory limit is {limit}"]
+        return [f"it runs out of memory (OOMKilled), and {describe_memory_limit(container)}"]
     if probe := get(container, f"{root.values.get('probe')}Probe"):
         delay = probe.get("initialDelaySeconds", 0)
         facts.append(f"the probe starts after {delay} s and {_describe_probe(probe)}")
@@ -48,7 +52,9 @@ def list_evidence(cluster: ClusterLike, root: Problem) -> list[str]:
     else:
         return []
     node = get(pod, "spec", "nodeName", default="")
-    return facts + _quote(read_log(cluster, node, namespace_of(pod), name_of(pod), name))
+    facts += _quote(read_log(cluster, node, namespace_of(pod), name_of(pod), name))
+    is_forbidden = any(" is forbidden: User " in fact for fact in facts)
+    return facts + (_list_near_bindings(cluster, pod) if is_forbidden else [])
 
 
 def find_container(pod: Obj, problem: Problem) -> Obj | None:
@@ -57,8 +63,21 @@ def find_container(pod: Obj, problem: Problem) -> Obj | None:
     for status in () if name else list_container_statuses(pod):
         if not status.get("ready") and get(status, "state", "terminated", "exitCode") != 0:
             name = name or status["name"]
-    containers = (*get(pod, "spec", "initContainers", default=()), *pod["spec"]["containers"])
-    return next((one for one in containers if one["name"] == name), None)
+    return get_container(pod, name) or None
+
+
+def _list_near_bindings(cluster: ClusterLike, pod: Obj) -> list[str]:
+    """Name the RoleBindings that miss a pod's ServiceAccount only by a namespace."""
+    space, account = namespace_of(pod), get(pod, "spec", "serviceAccountName")
+    return [
+        f"RoleBinding {key_of(binding)} grants permissions in namespace {namespace_of(binding)} to "
+        f"ServiceAccount {other}/{account}, and the pod runs as {space}/{account}"
+        for binding in cluster.moment().list("RoleBinding")
+        for row in binding.get("subjects") or ()
+        if (row["kind"], row["name"]) == ("ServiceAccount", account)
+        and ((other := row.get("namespace") or namespace_of(binding)) == space)
+        != (namespace_of(binding) == space)
+    ]
 
 
 def _describe_probe(probe: Obj) -> str:
@@ -88,18 +107,6 @@ def is_loopback_only(cluster: ClusterLike, pod: Obj, port: int) -> bool:
             if isinstance(program, (FileServer, LiveProgram)):
                 return not program.accepts(process, port, "")
     return False
-
-
-def read_log(cluster: ClusterLike, node: str, space: str, pod: str, container: str) -> list[str]:
-    """Return the last lines of a container's log, or of the log of its previous run."""
-    runtime = cluster.world.components.get(f"runtime/{node}")
-    for previous in (False, True) if runtime and cluster.imported is None else ():
-        if status := runtime.find(space, pod, container, previous=previous):
-            start = max(runtime.count_log_lines(status.id) - 20, 0)
-            lines = [line for _, line in runtime.logs(status.id, start) if line.strip()]
-            if lines := lines or status.message.splitlines():
-                return list(dict.fromkeys(lines[::-1]))[:MAX_LOG_LINES][::-1]
-    return []
 
 
 def read_component(cluster: ClusterLike, name: str) -> list[str]:
@@ -136,7 +143,7 @@ def _run(cluster: ClusterLike, node: str, command: str) -> list[str]:
 
 
 def _quote(lines: list[str], source: str = "log") -> list[str]:
-    return [f"{source}: {_shorten(line)}" for line in lines]
+    return [f"{source}: {_shorten(line)}" for line in lines[-MAX_LOG_LINES:]]
 
 
 def _shorten(text: str) -> str:

@@ -2,20 +2,18 @@
 
 from __future__ import annotations
 
-import re
-
 from kubelab.api.objects import Obj, get, key_of, name_of, namespace_of
 from kubelab.explain import inference, transitions
+from kubelab.explain.logs import read_errors
 from kubelab.explain.problems import Problem
 from kubelab.sim.kernel import SECOND, parse_timestamp
 from kubelab.tools.oncall import clients, services
 from kubelab.tools.oncall.answer import LIKELY, Answer, format_age, format_count
 from kubelab.tools.oncall.case import IN_PROGRAM, Case, format_about
-from kubelab.tools.oncall.evidence import find_container, read_log
+from kubelab.tools.oncall.evidence import find_container
 
 # The kubelet considers a container stable, and resets its back-off, after it has run this long.
 RECENT_RESTART_SECONDS = 600
-ERROR_LINE = re.compile(r"\b(error|forbidden|denied|refused|failed|unauthorized)\b", re.IGNORECASE)
 PULL_ADVICE = "Check the image name and tag. A private registry also needs imagePullSecrets."
 NEVER_PULL_ADVICE = (
     "Its imagePullPolicy is Never, so load the image onto the node with `minikube image load`, "
@@ -94,8 +92,7 @@ def check_ready_pods(case: Case, answer: Answer, pods: list[Obj]) -> Answer:
         if pod["spec"].get("dnsPolicy") == "Default" and namespace_of(pod) != "kube-system":
             doubts.append("its dnsPolicy is Default, so it does not use the cluster's DNS")
         for container in pod["spec"]["containers"]:
-            where = pod["spec"]["nodeName"], namespace_of(pod), name_of(pod), container["name"]
-            errors = list(filter(ERROR_LINE.search, read_log(case.cluster, *where)))
+            errors = read_errors(case.cluster, pod, container)
             doubts += [f"{name_of(pod)} logs: {line}" for line in errors[-1:]]
     note = f"Checked: {checked}. Not checked: whether the application does its job."
     return answer._replace(

@@ -119,6 +119,9 @@ def find_next_chapter(cluster: ClusterLike, position: Position) -> Search:
             # A periodic check may still notice something.
             limit, wait = story.quiet_ns + idle.QUIET_NS, chapters[-1].wait
             timer = idle.find_next_significant_timer(cluster, limit)
+            if timer == world.now and story.has_effects:
+                # A fault is noticed within a minute. Looking any further would only run the clock.
+                limit = cluster.trace[story.start - 1].ns + idle.QUIET_NS
             if timer is None or due > limit or (wait and wait.until_ns <= limit):
                 return
             until = limit if timer <= world.now else timer + idle.AFTER_TIMER_NS

@@ -39,6 +39,8 @@ def run_mutating_admission(
         mutated = policies.mutate(server, pending, attrs)
     if "MutatingAdmissionWebhook" not in disabled:
         mutated = webhooks.mutate(server, pending, attrs._replace(obj=mutated))
+    if mutated != obj:
+        pending.record_mutation("dynamic")
     return obj if mutated is obj else defaults.apply_defaults(kind, mutated)
 
 

@@ -130,6 +130,7 @@ def _set_default_storage_class(server: APIServer, pending: PendingRequest, obj: 
     if default_class is None:
         return obj
     pending.record_stage("DefaultStorageClass")
+    pending.record_mutation("DefaultStorageClass", name_of(default_class))
     return with_(obj, ("spec", "storageClassName"), name_of(default_class))  # type: ignore[no-any-return]
 
 
@@ -143,6 +144,7 @@ def _set_default_ingress_class(server: APIServer, pending: PendingRequest, obj: 
     if default_class is None:
         return obj
     pending.record_stage("DefaultIngressClass")
+    pending.record_mutation("DefaultIngressClass", name_of(default_class))
     return with_(obj, ("spec", "ingressClassName"), name_of(default_class))  # type: ignore[no-any-return]
 
 

@@ -57,6 +57,7 @@ class PendingRequest:
         "dry",
         "fresh",
         "gates",
+        "mutations",
         "node",
         "node_object",
         "peers",
@@ -91,6 +92,7 @@ class PendingRequest:
         self.tries = 0
         self.gates: list[str] = []
         self.compared: dict[str, str] = {}
+        self.mutations: Obj | None = None
         self.warnings: list[str] = []
         self.write: ConditionalWrite | None = None
         # The subresource used for the change, which is kept even if the route is rewritten.
@@ -110,7 +112,7 @@ class PendingRequest:
         """Who wants the request, and why."""
         request = self.request
         received = request.parent_event or self.asked or 0
-        return Origin(request.author or self.client, request.decision, received)
+        return Origin(request.author or self.client, request.decision, received, 0, self.mutations)
 
     def record_stage(self, gate: str, compared: str = "") -> None:
         """Record that the request passed a stage, and what that stage checked."""
@@ -118,6 +120,10 @@ class PendingRequest:
             self.gates.append(gate)
         if compared:
             self.compared[gate] = compared
+
+    def record_mutation(self, plugin: str, value: str = "") -> None:
+        """Record that admission has changed the object, and the value that it has set."""
+        self.mutations = Obj({**(self.mutations or {}), plugin: value})
 
     def record_passed_stages(self, gates: dict[str, str]) -> None:
         """Record several passed stages in order."""

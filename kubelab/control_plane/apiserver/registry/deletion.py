@@ -280,7 +280,7 @@ def delete_collection(server: APIServer, pending: PendingRequest) -> Response:
         for obj in cache.list_objects(route.namespace)
         if labels.matches(labels_of(obj)) and fields.matches(obj)
     ]
-    author, decision, received, _ = pending.origin
+    author, decision, received, *_ = pending.origin
     for obj in selected:
         path = build_url(route.kind, get(obj, "metadata", "namespace", default=""), name_of(obj))
         request = Request("DELETE", path, query, EMPTY, pending.request.body, pending.request.user)

@@ -221,7 +221,7 @@ class CronJobController(Controller):
             "spec": template["spec"],
         }
         self.note(due=format_timestamp(to_ns(due)))
-        self.decide("start-job", job=name)
+        self.decide("start-job", job=name, schedule=owner["spec"]["schedule"])
         self.create(freeze(manifest), "on_job_created", format_timestamp(to_ns(due)))
 
     def on_job_created(self, response: Response, due: str) -> bool:

@@ -63,6 +63,17 @@ MAX_FAILED_INDEXES_EXCEEDED = JobOutcome(
 )
 
 
+def describe_failure(spec: Obj, outcome: JobOutcome) -> str:
+    """Name the limit that a failed Job has exceeded."""
+    if outcome.reason == BACKOFF_LIMIT_EXCEEDED.reason:
+        return f"its retries are used up, because backoffLimit is {spec.get('backoffLimit')}"
+    if outcome.reason == DEADLINE_EXCEEDED.reason:
+        return (
+            f"its time is up, because activeDeadlineSeconds is {spec.get('activeDeadlineSeconds')}"
+        )
+    return outcome.message
+
+
 class PodTally(NamedTuple):
     """A summary of a Job's pods. The counts include pods not yet recorded in the status."""
 

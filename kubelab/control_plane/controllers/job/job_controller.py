@@ -40,6 +40,7 @@ from kubelab.control_plane.controllers.job.completion import (
     FINALIZER,
     JobOutcome,
     PodTally,
+    describe_failure,
     evaluate_job,
     format_indexes,
     get_active_pods_for_removal,
@@ -407,7 +408,7 @@ class JobController(PodBatches):
             if ending.success:
                 self.decide("complete-job" if done else "complete-empty-job")
             else:
-                self.decide("fail-job")
+                self.decide("fail-job", rule=describe_failure(state.job["spec"], ending))
         elif not flushed:
             return
         else:

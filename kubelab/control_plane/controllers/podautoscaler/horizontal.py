@@ -355,7 +355,8 @@ class HorizontalController(Controller):
             # An earlier recommendation still calls for more pods, although the metrics do not.
             self.decide("autoscale-stabilized", size=size)
         else:
-            self.decide("autoscale-down" if reason == BELOW_TARGET else "autoscale", size=size)
+            name = "autoscale-down" if reason == BELOW_TARGET else "autoscale"
+            self.decide(name, size=size, rule=_compare_metrics(scaler["spec"], status) or reason)
         body = with_(scale, ("spec", "replicas"), size)
         # No metrics were read if the replica count was out of bounds.
         read = status or {"currentMetrics": None}
@@ -441,3 +442,22 @@ SUCCEEDED_GET_SCALE = (
     "SucceededGetScale",
     "the HPA controller was able to get the target's current scale",
 )
+
+
+def _compare_metrics(spec: Obj, status: dict[str, Any] | None) -> str:
+    """Put each metric that was read beside its target, and name the bounds on the replicas."""
+    clauses = []
+    for wanted, read in zip(
+        spec.get("metrics") or (), get(status, "currentMetrics") or (), strict=False
+    ):
+        source = wanted["type"][0].lower() + wanted["type"][1:]
+        target = wanted[source]["target"]
+        field = target["type"].replace("Utilization", "AverageUtilization")
+        field, unit = field[0].lower() + field[1:], "%" * (target["type"] == "Utilization")
+        if (value := get(read, source, "current", field)) is not None:
+            name = wanted[source].get("name") or get(wanted, source, "metric", "name")
+            clauses.append(
+                f"{name} is at {value}{unit}, and the target is {target.get(field)}{unit}"
+            )
+    bounds = f"It may run {spec.get('minReplicas', 1)} to {spec['maxReplicas']} replicas"
+    return f"the metric {'; '.join(clauses)}. {bounds}" if clauses else ""

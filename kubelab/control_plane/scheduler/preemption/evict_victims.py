@@ -107,7 +107,14 @@ class Evictor:
         if generation:
             condition["observedGeneration"] = generation
         node = self.under_way[pod.uid].node
-        scheduler.decide(Subject("Pod", pod.key), "preempt", victim=victim.key, node=node)
+        scheduler.decide(
+            Subject("Pod", pod.key),
+            "preempt",
+            victim=victim.key,
+            node=node,
+            priority=pod.priority,
+            lower=victim.priority,
+        )
         scheduler.patch(
             "v1/Pod",
             victim.namespace,

@@ -147,7 +147,7 @@ class ImagePuller:
             self._report_backoff(request, left)
         else:
             self._record_event(request, "Normal", "Pulling", format_pulling_message(name))
-            self.kubelet.note(pulls=True)
+            self.kubelet.note(pulls=True, policy=request.policy)
             if self._get_backoff_key(request) not in self.errors:
                 self._hold(request, "pulling", "pull")
             self.line.append(request._replace(missed=self.kubelet.world.current))

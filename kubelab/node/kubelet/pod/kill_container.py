@@ -161,6 +161,8 @@ class ContainerKiller:
         if stop.due_ns > self.worker.kubelet.now and self.worker.ending.must_wait(stop.name):
             self.stops[container_id] = stop._replace(waits=TURN)
         else:
+            if stop.waits == HOOK:
+                self.worker.decide("signal-after-hook", container=stop.name)
             self._send_signal(container_id)
 
     def signal_due_containers(self) -> None:

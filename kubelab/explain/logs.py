@@ -1,0 +1,29 @@
+"""Read what a container has logged, which is the only record of why its program fails."""
+
+from __future__ import annotations
+
+import re
+
+from kubelab.api.clusterlike import ClusterLike
+from kubelab.api.objects import Obj, get, name_of, namespace_of
+
+MAX_READ_LINES = 20
+ERROR_LINE = re.compile(r"\b(error|forbidden|denied|refused|failed|unauthorized)\b", re.IGNORECASE)
+
+
+def read_log(cluster: ClusterLike, node: str, space: str, pod: str, container: str) -> list[str]:
+    """Return the last distinct lines of a container's log, or of the log of its previous run."""
+    runtime = cluster.world.components.get(f"runtime/{node}")
+    for previous in (False, True) if runtime and not getattr(cluster, "imported", None) else ():
+        if status := runtime.find(space, pod, container, previous=previous):
+            start = max(runtime.count_log_lines(status.id) - MAX_READ_LINES, 0)
+            lines = [line for _, line in runtime.logs(status.id, start) if line.strip()]
+            if lines := lines or status.message.splitlines():
+                return list(dict.fromkeys(lines[::-1]))[::-1]
+    return []
+
+
+def read_errors(cluster: ClusterLike, pod: Obj, container: Obj) -> list[str]:
+    """Return the recent lines of a container's log that report an error."""
+    place = get(pod, "spec", "nodeName"), namespace_of(pod), name_of(pod), container["name"]
+    return list(filter(ERROR_LINE.search, read_log(cluster, *place)))

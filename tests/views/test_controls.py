@@ -574,13 +574,16 @@ def test_the_bar_of_an_etcd_member_names_it_and_offers_to_break_the_quorum(c, pa
     assert "selected-lose-quorum" not in list_buttons()
 
 
-def test_the_rows_of_controls_stay_in_place_while_coredns_is_scaled(c, page):
+def test_the_lookups_controls_stay_in_place_while_coredns_is_scaled(c, page):
+    def find_field():
+        return next(one["at"] for one in page.head["controls"]["picture"] if one["name"] == "name")
+
     page.select(*WEB)
     page.select("tab", "dns")
-    rows = set(page.head["controls"])
+    place = find_field()
     for count in ("1", "0"):
         assert page.use("coredns", count) == ""
-        assert set(page.head["controls"]) == rows
+        assert find_field() == place
     assert "cannot be resolved" in page.head["sentence"]["text"]
 
 

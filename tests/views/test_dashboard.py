@@ -137,7 +137,7 @@ def test_a_node_is_found_among_many_and_cuts_are_healed() -> None:
     cluster.settle()
     view = views.dashboard(cluster).use("find", "node-13")
     assert view.desk.selection == ("Node", "node-13")
-    assert "No node or pod" in view.select("", "").use("find", "nope").alert
+    assert "Nothing has 'nope'" in view.select("", "").use("find", "nope").alert
     cluster.faults.partition(["node-1"], ["apiserver-1"])
     assert view.now().frame["attention"]
     assert view.use("heal").frame["attention"] == []

@@ -18,8 +18,8 @@ def test_a_fork_leaves_the_cluster_alone_and_marks_what_differs() -> None:
     assert len(cluster.trace) == size
     head = other.state()["head"]
     assert head["mode"] == "fork"
-    assert "no/node-1" in head["differs"]
-    assert "no/node-2" not in head["differs"]
+    assert "node/node-1" in head["differs"]
+    assert "node/node-2" not in head["differs"]
     assert view.alert == actions.PAST
 
 

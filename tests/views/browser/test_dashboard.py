@@ -47,7 +47,7 @@ def drawn(view: Any) -> list[str]:
 def test_a_tab_shows_its_part_of_what_is_selected(lab: Lab, page: Any) -> None:
     view = page.locator(".kl[data-view=dashboard]")
     tabs = view.locator(".kl-tabs > button")
-    assert tabs.all_text_contents() == ["Map", "Scheduler", "etcd", "DNS", "Traffic"]
+    assert tabs.all_text_contents() == ["Map", "Scheduler", "etcd", "DNS", "Node"]
     Bench(view).press(PROBLEM)
     shown = {
         "scheduler": "No node fits",

@@ -16,6 +16,11 @@ from tests.views.scheduler_scenes import type_uneven_loads
 pytestmark = [pytest.mark.browser, pytest.mark.slow]
 jupyter = test_proxied_apps.jupyter
 
+NAMESPACES = (
+    "kubectl create service clusterip api --tcp=80; kubectl create namespace shop; "
+    "for ns in default shop; do kubectl run client -n $ns --image=nginx; "
+    "kubectl wait pod/client -n $ns --for=condition=Ready; done"
+)
 CAN_CONNECT = """url => new Promise(resolve => {
   const socket = new WebSocket(url.replace("http", "ws"));
   socket.onopen = () => socket.send('{"command": "here"}');
@@ -100,7 +105,8 @@ def test_put_a_key_twice_and_read_the_old_revision(bench, server):
 
 
 def test_look_up_one_name_from_two_namespaces(bench, server):
-    wait_for_update(bench.tab("DNS").use("look-up"))
+    bench.type(NAMESPACES).tab("DNS").use("pod", "default/client")
+    wait_for_update(bench.use("name", "api"))
     address = server.cluster.get("service/api")["spec"]["clusterIP"]
     assert address in bench.drawn
     bench.use("pod", "shop/client")

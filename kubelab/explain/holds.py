@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from kubelab.api.clusterlike import ClusterLike, SnapshotLike
 from kubelab.api.errors import ApiError
-from kubelab.api.objects import Obj
+from kubelab.api.objects import Obj, uid_of
 from kubelab.control_plane.controllers.narration import ACTORS
 from kubelab.control_plane.controllers.narrator import format_controller_subject
 from kubelab.explain.hold_reasons import HOLD_REASONS, HoldReason
@@ -12,6 +12,9 @@ from kubelab.sim.hold_log import HoldChange, HoldLog
 from kubelab.sim.kernel import SECOND
 from kubelab.sim.reasons import Hold, Subject
 from kubelab.sim.templates import fill_template, format_subject
+
+# The holds about a node that are recorded before it has registered.
+UNREGISTERED = ("provisioning",)
 
 
 def get_hold_log(cluster: ClusterLike) -> HoldLog:
@@ -26,6 +29,29 @@ def find_subject(moment: SnapshotLike, subject: Subject) -> Obj | None:
         return moment.find(moment.row_of(subject.kind), name, namespace)
     except ApiError:
         return None
+
+
+def list_holds(
+    cluster: ClusterLike, event: int | None = None, subject: Subject | None = None
+) -> list[Hold]:
+    """Return the holds that are open now, or were open just after an event, oldest first.
+
+    A holder may not know yet that its subject has been deleted. Such holds are left out.
+    """
+    holds = [
+        one for one in get_hold_log(cluster).list_open(event) if subject in (None, one.subject)
+    ]
+    if not holds or "apiserver-1" not in cluster.world.components:
+        return holds
+    moment = cluster.at(event=len(cluster.trace) if event is None else event)
+    return [hold for hold in holds if _has_subject(moment, hold)]
+
+
+def _has_subject(moment: SnapshotLike, hold: Hold) -> bool:
+    if not hold.subject.kind or hold.reason in UNREGISTERED:
+        return True
+    obj = find_subject(moment, hold.subject)
+    return obj is not None and hold.uid in ("", uid_of(obj))
 
 
 def list_hold_changes(cluster: ClusterLike, start: int, end: int | None = None) -> list[HoldChange]:

@@ -372,7 +372,8 @@ def _read_other_event(cluster: ClusterLike, event: Event) -> Milestone | None:
         why = shorten_message(message)
         text = f"The API server refuses {whose}{purpose}"
         result = Transition("Refused", text, str(detail["code"]), "", True, why)
-    elif (decision := get_decision(event)) and (result := _announce(decision, event)):
+    elif (decision := get_decision(event)) and (news := _announce(decision, event)):
+        result = news
         if decision.subject.kind == "Pod":
             kind, name = decision.subject
             pod = name

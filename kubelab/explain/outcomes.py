@@ -112,7 +112,7 @@ def describe_turnover(old: App, new: App) -> str:
     spec = new.obj["spec"]
     if lost and not gained and spec.get("volumeClaimTemplates"):
         is_kept = get(spec, "persistentVolumeClaimRetentionPolicy", "whenScaled") != "Delete"
-        return "The claims of the removed pods are kept, with their data" * is_kept
+        return "The claims of the removed pods are kept, with their data" if is_kept else ""
     if lost and gained and new.obj["kind"] != "Pod":
         text = f"It lost {_locate(lost, 'pod')} and got {_locate(gained, 'new pod')}"
         is_same = sorted(map(name_of, lost)) == sorted(map(name_of, gained))

@@ -6,7 +6,7 @@ must be true in the middle of every hold that lasts, and a hold with an end must
 
 from bisect import bisect_right
 
-from kubelab.api.objects import get, labels_of, name_of, namespace_of, uid_of
+from kubelab.api.objects import get, labels_of, name_of, namespace_of
 from kubelab.api.selectors import compile_selector
 from kubelab.api.status_conditions import get_condition, is_ready
 from kubelab.explain.hold_reasons import HOLD_REASONS
@@ -15,6 +15,7 @@ from kubelab.explain.holds import (
     fill_hold_text,
     find_subject,
     list_hold_changes,
+    list_holds,
 )
 from kubelab.explain.outages import Outages
 from kubelab.sim.kernel import SECOND
@@ -205,22 +206,6 @@ PREDICATES = {
     "renewal": lambda s: s.spec["holderIdentity"],
     "etcd lease": exists,
 }
-
-
-def list_holds(cluster, event=None, subject=None):
-    """Return the open holds, except those whose holder has yet to learn of a deletion."""
-    holds = [one for one in cluster.world.holds.list_open(event) if subject in (None, one.subject)]
-    if not holds or "apiserver-1" not in cluster.world.components:
-        return holds
-    moment = cluster.at(event=len(cluster.trace) if event is None else event)
-    return [hold for hold in holds if has_subject(moment, hold)]
-
-
-def has_subject(moment, hold):
-    if not hold.subject.kind or hold.reason == "provisioning":
-        return True
-    obj = find_subject(moment, hold.subject)
-    return obj is not None and hold.uid in ("", uid_of(obj))
 
 
 def list_spans(cluster, start):

@@ -4,11 +4,11 @@ import pytest
 
 from kubelab import Cluster
 from kubelab.explain.hold_reasons import HOLD_REASONS
-from kubelab.explain.holds import describe_hold
+from kubelab.explain.holds import describe_hold, list_holds
 from kubelab.explain.waits import list_pending_waits
 from kubelab.sim.kernel import SECOND
 from kubelab.sim.reasons import Subject
-from tests.explain.hold_checker import PREDICATES, check_story, find_false_holds, list_holds
+from tests.explain.hold_checker import PREDICATES, check_story, find_false_holds
 from tests.views.stories import CLAIM, build_cluster, idle_scale_down, manifest, resource
 
 SLEEP = {"image": "busybox", "command": ["sleep", "9999"]}

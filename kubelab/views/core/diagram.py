@@ -318,6 +318,7 @@ def add_arrow(
     facts: Sequence[Fact] = (),
     dashed: bool = False,
     failed: bool = False,
+    dropped: bool = False,
     beat: int = 1,
     event: int = 0,
 ) -> None:
@@ -338,11 +339,15 @@ def add_arrow(
         facts: The facts behind the numbers in the label.
         dashed: Whether the message is a watch event.
         failed: Whether the message is an error or was dropped.
+        dropped: Whether the route stops short of the target, and ends in a cross.
         beat: The position in the animation. Arrows with the same beat travel together.
         event: The event that the arrow links to. The default is the receiver's or the sender's.
     """
     points = _without_repeats(points)
-    tone = "alarm" if failed else tone
+    tone = "alarm" if failed or dropped else tone
+    tip = draw_arrowhead(points[-2], points[-1], tone)
+    if dropped:
+        tip = f'<g class="tip">{draw_verdict(*points[-1], passed=False)}</g>'
     way = build_route_path(points)
     line = draw_path(way, stroke=get_deep_shade(tone), width=2.5, dash="4 3" if dashed else "")
     key = f"arrow/{beat}/{source}/{target}"
@@ -350,8 +355,9 @@ def add_arrow(
         key,
         0,
         0,
-        line.replace("<path", '<path class="way"') + _draw_arrowhead(points[-2], points[-1], tone),
+        line.replace("<path", '<path class="way"') + tip,
         layer=LINES,
+        state="dropped" if dropped else "",
         actor=tone,
         event=event or receiver.get("event") or sender.get("event"),
         way=way,
@@ -385,7 +391,8 @@ def add_arrow(
     )
 
 
-def _draw_arrowhead(before: Point, end: Point, tone: str) -> str:
+def draw_arrowhead(before: Point, end: Point, tone: str) -> str:
+    """Draw the tip of a line that comes from `before`."""
     length = hypot(end[0] - before[0], end[1] - before[1]) or 1
     dx, dy = (end[0] - before[0]) / length, (end[1] - before[1]) / length
     x, y = end[0] - 9 * dx, end[1] - 9 * dy

@@ -44,7 +44,7 @@ trial.journal.run(["load http://web/ 5", "skip 2", "etcdctl put a b", "add_node"
 bench = trial.cluster.show().select("Deployment", "default/web")
 for tab in TABS:
     bench.select("tab", tab).innermost.state()
-bench.select("tab", "etcd").use("scene-history").use("race", {}).innermost.state()
+bench.select("tab", "etcd").use("put", {}).use("race", {}).innermost.state()
 bench.select("tab", "dns").use("name", "www.example.com").use("ndots", "2").innermost.state()
 with TemporaryDirectory() as folder:
     trial.journal.save_cluster(Path(folder, "trial.kubelab"))

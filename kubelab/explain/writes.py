@@ -2,11 +2,14 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Iterable
 
 from kubelab.api.objects import Obj, get
+from kubelab.explain.captions import Caption
 from kubelab.explain.decisions import describe_actor, describe_decision
 from kubelab.explain.milestones import is_well_formed
+from kubelab.explain.sentences import to_upper
 from kubelab.explain.transitions import summarize_update
 from kubelab.explain.writers import get_author, get_decision
 from kubelab.sim.kernel import Event
@@ -15,37 +18,42 @@ from kubelab.sim.plurals import join_names
 from kubelab.sim.templates import describe_component
 
 GRACE_PERIOD = ("metadata", "deletionGracePeriodSeconds")
+MAX_TITLE_LENGTH, MAX_FIELD_LENGTH = 68, 28
 WATCHER_NAMES = {"coredns": "CoreDNS", "you": "your watch"}
 
 
-def describe_write(write: Event, old: Obj | None, new: Obj | None) -> str:
-    """Say who wrote an API object, to what end and why, in words that can follow a colon."""
+def describe_write(write: Event, kind: str, name: str, old: Obj | None, new: Obj | None) -> Caption:
+    """Say who writes an API object, to what end and why."""
     decision = get_decision(write)
     who = describe_actor(decision.actor if decision else get_author(write))
-    who = who[0].lower() + who[1:] if who.partition(" ")[0] in ("The", "You") else who
     reason = describe_decision(decision).reason if decision else ""
-    what, outcome = "changed it", ""
+    why = f"Because {reason}." if reason else ""
+    verb, before, after = "change", "", ""
     if old is None or new is None:
-        what = "created it" if old is None else "deleted it"
+        verb = "create" if old is None else "delete"
     elif not (is_well_formed(old) and is_well_formed(new)):
-        reason = ""
+        why = ""
     elif new["kind"] == "Pod" and _is_newly_set(old, new, "spec", "nodeName"):
-        what = f"bound it to {new['spec']['nodeName']}"
+        verb, after = "bind", f"to {new['spec']['nodeName']}"
     elif _is_newly_set(old, new, "metadata", "deletionTimestamp"):
-        what = "marked it for deletion"
+        verb, after = "mark", "for deletion"
     elif get(old, *GRACE_PERIOD) and get(new, *GRACE_PERIOD) == 0:
-        what = "ended its grace period"
-    else:
-        change = summarize_update(old, new)
-        fields = change.removeprefix("the change is ")
-        if change and old.get("spec") == new.get("spec") and old.get("status") != new.get("status"):
+        verb, before = "end", "the grace period of"
+    elif change := summarize_update(old, new):
+        field = re.match(r"the change is ([^\s,=]+=[^\s,]+)(,| and|$)", change)
+        if old.get("spec") == new.get("spec") and old.get("status") != new.get("status"):
             # A controller also reports the status after a decision about something else.
-            return f"{who} reported {'that ' * (fields == change)}{fields}."
-        if fields != change and "(removed)" not in fields:
-            what = f"set {fields}"
-        elif fields == change != "":
-            outcome = f" {change[0].upper()}{change[1:]}."
-    return f"{who} {what}{f', because {reason}' if reason else ''}.{outcome}"
+            verb, before, why = "report", "the status of", f"{to_upper(change)}."
+        elif field and len(field[1]) <= MAX_FIELD_LENGTH:
+            verb, before = "set", f"{field[1]} on"
+        else:
+            why = why or f"{to_upper(change)}."
+    verb += "s" * (who != "You")
+    for subject in (f"{kind} {name}", f"the {kind}"):
+        title = " ".join(filter(None, (who, verb, before, subject, after)))
+        if len(title) <= MAX_TITLE_LENGTH:
+            break
+    return Caption(title, why)
 
 
 def describe_woken(watchers: Iterable[str]) -> str:
@@ -61,7 +69,7 @@ def describe_woken(watchers: Iterable[str]) -> str:
             names.append(f"{describe_component(role)} on {len(members):,} nodes")
         else:
             names.append(WATCHER_NAMES.get(role) or describe_component(role))
-    return f"This wakes {join_names(names, 5)}." if names else ""
+    return f"This wakes {join_names(names, 3)}." if names else ""
 
 
 def _is_newly_set(old: Obj, new: Obj, *path: str) -> bool:

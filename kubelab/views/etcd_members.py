@@ -19,9 +19,10 @@ from kubelab.views.core.controls.control import (
 
 ANY_MEMBER, EVERY_MEMBER = "any member", "every member"
 MAX_MEMBERS = 7
+DEMO_KEY, COLORS = "/demo/color", ("red", "green", "blue", "pink", "gold", "gray")
 # Long enough for an election, so that the picture shows the outcome of a fault.
 ELECTION_SECONDS = 4
-# Runs before a scene, because a new cluster may not have a leader yet.
+# Runs before etcd grows, because a new cluster may not have a leader yet.
 BOOT = ("settle", "skip 3s")
 
 
@@ -132,6 +133,7 @@ class Members:
         if len(self.ids) > 1:
             yield build_form("move-leader", "Move the leader…", "move-leader")
             yield build_form("remove-member", "Remove a member…", "member", "remove")
+        yield from self.list_scenes()
         if self.can_grow and len(self.ids) < MAX_MEMBERS:
             yield Control("add-member", "Add a member", run=self.list_growth(len(self.ids) + 1))
         health = "etcdctl endpoint health"

@@ -167,7 +167,7 @@ def test_the_raft_view_ends_with_etcd():
     c = Cluster(nodes=1, etcd=3, dns=False)
     c.settle()
     c.kubectl("run web --image=nginx")
-    assert_tells(step_until(views.raft(c, by="chapter")), "Done: etcd has 3 members|leads|web")
+    assert_tells(step_until(views.raft(c, by="chapter")), "Your write is committed|Done|3 members")
     c.faults.stop("etcd-1")
     c.faults.stop("etcd-2")
     assert_tells(step_until(views.raft(c, by="chapter")), "a quorum needs 2 of its 3 members")

@@ -219,11 +219,13 @@ def test_a_write_says_what_it_means_and_whom_it_wakes():
     c.settle()
     view = views.etcd(c, "/registry/pods/default/", by="decision").replay()
     created, bound = view.step().told, view.step().told
-    assert "the ReplicaSet controller created it, because" in created
+    assert "The ReplicaSet controller creates Pod web-" in created and "Because" in created
     assert created.endswith("This wakes the scheduler and the controller manager.")
-    assert "the scheduler bound it to node-1" in bound and "the kubelet on node-1" in bound
+    assert "The scheduler binds Pod" in bound and "to node-1" in bound
+    assert "This wakes the kubelet on node-1" in bound
     c.faults.stop("kubelet/node-1")
     c.kubectl("label pods -l app=web tier=front")
     c.run(1)
     labeled = views.etcd(c, "/registry/pods/default/", by="decision").told
-    assert "you set labels.tier=front. This wakes" in labeled and "kubelet" not in labeled
+    assert "You set labels.tier=front on" in labeled and "This wakes" in labeled
+    assert "kubelet" not in labeled

@@ -151,7 +151,7 @@ def test_view_that_is_rewound_to_the_first_election_shows_its_steps():
     etcd = EtcdCluster(members=3, seed=3)
     etcd.run(3)
     captions = [frame["what"] for frame in frames.record_view(views.raft(etcd).first())]
-    assert re.search("pre-votes.*candidate.*becomes the leader", " ".join(captions))
+    assert re.search("pre-votes.*is elected.*leads term", " ".join(captions))
 
 
 def outline_code(*cells):

@@ -203,7 +203,7 @@ def test_an_election_is_a_chapter():
     cluster.run(15)
     cluster.faults.stop(cluster.leader)
     view = step_until(views.raft(cluster, by="chapter"))
-    assert_tells(view, f"You stop|{cluster.leader} is elected|is stopped")
+    assert_tells(view, f"You stop|{cluster.leader} is elected|works with 2 of 3 members")
 
 
 def test_views_of_one_thing_have_their_own_chapters():

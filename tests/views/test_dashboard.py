@@ -50,12 +50,12 @@ def test_a_tab_keeps_what_is_selected() -> None:
         assert view.desk.selection == ("Pod", "default/big")
         assert view.picture().piece(key) is not None
     view.select("tab", "etcd")
-    stored = view.picture().piece("link")
+    stored = view.picture().piece("title")
     assert stored is not None
     assert stored.name == "/registry/pods/default/big"
     # The pod has no node, so no kubelet watches it.
-    assert view.picture().piece("watcher/scheduler") is not None
-    assert view.picture().piece("watcher/kubelet/node-1") is None
+    watchers = view.picture().piece("watchers").label
+    assert "scheduler" in watchers and "kubelet" not in watchers
 
 
 def test_a_running_pod_shows_its_life() -> None:

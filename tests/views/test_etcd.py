@@ -23,11 +23,7 @@ def test_each_write_is_a_column() -> None:
     view.step(3)
     boxes = [p for p in view.picture().pieces if p.kind == "revision"]
     assert [p.name for p in boxes] == ["2", "3", "4"]
-    assert ["tint-etcd" in p.body and "opacity" not in p.body for p in boxes] == [
-        False,
-        False,
-        True,
-    ]
+    assert ["tint-etcd" in p.body for p in boxes] == [False, False, True]
     view.back()
     boxes = [p for p in view.picture().pieces if p.kind == "revision"]
     assert [p.name for p in boxes] == ["2", "3"]
@@ -130,7 +126,7 @@ def test_a_direct_call_to_etcd_does_not_pass_through_the_api_server():
 
     def path():
         view = views.etcd(cluster, by="decision")
-        return arrows(view.jump(view.frame["current"]["event"]))
+        return [tuple(fact["value"] for fact in one) for one in view.frame["current"]["messages"]]
 
     cluster.apply(manifest("v1", "ConfigMap", "note"))
     assert path() == [("you", "apiserver-1"), ("apiserver-1", "etcd-1")]
@@ -148,10 +144,10 @@ def test_a_lease_counts_down_and_etcd_deletes_its_keys(members):
         etcd.put(key, b"me", lease=lease)
     etcd.run(3)
     view = views.etcd(etcd)
-    assert drawn_text(view, "key//app/lock") == "lock 7 s"
+    assert drawn_text(view, "key//app/lock") == "lease: 7 s left lock"
     assert view.frame["kind"] == ""
     etcd.run(12)
-    assert "/app/lock and /app/owner at revision 4: their lease of 10 s ran out" in view.told
+    assert "deletes /app/lock and /app/owner. Their lease of 10 s ran out" in view.told
     deletions = [p for p in view.picture().pieces if p.key.startswith("write/4/")]
     assert [piece.actor for piece in deletions] == ["etcd", "etcd"]
     assert arrows(view) == []
@@ -189,11 +185,13 @@ def test_compaction_shades_the_history_and_cancels_an_old_watch():
     view = views.etcd(etcd)
     states = {p.name: p.state for p in view.picture().pieces if p.kind == "revision"}
     assert [name for name, state in states.items() if state == "leaving"] == ["2", "3"]
-    assert drawn_text(view, "title") == "Compaction up to revision 4"
+    assert drawn_text(view, "title").startswith("Compacted up to revision 4")
     etcd.watch(b"a", start_revision=2)
     etcd.run(1)
     assert watchers(view) == {"you/etcd": "expired"}
-    assert "starts at revision 2, but etcd has compacted" in drawn_text(view, "reason")
+    assert "starts at revision 2, but the history only goes back to 4" in drawn_text(
+        view, "verdict"
+    )
     assert audit_of(view) == []
     selected = view.select("key", "a").state()["head"]["selected"]
     assert ["version", "5"] in selected["rows"]
@@ -231,7 +229,7 @@ def test_a_stopped_watcher_falls_behind():
         "scheduler": "waiting",
         "controller-manager": "seen",
     }
-    assert drawn_text(view, "watcher/scheduler") == "kube-scheduler stopped"
+    assert drawn_text(view, "watcher/scheduler") == "scheduler: stopped"
 
 
 def test_a_watch_from_before_the_cache_gets_410_gone():
@@ -245,8 +243,8 @@ def test_a_watch_from_before_the_cache_gets_410_gone():
         e for e in cluster.trace if e.target == "scheduler" and e.detail.get("type") == "ERROR"
     )
     view = views.etcd(cluster).jump(gone.id)
-    assert drawn_text(view, "watcher/scheduler") == "kube-scheduler 410 Gone"
-    assert arrows(view) == [("apiserver-1", "scheduler")]
+    assert drawn_text(view, "watcher/scheduler") == "scheduler: 410 Gone"
+    assert "The API server sends 410 Gone to the scheduler" in view.told
     assert audit_of(view, start) == []
 
 
@@ -256,8 +254,8 @@ def test_a_failed_comparison_and_a_conflict_have_no_revision():
         e for e in cluster.trace if e.detail.get("succeeded") is False and e.detail["expected"]
     )
     view = views.etcd(cluster, "", noise=True).jump(failed.id)
-    assert f"mod_revision = {failed.detail['expected']}" in drawn_text(view, "transaction")
-    assert f"again at revision {failed.detail['found']}" in drawn_text(view, "reason")
+    expected, found = failed.detail["expected"], failed.detail["found"]
+    assert f"still at {expected}, but it is at {found}" in drawn_text(view, "verdict")
     cluster.apply(manifest("v1", "ConfigMap", "note"))
     stale = manifest("v1", "ConfigMap", "note", data={"a": "b"})
     stale["metadata"]["resourceVersion"] = str(cluster.revision)
@@ -265,7 +263,7 @@ def test_a_failed_comparison_and_a_conflict_have_no_revision():
     with pytest.raises(Exception, match="the object has been modified"):
         cluster.apply(stale)
     view = views.etcd(cluster).now()
-    assert drawn_text(view, "status") == "409 Conflict"
+    assert drawn_text(view, "verdict").startswith("409 Conflict")
     assert view.frame["current"]["who"] == "you"
     assert view.frame["ribbon"][-1]["source"] is None
 
@@ -339,13 +337,42 @@ def test_every_frame_of_random_worlds_agrees_with_the_trace():
     audit.assert_true(claimed={*writes, "watched", "watch_response", "410"})
 
 
-def test_the_legend_names_the_writers_of_the_dots():
-    cluster = story(fits=True, cpu="1")
+def test_a_selection_shows_what_it_owns_and_how_its_writes_led_to_each_other():
+    cluster = settled(2)
+    for name in ("web", "web-api"):
+        cluster.kubectl(f"create deployment {name} --image=nginx")
     cluster.settle()
-    view = views.etcd(cluster)
-    dots = [piece for piece in view.picture().pieces if piece.key.startswith("write/")]
-    assert {dot.actor for dot in dots} == {"api", "scheduler", "you"}
-    assert drawn_text(view, "writers") == "Written by API server scheduler you"
+    view = cluster.show().select("Deployment", "default/web").select("tab", "etcd").innermost
+    start = len(cluster.trace)
+    cluster.kubectl("scale deployment web --replicas=2")
+    assert any("scheduler binds" in view.step().told for _ in range(8))
+    total = len(cluster.at(event=view.cursor.event).keys("/registry/"))
+    assert drawn_text(view, "scope") == f"web and what it owns · 4 of {total} keys"
+    columns = {column["revision"]: column for column in view.frame["ribbon"]}
+    chain = [view.frame["current"], *(columns[one] for one in view.frame["chain"])][::-1]
+    assert [(one["actor"], drawn_text(view, f"write/{one['revision']}/")) for one in chain] == [
+        ("you", "wants 2"),
+        ("controllers", "wants 2"),
+        ("controllers", "created"),
+        ("scheduler", "bound"),
+    ]
+    assert drawn_text(view, "verdict").endswith(f"still at {chain[2]['revision']}")
+    node = view.frame["fields"][0]["new"]
+    assert drawn_text(view, "watcher/") == f"kubelet on {node}"
+    assert f"This wakes the kubelet on {node}" in view.told
+    assert audit_of(view, start) == []
+    # A deleted pod keeps its line, but no longer counts.
+    cluster.kubectl("scale deployment web --replicas=1")
+    assert "3 of" in drawn_text(view.run(40), "scope")
+    assert [row["exists"] for row in view.frame["rows"]].count(False) == 1
+    assert drawn_text(view.use("all-keys"), "scope").startswith("The latest writes")
+
+
+def test_a_chapter_says_whom_its_write_wakes():
+    cluster = settled(1)
+    cluster.kubectl("run web --image=nginx")
+    view = views.etcd(cluster, by="chapter")
+    assert any("wakes the kubelet on node-1" in view.step().told for _ in range(3))
 
 
 def test_the_diff_of_two_long_texts_shows_where_they_differ():
@@ -356,10 +383,5 @@ def test_the_diff_of_two_long_texts_shows_where_they_differ():
         cluster.apply(
             {"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": "a"}, "data": data}
         )
-    body = (
-        views.etcd(cluster, "/registry/configmaps/default/a")
-        .picture()
-        .piece("field/data.note")
-        .body
-    )
+    body = drawn_text(views.etcd(cluster, "/registry/configmaps/default/a"), "field/data.note")
     assert "… 7 …" in body and "… 5 …" in body

@@ -9,7 +9,13 @@ from kubelab.views.etcd_members import Members
 
 @pytest.fixture(params=["cluster", "standalone"])
 def view(request):
-    return views.etcd(Cluster(nodes=1, dns=False) if request.param == "cluster" else EtcdCluster())
+    cluster = Cluster(nodes=1, dns=False) if request.param == "cluster" else EtcdCluster()
+    cluster.run(3)
+    return views.etcd(cluster)
+
+
+def put_thrice(view):
+    return view.use("put").use("put").use("put")
 
 
 def read(view, key="/demo/"):
@@ -17,24 +23,29 @@ def read(view, key="/demo/"):
 
 
 def test_a_lease_expires_or_is_revoked(view):
-    assert read(view.use("scene-lease")) == [b"alice"]
+    assert read(view.use("put", {"key": "/demo/lock", "value": "alice", "ttl": "8"})) == [b"alice"]
     assert read(view.use("wait")) == [] and view.frame["transaction"]["type"] == "expired"
     view.use("put", {"ttl": "60"}).select("key", "/demo/lock")
     assert read(view.use("selected-renew")) and not read(view.use("selected-revoke"))
 
 
 def test_the_slider_reads_old_and_compacted_revisions(view):
-    first = view.use("scene-history").frame["ribbon"][0]["revision"]
+    first = put_thrice(view).frame["ribbon"][0]["revision"]
     assert view.use("read", str(first)).frame["read"]["fields"][0]["fact"]["value"] == "red"
     assert "read" not in view.use("compact").frame
     assert view.use("read", str(first)).frame["read"]["is_compacted"]
 
 
 def test_a_resumed_watch_catches_up(view):
-    (row,) = view.use("watch").use("pause").use("scene-history").frame["readers"]
+    (row,) = put_thrice(view.use("watch").use("pause")).frame["readers"]
     assert row["stopped"] and len(row["missed"]) == 3
     (resumed,) = view.use("resume").frame["readers"]
     assert resumed["seen"] == row["missed"] and not resumed["stopped"]
+
+
+def test_a_folder_is_opened_from_the_menu(view):
+    view.use("put", {"key": "/a/x"}).use("put", {"key": "/b/y"}).use("folder", {"folder": "/a/"})
+    assert [row["key"] for row in view.frame["rows"]] == ["/a/x"]
 
 
 def test_text_stays_text(view):
@@ -63,7 +74,8 @@ def test_step_follows_a_write_in_the_raft_view(view):
 
 def test_a_pod_deleted_from_etcd_is_replaced():
     c = Cluster(nodes=1, dns=False)
-    view = views.etcd(c).use("scene-app")
+    c.kubectl("create deployment demo --image=nginx --replicas=2")
+    view = views.etcd(c).settle()
     key = c.moment().keys("/registry/pods/default/")[0].key.decode()
     view.select("key", key)
     view.use("selected-delete").use("wait")
@@ -74,7 +86,7 @@ def test_a_pod_deleted_from_etcd_is_replaced():
     ("controls", "count"), [(["add-member"], 2), (["members-3", "remove-member"], 2)]
 )
 def test_a_changed_membership_is_saved(tmp_path, controls, count):
-    view = views.etcd(Cluster(nodes=1, dns=False)).use("scene-history")
+    view = views.etcd(Cluster(nodes=1, dns=False)).run(3).use("put")
     for name in (*controls, "wait"):
         view.use(name)
     view.cluster.save(tmp_path / "grown.kubelab")

@@ -466,7 +466,7 @@ def test_curl_is_not_said_to_connect_before_it_has():
 def test_grouped_kubelets_write_their_own_status():
     c = build_cluster("large")
     write = find_last(c, lambda one: one.detail.get("compared") == "/registry/minions/node-28")
-    assert ">kubelets<" in views.etcd(c.fork()).jump(write.id).state()["picture"].svg()
+    assert "by the kubelet" in views.etcd(c.fork()).jump(write.id).picture().piece("title").body
 
 
 def test_a_lower_latency_is_not_called_slow():
@@ -497,4 +497,5 @@ def test_controllers_are_not_drawn_as_stopped_after_a_failover(kind, is_red):
 
 def test_a_stopped_api_server_is_not_said_to_be_notifying():
     view = views.etcd(break_cluster("stop apiserver-1", 3))
-    assert "LATEST NOTIFICATION" in view.state()["picture"].svg()
+    assert not any(piece.way for piece in view.picture().pieces)
+    assert "notifies" not in read_sentence(view)

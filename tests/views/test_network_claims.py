@@ -103,7 +103,7 @@ def test_a_dropped_message_names_the_member_that_misses_it():
     etcd.put(b"key", b"value")
     view = views.raft(etcd)
     assert f"drops messages from {etcd.leader} to {follower}" in repr(view)
-    assert any(f"to {follower}: dropped" in draw(view.back()) for _ in range(12))
+    assert any(f"dropped on the way to {follower}" in draw(view.back()) for _ in range(12))
 
 
 def test_a_member_that_gets_no_messages_is_not_connected():
@@ -194,7 +194,7 @@ def test_a_former_leader_restarts_as_a_follower():
     etcd.run(3)
     etcd.faults.start(former)
     etcd.run(0.5)
-    text = repr(views.raft(etcd).replay())
+    text = repr(views.raft(etcd).mine())
     assert f"You start {former}" in text and f"{former} leads" not in text
 
 

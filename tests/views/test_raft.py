@@ -8,6 +8,8 @@ import pytest
 
 from kubelab import Cluster, views
 from kubelab.control_plane.etcd import EtcdCluster
+from tests.views.test_scheduler import drawn_text
+from tests.views.truth import find_problems
 
 
 def led(members: int = 3) -> EtcdCluster:
@@ -42,7 +44,7 @@ def test_back_shows_what_members_held_then() -> None:
 
 
 def test_a_write_is_drawn_from_its_call_on() -> None:
-    """The client is drawn once beside the ring, even before any message is in flight."""
+    """The client is highlighted while it sends or receives a message."""
     cluster = led()
     size = len(cluster.trace)
     cluster.put(b"colour", b"blue")
@@ -50,8 +52,8 @@ def test_a_write_is_drawn_from_its_call_on() -> None:
     calls = [event for event in view.stops.ids if event > size]
     assert cluster.trace[calls[0] - 1].verb == "call"
     for event in calls:
-        names = [piece.label for piece in view.jump(event).picture().pieces]
-        assert names.count("You") == ("you/etcd" in cluster.trace[event - 1])
+        step, client = cluster.trace[event - 1], view.jump(event).picture().piece("client")
+        assert (client.stands_for == ("you/etcd",)) == ("you/etcd" in step and step.verb != "call")
 
 
 def test_a_stopped_leader_refuses_what_it_is_sent() -> None:
@@ -63,13 +65,12 @@ def test_a_stopped_leader_refuses_what_it_is_sent() -> None:
     assert cluster.run_until(lambda c: c.leader not in (None, old))
     view = views.raft(cluster).jump(size)
     refused = 0
-    while view.cursor.event < len(cluster.trace):
-        view.step()
-        message = view.frame["message"]
+    for stop in [stop for stop in view.stops.ids if stop > size]:
+        message = view.jump(stop).frame["message"]
         assert view.picture().svg()
         if message and message["to"] == old:
             refused += 1
-            assert message["lost"] and message["sub"] in ("refused", "dropped")
+            assert message["lost"] and message["sub"] == "unreachable" and not message["reject"]
     assert refused >= 2
 
 
@@ -95,13 +96,14 @@ def test_a_write_on_the_small_side_is_never_committed() -> None:
     cluster.call("put", member=old, key=b"lost", value=b"1")
     cluster.run(3)
     members = {m["name"]: m for m in views.raft(cluster).frame["members"]}
-    assert [e["committed"] for e in members[old]["entries"] if e["said"] == "put lost"] == [False]
+    assert [e["committed"] for e in members[old]["entries"] if e["said"] == "lost=1"] == [False]
     assert cluster.leader in rest
     cluster.faults.heal()
     cluster.run(3)
     view = views.raft(cluster)
     said = [e["said"] for m in view.frame["members"] for e in m["entries"]]
-    assert "put lost" not in said
+    assert "lost=1" not in said
+    assert sorted(entry["member"] for entry in view.frame["struck"]) == sorted(with_it)
     told = [cluster.tell(event) for event in cluster.trace if "overwritten" in event.detail]
     assert any("never committed" in text for text in told)
 
@@ -148,10 +150,10 @@ def test_messages_travel_from_sender_to_receiver() -> None:
     event = cluster.trace[view.cursor.focus - 1]
     (sent,) = labels(view)
     assert (sent.name, sent.event) == (f"{event.actor}>{event.target}", event.id)
-    assert sent.label == "AppendEntries" and event.actor == cluster.leader
-    before, log = view.before_step(), f"log/{event.target}"
+    assert sent.label.startswith("AppendEntries: entry ") and event.actor == cluster.leader
+    before, log = view.before_step(), event.target
     assert not any(piece.way for piece in before.pieces)
-    assert "put a" not in before.piece(log).body and "put a" in view.picture().piece(log).body
+    assert "a=1" not in before.piece(log).body and "a=1" in view.picture().piece(log).body
 
 
 def test_what_the_network_drops_ends_in_a_cross() -> None:
@@ -164,8 +166,9 @@ def test_what_the_network_drops_ends_in_a_cross() -> None:
     cluster.run(0.05)
     view = stood(views.raft(cluster), "put")
     taken, dropped = labels(view)
-    assert (taken.label, taken.passing) == ("put", True)
-    assert (dropped.label, dropped.rest) == ("AppendEntries × 2", 0)
+    assert taken.label == "write"
+    assert dropped.label == f"AppendEntries: dropped on the way to {' and '.join(others)}"
+    assert [piece.state for piece in view.picture().pieces if piece.way] == ["", "dropped"]
     assert view.frame["groups"] == sorted([[leader], others])
 
 
@@ -179,7 +182,10 @@ def test_members_and_logs_keep_apart(members: int, width: int) -> None:
     view = stood(views.raft(cluster), "answered")
     view.width = width
     boxes = [
-        (piece.x, piece.y, piece.w, piece.h)
+        # A label is centered on its position.
+        (piece.x - piece.w / 2, piece.y - piece.h / 2, piece.w, piece.h)
+        if piece.kind == "message"
+        else (piece.x, piece.y, piece.w, piece.h)
         for piece in view.picture().pieces
         if piece.w and not piece.way
     ]
@@ -195,3 +201,72 @@ def test_mine_opens_at_the_request_of_the_last_write() -> None:
     cluster.range(b"a")
     event = cluster.trace[views.raft(cluster).mine().cursor.focus - 1]
     assert (event.verb, event.detail["method"]) == ("call", "put")
+
+
+def running_cluster() -> Cluster:
+    cluster = Cluster(nodes=1, etcd=3, dns=False)
+    cluster.settle()
+    cluster.run(3)
+    return cluster
+
+
+def test_a_write_to_an_isolated_leader_is_followed_until_it_is_lost() -> None:
+    view = views.raft(running_cluster(), by="chapter")
+    old = view.frame["leader"]
+    view.use("isolate-leader").select("component", old)
+    assert "Your write times out" in view.use("selected-put").told
+    assert "timed out" in drawn_text(view, "label/")
+    new = view.run(30).frame["leader"]
+    # The write stays in sight, however far the other logs grow.
+    assert "color=red uncommitted ends at" in drawn_text(view, old)
+    assert "new leader" in drawn_text(view, new) and "renewals" in drawn_text(view, new)
+    assert f"Your write is lost. {new} overwrites it on {old}." in view.use("heal").step().told
+    assert drawn_text(view, "struck/") == "color=red overwritten"
+    assert not list(find_problems(view.cluster, view.picture(), view.cursor.event))
+    assert [chapter.label for chapter in view.chapters] == [
+        *("Partition", "Your write", "Timeout", "Election", "Steps down", "No result"),
+        *("Heal", "Overwritten"),
+    ]
+    assert "Your write is lost, because" in view.step().told
+
+
+@pytest.mark.parametrize("by", ["chapter", "decision"])
+def test_the_death_of_the_leader_takes_three_steps(by: str) -> None:
+    view = views.raft(running_cluster(), by=by)
+    view.use(f"stop-{view.frame['leader']}")
+    assert "ms left" in drawn_text(view, "member/")
+    told = [view.step().told for _ in range(3)]
+    assert "election timer expired" in told[0]
+    assert view.frame["leader"] in told[2] and "leader" in told[2]
+
+
+def test_a_read_shows_its_value_and_fails_without_a_quorum() -> None:
+    view = views.raft(led(), by="chapter")
+    assert "Your write is committed" in view.use("put").told
+    assert "Your read returns “red”" in view.use("get").told
+    stale = next(name for name in ("etcd-1", "etcd-2") if name != view.frame["leader"])
+    view.select("component", stale).use("selected-isolate").use("put")
+    assert "Your read returns “green”" in view.use("get").told
+    assert "Your read returns “red”" in view.use("selected-get-stale").told
+    assert "Your read times out" in view.use("selected-get").told
+
+
+@pytest.mark.parametrize(
+    ("members", "outlook"),
+    [(1, "1 · survives no failure"), (4, "3 · survives 1 failure"), (7, "4 · survives 3 failures")],
+)
+def test_the_top_line_says_how_many_members_may_fail(members: int, outlook: str) -> None:
+    assert drawn_text(views.raft(led(members)), "quorum").endswith(f"quorum {outlook}")
+
+
+def test_a_member_that_is_far_behind_shows_where_its_log_ends() -> None:
+    cluster = led()
+    behind = next(name for name in ("etcd-1", "etcd-2") if name != cluster.leader)
+    cluster.faults.stop(behind)
+    for number in range(220):
+        cluster.put(b"n", b"%d" % number)
+    view = views.raft(cluster)
+    (last,) = (member["last"] for member in view.frame["members"] if member["name"] == behind)
+    assert drawn_text(view, behind).endswith(f"ends at {last}")
+    assert drawn_text(view, cluster.leader).endswith("n=219")
+    assert not list(find_problems(cluster, view.picture(), view.cursor.event))

@@ -440,7 +440,7 @@ def test_a_write_is_told_by_its_change_and_not_by_its_comparison():
     c = break_cluster("")
     c.kubectl("label deployment shop tier=front")
     view = views.etcd(c, "/registry/deployments/", by="decision").replay()
-    assert "you set labels.tier=front." in view.told and "not changed" not in view.told
+    assert "You set labels.tier=front on" in view.told and "not changed" not in view.told
 
 
 @pytest.mark.parametrize(

@@ -31,6 +31,30 @@ class Entry(NamedTuple):
     call_id: int
     origin: Origin | None = None
 
+    @property
+    def is_from_user(self) -> bool:
+        """Whether the user asked for this write, directly or through the API server."""
+        return self.origin is not None and self.origin.author in ("you", "you/etcd")
+
+    def get_first_write(self) -> Any:
+        """Return the request itself or, for a transaction, its first put or delete request."""
+        operations = getattr(self.request, "success", ())
+        writes = (one.request_put or one.request_delete_range for one in operations)
+        return next(filter(None, writes), self.request)
+
+    def summarize(self) -> str:
+        """Describe the write in a word or two, such as `color=blue` or `delete web`."""
+        write = self.get_first_write()
+        key = getattr(write, "key", b"").decode("utf-8", "replace")
+        name = key.rstrip("/").rpartition("/")[2]
+        if not key:
+            return self.method.replace("_", " ")
+        if not hasattr(write, "value"):
+            return f"delete {name}"
+        if key.startswith("/registry/") or not isinstance(write.value, bytes):
+            return f"put {name}"
+        return f"{name}={write.value[:40].decode('utf-8', 'replace')}"
+
 
 def validate_entry(entry: Entry) -> tuple[Failure | None, int]:
     """Validate a write, and return its failure (or None) and an upper bound on its size."""

@@ -238,6 +238,7 @@ class Peer(PendingCalls):
                 if follower and message.index <= follower.match:
                     self.note(duplicate=True)
         last_index = raft.log.last_index
+        uncommitted = raft.log.get_entries_after(raft.commit, last_index)
         raft.step(message, self._read_clock())
         if message.kind == kinds.APPEND and raft.outbox:
             if raft.outbox[-1].reject:
@@ -248,6 +249,12 @@ class Peer(PendingCalls):
             first, last = raft.overwritten
             self.note(overwritten=[first, last])
             raft.overwritten = None
+            if own := [
+                [index, entry.summarize()]
+                for index, _, entry in uncommitted
+                if index >= first and isinstance(entry, Entry) and entry.is_from_user
+            ]:
+                self.note(overwritten_writes=own)
         self.ready()
 
     # Each message type has its own verb, which makes the trace easier to read.

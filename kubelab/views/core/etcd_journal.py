@@ -19,6 +19,7 @@ from typing import Any, NamedTuple
 from kubelab.api import kinds
 from kubelab.api.clusterlike import ClusterLike
 from kubelab.explain.index import MAX_SCANNED_EVENTS
+from kubelab.explain.writers import get_decision
 from kubelab.sim.kernel import Event
 from kubelab.views.core.changes import Change
 
@@ -90,9 +91,15 @@ def get_prefix_of_kind(kind: str) -> str | None:
     return _PREFIXES.get(kind)
 
 
+def get_key_of(kind: str, name: str) -> str:
+    """Return the key of an object of a built-in kind, whose name may include its namespace."""
+    return f"{get_prefix_of_kind(kind)}{name.lstrip('/')}"
+
+
 def is_visible(key: str, options: Mapping[str, Any]) -> bool:
     """Return whether a view with these options shows a key."""
     is_hidden = not options.get("noise") and key.startswith(NOISE)
+    is_hidden = is_hidden or ("keys" in options and key not in options["keys"])
     return key.startswith(options.get("prefix") or "") and not is_hidden
 
 
@@ -123,9 +130,11 @@ class Journal:
         self.values: dict[tuple[str, int], Any] = {}
         # For the updates that have been inspected, the previous version and the changed fields.
         self.updates: dict[tuple[str, int], tuple[Any, list[Change]]] = {}
+        # For each key, that of the object for which a controller created it.
+        self.creators: dict[str, str] = {}
         self._open: dict[tuple[str, Any, bool], Watch] = {}
         self._applied: set[tuple[Any, ...]] = set()
-        self._revision = self._compacted = 0
+        self._revision = self.compacted = 0
         # The number of events that the trace had discarded when this journal was built.
         self.begins = 0
 
@@ -205,8 +214,8 @@ class Journal:
                 self._add_write(event, earlier, ("earlier", index))
             self._add_write(event, detail, ())
         elif "compacted" in detail:
-            if detail["compacted"] > self._compacted:
-                self._compacted = detail["compacted"]
+            if detail["compacted"] > self.compacted:
+                self.compacted = detail["compacted"]
                 self.compactions.append(event.id)
                 self._append(Entry(event.id, "compact", detail.get("revision", self._revision)))
         elif detail.get("succeeded") is False and "compared" in detail:
@@ -230,6 +239,8 @@ class Journal:
             keys = tuple(detail.get("keys") or [str(detail.get("key", ""))])
             self.by_revision[revision] = Entry(event.id, "write", revision, keys, path)
             self._append(self.by_revision[revision])
+            if detail["change"] == "create" and (decision := get_decision(event)):
+                self.creators[keys[0]] = get_key_of(*decision.subject)
 
     def _add_apiserver_event(self, trace: Any, event: Event) -> None:
         detail = event.detail

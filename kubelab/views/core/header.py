@@ -52,7 +52,7 @@ def build_header(view: View, frame: dict[str, Any], words: Words) -> dict[str, A
         "between": max(between, 0),
         "sentence": describe_step(view, words, is_preview=is_hypothetical)
         if cursor.shows == STEP or frame.get("explains") or is_hypothetical
-        else headline.describe_moment(view),
+        else headline.describe_moment(view, words),
         "alt": words.alt,
         "crumbs": causes.build_breadcrumbs(cluster, cursor.focus),
         "chain": causes.describe_causes(cluster, cursor.focus),

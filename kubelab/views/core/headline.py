@@ -21,6 +21,7 @@ from kubelab.views.core.palette import get_actor
 
 if TYPE_CHECKING:
     from kubelab.views.core.view import View
+    from kubelab.views.core.words import Words
 
 # Marks a step that falls within a chapter, but does not lead to what the chapter's title tells.
 MEANWHILE = "meanwhile"
@@ -67,7 +68,7 @@ def find_wait(view: View) -> Wait | None:
     return get_story(cluster, cursor.event).find_wait_at(cluster, cursor.event, now_ns)
 
 
-def describe_moment(view: View) -> dict[str, str]:
+def describe_moment(view: View, words: Words) -> dict[str, str]:
     """Describe the chapter that a view shows, or else the state of its cluster."""
     chapters, index = by_chapter.locate(view)
     chapter = chapters[index] if index < len(chapters) else None
@@ -76,6 +77,8 @@ def describe_moment(view: View) -> dict[str, str]:
         what, why = chapter.title, chapter.why
         if view.kind.name == "etcd" and view.cursor.focus not in chapter.events:
             why = f"{why} The picture shows another write.".strip()
+        elif view.kind.name == "etcd" and words.result:
+            why = words.result.why
     elif chapter is not None and chapter.kind == ENDING and chapter.end == view.cursor.event:
         what, why = chapter.title, chapter.why
         if wait and len(what + why + wait.describe(now_ns)) < MAX_LENGTH:

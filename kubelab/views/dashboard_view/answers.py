@@ -110,8 +110,8 @@ def choose_tab_view(shown: Any, tab: str, cursor: Cursor) -> tuple[Kind, dict[st
         there = (
             known is not None and find_object(shown.at(event=cursor.event), kind, name) is not None
         )
-        prefix = f"{known.prefix}{name}" if known is not None and there else "/registry/"
-        return ETCD, {"prefix": prefix, "noise": False}
+        owner = f"{known.prefix}{name}" if known is not None and there else ""
+        return ETCD, {"prefix": "/registry/", "noise": False, "owner": owner}
     if tab == "request":
         if kind == "Service":
             wanted = _get_last_request_to(shown, name, cursor.event)

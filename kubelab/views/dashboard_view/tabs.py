@@ -48,6 +48,8 @@ def open_tab(cluster: ClusterLike, tab: str, cursor: Cursor) -> View:
         return answers.open_explanation(cluster, cursor) or views.timeline(cluster)
     openers: dict[str, Callable[[ClusterLike], View]] = {
         "scheduler": partial(views.scheduler, by=BY_CHAPTER),
+        "etcd": partial(views.etcd, by="decision"),
+        "raft": partial(views.raft, by=BY_CHAPTER),
         "dns": partial(views.dns, by=BY_CHAPTER),
         "traffic": views.load,
         "request": partial(_open_request, kind=kind, name=name),

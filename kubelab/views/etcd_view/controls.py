@@ -21,15 +21,19 @@ from kubelab.views.core.controls.control import (
     parse_count,
     parse_word,
 )
-from kubelab.views.core.controls.objects import list_repairs
-from kubelab.views.core.etcd_journal import USER_CLIENT, get_journal
+from kubelab.views.core.controls.objects import add_prefix, list_repairs
+from kubelab.views.core.etcd_journal import USER_CLIENT, get_journal, is_visible
+from kubelab.views.core.fonts import measure_text
+from kubelab.views.core.picture import STACK_BELOW
 from kubelab.views.core.view import View
-from kubelab.views.etcd_members import ANY_MEMBER, BOOT, ELECTION_SECONDS, Members
+from kubelab.views.etcd_members import ANY_MEMBER, COLORS, DEMO_KEY, ELECTION_SECONDS, Members
+from kubelab.views.etcd_view.drawing import describe_scope
 from kubelab.views.etcd_view.model import split_key
+from kubelab.views.etcd_view.ownership import narrow_options
+from kubelab.views.etcd_view.panel import PADDING, PANEL_HEIGHT
 from kubelab.views.etcd_view.reading import Read
 
-DEMO_FOLDER, DEMO_KEY = "/demo/", "/demo/color"
-COLORS = ("red", "green", "blue", "yellow")
+CONTROLS_Y = PANEL_HEIGHT - 38
 NOTHING = "nothing"
 ALL_WRITES, WITHOUT_HEARTBEATS = "all writes", "without heartbeats"
 MAX_NUMBER = 10**11
@@ -51,14 +55,16 @@ class Laboratory:
 
     def list_controls(self) -> list[Control]:
         repairs = list_repairs(self.view.cluster)
+        # The top right corner is left to the workbench, for its switch between keys and members.
+        corner = ("", 0, 0) if self.view.width < STACK_BELOW else ("", -140, 0)
         return [
-            self._build_put(),
-            make_menu("keys", "Keys", *self._iter_key_controls()),
+            replace(self._build_race(), at=corner, width=150),
+            replace(self._build_put(), at=("panel", PADDING, CONTROLS_Y), width=60),
+            *self._iter_slider(),
+            *self._iter_key_controls(),
             self._build_watch(),
             self.members.build_menu(ELECTION_SECONDS),
             *(replace(one, label="Heal", seconds=ELECTION_SECONDS) for one in repairs),
-            make_menu("scenes", "Scenes", *self._iter_scenes()),
-            *self._iter_slider(),
         ]
 
     def _get_number(self, key: str, field: str) -> int:
@@ -110,28 +116,39 @@ class Laboratory:
     def _compact(self, revision: str) -> str:
         return self.members.etcdctl("compaction", parse_count(revision, "the revision", MAX_NUMBER))
 
-    def _iter_key_controls(self) -> Iterator[Control]:
+    def _build_get(self) -> Control:
         key, choice = make_field("key", "Key", self.key, 150), self.members.list_choice()
         local = [Control("local", "Allow stale", "toggle", False)] * len(choice)
         revision = make_field("revision", "Revision", "", 50)
         get = make_form("get", "Get…", self._get, key, revision, *choice, *local)
-        yield replace(get, keeps_failure=True, shows_output=True)
-        prefix = Control("prefix", "and all keys with this prefix", "toggle", False)
-        yield _as_write(
-            make_form("delete", "Delete…", self._delete, replace(key, width=300), prefix)
-        )
+        return replace(get, keeps_failure=True, shows_output=True)
+
+    def _build_race(self) -> Control:
         writers = (
-            replace(key, value=self.own_key, width=110),
+            make_field("key", "Key", self.own_key, 110),
             make_field("first", "First", "alice", 55),
             make_field("second", "Second", "bob", 55),
             Control("compares", "Compare and swap", "toggle", True),
         )
-        yield _as_write(make_form("race", "Race two writers…", self._race, *writers))
+        return _as_write(make_form("race", "Race two writers…", self._race, *writers))
+
+    def _iter_key_controls(self) -> Iterator[Control]:
+        yield self._build_get()
+        key = make_field("key", "Key", self.key, 300)
+        prefix = Control("prefix", "and all keys with this prefix", "toggle", False)
+        yield _as_write(make_form("delete", "Delete…", self._delete, key, prefix))
         latest = make_field("revision", "Up to revision", self.frame["revision"])
         yield make_form("compact", "Compact the history…", self._compact, latest)
         yield Control("wait", "Wait 10 seconds", run="skip 10s")
-        label = "Filter or compare…"
-        yield Control("filter", label, "form", fields=self._list_filters, apply=_apply_filters)
+        yield Control("folder", "Open a folder…", "form", fields=self._list_folders, apply=_open)
+        filters = partial(list_filters, self.frame, self.view.options)
+        yield Control("filter", "Filter or compare…", "form", fields=filters, apply=_apply_filters)
+
+    def _list_folders(self) -> list[Control]:
+        snapshot = self.view.cluster.at(event=self.view.cursor.event)
+        keys = (kv.key.decode("utf-8", "replace") for kv in snapshot.keys(""))
+        folders = {"/".join(key.split("/")[:-1][:3]) + "/" for key in keys if "/" in key}
+        return [make_choice("folder", "Folder", *sorted(folders or "/"))]
 
     def list_selected_key_controls(self) -> list[Control]:
         """Return the controls for the selected key and its lease."""
@@ -143,10 +160,16 @@ class Laboratory:
                 lease_command("keep-alive", "--once", f"{lease:x}"),
             )
             commands["revoke"] = "Revoke its lease", lease_command("revoke", f"{lease:x}")
-        return [
-            _as_write(Control(f"selected-{name}", label, run=command))
-            for name, (label, command) in commands.items()
+        folder, is_object = split_key(self.key)[0], self.key.startswith("/registry/")
+        scope = {"prefix": "/registry/", "owner": self.key} if is_object else {"prefix": folder}
+        label = "Follow it and what it owns" if is_object else "Show only its folder"
+        controls = [
+            Control("follow", label, apply=lambda view, _: view.change(**scope)),
+            self._build_get(),
+            self._build_put(),
+            *(_as_write(Control(name, label, run=run)) for name, (label, run) in commands.items()),
         ]
+        return [add_prefix(control) for control in controls]
 
     # The user's watch.
 
@@ -181,33 +204,6 @@ class Laboratory:
             again = Control("relist", label, run=lambda _: [listing, self._watch(subject, start)])
         return make_menu("watcher", "Watch", _as_write(again), replace(new, label="New watch…"))
 
-    # Scenes and settings.
-
-    def _iter_scenes(self) -> Iterator[Control]:
-        def list_puts(_: str) -> list[str]:
-            return [*BOOT, *(self._put(DEMO_KEY, color) for color in COLORS[:3])]
-
-        def list_lease(_: str) -> list[str]:
-            return [*BOOT, self._put(f"{DEMO_FOLDER}lock", "alice", "8")]
-
-        yield _as_write(Control("scene-history", "A key with three versions", run=list_puts))
-        yield _as_write(Control("scene-lease", "A key with an 8-second lease", run=list_lease))
-        if "apiserver-1" in self.view.cluster.world.components:
-            yield Control(
-                "scene-app",
-                "The keys of a new Deployment",
-                run=[
-                    "settle",
-                    "kubectl create deployment demo --image=nginx --replicas=2",
-                    "settle",
-                ],
-                then=lambda view, _: view.change(prefix="/registry/"),
-            )
-        yield from self.members.list_scenes()
-
-    def _list_filters(self) -> list[Control]:
-        return list_filters(self.frame, self.view.options)
-
     def _iter_slider(self) -> Iterator[Control]:
         frame = self.frame
         writes = [column["revision"] for column in frame["ribbon"] if column["verb"] == "write"]
@@ -223,7 +219,8 @@ class Laboratory:
 
         hint = join_command("etcdctl", "get", self.key, f"--rev={revision}")
         slider = Control("read", "Read at", "range", revision, str(revision), hint=hint, apply=read)
-        yield replace(slider, min=first, max=writes[-1], width=80)
+        at = "panel", -PADDING, CONTROLS_Y
+        yield replace(slider, min=first, max=writes[-1], width=200, at=at)
 
 
 def _as_write(control: Control) -> Control:
@@ -233,11 +230,12 @@ def _as_write(control: Control) -> Control:
 
 def _reveal_key(view: View, start: int) -> None:
     """Show the folder of the key that a command has used, unless the view includes it."""
+    options = narrow_options(view.cluster, len(view.cluster.trace), {**view.options, "noise": True})
     for event in view.cluster.trace.iter_from(start):
         if USER_CLIENT in (event.actor, event.detail.get("client")):
             key = event.detail.get("compared") or event.detail.get("key")
-            if key and not key.startswith(view.options["prefix"]):
-                view.change(prefix=split_key(key)[0])
+            if key and not is_visible(key, options):
+                view.change(prefix=split_key(key)[0], owner="")
                 return
 
 
@@ -253,6 +251,10 @@ def list_filters(frame: dict[str, Any], options: dict[str, Any]) -> list[Control
     ]
 
 
+def _open(view: View, folder: str) -> None:
+    view.use("prefix", folder)
+
+
 def _apply_filters(view: View, **values: str) -> None:
     # The revisions on offer belong to the current prefix, so the comparison comes first.
     for field in reversed(list_filters(view.frame, view.options)):
@@ -266,9 +268,23 @@ def _has_members(view: View) -> bool:
 
 
 def list_controls(view: View, frame: dict[str, Any]) -> list[Control]:
-    if not _has_members(view):
-        return list_filters(frame, view.options)
-    return Laboratory(view, frame).list_controls()
+    is_real = _has_members(view)
+    controls = (
+        Laboratory(view, frame).list_controls() if is_real else list_filters(frame, view.options)
+    )
+    if frame["count"] < frame["total"]["value"]:
+        at = "scope", measure_text(describe_scope(frame, view.width), 13) + 8, 0
+        root = frame["total"]["key"]
+        controls.append(
+            Control(
+                "all-keys",
+                "Show all keys",
+                style="link",
+                at=at,
+                apply=lambda view, _: view.use("prefix", root),
+            )
+        )
+    return controls
 
 
 def list_selection_controls(

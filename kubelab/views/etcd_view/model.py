@@ -2,16 +2,17 @@
 
 from __future__ import annotations
 
-from bisect import bisect_left, bisect_right
-from collections import Counter
-from collections.abc import Callable, Iterable
+from bisect import bisect_right
+from collections.abc import Callable
 from functools import lru_cache
+from itertools import islice
 from typing import Any
 
 from kubelab.api.clusterlike import ClusterLike
+from kubelab.explain.past import read_key_at
 from kubelab.sim.kernel import Event
 from kubelab.views.core import scrolling
-from kubelab.views.core.changes import diff_fields, diff_keys
+from kubelab.views.core.changes import diff_keys
 from kubelab.views.core.cursor import Cursor
 from kubelab.views.core.desk import get_desk
 from kubelab.views.core.etcd_journal import (
@@ -26,39 +27,52 @@ from kubelab.views.core.etcd_journal import (
     is_visible,
 )
 from kubelab.views.core.evidence import (
-    Fact,
     cite,
     cite_key,
     cite_revision,
     compute,
-    constant,
-    count_rest,
 )
 from kubelab.views.core.stand_ins import get_stand_in_name
-from kubelab.views.core.workload_colors import KINDS, get_workload_tone
 from kubelab.views.etcd_view.leases import describe_lease
+from kubelab.views.etcd_view.ownership import narrow_options
 from kubelab.views.etcd_view.reading import describe_read
 from kubelab.views.etcd_view.watchers import describe_expiry, describe_watchers
-from kubelab.views.etcd_view.writes import describe_entry, describe_transaction, describe_value
+from kubelab.views.etcd_view.writes import (
+    describe_entry,
+    describe_transaction,
+    describe_value,
+    find_cause,
+)
 
 MAX_COLUMNS = 10
-# The rows of the grid, including the headings of folders.
-MAX_ROWS = 11
+MAX_CAUSES = 4
+# Owners are listed above what they own, and any other key follows.
+OWNER_ORDER = (
+    "CronJob",
+    "Deployment",
+    "StatefulSet",
+    "DaemonSet",
+    "Job",
+    "ReplicaSet",
+    "Pod",
+    "Service",
+)
 NOTIFICATIONS = ("watch_response", "watched")
-# The panel has room for fewer keys than this, so the changes of later ones are not cited.
-MAX_COMPARED_KEYS = 24
 
 
 def select_stops(cluster: ClusterLike, by: str, options: dict[str, Any]) -> Callable[[Event], bool]:
     """Stop at the journal's entries, at expired watches and, by message, at notifications."""
-    journal = get_journal(cluster)
+    journal, options = get_journal(cluster), narrow_options(cluster, len(cluster.trace), options)
 
     def is_relevant(event: Event) -> bool:
-        nonlocal journal
+        nonlocal journal, options
         if event.id > journal.seen:
             journal = get_journal(cluster)
         if event.id in journal.by_event:
             keys = [key for entry in journal.by_event[event.id] for key in entry.keys]
+            owned = options.get("keys", ())
+            if any(key not in owned and journal.creators.get(key) in owned for key in keys):
+                options = narrow_options(cluster, len(cluster.trace), options)
             return not keys or any(is_visible(key, options) for key in keys)
         if event.verb in ("relay", "hang_up"):
             watch = journal.find_command_watch(event.id)
@@ -89,27 +103,30 @@ def split_key(key: str) -> tuple[str, str]:
     return folder + slash, key[len(folder + slash) :] if name else key
 
 
-def _count_rows(keys: Iterable[str]) -> int:
-    keys = set(keys)
-    return len(keys) + len({split_key(key)[0] for key in keys} - {""})
+def get_column_name(column: dict[str, Any]) -> str:
+    """Return the name by which a column is selected. A rejected write has no revision."""
+    return str(column["revision"]) if column["verb"] == "write" else f"event {column['event']}"
 
 
 def _choose_entries(
     journal: Journal, event: int, options: dict[str, Any]
 ) -> tuple[list[Entry], bool]:
-    """Choose the latest entries whose keys fit into the grid, and report if there are more."""
-    entries: list[Entry] = []
-    keys: set[str] = set()
-    for entry in journal.iter_entries_before(event, options):
-        if entries and entry.type in ("failed", "conflict"):
-            # A rejected write has no revision, so it has a column only until the next entry.
-            continue
-        keys |= {key for key in entry.keys if is_visible(key, options)}
-        if entries and (len(entries) == MAX_COLUMNS or _count_rows(keys) > MAX_ROWS):
-            if any(one.keys for one in entries) or len(entries) == MAX_COLUMNS:
-                return entries[::-1], True
-        entries.append(entry)
-    return entries[::-1], False
+    """Choose the latest entries, and report if there are more."""
+    # A rejected write has a column only until the next entry.
+    visible = enumerate(journal.iter_entries_before(event, options))
+    kept = (one for at, one in visible if not at or one.type not in ("failed", "conflict"))
+    entries = list(islice(kept, MAX_COLUMNS + 1))
+    return entries[:MAX_COLUMNS][::-1], len(entries) > MAX_COLUMNS
+
+
+def _list_causes(cluster: ClusterLike, entry: Entry, options: dict[str, Any]) -> list[Entry]:
+    """Follow the writes that led to one another back from an entry, as far as they are visible."""
+    causes = [entry]
+    while len(causes) <= MAX_CAUSES and (cause := find_cause(cluster, causes[-1])):
+        if not any(is_visible(key, options) for key in cause.keys):
+            break
+        causes.append(cause)
+    return causes
 
 
 def _find_current(journal: Journal, focus: Event | None, entries: list[Entry]) -> Entry | None:
@@ -128,13 +145,27 @@ def build_frame(cluster: ClusterLike, cursor: Cursor, options: dict[str, Any]) -
     """Describe the store, its recent history and its watchers at the cursor."""
     trace, journal, prefix = cluster.trace, get_journal(cluster), options["prefix"]
     focus = trace[cursor.focus - 1] if cursor.focus else None
+    options = narrow_options(cluster, cursor.event, options)
     entries, has_earlier = _choose_entries(journal, cursor.event, options)
     entry = _find_current(journal, focus, entries)
+    causes = _list_causes(cluster, entry, options) if entry else []
+    entries = sorted({*entries, *causes}, key=lambda one: (one.event, one.revision))
     moment = cluster.at(event=cursor.event)
     if entries and entries[-1].revision > moment.revision:
         # One of several members has applied a write that the others have not applied yet.
         moment = cluster.at(revision=entries[-1].revision)
-    kvs = {kv.key.decode("utf-8", "replace"): kv for kv in moment.keys(prefix)}
+    stored = {kv.key.decode("utf-8", "replace"): kv for kv in moment.keys("")}
+    owned = options.get("keys", stored)
+    kvs = {key: kv for key, kv in stored.items() if key.startswith(prefix) and key in owned}
+    count = cite_key(prefix, moment.revision, len(kvs), "count")
+    if "keys" in options:
+        versions = (
+            cite_key(key, moment.revision, kv.version, "version") for key, kv in kvs.items()
+        )
+        count = compute("count", *versions)
+    # The API server keeps a key of its own outside of /registry/, which is not worth a mention.
+    root = "/registry/" if prefix.startswith("/registry/") else ""
+    total = sum(key.startswith(root) for key in stored)
     columns = [describe_entry(cluster, one, options) for one in entries]
     current = describe_entry(cluster, entry, options) if entry else None
     if current and focus and focus.verb in NOTIFICATIONS:
@@ -148,7 +179,10 @@ def build_frame(cluster: ClusterLike, cursor: Cursor, options: dict[str, Any]) -
         "revision": moment.revision,
         "prefix": prefix,
         "count": len(kvs),
-        "count_source": cite_key(prefix, moment.revision, len(kvs), "count"),
+        "count_source": count,
+        "total": cite_key(root, moment.revision, total, "count"),
+        "owner": options.get("owner", ""),
+        "chain": [one.revision for one in causes[1:]],
         "ribbon": columns,
         "earlier": has_earlier,
         "current": current,
@@ -161,7 +195,6 @@ def build_frame(cluster: ClusterLike, cursor: Cursor, options: dict[str, Any]) -
         "fields": [],
         "notification": None,
         "expiry": None,
-        # Whether the step's messages are still on their way.
         "in_flight": False,
         "stand_in": get_stand_in_name(cluster, "store", cursor.event),
     }
@@ -173,19 +206,18 @@ def build_frame(cluster: ClusterLike, cursor: Cursor, options: dict[str, Any]) -
             data["fields"], data["value"] = describe_value(
                 cluster, entry, key, revision, cursor.event
             )
-    notified = expired = None
+    notified, expired = "", 0
     if focus is not None and focus.verb in NOTIFICATIONS:
-        notified = focus.target
+        notified = focus.target if cursor.event == focus.id or is_expired_watch(focus) else ""
         data["notification"] = [cite(focus, "actor"), cite(focus, "target")]
         if is_expired_watch(focus):
             expired, data["expiry"] = focus.id, describe_expiry(cluster, focus.id)
     if (read := options.get("read")) and read.is_shown(cluster, cursor):
         data["explains"] = True
         data["read"] = describe_read(cluster, read, moment.revision, data["compacted"])
-    tracked = columns if current is None or entry in entries else [current, *columns]
-    revision = current["revision"] if current and current["verb"] == "write" else 0
+    write = current if current and current["verb"] == "write" else None
     data["readers"] = describe_watchers(
-        cluster, journal, tracked, cursor.event, revision, notified or "", expired or 0
+        cluster, journal, columns, cursor.event, write, notified, expired
     )
     return data
 
@@ -197,63 +229,23 @@ def _choose_rows(
     kvs: dict[str, Any],
     options: dict[str, Any],
 ) -> list[dict[str, Any]]:
-    """List the keys that the columns touch, some of their neighbors, and other folders, folded."""
-    keys: dict[str, None] = {}
-    current = data["current"]
+    """List the keys that the columns touch and, in a narrowed view, the others."""
     touched = [key for column in reversed(data["ribbon"]) for key in column["changes"]]
-    neighbors = []
-    if current and current["key"]:
-        touched.insert(0, current["key"])
-        folder = split_key(current["key"])[0]
-        neighbors = [key for key in kvs if key.startswith(folder) and is_visible(key, options)]
-    for key in dict.fromkeys(touched):
-        if _count_rows([*keys, key]) <= MAX_ROWS:
-            keys[key] = None
-    # Leave room for a few folded folders.
-    for key in (neighbors or list(kvs))[:MAX_ROWS]:
-        if _count_rows([*keys, key]) <= MAX_ROWS - 3:
-            keys[key] = None
-    if len(kvs) < scrolling.MAX_ROWS and len({split_key(key)[0] for key in (*kvs, *keys)}) == 1:
-        # A single folder is listed in full. The keys without recent writes scroll into view.
-        rest = [key for key in kvs if key not in keys]
-    else:
-        rest = []
-    listed = [*sorted(keys, key=split_key), *rest]
-    rows: list[dict[str, Any]] = []
-    folders, ordered = {""}, sorted(kvs)
-    for key in listed:
-        folder, name = split_key(key)
-        if folder not in folders:
-            folders.add(folder)
-            rows.append({"folder": folder, "count": None})
-            total = bisect_left(ordered, f"{folder}\U0010ffff") - bisect_left(ordered, folder)
-            shown = sum(other.startswith(folder) and other in kvs for other in listed)
-            if total > shown:
-                count = cite_key(
-                    max(folder, data["prefix"], key=len), data["revision"], total, "count"
-                )
-                rows[-1]["omitted"] = count_rest(count, shown)
+    keys = dict.fromkeys(touched[: scrolling.MAX_ROWS])
+    is_everything = options["prefix"] in ("", "/registry/") and len(kvs) > scrolling.MAX_ROWS
+    others = (key for key in kvs if data["owner"] or not (is_everything and keys))
+    keys |= dict.fromkeys(islice(others, scrolling.MAX_ROWS))
+    rows = []
+    for key in sorted(keys, key=_rank_key):
         kv = kvs.get(key)
         lease = describe_lease(cluster, event, kv.lease) if kv and kv.lease else None
-        rows.append({"key": key, "name": name, "exists": kv is not None, "lease": lease})
-        if get_kind_of_key(key) in KINDS:
-            rows[-1]["tone"] = get_workload_tone(cluster, "/".join(key.split("/")[-2:]), "api")
-    return rows + _list_collapsed_folders(data, kvs, keys)
-
-
-def _list_collapsed_folders(
-    data: dict[str, Any], kvs: dict[str, Any], shown: dict[str, None]
-) -> list[dict[str, Any]]:
-    """List the subfolders of the prefix that contain none of the keys that are shown."""
-    start = len(data["prefix"]) + 1
-    counts = Counter([key[: key.find("/", start) + 1] for key in kvs])
-    for key in ("", *shown):
-        counts.pop(key[: key.find("/", start) + 1], None)
-    rows = []
-    for folder, count in sorted(counts.items()):
-        fact: Fact = cite_key(folder, data["revision"], count, "count")
-        rows.append({"folder": folder, "count": fact})
+        rows.append({"key": key, "name": split_key(key)[1], "exists": bool(kv), "lease": lease})
     return rows
+
+
+def _rank_key(key: str) -> tuple[int, str]:
+    kind = get_kind_of_key(key)
+    return OWNER_ORDER.index(kind) if kind in OWNER_ORDER else len(OWNER_ORDER), key
 
 
 def _diff_keys(
@@ -267,20 +259,11 @@ def _diff_keys(
     other = cluster.at(event=since)
     early, late = sorted((other, moment), key=lambda one: int(one.revision))
     prefix, skip = options["prefix"], () if options.get("noise") else NOISE
-    versions = [
-        (one.revision, {kv.key.decode("utf-8", "replace"): kv for kv in one.keys(prefix)})
-        for one in (early, late)
-    ]
-    rows: list[dict[str, Any]] = [
-        *diff_keys(versions[0][1].values(), versions[1][1].values(), skip)
-    ]
-    for index, row in enumerate(rows):
-        key = row["key"]
-        stored = [(revision, kvs[key]) for revision, kvs in versions if key in kvs]
-        revision, kv = stored[-1]
-        row["facts"] = [cite_key(key, revision, kv.mod_revision, "mod_revision")]
-        if stored[1:] and index < MAX_COMPARED_KEYS:
-            row["facts"] += _cite_changes(key, stored)
+    rows: list[dict[str, Any]] = [*diff_keys(early.keys(prefix), late.keys(prefix), skip)]
+    for row in rows:
+        revision = early.revision if row["what"] == "deleted" else late.revision
+        kv = read_key_at(cluster, revision, row["key"])
+        row["facts"] = [cite_key(row["key"], revision, kv.mod_revision, "mod_revision")]
     facts = [cite_revision(since, other.revision), cite_revision(event, moment.revision)]
     facts.append(compute("count", *(row["facts"][0] for row in rows)))
     return {
@@ -290,13 +273,3 @@ def _diff_keys(
         "facts": facts,
         "rows": rows,
     }
-
-
-def _cite_changes(key: str, stored: list[tuple[int, Any]]) -> list[Fact]:
-    """Cite the old and new values of a key's first two changed fields, and count the others."""
-    (early, old), (late, new) = stored
-    changes = diff_fields(old, new)
-    before = [cite_key(key, early, change.old, "value", change.path) for change in changes[:2]]
-    after = [cite_key(key, late, change.new, "value", change.path) for change in changes]
-    paths = [constant(change.path) for change in changes[:2]]
-    return [*before, *after[:2], compute("count", *after[2:]), *paths]

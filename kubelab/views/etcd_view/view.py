@@ -5,6 +5,7 @@ from __future__ import annotations
 from typing import Any
 
 from kubelab.api.clusterlike import ClusterLike
+from kubelab.explain.captions import Caption, join_sentences
 from kubelab.explain.ending import describe_etcd
 from kubelab.explain.writes import describe_woken
 from kubelab.sim.plurals import join_names
@@ -18,7 +19,7 @@ from kubelab.views.etcd_view import controls, drawing, model
 
 # A step by decision waits this long for the writes that follow from it.
 LANDS_NS = 20_000_000
-VERBS = {"created": "creates", "changed": "updates", "deleted": "deletes"}
+VERBS = {"created": "create", "changed": "update", "deleted": "delete"}
 # The API server writes these on its own, when it allocates a Service's address and ports.
 ALLOCATION_KEYS = ("/registry/ipaddresses/", "/registry/ranges/")
 PAST_TENSE = {"created": "created", "changed": "updated", "deleted": "deleted"}
@@ -66,7 +67,7 @@ def etcd(
 
 
 def _describe_step(data: dict[str, Any]) -> str:
-    """Describe the step, or return an empty string to use the event's own sentence."""
+    """Describe a step other than a write, or return "" to use the event's own sentence."""
     current, expiry = data["current"], data["expiry"]
     if "read" in data:
         return str(data["read"]["sentence"])
@@ -80,47 +81,49 @@ def _describe_step(data: dict[str, Any]) -> str:
         )
     if current is None:
         if data["revision"] == 1:
-            return "etcd has no keys yet: put one, or choose a scene."
+            return "etcd has no keys yet: put one."
         if data["prefix"] and not data["count"]:
             return (
                 f"No key begins with {data['prefix']} yet; the API server's keys begin with "
                 "/registry/."
             )
         return ""
-    if current["verb"] != "write":
+    if current["verb"] != "write" or not data["notification"]:
         return ""
     name = current["key"]
     name = f"{data['kind']} {model.split_key(name)[1]}" if data["kind"] else name
-    if data["notification"]:
-        sender, receiver = (fact["value"] for fact in data["notification"])
-        # The kubelets of a large cluster share one watch, but real ones do not.
-        sender = "apiserver-1" if sender == "kubelets" else sender
-        who = "apiserver-1" if current["key"].startswith(ALLOCATION_KEYS) else current["who"]
-        change = f"{format_subject(who)} {PAST_TENSE[data['value']['what']]} {name}"
-        return (
-            f"{format_subject(sender)} notifies {describe_component(receiver)} of revision "
-            f"{current['revision']}: "
-            f"{change}."
-        )
-    if current["event"] != data["focus"]:
-        return ""
-    transaction, keys = data["transaction"], list(current["changes"])
-    if transaction["type"] == "expired":
-        ttl = "".join(f" of {fact['value']} s" for fact in transaction["facts"][1:])
-        lease = f"{'their' if keys[1:] else 'its'} lease{ttl}"
-        return (
-            f"etcd deletes {join_names(keys)} at revision {current['revision']}: {lease} ran out."
-        )
-    if transaction["type"] == "revoked" or (keys[1:] and not data["value"]["meaning"]):
-        return ""
-    name += f" and {plural(len(keys) - 1, 'more key')}" if keys[1:] else ""
-    text = f"etcd {VERBS[data['value']['what']]} {name} at revision {current['revision']}"
-    reason = (
-        data["value"]["meaning"] or f"the request came from {describe_component(current['who'])}."
+    sender, receiver = (fact["value"] for fact in data["notification"])
+    # The kubelets of a large cluster share one watch, but real ones do not.
+    sender = "apiserver-1" if sender == "kubelets" else sender
+    who = "apiserver-1" if current["key"].startswith(ALLOCATION_KEYS) else current["who"]
+    change = f"{format_subject(who)} {PAST_TENSE[data['value']['what']]} {name}"
+    return (
+        f"{format_subject(sender)} notifies {describe_component(receiver)} of revision "
+        f"{current['revision']}: {change}."
     )
+
+
+def _describe_write(data: dict[str, Any]) -> Caption | None:
+    """Say what the step's write means, and whom it wakes."""
+    current = data["current"]
+    if not current or (current["verb"], current["event"]) != ("write", data["focus"]):
+        return None
+    value, transaction, keys = data["value"], data["transaction"], list(current["changes"])
+    title, why = value["meaning"], value["reason"]
+    if transaction["type"] in ("expired", "revoked"):
+        ttl = "".join(f" of {fact['value']} s" for fact in transaction["facts"][1:])
+        end = "ran out" if transaction["type"] == "expired" else "was revoked"
+        title = f"etcd deletes {join_names(keys)}"
+        why = f"{'Their' if keys[1:] else 'Its'} lease{ttl} {end}."
+    elif keys[1:] or not title:
+        who = format_subject(current["who"])
+        subject = f"{len(keys)} keys at once" if keys[1:] else keys[0]
+        title = f"{who} {VERBS[value['what']]}{'s' * (who != 'You')} {subject}"
     readers = (row for row in data["readers"] if not row["stopped"] and row["state"] != "expired")
-    woken = [name for row in readers if row["actor"] != "api" for name in row["woken"]]
-    return f"{text}: {reason} {describe_woken(woken)}".strip()
+    woken = describe_woken(
+        name for row in readers if row["actor"] != "api" for name in row["woken"]
+    )
+    return Caption(title, join_sentences(why, woken or f"This is revision {current['revision']}."))
 
 
 def _describe_current(data: dict[str, Any]) -> str:
@@ -171,7 +174,6 @@ def describe_frame(data: dict[str, Any]) -> Words:
     keys = [
         (row["key"], f"{row['lease']['left']['value']:.0f} s" if row["lease"] else "–")
         for row in data["rows"]
-        if "key" in row
     ]
     tables: tuple[Table, ...] = (
         Table(
@@ -189,7 +191,10 @@ def describe_frame(data: dict[str, Any]) -> Words:
     sender = data["notification"][0]["value"] if data["notification"] else ""
     sender = "apiserver-1" if sender == "kubelets" else sender
     actor, who = (get_actor(sender), format_subject(sender)) if sender else ("", "")
-    return Words(alt, _describe_step(data), actor=actor, who=who, tables=tables)
+    write = None if "read" in data else _describe_write(data)
+    if write and data["transaction"]["type"] not in ("expired", "revoked"):
+        actor, who = data["current"]["actor"], format_subject(data["current"]["who"])
+    return Words(alt, _describe_step(data), actor=actor, who=who, tables=tables, result=write)
 
 
 def get_title(data: dict[str, Any]) -> str:
@@ -203,19 +208,10 @@ def on_pick(view: View, kind: str, name: str) -> bool:
         return False
     view.desk.selection = None
     if kind == "folder":
-        view.change(prefix=name).desk.refresh()
+        view.change(prefix=name, owner="").desk.refresh()
         return True
-    columns = view.frame["ribbon"]
-    if name == drawing.EARLIER and columns:
-        first = drawing.Grid(view.frame, view.width).columns or columns
-        event = view.stops.previous(first[0]["event"])
-        if event is not None:
-            view.scrub(event)
-        return event is not None
-    for column in columns:
-        if name == (
-            str(column["revision"]) if column["verb"] == "write" else f"event {column['event']}"
-        ):
+    for column in view.frame["ribbon"]:
+        if name == model.get_column_name(column):
             view.jump(column["event"])
             return True
     return False
@@ -227,7 +223,7 @@ def apply_input(view: View, name: str, value: str) -> View:
         writes = (column for column in view.frame["ribbon"] if column["verb"] == "write")
         return view.compare({str(write["revision"]): write["event"] for write in writes}.get(value))
     if name == "prefix":
-        return view.change(prefix=value.strip())
+        return view.change(prefix=value.strip(), owner="")
     if name == "noise":
         return view.change(noise=value == controls.ALL_WRITES)
     raise Misuse(f"the etcd view has no input {name!r}")
@@ -245,7 +241,6 @@ KIND = Kind(
     selection_controls=controls.list_selection_controls,
     use=apply_input,
     pick=on_pick,
-    before=drawing.build_frame_before_step,
     answer=lambda cluster, options: describe_etcd(cluster),
     lands_ns=LANDS_NS,
     panels={"key": describe_key},

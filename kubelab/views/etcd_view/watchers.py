@@ -40,15 +40,15 @@ MAX_ROWS = 5
 REPLICA = re.compile(r"(apiserver|scheduler|controller-manager)(?:-(\d+))?")
 MAX_CACHED_VALUES = 512
 ROLE_NAMES = {
-    "scheduler": "kube-scheduler",
-    "controller-manager": "kube-controller-manager",
+    "scheduler": "scheduler",
+    "controller-manager": "controller manager",
     "kubelet": "kubelet",
     "kube-proxy": "kube-proxy",
     "coredns": "CoreDNS",
     "you": "Your watch",
 }
-# The order of the rows.
-ACTORS = ("api", "you", "scheduler", "controllers", "kubelet", "proxy", "dns")
+# The watchers that are most likely to act on a write come first.
+ACTORS = ("you", "proxy", "kubelet", "scheduler", "controllers", "dns", "api")
 
 
 @dataclass
@@ -208,7 +208,7 @@ def describe_watchers(
     journal: Journal,
     columns: list[dict[str, Any]],
     event: int,
-    current: int,
+    write: dict[str, Any] | None,
     notified: str,
     expired: int,
 ) -> list[dict[str, Any]]:
@@ -219,11 +219,12 @@ def describe_watchers(
         journal: Its journal.
         columns: The writes to track.
         event: The moment that the view shows.
-        current: The revision that the step is about.
+        write: The column that the step is about.
         notified: The client that is notified in this step, which always gets its own row.
         expired: The event of this step, if it ends that client's watch.
     """
     watchers = _track_watchers(cluster, journal, columns, event)
+    current = write["revision"] if write else 0
     if expired:
         watchers.setdefault(notified, Watcher(notified, event=expired)).expired = expired
     elif notified and current:
@@ -235,19 +236,19 @@ def describe_watchers(
         role = name if is_alone or name.startswith("outside/") else name.partition("/")[0]
         groups.setdefault((role, bool(watcher.missed), watcher.is_stopped), []).append(watcher)
 
-    def rank_group(group: list[Watcher]) -> tuple[bool, ...]:
-        first = group[0]
-        has_seen = any(current in watcher.seen for watcher in group)
-        is_pinned = first.name in (notified, USER_CLIENT)
-        return is_pinned, bool(first.expired), bool(first.missed), has_seen
+    rows = [_describe_group(cluster, group, current) for group in groups.values()]
+    # A node's agents only hear their own reports, and the scheduler acts only on a new pod.
+    idle = {write["actor"]} - {"you", "controllers"} if write else set()
+    if not (write and write["word"] == ["created"] and get_kind_of_key(write["key"]) == "Pod"):
+        idle.add("scheduler")
 
-    chosen = sorted(groups.values(), key=rank_group, reverse=True)
-    rows = [_describe_group(cluster, group, current) for group in chosen]
-    rows, hidden = rows[:MAX_ROWS], rows[MAX_ROWS:]
-    rows.sort(
-        key=lambda row: (ACTORS.index(row["actor"]) if row["actor"] in ACTORS else 0, row["name"])
-    )
-    return rows + [row | {"hidden": True} for row in hidden]
+    def rank(row: dict[str, Any]) -> tuple[object, ...]:
+        is_failing = row["state"] == "expired" or (row["stopped"] and bool(row["missed"]))
+        order = ACTORS.index(row["actor"]) if row["actor"] in ACTORS else len(ACTORS)
+        is_api = row["actor"] == "api"
+        return row["name"] != notified, not is_failing, is_api, row["actor"] in idle, order
+
+    return sorted(rows, key=rank)
 
 
 def _describe_group(cluster: ClusterLike, group: list[Watcher], current: int) -> dict[str, Any]:
@@ -266,13 +267,14 @@ def _describe_group(cluster: ClusterLike, group: list[Watcher], current: int) ->
         label = f"{name_component(first.name.partition('/')[0])} ×{len(group)}"
         facts = [compute("count", *facts)]
     state = "waiting" if current in missed else "seen" if current in seen else "not selected"
-    if current in (*partial, *missed):
-        names = [name_component(one.name) for one in group if current in one.seen | one.missed]
-        state += f" (only {join_names(names, 2)})" if len(names) < len(group) else ""
+    woken = [one.name for one in group if current in one.seen or current in one.missed]
+    only = join_names(map(name_component, woken), 2) if 0 < len(woken) < len(group) else ""
+    state += f" (only {only})" if only else ""
     return {
         "name": first.name,
         "names": [watcher.name for watcher in group],
-        "woken": [one.name for one in group if current in one.seen or current in one.missed],
+        "woken": woken,
+        "only": only if len(woken) == 1 else "",
         "label": label,
         "actor": get_actor(first.name),
         "seen": seen,

@@ -1,56 +1,59 @@
-"""Collect the role, term, vote, timer and log of each etcd member.
+"""The Raft view's entry point, stops, frames, sentences and controls.
 
-A step is one timer, or one message that is delivered or dropped. The view works on both an
-`EtcdCluster` and a full cluster. The members' in-memory state at a point in the past is obtained by
-replaying the simulation (see `core/past.py`).
+The view works on both an `EtcdCluster` and a full cluster. The members' in-memory state at a point
+in the past is obtained by replaying the simulation (see `explain/past.py`).
 """
 
 from __future__ import annotations
 
+from collections import defaultdict
 from collections.abc import Callable, Collection
 from dataclasses import replace
 from typing import Any
 
 from kubelab.api.clusterlike import ClusterLike
-from kubelab.explain.chapter import STEP
-from kubelab.explain.ending import describe_etcd
+from kubelab.explain import raft as story
+from kubelab.explain.captions import Caption
+from kubelab.explain.chapter import CHAPTER, STATE, STEP
 from kubelab.explain.past import inspect_at
 from kubelab.sim.kernel import Event
 from kubelab.sim.plurals import join_names
 from kubelab.views import sweeps
 from kubelab.views.core import by_chapter
-from kubelab.views.core.arguments import Misuse
 from kubelab.views.core.controls.control import Control
 from kubelab.views.core.cursor import Cursor
-from kubelab.views.core.evidence import Fact, cite, cite_fields, cite_state, compute, constant
+from kubelab.views.core.evidence import Fact, cite, cite_fields, compute, constant
 from kubelab.views.core.facts import HEAL
-from kubelab.views.core.kind import Side
+from kubelab.views.core.kind import BY_CHAPTER, Side
 from kubelab.views.core.palette import get_actor
-from kubelab.views.core.picture import Picture
+from kubelab.views.core.picture import STACK_BELOW, Picture
 from kubelab.views.core.stand_ins import get_stand_in_name
 from kubelab.views.core.view import Kind, View
 from kubelab.views.core.words import Table, Words, plural
-from kubelab.views.etcd_members import ANY_MEMBER, Members
-from kubelab.views.raft_view import motion, ring
+from kubelab.views.etcd_members import ANY_MEMBER, COLORS, DEMO_KEY, Members
+from kubelab.views.raft_view import drawing, motion
+from kubelab.views.raft_view.logs import Log, build_columns, summarize_entry
+from kubelab.views.raft_view.members import get_members
 
 MAX_ENTRIES = 12
-NOTE_KEY = "kubelab/note"
 HEARTBEAT_VERBS = ("heartbeat", "heartbeat_result", "heartbeat_timeout")
-MESSAGE_VERBS = (
-    "request_pre_vote",
-    "pre_vote_result",
-    "request_vote",
-    "vote_result",
-    "append_entries",
-    "append_result",
-    "forward_proposal",
-    "install_snapshot",
-    "timeout_now",
-    "read_index",
-    "read_index_result",
-)
 TIMERS = ("election_timeout", "campaign_now", "fsync")
-WRITES = ("put", "txn", "delete_range")
+# The label of each type of message between members.
+MESSAGE_LABELS = {
+    "request_pre_vote": "PreVote", "pre_vote_result": "PreVote",
+    "request_vote": "RequestVote", "vote_result": "RequestVote",
+    "append_entries": "AppendEntries", "append_result": "AppendEntries",
+    "install_snapshot": "InstallSnapshot", "timeout_now": "TimeoutNow",
+    "forward_proposal": "forwarded write",
+    "read_index": "ReadIndex", "read_index_result": "ReadIndex",
+}  # fmt: skip
+OTHER_LABELS = {"heartbeat_result": "heartbeat", "answered": "reply", **story.CALLS}
+CONTENTS = {
+    "request_pre_vote": "term {term}", "pre_vote_result": "granted",
+    "request_vote": "term {term}", "vote_result": "granted",
+    "append_entries": "committed up to {leader_commit}", "append_result": "stored up to {index}",
+}  # fmt: skip
+REJECTIONS = {"pre_vote_result": "denied", "vote_result": "denied", "append_result": "logs differ"}
 
 
 def raft(
@@ -65,9 +68,9 @@ def raft(
 
     Args:
         cluster: The cluster, or a standalone `EtcdCluster`.
-        beats: Whether to include heartbeats.
-        by: The size of a step: `message`, `decision` or `outcome`, or `sweep` to compare
-            alternatives.
+        beats: Whether steps by message include heartbeats, and the cluster's own writes.
+        by: The size of a step: `message`, `decision`, `chapter` or `outcome`, or `sweep` to
+            compare alternatives.
         play: Whether to ask you to predict each step before showing it.
         projector: Whether to use larger text for presenting.
 
@@ -83,79 +86,107 @@ def raft(
     return View(cluster, KIND, {"beats": beats}, by=by, play=play, projector=projector)
 
 
-def is_stop(event: Event, by: str, options: dict[str, Any]) -> bool:
-    """Check whether an event is a fault, a role change, a commit or, by message, any Raft
-    message.
-    """
-    target, verb, detail = event.target, event.verb, event.detail
-    if target == "faults":
-        named = [*(detail.get("stopped") or ()), *(detail.get("started") or ())]
-        cut = [name for group in detail.get("groups") or () for name in group]
-        about = [*named, *cut, *(detail.get("between") or ()), str(detail.get("member", ""))]
-        return verb == "heal" or any(name.startswith("etcd-") for name in about)
-    if not target.startswith("etcd-"):
-        is_relayed = verb == "abandon" or (verb == "relay" and "member" in detail)
-        return target == "you/etcd" and (is_relayed or verb in ("call", "answered"))
-    role_changed = "role" in detail and detail.get("role") != detail.get("was") and verb != "start"
-    if role_changed or "overwritten" in detail or detail.get("timed_out"):
-        return True
-    if verb == "apply":
-        return bool(detail.get("method")) if by != "message" else True
-    if by != "message":
-        return False
-    if verb in HEARTBEAT_VERBS:
-        return bool(options.get("beats"))
-    if verb == "undelivered":
-        return str(detail.get("client", "")).startswith("etcd-") and (
-            options.get("beats") or detail.get("lost") not in HEARTBEAT_VERBS
-        )
-    return verb in MESSAGE_VERBS or verb in TIMERS or (verb in WRITES and "index" in detail)
-
-
 def make_stop_filter(
     cluster: ClusterLike, by: str, options: dict[str, Any]
 ) -> Callable[[Event], bool]:
-    return lambda event: is_stop(event, by, options)
+    """Stop at the steps of the story and, by message, at the messages that follow from them."""
+    is_step, followed = story.StepFilter(), set[int]()
+
+    def is_stop(event: Event) -> bool:
+        if is_step(event):
+            followed.add(event.id)
+            return True
+        if by != "message" or not event.target.startswith(("etcd-", "apiserver", "you/etcd")):
+            return False
+        is_followed = event.cause in followed or event.actor == "you" or "was" in event.detail
+        is_followed &= event.verb not in ("heartbeat_timeout", "watch_response")
+        if is_followed:
+            followed.add(event.id)
+        verb = event.detail.get("lost") if event.verb == "undelivered" else event.verb
+        if options.get("beats"):
+            return verb in HEARTBEAT_VERBS or _is_message(event, verb)
+        return is_followed and _is_message(event, verb)
+
+    return is_stop
+
+
+def _is_message(event: Event, verb: object) -> bool:
+    if event.target == story.USER_CLIENT:
+        return verb in ("call", "answered") or (verb == "relay" and "member" in event.detail)
+    is_write = verb in story.CALLS and "index" in event.detail
+    is_raft = verb in MESSAGE_LABELS or verb in (*TIMERS, "apply")
+    return event.target.startswith("etcd-") and (is_raft or is_write)
 
 
 def has_periodic_traffic(cluster: ClusterLike, by: str, options: dict[str, Any]) -> bool:
-    """Check whether there is periodic Raft traffic, such as heartbeats or Lease renewals."""
-    several = sum(name.startswith("etcd-") for name in cluster.world.components) > 1
-    return several and (bool(options.get("beats")) or hasattr(cluster, "etcd"))
+    """Check whether Step should wait for the next heartbeat."""
+    return by == "message" and bool(options.get("beats")) and "etcd-2" in cluster.world.components
 
 
 def build_frame(cluster: ClusterLike, cursor: Cursor, options: dict[str, Any]) -> dict[str, Any]:
     """Return the members, their logs, and whether they have a quorum."""
     event = cluster.trace[cursor.focus - 1] if cursor.focus else None
-    message = _describe_message(event) if event is not None and _involves_etcd(event) else None
-    group = inspect_at(cluster, cursor.event, get_members)
+    caption = story.describe_step(cluster, event) if event else None
+    if cursor.shows == STATE and cursor.event == len(cluster.trace):
+        caption = story.conclude(cluster)
+    is_playing = bool(cursor.ns) and cursor.shows == STEP
+    message = None
+    if event and cursor.shows != STATE and not is_playing and _involves_etcd(event):
+        message = _describe_message(cluster, event)
+    data = _describe_members(cluster, cursor.event)
     if event is not None and event.target == "faults" and cursor.event == cursor.focus:
-        group = _forget_roles(group, event.detail.get("started", ()))
-    previous = None
-    if message is not None and cursor.since and cursor.event == cursor.focus:
-        previous = inspect_at(cluster, cursor.since, get_members)
-    flights = [
-        {**one, "text": MESSAGE_LABELS.get(one["verb"], one["verb"].replace("_", " "))}
-        for one in group["flights"]
-        if options.get("beats") or one["verb"] not in HEARTBEAT_VERBS
-    ]
-    if cursor.ns and cursor.shows == STEP:
+        data |= _forget_roles(data, event.detail.get("started", ()))
+    if is_playing:
         # Play draws what is in flight, instead of the message that arrived last.
-        members = [motion.run_timer(member, cursor.ns) for member in group["members"]]
-        group, message, previous = (
-            {**group, "members": members, "playing_ns": cursor.ns},
-            None,
-            None,
-        )
-    return {
-        **group,
-        "flights": flights,
+        data["members"] = [motion.run_timer(member, cursor.ns) for member in data["members"]]
+        data["playing_ns"] = cursor.ns
+    is_animated = message and cursor.since and (cursor.event, cursor.shows) == (cursor.focus, STEP)
+    return data | {
+        "flights": [
+            {**one, "text": _get_label(one["verb"])}
+            for one in data["flights"]
+            if options.get("beats") or one["verb"] not in HEARTBEAT_VERBS
+        ],
         "focus": cursor.focus,
         "message": message,
-        "new": _find_changed_entries(previous, group),
-        "was": previous,
+        "new": _find_new_entries(event) if event and message else {},
+        "was": _describe_members(cluster, cursor.since) if is_animated else None,
         "stand_in": get_stand_in_name(cluster, "raft", cursor.event),
+        "explains": True,
+        "caption": caption and list(caption),
     }
+
+
+def _describe_members(cluster: ClusterLike, event: int) -> dict[str, Any]:
+    """Describe the members after an event, and the user's writes that they have just lost."""
+    data = dict(inspect_at(cluster, event, get_members))
+    logs = data.pop("logs")
+    struck: list[dict[str, Any]] = [
+        {
+            "member": step.target,
+            "index": cite(step, "overwritten_writes", at, 0),
+            "text": cite(step, "overwritten_writes", at, 1),
+        }
+        for step in story.list_recent_steps(cluster, event)
+        for at in range(len(step.detail.get("overwritten_writes", ())))
+    ]
+    members = [one | _list_entries(log) for one, log in zip(data["members"], logs, strict=True)]
+    columns = build_columns(logs, [one["index"]["value"] for one in struck])
+    return data | {"members": members, "columns": columns, "struck": struck}
+
+
+def _list_entries(log: Log) -> dict[str, Any]:
+    entries = [
+        {
+            "index": index,
+            "term": term,
+            "committed": index <= log.commit,
+            "said": summarize_entry(entry),
+            "facts": [log.cite(index, "index"), log.cite(index, "term")],
+        }
+        for index, term, entry in log.entries[-MAX_ENTRIES:]
+    ]
+    return {"entries": entries, "before": log.start + len(log.entries) - len(entries)}
 
 
 def _forget_roles(group: dict[str, Any], started: Collection[str]) -> dict[str, Any]:
@@ -166,34 +197,22 @@ def _forget_roles(group: dict[str, Any], started: Collection[str]) -> dict[str, 
         for one in group["members"]
     ]
     leader = "" if group["leader"] in started else group["leader"]
-    return group | {"members": members, "leader": leader}
+    return {"members": members, "leader": leader}
 
 
 def _involves_etcd(event: Event) -> bool:
-    """Check whether the ring can show an event. "Why?" can lead to any event in the cluster."""
+    """Check whether the picture can show an event. "Why?" can lead to any event in the cluster."""
     if event.target == "faults" or event.target.startswith("etcd-"):
         return True
-    return event.actor.startswith("etcd-") or (event.actor, event.target) == ("you", "you/etcd")
+    return event.actor.startswith("etcd-") or event.target == story.USER_CLIENT
 
 
-def _find_changed_entries(
-    previous: dict[str, Any] | None, now: dict[str, Any]
-) -> dict[str, list[int]]:
-    """Return the indexes that a step appended or committed, for each member."""
-    if previous is None:
-        return {}
-    out = {}
-    for member in now["members"]:
-        old = next((m for m in previous["members"] if m["name"] == member["name"]), None)
-        if old is not None:
-            old_entries = [(e["index"], e["term"], e["committed"]) for e in old["entries"]]
-            out[member["name"]] = [
-                e["index"]
-                for e in member["entries"]
-                if e["index"] > old["before"]
-                and (e["index"], e["term"], e["committed"]) not in old_entries
-            ]
-    return {name: entries for name, entries in out.items() if entries}
+def _find_new_entries(event: Event) -> dict[str, list[int]]:
+    """Return the indexes that a member appends or applies in a step."""
+    index, count = event.detail.get("index", 0), event.detail.get("entries")
+    if event.verb == "append_entries" and count and "declined" not in event.detail:
+        return {event.target: list(range(index + 1, index + count + 1))}
+    return {event.target: [index]} if index and event.verb in ("apply", *story.CALLS) else {}
 
 
 def build_frame_before_step(data: dict[str, Any]) -> dict[str, Any] | None:
@@ -203,206 +222,44 @@ def build_frame_before_step(data: dict[str, Any]) -> dict[str, Any] | None:
     return {**data, **data["was"], "was": None, "new": {}, "still": True}
 
 
-def get_members(world: Any) -> dict[str, Any]:
-    """Return the state of a world's members, and whether a quorum of them is connected."""
-    parts = sorted(
-        (world.components[name] for name in world.components if name.startswith("etcd-")),
-        key=lambda part: part.name,
-    )
-    leader = max(
-        (part for part in parts if not part.stopped and part.raft.role == "leader"),
-        key=lambda part: part.raft.term,
-        default=None,
-    )
-    committed = max((part.raft.commit for part in parts), default=0)
-    event = len(world.trace)
-    members = [_describe_member(part, world.now, event) for part in parts]
-    # A member that is down or has been removed may have an outdated list of voters.
-    informed = max(parts, key=lambda part: part.raft.applied, default=None)
-    voting = list(informed.raft.voters) if informed else []
-    voters = len(voting) or 1
-    quorum = voters // 2 + 1
-    links = world.links
-    cut = [
-        [a["name"], b["name"]]
-        for at, a in enumerate(members)
-        for b in members[at + 1 :]
-        if links.is_partitioned(a["name"], b["name"])
-    ]
-    running = [m["name"] for m in members if m["role"] != "stopped"]
-    active = [name for name in running if name in voting]
-    losses = {(p.name, to): link.loss for p in parts for to, link in p.noise.items() if link.loss}
-    # Replication needs both directions of a link.
-    broken = cut + [list(link) for link, loss in losses.items() if loss >= 1]
-    connected = max((_list_reachable(one, active, broken) for one in active), key=len, default=[])
-    together = len(connected)
-    size = constant(voters)
-    if informed:
-        size = compute("length", cite_state(event, informed.name, voting, "raft", "voters"))
-    stopped = (cite_state(event, name, False, "stopped") for name in connected)
-    return {
-        "revision": max((part.store.revision for part in parts), default=0),
-        "members": members,
-        "leader": leader.name if leader is not None else "",
-        "term": max((m["term"] for m in members), default=0),
-        "committed": committed,
-        "voters": voters,
-        "quorum": quorum,
-        "together": together,
-        "facts": [compute("count false", *stopped), size, compute("majority", size)],
-        "able": together >= quorum,
-        "cut": cut,
-        **({"lossy": [list(link) for link in losses]} if losses else {}),
-        "flights": motion.list_flights(world, [part.name for part in parts]),
-        "groups": _find_partitions(running, cut) if cut else [],
-    }
+def _get_label(verb: str) -> str:
+    return MESSAGE_LABELS.get(verb) or OTHER_LABELS.get(verb, verb.replace("_", " "))
 
 
-def _find_partitions(running: list[str], cut: list[list[str]]) -> list[list[str]]:
-    """Return the sides of a network partition, or an empty list if a member still bridges them."""
-    left, out = list(running), []
-    while left:
-        side = [left.pop(0)]
-        for name in side:
-            near = [other for other in left if sorted([name, other]) not in cut]
-            side += near
-            left = [other for other in left if other not in near]
-        out.append(sorted(side))
-    return out if len(out) > 1 else []
-
-
-def _list_reachable(name: str, running: list[str], cut: list[list[str]]) -> list[str]:
-    return [other for other in running if [name, other] not in cut and [other, name] not in cut]
-
-
-def _describe_member(part: Any, now: int, event: int) -> dict[str, Any]:
-    def read(value: Any, *field: str | int) -> Fact:
-        return cite_state(event, part.name, value, *field)
-
-    raft, log = part.raft, part.raft.log
-    due = part.get_timer_due_ns()
-    whole = raft.timeout_ns if raft.role != "leader" else 100_000_000
-    whole = whole * 1000 // part.clock_rate
-    left = max(due - now, 0) if due is not None else 0
-    entries = [
-        {
-            "index": entry.index,
-            "term": entry.term,
-            "committed": entry.index <= raft.commit,
-            "said": _summarize_entry(entry.entry),
-            "facts": [
-                read(getattr(entry, name), "raft", "log", "entries", position, name)
-                for name in ("index", "term")
-            ],
-        }
-        for position, entry in enumerate(
-            log.entries[-MAX_ENTRIES:], max(len(log.entries) - MAX_ENTRIES, 0)
-        )
-    ]
-    facts = [read(raft.term, "raft", "term")]
-    if raft.role.endswith("candidate"):
-        facts.append(compute("votes", read(dict(raft.votes), "raft", "votes")))
-    disk = {}
-    if part.fsync_ns:
-        facts.append(compute("quotient", read(part.fsync_ns, "fsync_ns"), constant(1_000_000)))
-        disk["fsync_ms"] = facts[-1]["value"]
-    if due is not None:
-        # The member stores the deadline on its own clock, which may run fast or slow.
-        deadline = read(due, "raft_due", 0) if due == part.raft_due[0] else constant(due)
-        facts.append(compute("milliseconds left", deadline, cite_state(event, "", now, "now")))
-    return {
-        **disk,
-        "name": part.name,
-        "short": part.name.removeprefix("etcd-"),
-        "role": "stopped" if part.stopped else raft.role,
-        "learner": part.name in raft.learners,
-        "term": raft.term,
-        "vote": raft.vote,
-        "votes": [] if part.stopped else [name for name, yes in raft.votes.items() if yes],
-        "commit": raft.commit,
-        "last": log.last_index,
-        "before": log.last_index - len(entries),
-        "entries": entries,
-        "facts": facts,
-        "left_ms": left // 1_000_000,
-        "share": round(min(left / whole, 1), 3) if whole and due is not None else 0,
-        "timer": "" if due is None else "heartbeat" if raft.role == "leader" else "election",
-    }
-
-
-def _summarize_entry(entry: Any) -> str:
-    """Summarize a log entry, for example as `put a` or `add etcd-2`."""
-    if entry is None:
-        return "begin"
-    if hasattr(entry, "kind"):
-        return f"{entry.kind} {entry.member}"
-    request = entry.request
-    for op in getattr(request, "success", ()):
-        # For a transaction, name its first write.
-        written = op.request_put or op.request_delete_range
-        if written is not None:
-            verb = "put" if op.request_put else "delete"
-            return f"{verb} {written.key.decode('utf-8', 'replace').rpartition('/')[2]}"
-    key = getattr(request, "key", b"")
-    if isinstance(key, bytes) and key:
-        return f"{entry.method} {key.decode('utf-8', 'replace').rpartition('/')[2]}"
-    return str(entry.method).replace("_", " ")
-
-
-# The label of each type of message.
-MESSAGE_LABELS = {
-    "request_pre_vote": "PreVote", "pre_vote_result": "PreVote",
-    "request_vote": "RequestVote", "vote_result": "RequestVote",
-    "append_entries": "AppendEntries", "append_result": "AppendEntries",
-    "install_snapshot": "InstallSnapshot", "timeout_now": "TimeoutNow",
-    "heartbeat_result": "heartbeat", "forward_proposal": "forwarded write",
-    "read_index": "ReadIndex", "read_index_result": "ReadIndex",
-    "answered": "reply", "call": "request", "relay": "request",
-    "txn": "write", "delete_range": "delete",
-}  # fmt: skip
-
-
-def _describe_message(event: Event) -> dict[str, Any]:
+def _describe_message(cluster: ClusterLike, event: Event) -> dict[str, Any]:
     """Describe an event's message. A timer has no sender or receiver, and sets only `at`."""
-    detail = event.detail
-    lost = event.verb == "undelivered"
-    start, end = event.actor, event.target
-    verb = event.verb
-    if lost:
-        start, end, verb = event.target, str(detail.get("client", "")), str(detail.get("lost", ""))
-    # A stopped member refuses the connection.
-    refused = bool(detail.get("refused"))
+    detail, verb, sub = event.detail, event.verb, ""
+    sender, receiver = cite(event, "actor"), cite(event, "target")
+    cause = cluster.trace[(event.cause or event.id) - 1]
+    if verb == "abandon" and "member" in cause.detail:
+        sender, receiver = cite(cause, "target"), cite(cause, "member")
+        verb, sub = cause.detail["method"], "timed out"
+    elif verb == "undelivered":
+        # A stopped member does not answer at all, which is not a vote against the sender.
+        sender, receiver = receiver, cite(event, "client" if "client" in detail else "unanswered")
+        verb, sub = detail.get("lost", cause.verb), "unreachable"
+    elif detail.get("refused"):
+        sub = "unreachable"
+    start, end = sender["value"], receiver["value"]
+    content, facts = _describe_content(event, verb)
     # A call from the user to their own etcd client is not a network message either.
-    alone = start in (end, end.partition("/")[0])
+    is_alone = start in (end, end.partition("/")[0]) or end == "faults"
     return {
-        "from": "" if alone else start,
-        "to": "" if alone else end,
-        "at": end if alone else "",
-        "sender": cite(event, "target" if lost else "actor"),
-        "receiver": cite(event, "client" if lost else "target"),
-        "lost": lost or refused,
+        "from": "" if is_alone else start,
+        "to": "" if is_alone else end,
+        "at": end if is_alone else "",
+        "sender": sender,
+        "receiver": receiver,
+        "lost": bool(sub),
         "event": event.id,
         "verb": verb.replace("_", " "),
-        "text": MESSAGE_LABELS.get(verb, verb.replace("_", " ")),
-        "sub": "dropped" if lost else "refused" if refused else _format_subtitle(verb, detail),
-        "facts": _cite_subtitle(event),
+        "text": _get_label(verb),
+        "sub": sub or content,
+        "facts": facts,
         "reject": bool(detail.get("reject")),
         "actor": get_actor(start),
         "dropped": _describe_dropped(event),
     }
-
-
-# The usual response to each event, for older traces that do not record what was dropped.
-RESPONSE_VERBS = {
-    "request_pre_vote": "pre_vote_result",
-    "request_vote": "vote_result",
-    "append_entries": "append_result",
-    "heartbeat": "heartbeat_result",
-    "heartbeat_timeout": "heartbeat",
-    "election_timeout": "request_pre_vote",
-    "pre_vote_result": "request_vote",
-    "campaign_now": "request_vote",
-}
 
 
 def _describe_dropped(event: Event) -> dict[str, Any] | None:
@@ -410,47 +267,32 @@ def _describe_dropped(event: Event) -> dict[str, Any] | None:
     lost = event.detail.get("lost")
     if not lost or isinstance(lost, str):
         return None
-    verb = RESPONSE_VERBS.get(event.verb, "append_entries")
-    if event.detail.get("role") == "candidate":
-        # A Raft without pre-votes asks for votes as soon as its timer expires.
-        verb = "request_vote"
-    verb = event.detail.get("lost_kind", verb)
+    # The arrow points to one of the members, and its label names the others.
+    nearest = min(range(len(lost)), key=lambda at: abs(int(lost[at][-1]) - int(event.target[-1])))
     return {
-        "text": MESSAGE_LABELS.get(verb, verb),
+        "text": _get_label(event.detail.get("lost_kind", "message")),
+        "sub": f"dropped on the way to {join_names(dict.fromkeys(lost), 2)}",
         "from": event.target,
         "to": list(lost),
+        "lost": True,
+        "actor": "etcd",
         "sender": cite(event, "target"),
-        "receiver": cite(event, "lost", 0),
+        "receiver": cite(event, "lost", nearest),
         "count": compute("length", cite(event, "lost")),
+        "facts": [constant(len(set(lost)) - 2)],
     }
 
 
-def _format_subtitle(verb: str, detail: Any) -> str:
-    """Return the second line of a message's label, such as a vote, an entry or a commit index."""
-    if verb in ("vote_result", "pre_vote_result"):
-        return "reply: refused" if detail.get("reject") else "reply: granted"
-    if verb in ("request_vote", "request_pre_vote"):
-        return f"term {detail['term']}"
-    if verb == "append_entries":
-        count, index = int(detail.get("entries") or 0), int(detail.get("index") or 0)
-        if not count:
-            return f"committed up to {detail.get('leader_commit', 0)}"
-        return f"entry {index + 1}" if count == 1 else f"entries {index + 1} to {index + count}"
-    if verb == "append_result":
-        return "reply: " + ("refused" if detail.get("reject") else f"stored {detail.get('index')}")
-    return "reply" if verb.endswith("_result") else ""
-
-
-def _cite_subtitle(event: Event) -> list[Fact]:
-    """Cite the numbers that `_format_subtitle` shows."""
-    if event.verb != "append_entries":
-        return cite_fields(event, "index" if event.verb == "append_result" else "term")
-    index, count, commit = (
-        compute("or zero", cite(event, name)) for name in ("index", "entries", "leader_commit")
-    )
-    if not count["value"]:
-        return [commit]
-    return [compute("sum", index, constant(1)), compute("sum", index, count)]
+def _describe_content(event: Event, verb: str) -> tuple[str, list[Fact]]:
+    """Say what a message carries, such as a vote or an entry, and cite the numbers."""
+    detail, facts = event.detail, cite_fields(event, "term", "index", "leader_commit")
+    if verb == "append_entries" and detail.get("entries"):
+        index, count = cite(event, "index"), cite(event, "entries")
+        facts = [compute("sum", index, constant(1)), compute("sum", index, count)]
+        first, last = (fact["value"] for fact in facts)
+        return f"entry {last}" if first == last else f"entries {first} to {last}", facts
+    templates = REJECTIONS if detail.get("reject") else CONTENTS
+    return templates.get(verb, "").format_map(defaultdict(int, detail)), facts
 
 
 def describe_frame(data: dict[str, Any]) -> Words:
@@ -498,15 +340,11 @@ def describe_frame(data: dict[str, Any]) -> Words:
         for m in members
     )
     heads = ("member", "role", "term", "voted for", "committed up to", "last entry", "timer")
-    alone = len(members) == 1 and not data["focus"]
-    sentence = (
-        "A single member forms a quorum by itself, so its writes are committed immediately."
-        if alone
-        else ""
-    )
+    for entry in data["struck"]:
+        alt += f" Your write {entry['text']['value']} was overwritten on {entry['member']}."
     return Words(
         alt=alt,
-        sentence=sentence,
+        result=data["caption"] and Caption(*data["caption"]),
         tables=(
             Table("Members", heads, rows),
             Table("Latest log entries", ("member", "entries"), logs),
@@ -518,66 +356,100 @@ def format_title(data: dict[str, Any]) -> str:
     return f"{data['stand_in'] or 'raft'} · {plural(len(data['members']), 'member')}"
 
 
-def list_inputs(view: View, data: dict[str, Any]) -> list[Control]:
-    """Return the controls for writing and reading a value, and for faults and repairs."""
+def list_controls(view: View, data: dict[str, Any]) -> list[Control]:
+    """Return the buttons that write and read a value, and the menu of faults."""
     members = Members(view.cluster)
-    via = view.options["via"] if view.options.get("via") in members.ids else ANY_MEMBER
-    put = members.etcdctl("put", NOTE_KEY, data["committed"] + 1, member=via)
-    get = members.etcdctl("get", NOTE_KEY, member=via)
-    return [
-        Control("put", "Put a value", run=put, keeps_failure=True, then=_show_request),
-        Control("get", "Get it", run=get, keeps_failure=True, then=_show_request),
-        *(replace(choice, name="via", value=via) for choice in members.list_choice()),
+    put, get = _build_requests(members, data, ANY_MEMBER)
+    controls = [
+        replace(put, label="Write", at=("client", 56, 5), width=64),
+        replace(get, label="Read", at=("client", 126, 5), width=64),
         members.build_menu(),
-        HEAL,
-        *(members.list_scenes() if len(members.ids) == 1 else ()),
+    ]
+    # On a phone, the top left corner is free, because the quorum has a line of its own.
+    corner = ("", 0, 0) if view.width < STACK_BELOW else ("", -drawing.SWITCH_WIDTH - 10, 0)
+    if len(members.ids) == 1:
+        growth = members.list_scenes()[:1]
+        controls += [replace(one, name="grow", at=corner, style="link") for one in growth]
+    is_broken = data["cut"] or "lossy" in data
+    return [*controls, replace(HEAL, label="Heal", at=corner) if is_broken else HEAL]
+
+
+def list_selection_controls(
+    view: View, kind: str, name: str, standard: list[Control]
+) -> list[Control]:
+    """Add requests through a member to its menu."""
+    members = Members(view.cluster)
+    if kind != "component" or name not in members.running:
+        return standard
+    put, get = _build_requests(members, view.frame, name)
+    return [
+        *standard,
+        replace(put, name="selected-put", label="Write through it"),
+        replace(get, name="selected-get", label="Read from it"),
+        replace(
+            get,
+            name="selected-get-stale",
+            label="Read its own copy, which may be stale",
+            run=f"{get.run} --consistency=s",
+        ),
+    ]
+
+
+def _build_requests(members: Members, data: dict[str, Any], member: str) -> list[Control]:
+    """Return a put and a get. The value is one that the picture does not show yet."""
+    texts = [cell["text"] for column in data["columns"] for cell in column["cells"].values()]
+    texts += [entry["text"]["value"] for entry in data["struck"]]
+    used = {text.partition("=")[2]: at for at, text in enumerate(texts)}
+    color = min(COLORS, key=lambda one: used.get(one, -1))
+    commands = {"put": (DEMO_KEY, color), "get": (DEMO_KEY,)}
+    return [
+        Control(
+            verb,
+            "",
+            run=members.etcdctl(verb, *operands, member=member),
+            keeps_failure=True,
+            then=_show_request,
+        )
+        for verb, operands in commands.items()
     ]
 
 
 def _show_request(view: View, start: int) -> None:
-    """Go to the request, so that Step follows its messages. After a timeout, stay at the end."""
-    own = [event for event in view.cluster.trace.iter_from(start) if event.target == "you/etcd"]
-    requests = [event.id for event in own if event.verb == "relay" and "member" in event.detail]
-    if requests and not any(event.verb == "abandon" for event in own):
-        cursor = Cursor(requests[0], requests[0])
-        by_chapter.reveal(view, cursor, has_advanced=True)
-        view.desk.on_view_moved(view)
-
-
-def handle_input(view: View, name: str, value: str) -> View:
-    """Choose the member that receives the requests."""
-    if name != "via":
-        raise Misuse(f"the raft view has no input {name!r}")
-    return view.change(via=value)
+    """Show the result of a request. By message, go to a successful write, to follow it by Step."""
+    steps = story.list_steps(view.cluster, start + 1, len(view.cluster.trace))
+    results = [one for one in steps if story.classify(one) in story.OUTCOMES]
+    if not results:
+        return
+    cursor = view.get_cursor_at(results[-1].id)
+    if view.by == BY_CHAPTER:
+        cursor = cursor._replace(shows=CHAPTER)
+    elif view.by == "message" and story.classify(results[-1]) == story.COMMIT:
+        cursor = view.get_cursor_at(view.stops.next(start) or cursor.event)
+    by_chapter.reveal(view, cursor, has_advanced=True)
+    view.desk.on_view_moved(view)
 
 
 def split_by_line(
     data: dict[str, Any], picture: Picture, side: Side
 ) -> tuple[list[str], list[str]]:
-    """Split the members by the side of a line that they are on."""
-    at = {
-        p.name: (p.x + p.w / 2, p.y + p.w / 2)
-        for p in picture.pieces
-        if p.key.startswith("member/")
-    }
-    return (
-        [name for name, place in at.items() if side(*place)],
-        [name for name, place in at.items() if not side(*place)],
-    )
+    """Split the members by the side of a line that the middle of their row is on."""
+    rows = (piece for piece in picture.pieces if piece.kind == "log")
+    sides = {row.name: side(picture.width / 2, row.y + row.h / 2) for row in rows}
+    return [name for name in sides if sides[name]], [name for name in sides if not sides[name]]
 
 
 KIND = Kind(
     "raft",
     format_title,
     build_frame,
-    ring.draw,
+    drawing.draw,
     describe_frame,
     make_stop_filter,
     routine=has_periodic_traffic,
-    controls=list_inputs,
-    use=handle_input,
+    controls=list_controls,
+    selection_controls=list_selection_controls,
     cut=split_by_line,
-    answer=lambda cluster, options: describe_etcd(cluster),
+    retell=lambda cluster, told, options: story.list_chapters(cluster, told),
     pace=motion.get_pace,
     sweep=sweeps.MEMBER_COUNT,
     before=build_frame_before_step,

@@ -50,8 +50,8 @@ def test_drag_a_request_until_another_node_wins(bench):
 
 
 def test_race_two_writers(bench):
-    bench.tab("etcd").use("scene-history").use("race")
-    assert "else write nothing" in bench.drawn
+    bench.tab("etcd").use("put").use("race")
+    assert "Stored only if the key is still at" in bench.drawn
     bench.press("Undo").use("race", compares=False)
     assert read(bench.page, "etcdctl get /demo/color") == "/demo/color bob"
 

@@ -38,19 +38,19 @@ def test_put_twice_and_read_the_old_revision_by_keyboard(start):
 
 
 def test_race_two_writers(start):
-    bench = start(alone=True).use("scene-history").use("race")
-    assert get_color(bench) == ["alice", 4] and "else write nothing" in bench.drawn
+    bench = start(alone=True).use("put").use("race")
+    assert get_color(bench) == ["alice", 2] and "Stored only if the key is still at" in bench.drawn
     bench.press("Undo").use("race", compares=False)
-    assert get_color(bench) == ["bob", 5]
+    assert get_color(bench) == ["bob", 3]
 
 
 def test_pause_a_watcher_compact_and_resume(start):
     bench = start().use("watch")
     assert bench.python(WATCHES) == 1
-    bench.use("pause").use("scene-history").use("compact").use("resume")
-    assert bench.python(WATCHES) == 0 and "canceled: compacted" in bench.drawn
+    bench.use("pause").use("put").use("put").use("compact").use("resume")
+    assert bench.python(WATCHES) == 0 and "Your watch: canceled" in bench.drawn
     bench.use("relist")
-    assert bench.python(WATCHES) == 1 and "canceled: compacted" not in bench.drawn
+    assert bench.python(WATCHES) == 1 and "Your watch: canceled" not in bench.drawn
 
 
 def test_lose_the_quorum_and_heal(start):

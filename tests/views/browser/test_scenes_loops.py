@@ -6,6 +6,7 @@ from typing import Any
 
 import pytest
 
+from tests.views.browser.bench import Bench
 from tests.views.browser.notebook import Notebook
 
 pytestmark = [pytest.mark.browser, pytest.mark.slow]
@@ -138,7 +139,7 @@ view
 
 
 def test_five_members_cut_two_from_three(notebook: Notebook) -> None:
-    """Dragging a line across the ring separates the leader and one follower from the rest.
+    """Dragging a line between two rows separates the leader and one follower from the rest.
 
     An entry written to the minority stays uncommitted (dashed) while the majority elects a new
     leader. After the partition heals, the entry is overwritten and the narration explains why.
@@ -146,8 +147,9 @@ def test_five_members_cut_two_from_three(notebook: Notebook) -> None:
     source = """
 from kubelab.control_plane.etcd import EtcdCluster
 c = EtcdCluster(5, seed=0)
+lead = "etcd-1"
+c.faults.time_out(lead)
 c.run(3)
-lead = c.leader
 view = views.raft(c)
 view
 """
@@ -155,7 +157,9 @@ view
     lead = notebook.python("lead")
     view.locator(".kl-drawing svg").scroll_into_view_if_needed()
     notebook.page.wait_for_timeout(300)
-    start, end = around(notebook, view, lead)
+    above, below = (notebook.thing(view, kind="log", name=f"etcd-{n}").bounding_box() for n in "23")
+    y = (above["y"] + above["height"] + below["y"]) / 2
+    start, end = (above["x"], y), (above["x"] + 300, y)
     mouse = notebook.page.mouse
     mouse.move(*start)
     mouse.down()
@@ -166,8 +170,7 @@ view
         "[[len(g) for g in e.detail['groups']] for e in c.trace if 'groups' in e.detail][-1:]"
     )
     assert sizes in ("[[2, 3]]", "[[3, 2]]")
-    notebook.choose(view, "through", lead)
-    notebook.press(view, "Put a value")
+    Bench(view).select("component", lead).use("selected-put")
     log = notebook.thing(view, kind="log", name=lead)
     notebook.press(view, "Run 10 s")
     assert log.locator("rect[stroke-dasharray]").count() >= 1
@@ -178,33 +181,11 @@ view
         f"if e.target == '{after}' and e.detail.get('role') == 'leader'][0]"
     )
     assert 0 < float(took) <= 3
-    notebook.press(view, "Heal all links")
+    notebook.press(view, "Heal")
     notebook.press(view, "Run 10 s")
     assert log.locator("rect[stroke-dasharray]").count() == 0
     told = notebook.python("[c.tell(e) for e in c.trace if 'overwritten' in e.detail]")
     assert "never committed" in told
-
-
-def around(notebook: Notebook, view: Any, lead: str) -> tuple[list[float], list[float]]:
-    """Return the ends of a line that separates the leader and one neighbor from the rest."""
-    members = notebook.thing(view, kind="component").evaluate_all(
-        """all => all.map(g => [g.dataset.name, g.querySelector('rect').getBoundingClientRect()])
-             .map(([name, {x, y, width, height}]) => [name, [x + width / 2, y + height / 2]])"""
-    )
-    found = dict(members)
-    names = sorted(found)
-    pair = [lead, names[(names.index(lead) + 1) % len(names)]]
-    rest = [name for name in names if name not in pair]
-    mean = [
-        [sum(found[n][i] for n in group) / len(group) for i in (0, 1)] for group in (pair, rest)
-    ]
-    middle = [(a + b) / 2 for a, b in zip(*mean, strict=True)]
-    dx, dy = mean[1][0] - mean[0][0], mean[1][1] - mean[0][1]
-    length = (dx * dx + dy * dy) ** 0.5
-    far = 150 / length
-    one = [middle[0] - dy * far, middle[1] + dx * far]
-    other = [middle[0] + dy * far, middle[1] - dx * far]
-    return one, other
 
 
 def test_without_a_majority_nothing_is_written_and_pods_answer(notebook: Notebook) -> None:
@@ -222,7 +203,7 @@ views.raft(c)
     view = notebook.play(source)
     quorum = notebook.thing(view, kind="quorum")
     assert quorum.get_attribute("data-state") == "failed"
-    assert "1 of 3 members connected; quorum is 2" in (quorum.get_attribute("aria-label") or "")
+    assert "1 of 3 members connected · quorum 2" in (quorum.get_attribute("aria-label") or "")
     failed = notebook.python(
         'c.request("POST", "/api/v1/namespaces", {"apiVersion": "v1", "kind": '
         '"Namespace", "metadata": {"name": "late"}}).status'

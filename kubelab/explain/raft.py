@@ -1,0 +1,220 @@
+"""Tell what Raft does with the user's requests and faults.
+
+Only a few events are steps of this story. Heartbeats, and the writes that a cluster makes on its
+own, are not. An experiment begins with an action on a healthy etcd, and includes all further
+actions until every fault has been repaired.
+"""
+
+from __future__ import annotations
+
+from bisect import bisect_left, bisect_right
+from itertools import groupby
+
+from kubelab.api.clusterlike import ClusterLike
+from kubelab.explain.captions import Caption
+from kubelab.explain.chapter import ACTION, CHANGE, ENDING, Chapter
+from kubelab.explain.ending import describe_etcd
+from kubelab.explain.index import Index, index_of
+from kubelab.explain.milestones import describe_action
+from kubelab.explain.outline import MAX_CHAPTERS
+from kubelab.explain.past import read_key_at
+from kubelab.explain.story import Story, get_story
+from kubelab.sim.kernel import SECOND, Event
+from kubelab.sim.plurals import format_count
+
+USER_CLIENT = "you/etcd"
+CALLS = {"put": "write", "txn": "write", "delete_range": "write", "range": "read"}
+# The types of steps. Most are also the labels of their chapters.
+FAULT, REQUEST, COMMIT, RESULT, FAILURE = "Fault", "Request", "Committed", "Result", "No result"
+TIMEOUT, CANDIDACY, ELECTION, STEP_DOWN = "Timeout", "Candidacy", "Election", "Steps down"
+OVERWRITE, CATCH_UP = "Overwritten", "Catches up"
+OUTCOMES = (COMMIT, RESULT, FAILURE)
+ROLE_STEPS = {"pre-candidate": TIMEOUT, "candidate": CANDIDACY, "leader": ELECTION}
+MAX_VALUE_LENGTH = 30
+
+
+def classify(event: Event) -> str:
+    """Return the type of step that an event can be, or an empty string."""
+    detail, verb = event.detail, event.verb
+    if event.target == "faults":
+        lists = [detail.get(name) or () for name in ("stopped", "started", "between")]
+        names = [name for group in (*lists, *(detail.get("groups") or ())) for name in group]
+        is_about_etcd = any(str(one).startswith("etcd-") for one in (*names, detail.get("member")))
+        return FAULT if is_about_etcd or verb == "heal" else ""
+    if event.target == USER_CLIENT:
+        if "error" in detail or verb in ("abandon", "undelivered"):
+            return FAILURE
+        call = CALLS.get(detail.get("method")) if verb == "answered" else None
+        return RESULT if call == "read" else COMMIT if call else ""
+    if not event.target.startswith("etcd-"):
+        return ""
+    if detail.get("author") in ("you", USER_CLIENT) and "revision" in detail:
+        return COMMIT
+    if event.actor == USER_CLIENT:
+        return REQUEST if verb in CALLS else ""
+    if "overwritten" in detail:
+        return OVERWRITE
+    if detail.get("was", "") != detail.get("role", "") and verb != "start":
+        return STEP_DOWN if detail.get("was") == "leader" else ROLE_STEPS.get(detail["role"], "")
+    if verb == "append_entries" and detail.get("entries") and "declined" not in detail:
+        return CATCH_UP if detail["leader_commit"] > detail["index"] else ""
+    return CATCH_UP if verb == "install_snapshot" else ""
+
+
+class StepFilter:
+    """Recognizes the steps, and those that begin an experiment, given all events in order."""
+
+    def __init__(self) -> None:
+        self._reset()
+
+    def _reset(self) -> None:
+        self.seen = self.applied = 0
+        self.deposed, self.is_cut, self.stopped = "", False, set[str]()
+
+    def __call__(self, event: Event) -> str:
+        if event.id <= self.seen:
+            self._reset()
+        self.seen, step, detail = event.id, classify(event), event.detail
+        if not step or (step == TIMEOUT and event.target == self.deposed):
+            return ""
+        if step == COMMIT and "index" in detail:
+            # Every member applies the entry, but only the first one counts.
+            if detail["index"] <= self.applied:
+                return ""
+            self.applied = detail["index"]
+        is_action = step == FAULT or detail.get("author") == "you"
+        is_action |= event.actor == USER_CLIENT != event.target
+        is_first = is_action and not (self.is_cut or self.stopped)
+        if step == FAULT:
+            self.is_cut = "groups" in detail or (self.is_cut and event.verb != "heal")
+            self.stopped.update(detail.get("stopped", ()))
+            self.stopped.difference_update(detail.get("started", ()))
+        if step == STEP_DOWN or is_action:
+            self.deposed = event.target if step == STEP_DOWN else ""
+        return "first" if is_first else "later"
+
+
+def _get_index(cluster: ClusterLike) -> Index:
+    return index_of(cluster, "raft", StepFilter())
+
+
+def list_steps(cluster: ClusterLike, start: int, end: int) -> list[Event]:
+    """Return the steps from one event to another."""
+    steps = []
+    for ids in _get_index(cluster).ids.values():
+        steps += ids[bisect_left(ids, start) : bisect_right(ids, end)]
+    return [cluster.trace[number - 1] for number in sorted(steps)]
+
+
+def list_recent_steps(cluster: ClusterLike, event: int) -> list[Event]:
+    """Return the steps up to an event that followed the user's last action."""
+    return list_steps(cluster, get_story(cluster, event).start, event)
+
+
+def describe_step(cluster: ClusterLike, event: Event) -> Caption | None:
+    """Describe a step, unless the event's own sentence says enough."""
+    step, detail, member = classify(event), event.detail, event.target
+    if step == ELECTION:
+        why = f"A majority has voted for it, and term {detail['term']} begins."
+        return Caption(f"{member} is elected as the etcd leader", why)
+    if step == REQUEST:
+        title, but, why = cluster.tell(event).partition(", but ")
+        return Caption(title, f"However, {why}") if but else None
+    if step == COMMIT and member == USER_CLIENT:
+        steps = reversed(list_recent_steps(cluster, event.id))
+        commit = next((one for one in steps if "author" in one.detail), None)
+        caption = commit and describe_step(cluster, commit)
+        return caption._replace(title=f"{caption.title}, and you get an OK") if caption else None
+    if step == COMMIT:
+        why = "A majority has it in its log" if "index" in detail else "One member is a quorum"
+        if "change" not in detail:
+            return Caption("Your request is committed", f"{why}. It changes no key.")
+        stored = f"it becomes revision {detail['revision']} of {detail['key']}"
+        return Caption("Your write is committed", f"{why}, so {stored}.")
+    if "overwritten_writes" in detail:
+        title = f"{event.actor} overwrites your write on {member}"
+        if detail["leader_commit"] >= detail["overwritten_writes"][0][0]:
+            title = f"Your write is lost. {event.actor} overwrites it on {member}"
+        return Caption(title, "It was never committed, so you never got an OK for it.")
+    if step == RESULT:
+        return _describe_read(cluster, event)
+    return _describe_failure(cluster, event) if step == FAILURE else None
+
+
+def _describe_read(cluster: ClusterLike, response: Event) -> Caption | None:
+    trace, member = cluster.trace, response.actor
+    steps = reversed(list_recent_steps(cluster, response.id))
+    request = next((one for one in steps if (one.verb, one.target) == ("range", member)), response)
+    for number in range(response.id, request.id - 1, -1):
+        served = trace[number - 1].detail
+        if "count" in served and served.get("key") == request.detail.get("key"):
+            break
+    else:
+        return None
+    key, revision = served["key"], served.get("at", served["revision"])
+    result = format_count(served["count"], "key")
+    if (kv := read_key_at(cluster, revision, key)) and isinstance(kv.value, bytes):
+        value = kv.value.decode("utf-8", "replace")
+        result = f"“{value}”" if len(value) <= MAX_VALUE_LENGTH else result
+    how = "after a majority has confirmed the leader" if "waits" in request.detail else "alone"
+    why = f"{member} reads {key} at revision {revision}, and answers {how}."
+    return Caption(f"Your read returns {result}", why)
+
+
+def _describe_failure(cluster: ClusterLike, event: Event) -> Caption:
+    call = cluster.trace[(event.cause or event.id) - 1]
+    noun = CALLS.get(event.detail.get("method") or call.detail.get("method", call.verb), "request")
+    error = event.detail.get("error", "").removeprefix("etcdserver: ")
+    if event.verb == "undelivered":
+        return Caption(f"Your {noun} fails", f"{event.detail['unanswered']} cannot be reached.")
+    if error and "timed out" not in error:
+        return Caption(f"Your {noun} fails", f"{event.actor} answers: {error}.")
+    why = f"{call.detail.get('member', event.actor)} gets no confirmation from a majority in time."
+    may_commit = " The write may still be committed later." * (noun == "write")
+    return Caption(f"Your {noun} times out, without a result", why + may_commit)
+
+
+def conclude(cluster: ClusterLike) -> Caption:
+    """Say what became of the user's last request or fault, and what state etcd is in now."""
+    state, steps = describe_etcd(cluster), list_recent_steps(cluster, len(cluster.trace))
+    for event in reversed(steps):
+        step = classify(event)
+        if "overwritten_writes" in event.detail:
+            return Caption("Your write is lost, because it was never committed", f"{state}.")
+        if step in OUTCOMES and (caption := describe_step(cluster, event)):
+            return Caption(caption.title, f"{state}.")
+        if step == ELECTION and classify(steps[0]) == FAULT:
+            took = f"{(event.ns - steps[0].ns) / SECOND:.1f} s"
+            return Caption(f"{event.target} has become the leader, after {took}", f"{state}.")
+    return Caption(state)
+
+
+def list_chapters(cluster: ClusterLike, story: Story) -> list[Chapter]:
+    """Return the chapters of the experiment that a story belongs to."""
+    firsts, size = _get_index(cluster).ids.get("first", []), len(cluster.trace)
+    before, after = bisect_left(firsts, story.start), bisect_right(firsts, story.seen)
+    start = firsts[before] if before < after else firsts[before - 1] if before else 0
+    steps = list_steps(cluster, start, firsts[after] - 1 if after < len(firsts) else size)
+    if not steps or steps[-1].id < story.start:
+        steps = []
+    steps = [one for one in steps if classify(one) != CANDIDACY]
+    runs = groupby(steps, lambda one: one.id if one.actor.startswith("you") else classify(one))
+    chapters = [_build_chapter(cluster, list(run)) for _, run in runs][-MAX_CHAPTERS:]
+    latest = get_story(cluster, size).list_chapters(cluster) if after == len(firsts) else []
+    if latest and latest[-1].kind == ENDING:
+        title, why = conclude(cluster)
+        begins = min(chapters[-1].end + 1, size) if chapters else latest[-1].start
+        chapters.append(latest[-1]._replace(title=title, why=why, start=begins))
+    return chapters
+
+
+def _build_chapter(cluster: ClusterLike, steps: list[Event]) -> Chapter:
+    event = steps[-1]
+    label = step = classify(event)
+    if step == FAULT:
+        label = describe_action(cluster, event).transition.label
+    elif event.actor == USER_CLIENT and event.verb in CALLS:
+        label = f"Your {CALLS[event.verb]}"
+    title, why = describe_step(cluster, event) or (cluster.tell(event).rstrip("."), "")
+    kind = ACTION if step in (FAULT, REQUEST) else CHANGE
+    return Chapter(title, label, kind, steps[0].id, event.id, event.ns, why)

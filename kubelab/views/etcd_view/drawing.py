@@ -59,7 +59,7 @@ class Grid:
         self.is_stacked = width < STACK_BELOW
         self.top = 78 if self.is_stacked else 32
         self.right = width if self.is_stacked else width - max(300, width * 0.36) - 16
-        self.left = max(self.right * 0.29, 104)
+        self.left = max(self.right * 0.29, 128)
         count = max(int((self.right - self.left) // MIN_COLUMN_WIDTH), 1)
         self.pitch = (self.right - self.left) / count
         writes = [column for column in data["ribbon"] if column["verb"] != "compact"]

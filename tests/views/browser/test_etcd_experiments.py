@@ -30,7 +30,7 @@ def test_put_twice_and_read_the_old_revision_by_keyboard(start):
     assert get_color(bench) == ["lime", 2]
     old = bench.python(f"{COLOR}.create_revision")
     bench.drag("read", old)
-    assert "plum" in bench.drawn and "lime" not in bench.drawn
+    assert "value: plum" in bench.drawn and "value: lime" not in bench.drawn
     bench.use("get", revision=old)
     assert bench.python(
         "[e.detail['at'] for e in c.trace if e.verb == 'range' and e.actor == 'you/etcd']"

@@ -131,8 +131,9 @@ view
     for _ in range(10):
         notebook.press(view, "Step")
         reader = notebook.thing(view, kind="component", name="scheduler")
-        heard.append(reader.get_attribute("data-state"))
-        if heard[-1] == "ready":
+        # A step that notifies another watcher shows that one instead.
+        heard += reader.evaluate_all("all => all.map(one => one.dataset.state)")
+        if "ready" in heard:
             break
     assert set(heard[:-1]) == {"waiting"}
     assert heard[-1] == "ready"

@@ -101,7 +101,7 @@ def test_put_a_key_twice_and_read_the_old_revision(bench, server):
         (key,) = server.cluster.moment().keys("/demo/color")
     assert (key.value, key.version) == (b"lime", 2)
     wait_for_update(bench.drag("read", key.create_revision))
-    assert "plum" in bench.drawn and "lime" not in bench.drawn
+    assert "value: plum" in bench.drawn and "value: lime" not in bench.drawn
 
 
 def test_look_up_one_name_from_two_namespaces(bench, server):

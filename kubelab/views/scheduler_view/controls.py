@@ -14,6 +14,7 @@ from kubelab.explain.scheduling import format_amount
 from kubelab.views import pod_edits, sweeps
 from kubelab.views.core.arguments import Misuse, parse_pod_name, require_one_of
 from kubelab.views.core.controls.control import Control, apply_manifest, make_choice
+from kubelab.views.core.controls.objects import add_prefix
 from kubelab.views.core.fonts import get_workload_name
 from kubelab.views.core.view import View
 from kubelab.views.scheduler_view import draft, rules
@@ -91,7 +92,7 @@ def list_members(data: Frame, group: str) -> list[str]:
 def build_selection_controls(
     view: View, kind: str, name: str, standard: list[Control]
 ) -> list[Control]:
-    """Return the menu of a rule or group, or make the standard controls follow the pod."""
+    """Return the menu of a rule, group or score, or make the standard controls follow the pod."""
 
     def follow(control: Control) -> Control:
         if control.type == "menu":
@@ -102,6 +103,9 @@ def build_selection_controls(
     if kind == "group" and (names := list_members(view.frame, name)):
         options = ("", *names[:MAX_SUGGESTIONS])
         return [Control("selected-node", "Show", "choice", options=options, apply=_show_node)]
+    if kind == "score":
+        own = build_controls(view, view.frame)
+        return [add_prefix(one) for one in own if one.name in ("strategy", "plugin", "weight")]
     if kind == "rule" and view.game is None and (data := view.frame)["decided"]:
         fields = [need["field"] for need in find_rules(data, name)]
         return [

@@ -162,7 +162,7 @@ def _add_node(picture: Picture, layout: Layout, data: Frame, row: Frame, y: floa
         body,
         kind="Node" if name else "group",
         name=name or row["group"],
-        label=", ".join([title, *row["labels"]]),
+        label=", ".join([f"Node {name}" if name else title, *row["labels"]]),
         state="nominated" if row.get("chosen") else "ready" if name == data["winner"] else state,
         facts=tuple(facts),
     )
@@ -245,7 +245,7 @@ def _add_score(picture: Picture, layout: Layout, data: Frame, row: Frame, y: flo
         y,
         body,
         kind="score" if row["name"] else "",
-        name=f"{columns[0]['plugins'][0] if columns else ''}/{key}",
+        name=key,
         label=", ".join([f"{key}: {total} points", *terms]),
         state=total,
         facts=(row["total"], *row["parts"]),

@@ -250,7 +250,7 @@ def build_details(
     cluster: ClusterLike, cursor: Cursor, data: dict[str, Any], kind: str, name: str
 ) -> list[list[str]]:
     """Explain a selected rule, group, verdict or score."""
-    plugin, _, node = name.partition("/")
+    plugin, _, node = name.rpartition("/")
     if kind == "answer":
         return [["message", data.get("message", "")]]
     if kind == "rule":
@@ -259,23 +259,7 @@ def build_details(
         return [["nodes", join_names(controls.list_members(data, name), MAX_NAMES)]]
     if kind == "score":
         cells = {row["plugin"]: row["cells"][node] for row in data["scale"] if node in row["cells"]}
-        if plugin not in cells:
-            return []
-        cell, record = cells.pop(plugin), load_record(cluster, data["event"], data["changes"])
-        terms = " + ".join(str(one["weighted"]) for one in (cell, *cells.values()))
-        return [
-            ["node", node],
-            [SHORT_PLUGIN_NAMES.get(plugin, plugin), explain_score(record, plugin, node)],
-            ["raw points", str(cell["raw"])],
-            ["normalized", f"{cell['normalized']} of 100"],
-            ["weight", f"×{cell['weight']}"],
-            ["counts", str(cell["weighted"])],
-            *(
-                [SHORT_PLUGIN_NAMES.get(one, one), explain_score(record, one, node)]
-                for one in cells
-            ),
-            ["total", f"{terms} = {data['totals'][node]}; divisions round down"],
-        ]
+        return _explain_total(cluster, data, node, cells, plugin) if cells else []
     row = next((row for row in data["rows"] if row["name"] == node), None)
     if kind != "verdict" or not node or row is None:
         return []
@@ -290,6 +274,32 @@ def build_details(
         rejections = needs.find_rejections(cluster, data["event"], data["pod"], [node])
         result.append(["would pass with", needs.describe_remedy(rejections.get(node, [])) or "–"])
     return result
+
+
+def _explain_total(
+    cluster: ClusterLike, data: dict[str, Any], node: str, cells: dict[str, Any], plugin: str
+) -> list[list[str]]:
+    """Add up a node's points, beginning with the named plugin and those that differ."""
+    record = load_record(cluster, data["event"], data["changes"])
+    differing = [name for column in data["points"]["columns"] for name in column["plugins"]]
+    rows = [
+        [SHORT_PLUGIN_NAMES.get(name, name), explain_score(record, name, node)]
+        for name in dict.fromkeys([plugin, *differing, *cells])
+        if name in cells
+    ]
+    if cell := cells.get(plugin):
+        rows[1:1] = [
+            ["raw points", str(cell["raw"])],
+            ["normalized", f"{cell['normalized']} of 100"],
+            ["weight", f"×{cell['weight']}"],
+            ["counts", str(cell["weighted"])],
+        ]
+    terms = " + ".join(str(cell["weighted"]) for cell in cells.values())
+    return [
+        ["node", node],
+        *rows,
+        ["total", f"{terms} = {data['totals'][node]}; divisions round down"],
+    ]
 
 
 def get_title(data: dict[str, Any]) -> str:

@@ -46,6 +46,7 @@ for tab in TABS:
     bench.select("tab", tab).innermost.state()
 bench.select("tab", "etcd").use("put", {}).use("race", {}).innermost.state()
 bench.select("tab", "dns").use("name", "www.example.com").use("ndots", "2").innermost.state()
+bench.select("question", "etcd/race").innermost.step(3).state()
 with TemporaryDirectory() as folder:
     trial.journal.save_cluster(Path(folder, "trial.kubelab"))
 session.start(trial.empty)

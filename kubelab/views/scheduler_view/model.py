@@ -29,6 +29,7 @@ from kubelab.sim.reasons import get_reason
 from kubelab.sim.templates import format_subject
 from kubelab.views.core.arguments import find_similar_pods
 from kubelab.views.core.cursor import Cursor
+from kubelab.views.core.desk import get_desk
 from kubelab.views.core.evidence import Fact, compute
 from kubelab.views.core.stand_ins import get_stand_in_name
 from kubelab.views.core.workload_colors import get_workload_tone
@@ -160,11 +161,15 @@ def build_frame(cluster: ClusterLike, cursor: Cursor, options: dict[str, Any]) -
     else:
         scene = Scene(cluster, cursor.event, pod)
     requested = scene.requirements.pod
+    experiment = get_desk(cluster).experiment
+    is_announced = experiment and experiment.subject.get("pod") == pod and not (obj or record)
     data: dict[str, Any] = {
         "revision": moment.revision,
         "pod": pod,
         "wanted": options.get("pod") or "",
         "exists": obj is not None,
+        # A question's commands are about to create the pod.
+        **({"is_announced": True} if is_announced else {}),
         "alike": [] if obj is not None else find_similar_pods(moment, pod),
         "bound": get(obj, "spec", "nodeName", default=""),
         "waiting": queue.list_pending_pods(cluster.trace, cursor.event, moment, pod),

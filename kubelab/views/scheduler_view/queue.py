@@ -186,6 +186,8 @@ def explain_missing_decision(data: dict[str, Any]) -> str:
         )
     if data["bound"]:
         return f"This pod was already assigned to {data['bound']} when the scheduler first saw it."
+    if data.get("is_announced"):
+        return f"The scheduler is waiting for {data['wanted'].removeprefix('default/')}."
     if data["wanted"] and not data["exists"]:
         remedy = "Apply it unless a controller will create it, then press Step"
         return format_missing_pod(data["wanted"], data["alike"], remedy)

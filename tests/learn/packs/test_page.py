@@ -37,6 +37,7 @@ def test_pack_order_is_preserved(week3):
         "room",
         "release",
         "refused",
+        "minority",
     ]
 
 

@@ -11,7 +11,7 @@ options:
 - say: www.example.com, as it is.
   when: {kubectl: exec client -- cat /etc/resolv.conf, lacks: "ndots:[3-9]"}
   because: A pod has ndots:5, so a name with fewer than five dots is tried with each search domain first.
-- say: The name plus default.svc.cluster.local.
+- say: The name plus its namespace's domain.
   when: {kubectl: exec client -- cat /etc/resolv.conf, matches: "search default.svc.cluster.local .*ndots:[3-9]"}
   because: The name has fewer dots than ndots:5, so the search domains come first, and each of them costs a query.
 try: Look up www.example.com. with a final dot. How many queries does that take?

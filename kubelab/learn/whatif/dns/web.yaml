@@ -16,5 +16,5 @@ spec:
       - name: app
         image: nginx:1.27
         readinessProbe:
-          exec: {command: [test, "!", -e, /tmp/unready]}
+          exec: {command: [sh, -c, "if [ -e /tmp/unready ]; then echo overloaded; exit 1; fi"]}
           periodSeconds: 2

@@ -4,7 +4,7 @@ metadata: {name: cache}
 spec:
   containers:
   - name: app
-    image: kubelab/http:1
-    env: [{name: MEMORY, value: 90Mi}]
+    image: polinux/stress
+    command: [sleep, infinity]
     resources:
       limits: {memory: 64Mi}

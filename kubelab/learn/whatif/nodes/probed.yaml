@@ -7,5 +7,5 @@ spec:
   - name: app
     image: nginx:1.27
     livenessProbe:
-      exec: {command: [test, "!", -e, /tmp/stuck]}
+      exec: {command: [sh, -c, "if [ -e /tmp/stuck ]; then echo deadlocked; exit 1; fi"]}
       periodSeconds: 5

@@ -1,14 +1,14 @@
 kind: Question
 title: What if a pod exceeds its memory?
-ask: cache has a memory limit of 64 MiB, and starts to use 100. Its node has plenty to spare. What happens?
+ask: cache has a memory limit of 64 MiB, and starts to leak. Its node has plenty to spare. What happens?
 view: node
 subject: {pod: cache}
 start:
   nodes: 2
   apply: [cache.yaml]
 then: |
-  ! kubectl exec cache -- stress --vm 1 --vm-bytes 100M --timeout 10
-  skip 3s
+  kubectl exec cache -- touch /tmp/grow
+  skip 5s
 options:
 - say: It borrows the node's spare memory.
   when: {kubectl: get pod cache, matches: "Running +0 "}

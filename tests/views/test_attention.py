@@ -132,8 +132,9 @@ def test_a_stopped_server_of_names_is_seen() -> None:
     view = views.dashboard(cluster)
     (row,) = view.frame["attention"]
     assert row["text"].count("CoreDNS") == 2 and row["text"].endswith("are stopped")
-    drawn = [p.body for p in view.picture().pieces if p.key.startswith("pod/kube-system/")]
-    assert [">stopped<" in body for body in drawn] == [True, True]
+    drawn = [p.label for p in view.picture().pieces if p.key.startswith("pod/kube-system/")]
+    assert [label.endswith(": stopped") for label in drawn] == [True, True]
+    assert view.picture().svg().count(">CoreDNS fails<") == 2
 
 
 def test_one_of_several_has_its_number() -> None:

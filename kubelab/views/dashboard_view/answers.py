@@ -100,25 +100,20 @@ def _find_request(
     return None
 
 
-def choose_tab_view(shown: Any, tab: str, cursor: Cursor) -> tuple[Kind, dict[str, Any]] | None:
-    """Return the view and options for a tab, narrowed to the selection where that applies."""
+def choose_tab_view(shown: Any, tab: str, cursor: Cursor) -> dict[str, Any] | None:
+    """Return the options that narrow a tab's view to the selection, where that applies."""
     kind, name = get_desk(shown).selection or ("", "")
     if tab == "scheduler":
-        return SCHEDULER, {"pod": name if kind == "Pod" else None}
+        return {"pod": name if kind == "Pod" else None}
     if tab == "etcd":
-        known = next((each for each in kinds.ALL if each.kind == kind), None)
-        there = (
-            known is not None and find_object(shown.at(event=cursor.event), kind, name) is not None
-        )
-        owner = f"{known.prefix}{name}" if known is not None and there else ""
-        return ETCD, {"prefix": "/registry/", "noise": False, "owner": owner}
-    if tab == "request":
-        if kind == "Service":
-            wanted = _get_last_request_to(shown, name, cursor.event)
-        else:
-            wanted = _find_request(shown, cursor.event, lambda pod, _: kind != "Pod" or pod == name)
-        return (TRAFFIC, wanted) if wanted is not None else None
-    return None
+        keys = [f"{each.prefix}{name}" for each in kinds.ALL if each.kind == kind]
+        exists = keys and find_object(shown.at(event=cursor.event), kind, name)
+        return {"prefix": "/registry/", "noise": False, "owner": keys[0] if exists else ""}
+    if tab != "request":
+        return None
+    if kind == "Service":
+        return _get_last_request_to(shown, name, cursor.event)
+    return _find_request(shown, cursor.event, lambda pod, _: kind != "Pod" or pod == name)
 
 
 def choose_explanation(shown: Any, cursor: Cursor) -> tuple[Kind, dict[str, Any]] | None:

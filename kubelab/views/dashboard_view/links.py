@@ -53,7 +53,8 @@ def list_links(shown: View, tab: str, switch_to: Callable[[str], object]) -> lis
         return Control(name, label, apply=follow, place="selection")
 
     kind, name = shown.desk.selection or ("", "")
-    targets = VIEWS.get(get_role(name) if kind == "component" else kind, ())
+    writes = (("etcd", "Who has changed it?"),) if kind[:1].isupper() and kind != "Node" else ()
+    targets = VIEWS.get(get_role(name) if kind == "component" else kind, writes)
     if question := _choose_question(shown, kind, name):
         # Only a healthy pod can send a request.
         is_idle = kind == "Pod" and not question.startswith("Why is it on")

@@ -59,7 +59,7 @@ def open_tab(cluster: ClusterLike, tab: str, cursor: Cursor) -> View:
     if (experiment := view.desk.experiment) and experiment.tab == tab and not kind:
         return view.change(**experiment.subject)
     narrowed = answers.choose_tab_view(cluster, tab, cursor)
-    return view.change(**narrowed[1]) if narrowed else view
+    return view.change(**narrowed) if narrowed else view
 
 
 def _open_node(cluster: ClusterLike, kind: str, name: str) -> View:

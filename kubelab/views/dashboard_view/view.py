@@ -20,7 +20,7 @@ from kubelab.views.core.arguments import require_one_of
 from kubelab.views.core.controls import additions
 from kubelab.views.core.controls.control import Control, Value
 from kubelab.views.core.cursor import Cursor
-from kubelab.views.core.desk import lock_of
+from kubelab.views.core.desk import get_desk, lock_of
 from kubelab.views.core.kind import BY_CHAPTER
 from kubelab.views.core.landing import are_alike
 from kubelab.views.core.picture import Picture
@@ -183,15 +183,15 @@ class Workbench(View):
 
 def build_frame(cluster: ClusterLike, cursor: Cursor, options: dict[str, Any]) -> dict[str, Any]:
     """Return the map's frame, with the problems and the explanation of the selection."""
-    # Imported here, so that the map opens without loading every other view.
-    from kubelab.views.dashboard_view import answers
+    panel = None
+    if get_desk(cluster).selection:
+        # Imported here, so that the map opens without loading every other view.
+        from kubelab.views.dashboard_view import answers
 
-    chosen = answers.choose_explanation(cluster, cursor)
-    return {
-        **ARCHITECTURE.frame(cluster, cursor, options),
-        "attention": list_problems(cluster, cursor.event),
-        "panel": chosen and answers.build_panel(cluster, *chosen, cursor),
-    }
+        chosen = answers.choose_explanation(cluster, cursor)
+        panel = chosen and answers.build_panel(cluster, *chosen, cursor)
+    frame = ARCHITECTURE.frame(cluster, cursor, options)
+    return {**frame, "attention": list_problems(cluster, cursor.event), "panel": panel}
 
 
 def format_title(data: dict[str, Any]) -> str:

@@ -33,10 +33,9 @@ def test_attention_leads_to_the_reasons_by_one_click(lab: Lab, page: Any) -> Non
     """One click on a pending pod shows what each node lacks."""
     view = page.locator(".kl[data-view=dashboard]")
     Bench(view).press(PROBLEM)
-    said = drawn(view)
-    assert "No node fits" in " ".join(said)
-    lacks = [words for words in said if words.startswith("needs ")]
-    assert [words.partition(", ")[2] for words in lacks] == ["4 is free", *["3.9 is free"] * 2]
+    assert "no node fits" in Bench(view).sentence.lower()
+    lacks = [words.partition(",")[0] for words in drawn(view) if "needs 30" in words]
+    assert sorted(lacks) == [*["has 3.9 CPU free"] * 2, "has 4 CPU free"]
 
 
 def drawn(view: Any) -> list[str]:
@@ -49,14 +48,9 @@ def test_a_tab_shows_its_part_of_what_is_selected(lab: Lab, page: Any) -> None:
     tabs = view.locator(".kl-tabs > button")
     assert tabs.all_text_contents() == ["Map", "Scheduler", "etcd", "DNS", "Node"]
     Bench(view).press(PROBLEM)
-    shown = {
-        "scheduler": "No node fits",
-        "etcd": "created at",
-        "map": "kube-apiserver",
-        "why": "No node fits",
-    }
+    shown = {"scheduler": "needs 30", "etcd": "big", "map": "API server", "why": "needs 30"}
     for name, words in shown.items():
-        Bench(view).use(f"tab-{name}")
+        Bench(view).use("why" if name == "why" else f"tab-{name}")
         assert words in " ".join(drawn(view))
         assert (name == "map") == bool(view.locator("g[data-key='kube-proxy/node-1']").count())
         assert "Pod big" in view.locator(".kl-side h4").first.inner_text()

@@ -31,6 +31,7 @@ def summarize(view):
     [
         ([("name", "api.")], ("NXDOMAIN", 1, 0)),
         ([("name", "10.96.0.10")], ("NOERROR", 1, 1)),
+        ([("name", "10.96.0.10"), ("name", "api")], ("NOERROR", 1, 1)),
         ([("name", "kv-headless"), ("type", "SRV")], ("NOERROR", 1, 3)),
         ([("external-name", {"name": "pay", "target": "example.com"})], ("NOERROR", 1, 2)),
         ([("new-client", {"namespace": "test"})], ("NXDOMAIN", 4, 0)),

@@ -50,7 +50,7 @@ class Kind:
     matters: Callable[[Any, str, dict[str, Any]], Callable[[Event], bool]]
     parts: Callable[[Any, Event, dict[str, Any]], int] | None = None
     # A button specific to this view: its label, and the function that it runs on the cluster.
-    action: tuple[str, Callable[[Any, dict[str, Any]], None]] | None = None
+    action: tuple[str, Callable[[Any, dict[str, Any]], object]] | None = None
     # `controls` lists a frame's controls. `use` applies one that runs no command, and returns the
     # view to show. `selection_controls` adapts the standard controls of a selected kind and name.
     controls: Callable[[View, dict[str, Any]], list[Control]] | None = None

@@ -123,14 +123,15 @@ def _format_lookup(pod: str, name: str, record_type: str, *, has_tools: bool) ->
     return f"{format_kubectl(namespace, 'exec', short)} -- {query} || true"
 
 
-def _parse_name(text: str) -> dict[str, str]:
+def _parse_name(text: str, record_type: str = "A") -> dict[str, str]:
     """Return the options that look up a name or, for an IP address, its PTR record."""
     name = text.strip()
     if is_address(name):
         return {"name": f"{ip_address(name).reverse_pointer}.", "type": "PTR"}
     if len(name.split()) != 1 or name.startswith("-") or len(name) > MAX_NAME_LENGTH:
         raise Misuse("enter one name of up to 253 characters, such as web.shop or example.com")
-    return {"name": name}
+    is_stale = record_type == "PTR" and ".arpa" not in name
+    return {"name": name, "type": "A" if is_stale else record_type}
 
 
 def _add_client(namespace: str, name: str) -> list[str]:
@@ -199,9 +200,10 @@ class DnsControls:
     def build(self) -> list[Control]:
         pods = tuple(dict.fromkeys([*self.own[:MAX_SUGGESTIONS], self.query["pod"]]))
         kind = "text" if self.own[MAX_SUGGESTIONS:] else "choice"
+        verb = f"looks up {self.query['type']}".removesuffix(" A")
         card = {
             "pod": self._build_setting(Control("pod", "", kind, options=pods, title="From pod")),
-            "name": self._build_setting(Control("name", "looks up", "text", options=self.names)),
+            "name": self._build_setting(Control("name", verb, "text", options=self.names)),
         }
         others = [self._build_setting(Control("type", "Record type", "choice", options=TYPES))]
         if self.draft:
@@ -320,7 +322,9 @@ class DnsControls:
         def parse(value: str) -> dict[str, str]:
             if name == "type":
                 return {"type": require_one_of(value, TYPES, "type")}
-            return _parse_name(value) if name == "name" else {"pod": parse_pod_name(value, None)}
+            if name == "pod":
+                return {"pod": parse_pod_name(value, None)}
+            return _parse_name(value, self.query["type"])
 
         name, control = control.name, replace(control, value=self.query[control.name])
         if self.view.game is not None:

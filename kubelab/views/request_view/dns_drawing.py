@@ -56,7 +56,7 @@ def draw(data: Frame, width: float) -> Picture:
         return draw_scene(data["scene"], width)
     picture = start_picture(data["pod"], data["tone"], width, is_preview=bool(data["draft"]))
     top, path, is_stacked = get_top(width), data["path"], width < STACK_BELOW
-    x, w = (GUTTER, width - GUTTER) if is_stacked else (0, round((width - GAP) * 0.64))
+    x, w = (float(GUTTER), width - GUTTER) if is_stacked else (0, round((width - GAP) * 0.64))
     if data["shows_file"]:
         _add_file(picture, data, x, top, w)
         lane = top + 26

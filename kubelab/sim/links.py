@@ -9,6 +9,7 @@ always arrive in order.
 from __future__ import annotations
 
 from collections.abc import Iterable
+from functools import lru_cache
 from typing import Any
 
 MS = 1_000_000
@@ -71,6 +72,7 @@ def is_user_client(name: str) -> bool:
     return name == "you" or name.startswith(OUTSIDE)
 
 
+@lru_cache(maxsize=16384)
 def get_role(name: str) -> str:
     """Return the role of a component, such as `kubelet` for `kubelet/node-1`.
 

@@ -22,8 +22,8 @@ from kubelab.api.podstatus import PodSummary, is_true
 from kubelab.sim import arguments, optional
 from kubelab.sim.kernel import SECOND
 from kubelab.sim.tables import Printer, Table, format_printable, to_dataframe
+from kubelab.views.architecture_view.pod_rows import get_pod_state
 from kubelab.views.capacity import get_node_allocations
-from kubelab.views.cluster_view.frame import get_pod_state
 from kubelab.views.core.arguments import Misuse, require_cluster
 from kubelab.views.core.palette import LIGHT, WORKLOAD_TONES, build_theme_css, get_color_var
 

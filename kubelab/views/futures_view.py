@@ -18,7 +18,7 @@ from kubelab.explain.transitions import PRESSURES
 from kubelab.sim.kernel import SECOND, Event
 from kubelab.sim.plurals import get_natural_sort_key
 from kubelab.views.architecture_view import steps, store
-from kubelab.views.cluster_view.frame import build_pod_row
+from kubelab.views.architecture_view.pod_rows import build_pod_row
 from kubelab.views.core import causes, diagram
 from kubelab.views.core.arguments import Misuse, require_cluster
 from kubelab.views.core.cursor import Cursor

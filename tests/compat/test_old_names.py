@@ -90,9 +90,9 @@ def test_what_never_existed_is_reported_as_usual():
         "from kubelab.console.kubeadm import joining, certs; joining.__name__, certs.__name__",
         "from kubelab.controllers.deployment import *; DeploymentController",
         "from kubelab.__main__ import main; from kubelab.cluster import build",
-        "import kubelab.views.cluster.board, kubelab.views.export\n"
+        "import kubelab.views.cluster, kubelab.views.export\n"
         "assert callable(kubelab.views.cluster) and callable(kubelab.views.export)",
-        "import kubelab.views.cluster_view.board as board; board.__name__",
+        "import kubelab.views.stage.picture as picture; picture.__name__",
         "from kubelab.learn.units.nb28_pod_network.questions import MOMENTS, UNIT\n"
         "assert UNIT.moments == MOMENTS and MOMENTS[0].id == '28.a'",
     ],

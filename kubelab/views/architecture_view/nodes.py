@@ -187,8 +187,3 @@ def _draw_parts(picture: Picture, node: Box, data: Frame, name: str, runtime: st
             body += draw_label(box.w / 2, 14, title, box.w - 2, size=12, fill=ink, anchor="middle")
         add_component(picture, data, box, one, body)
         x = box.right + 4
-
-
-def get_pod_style(pod: Frame) -> tuple[str, str]:
-    """Temporary."""
-    return pod["tone"], "solid" if pod["state"] == "ready" else "outline"

@@ -14,7 +14,7 @@ from typing import Any
 from kubelab.api.clusterlike import ClusterLike
 from kubelab.explain.outages import list_faults_until
 from kubelab.sim.kernel import Event
-from kubelab.views.cluster_view.frame import is_stop
+from kubelab.views.architecture_view.stops import is_stop
 from kubelab.views.core.causes import format_elapsed
 from kubelab.views.core.cursor import Cursor
 from kubelab.views.core.diagram import draw_card, draw_heading, draw_paragraph

@@ -25,7 +25,7 @@ from kubelab.sim.kernel import Event
 from kubelab.sim.reasons import Subject
 from kubelab.sim.trace import Trace
 from kubelab.sim.tree import EMPTY
-from kubelab.views.cluster_view.frame import get_pod_state
+from kubelab.views.architecture_view.pod_rows import get_pod_state
 from kubelab.views.core.arguments import find_similar_pods, parse_pod_name
 from kubelab.views.core.cursor import Cursor, get_time_ns
 from kubelab.views.core.decisions import is_decision

@@ -21,9 +21,7 @@ from kubelab.sim.kernel import Event
 from kubelab.sim.plurals import get_natural_sort_key
 from kubelab.sim.templates import format_subject
 from kubelab.sim.tree import EMPTY, memoize_by_identity
-from kubelab.views.cluster_view import story
-from kubelab.views.cluster_view.frame import get_pod_state
-from kubelab.views.cluster_view.sources import cite_summary
+from kubelab.views.architecture_view.pod_rows import get_pod_state
 from kubelab.views.core.arguments import require_string
 from kubelab.views.core.cursor import Cursor
 from kubelab.views.core.evidence import Fact, cite_object, compute
@@ -32,7 +30,7 @@ from kubelab.views.core.stand_ins import get_stand_in_names
 from kubelab.views.core.view import Kind, View
 from kubelab.views.core.words import Table, Words, plural
 from kubelab.views.core.workload_colors import WorkloadColors, get_workload_colors
-from kubelab.views.owners_view import tree, trial
+from kubelab.views.owners_view import tree, trial, writes
 
 OWNER_KINDS = (
     "Deployment",
@@ -65,6 +63,12 @@ SYSTEM = "kube-system"
 # The search field appears when there are more objects than this.
 SEARCH_THRESHOLD = 20
 REVISION_ANNOTATION = "deployment.kubernetes.io/revision"
+# The desired and the achieved count of the kinds that do not simply have replicas.
+COUNT_FIELDS = {
+    "Job": (("spec", "completions"), ("status", "succeeded")),
+    "DaemonSet": (("status", "desiredNumberScheduled"), ("status", "numberReady")),
+}
+REPLICA_FIELDS = (("spec", "replicas"), ("status", "readyReplicas"))
 
 
 def owners(
@@ -148,7 +152,7 @@ def build_frame(cluster: ClusterLike, cursor: Cursor, options: dict[str, Any]) -
     who = _describe_writer(cluster, seen, step) if step is not None else None
     if who is not None:
         event = cluster.trace[who["event"] - 1]
-        who["sender"], who["receiver"] = story.cite_request(cluster.trace, event)
+        who["sender"], who["receiver"] = writes.cite_request(cluster.trace, event)
     previous = None
     if step is not None and who is not None and cursor.event == cursor.focus:
         previous = _read_objects(step.before, options, selected, None, step.write.event - 1)
@@ -185,7 +189,7 @@ def _mark_dead_pods(rows: list[dict[str, Any]], moment: SnapshotLike, outages: O
 class Step(NamedTuple):
     """The write of a step, with the object before and after it."""
 
-    write: story.Write
+    write: writes.Write
     before: Any
     old: Any
     new: Any
@@ -208,10 +212,10 @@ class Step(NamedTuple):
 
 def _read_step(cluster: ClusterLike, focus: int) -> Step | None:
     """Return the write that an event performs, or None."""
-    written = story.find_writes(cluster, focus - 1, focus) if focus else []
-    if not written:
+    write = writes.find_write(cluster.trace, cluster.trace[focus - 1]) if focus else None
+    if write is None:
         return None
-    before, write = cluster.at(event=focus - 1), written[0]
+    before = cluster.at(event=focus - 1)
     old = find_object(before, write.kind, write.name)
     new = find_object(cluster.at(event=focus), write.kind, write.name)
     return Step(write, before, old, new) if old or new else None
@@ -226,7 +230,7 @@ def _describe_writer(
     if depth is None or (depth < 0 and not any(svc["name"] == name for svc in seen["services"])):
         return None
     write = step.write._replace(text="delete") if step.begins_deletion else step.write
-    label = story.get_actor_label(write.who)
+    label = writes.get_actor_label(write.who)
     sentence_subject = format_subject(write.who) if write.who.startswith("kubelet/") else label
     if write.who.startswith("controller/") or write.who == "scheduler":
         sentence_subject = f"The {'scheduler' if write.who == 'scheduler' else label}"
@@ -235,8 +239,8 @@ def _describe_writer(
         label = sentence_subject = f"{stand_in} on {node}" if node else stand_in
     return {
         "label": label,
-        "names": list(story.get_trace_names(write.who)),
-        "actor": story.get_tone(write.who),
+        "names": list(writes.get_trace_names(write.who)),
+        "actor": writes.get_tone(write.who),
         "subject": sentence_subject,
         "text": "endpoints" if write.kind == "EndpointSlice" else write.text,
         "target": f"svc/{name}" if depth < 0 else f"own/{kind}/{name}",
@@ -259,7 +263,7 @@ def _describe_write(step: Step) -> list[str]:
         verb, what = "removes", f"the last finalizer of {what}, which completes its deletion"
     elif step.begins_deletion and write.kind != "EndpointSlice":
         verb, what = "requests", f"the deletion of {what}"
-    if story.get_actor_label(write.who) == "You":
+    if writes.get_actor_label(write.who) == "You":
         verb = verb.removesuffix("s")
     owner = _name_controller(obj) if write.text == "create" else ""
     return [f"{verb} {what}", owner and f"The new {write.kind} is owned by {owner}."]
@@ -417,7 +421,9 @@ def _build_tree(
     facts: list[Fact] = []
     if kind in OWNER_KINDS and kind != "CronJob":
         revision = ("metadata", "annotations", REVISION_ANNOTATION)
-        facts = cite_summary(obj, kind, event)
+        # The API omits counts that are zero.
+        paths = COUNT_FIELDS.get(kind, REPLICA_FIELDS)
+        facts = [compute("or zero", cite_object(obj, *p, event=event, kind=kind)) for p in paths]
         facts += [cite_object(obj, *revision, event=event, kind=kind)] * (revision[2] in notes)
     if step is not None and changed and step.new is None:
         state, word, fresh = "leaving", "deleted", ["deleted"]

@@ -17,7 +17,7 @@ from kubelab.api.clusterlike import ClusterLike
 from kubelab.explain.index import index_of
 from kubelab.sim.kernel import Event
 from kubelab.views import sweeps
-from kubelab.views.cluster_view.frame import is_stop as cluster_stop
+from kubelab.views.architecture_view.stops import is_stop as cluster_stop
 from kubelab.views.core.arguments import Misuse, require_cluster, require_string
 from kubelab.views.core.causes import EFFECT_SEARCH_WINDOW, format_elapsed, narrate, summarize_event
 from kubelab.views.core.controls.control import Control

@@ -54,7 +54,7 @@ def test_the_layout_check_finds_problems(stage, cluster):
     stage.show(views.architecture(cluster))
     stage.root.evaluate(
         """root => {
-          root.querySelector('[data-key=scheduler] text').textContent = 'W'.repeat(26);
+          root.querySelector('[data-key="node/node-1"] text').textContent = 'W'.repeat(26);
           root.querySelector('[data-key=you] text').setAttribute('font-size', 9);
           root.querySelector('[data-key=etcd-1] text').setAttribute('y', -20);
           root.style.paddingBottom = '140px';
@@ -68,17 +68,19 @@ def test_the_layout_check_finds_problems(stage, cluster):
 def test_a_component_is_explained_stopped_and_opened(stage, cluster):
     stage.show(views.architecture(cluster))
     stage.click("scheduler")
-    assert "filters and scores" in stage.root.locator(".kl-selection").inner_text()
-    # The controls are a bar below the map, so that they cover none of it.
-    picture, bar = (
-        stage.root.locator(part).bounding_box() for part in (".kl-drawing", ".kl-below")
-    )
-    assert bar["y"] >= picture["y"] + picture["height"]
+    menu = stage.root.locator(".kl-open-menu")
+    assert "filters and scores" in menu.inner_text()
+    # The menu opens beside the component, so that it does not cover it.
+    card, box = stage.root.locator("g[data-name=scheduler]").bounding_box(), menu.bounding_box()
+    is_beside = box["x"] >= card["x"] + card["width"] or box["x"] + box["width"] <= card["x"]
+    assert is_beside or box["y"] >= card["y"] + card["height"]
     assert stage.layout_problems() == []
     stage.press("Stop")
     assert stage.root.locator("g[data-name=scheduler]").get_attribute("data-state") == "stopped"
+    stage.click("scheduler")
     stage.press("Start")
     assert not cluster.world.components["scheduler"].stopped
+    stage.click("scheduler")
     stage.press("Open the scheduler view")
     stage.page.locator(".kl[data-view=scheduler]").wait_for()
 

@@ -14,7 +14,7 @@ ERROR_LINE = re.compile(r"\b(error|forbidden|denied|refused|failed|unauthorized)
 def read_log(cluster: ClusterLike, node: str, space: str, pod: str, container: str) -> list[str]:
     """Return the last distinct lines of a container's log, or of the log of its previous run."""
     runtime = cluster.world.components.get(f"runtime/{node}")
-    for previous in (False, True) if runtime and not getattr(cluster, "imported", None) else ():
+    for previous in (False, True) if runtime and getattr(cluster, "imported", None) is None else ():
         if status := runtime.find(space, pod, container, previous=previous):
             start = max(runtime.count_log_lines(status.id) - MAX_READ_LINES, 0)
             lines = [line for _, line in runtime.logs(status.id, start) if line.strip()]
@@ -23,7 +23,9 @@ def read_log(cluster: ClusterLike, node: str, space: str, pod: str, container: s
     return []
 
 
-def read_errors(cluster: ClusterLike, pod: Obj, container: Obj) -> list[str]:
-    """Return the recent lines of a container's log that report an error."""
+def read_errors(
+    cluster: ClusterLike, pod: Obj, container: Obj, last: int = MAX_READ_LINES
+) -> list[str]:
+    """Return those of the last lines of a container's log that report an error."""
     place = get(pod, "spec", "nodeName"), namespace_of(pod), name_of(pod), container["name"]
-    return list(filter(ERROR_LINE.search, read_log(cluster, *place)))
+    return list(filter(ERROR_LINE.search, read_log(cluster, *place)[-last:]))

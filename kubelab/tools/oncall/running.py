@@ -10,7 +10,7 @@ from kubelab.sim.kernel import SECOND, parse_timestamp
 from kubelab.tools.oncall import clients, services
 from kubelab.tools.oncall.answer import LIKELY, Answer, format_age, format_count
 from kubelab.tools.oncall.case import IN_PROGRAM, Case, format_about
-from kubelab.tools.oncall.evidence import find_container
+from kubelab.tools.oncall.evidence import MAX_LOG_LINES, find_container
 
 # The kubelet considers a container stable, and resets its back-off, after it has run this long.
 RECENT_RESTART_SECONDS = 600
@@ -92,7 +92,7 @@ def check_ready_pods(case: Case, answer: Answer, pods: list[Obj]) -> Answer:
         if pod["spec"].get("dnsPolicy") == "Default" and namespace_of(pod) != "kube-system":
             doubts.append("its dnsPolicy is Default, so it does not use the cluster's DNS")
         for container in pod["spec"]["containers"]:
-            errors = read_errors(case.cluster, pod, container)
+            errors = read_errors(case.cluster, pod, container, MAX_LOG_LINES)
             doubts += [f"{name_of(pod)} logs: {line}" for line in errors[-1:]]
     note = f"Checked: {checked}. Not checked: whether the application does its job."
     return answer._replace(

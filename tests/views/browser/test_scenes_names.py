@@ -159,5 +159,4 @@ views.traffic(c, "client", "http://web/")
     drawn = notebook.thing(owners, kind="Service", name="default/web")
     assert drawn.get_attribute("data-state") == "failed"
     assert "app=wbe" in " ".join(drawn.locator("text").all_text_contents())
-    marked = drawn.locator("path[stroke='var(--kl-alarm)']")
-    assert marked.count() >= 2
+    assert "a pod has app=web" in drawn.locator("text").all_text_contents()

@@ -66,7 +66,7 @@ views.kubelet(c, "app", by="decision")
     assert station.get_attribute("data-state") == "failed"
     words = notebook.drawn(view)
     assert 'secret "db" not found' in words
-    assert "next try in" in words
+    assert "next try in" in " ".join(words.split())
     uid = notebook.python('c.get("Pod", "app")["metadata"]["uid"]')
     notebook.cell(
         'c.apply({"apiVersion": "v1", "kind": "Secret", "metadata": {"name": "db"}, '

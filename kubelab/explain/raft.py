@@ -44,7 +44,7 @@ def classify(event: Event) -> str:
     if event.target == USER_CLIENT:
         if "error" in detail or verb in ("abandon", "undelivered"):
             return FAILURE
-        call = CALLS.get(detail.get("method")) if verb == "answered" else None
+        call = CALLS.get(detail.get("method", "")) if verb == "answered" else None
         return RESULT if call == "read" else COMMIT if call else ""
     if not event.target.startswith("etcd-"):
         return ""
@@ -61,7 +61,7 @@ def classify(event: Event) -> str:
     return CATCH_UP if verb == "install_snapshot" else ""
 
 
-class StepFilter:
+class _StepFilter:
     """Recognizes the steps, and those that begin an experiment, given all events in order."""
 
     def __init__(self) -> None:
@@ -95,7 +95,7 @@ class StepFilter:
 
 
 def _get_index(cluster: ClusterLike) -> Index:
-    return index_of(cluster, "raft", StepFilter())
+    return index_of(cluster, "raft", _StepFilter())
 
 
 def list_steps(cluster: ClusterLike, start: int, end: int) -> list[Event]:

@@ -62,7 +62,7 @@ class Members:
             commands += [add, f"start {name}", "skip 2s"]
         return commands
 
-    def list_scenes(self) -> list[Control]:
+    def list_growth_controls(self) -> list[Control]:
         """Return the buttons that make the cluster larger."""
         return [
             Control(f"members-{count}", label, run=[*BOOT, *self.list_growth(count)])
@@ -133,7 +133,7 @@ class Members:
         if len(self.ids) > 1:
             yield build_form("move-leader", "Move the leader…", "move-leader")
             yield build_form("remove-member", "Remove a member…", "member", "remove")
-        yield from self.list_scenes()
+        yield from self.list_growth_controls()
         if self.can_grow and len(self.ids) < MAX_MEMBERS:
             yield Control("add-member", "Add a member", run=self.list_growth(len(self.ids) + 1))
         health = "etcdctl endpoint health"

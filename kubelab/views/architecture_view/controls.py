@@ -124,7 +124,7 @@ def _iter_peer_controls(view: View, name: str) -> Iterator[Control]:
                 yield replace(fault, label="Break the quorum", title=fault.label)
             yield replace(menu, fields=list(entries.values()))
         else:
-            yield from members.list_scenes()[:1]
+            yield from members.list_growth_controls()[:1]
     elif role in CONTROL_PLANE:
         names = [one for one in components if get_role(one) in CONTROL_PLANE]
         yield from _iter_group_switches(view, names, "the whole control plane")

@@ -92,6 +92,8 @@ def describe_moment(view: View, words: Words) -> dict[str, str]:
             if len(why) + len(wait.timer.why) > MAX_REASON_LENGTH:
                 why = f"For now, {summary.describe_troubles(1)}."
             why = f"{wait.timer.why} {why}".strip()
+        elif view.kind.name == "etcd" and words.result:
+            what, why = words.result.title, f"{describe_age(view)} {why}".strip()
         elif index and len(why) + len(chapters[index - 1].title) < MAX_REASON_LENGTH:
             why = f"Latest: {to_lower(chapters[index - 1].title)}. {why}".strip()
     actor = get_actor(wait.holder) if wait and wait.holder else "you"

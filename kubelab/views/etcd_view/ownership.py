@@ -5,7 +5,7 @@ from __future__ import annotations
 from typing import Any
 
 from kubelab.api.clusterlike import ClusterLike
-from kubelab.api.objects import get
+from kubelab.api.objects import Obj, get
 from kubelab.explain.milestones import is_well_formed
 from kubelab.views.core.etcd_journal import get_journal, get_key_of
 
@@ -17,7 +17,7 @@ def narrow_options(cluster: ClusterLike, event: int, options: dict[str, Any]) ->
     # A deleted object has no owner references left, but the record of its creation names its owner.
     owners = {key: [creator] for key, creator in get_journal(cluster).creators.items()}
     for kv in cluster.at(event=event).keys("/registry/"):
-        if isinstance(kv.value, dict) and is_well_formed(kv.value):
+        if isinstance(kv.value, Obj) and is_well_formed(kv.value):
             namespace = get(kv.value, "metadata", "namespace", default="")
             owners[kv.key.decode("utf-8", "replace")] = [
                 get_key_of(str(one.get("kind")), f"{namespace}/{one.get('name')}")

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from typing import Any
 
 from kubelab.api.clusterlike import ClusterLike
@@ -55,7 +56,7 @@ def _summarize(cluster: ClusterLike, column: dict[str, Any]) -> list[Any]:
         journal.updates[key, revision] = previous, changes
     for path, _, value in journal.updates[key, revision][1][:1]:
         word = next(
-            (WORDS[head] for head in WORDS if path.startswith(head)), path.partition(".")[0]
+            (WORDS[head] for head in WORDS if path.startswith(head)), re.split(r"\W", path)[0]
         )
         text = (word if is_object else "{}").replace("{}", " ".join(value[:40].split()) or "none")
         return [text, cite_key(key, revision, value, "value", path)]

@@ -169,10 +169,11 @@ def _add_member(
     x, y = (x + 60, y) if layout.is_stacked else (x, y + 14 + 3 * (h > 40))
     w = picture.width - layout.left if layout.is_stacked else layout.left - 33
     body += draw_label(x, y, caption, w - x, fill="deep-alarm" if is_stopped else "muted")
-    top = layout.rows[name] + (layout.cell_height - h) / 2
+    top = layout.rows[name] + (-42 if layout.is_stacked else (layout.cell_height - h) / 2)
     picture.put(
         f"member/{name}",
-        *((layout.left, layout.rows[name] - 42) if layout.is_stacked else (0, top)),
+        layout.left if layout.is_stacked else 0,
+        top,
         w,
         h,
         body,
@@ -294,7 +295,8 @@ def _add_client(picture: Picture, data: dict[str, Any], layout: Layout) -> None:
     actor = "you" if is_user else "api"
     picture.put(
         "client" if is_user else "caller",
-        *((layout.left, layout.bottom + 72) if layout.is_stacked else (0, layout.bottom + 16)),
+        layout.left if layout.is_stacked else 0,
+        layout.bottom + (60 if layout.is_stacked else 16),
         CLIENT_WIDTH,
         CLIENT_HEIGHT,
         draw_component(CLIENT_WIDTH, CLIENT_HEIGHT, title, actor, active=bool(name)),

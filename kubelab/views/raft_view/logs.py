@@ -135,4 +135,5 @@ def _summarize_entries(entries: list[Any]) -> str:
         return summarize_entry(entries[0])
     keys = (getattr(entry.get_first_write(), "key", b"") for entry in entries)
     are_renewals = all(key.startswith(RENEWAL_KEYS) for key in keys)
-    return plural(len(entries), "renewal" if are_renewals else "other write")
+    noun = "other write" if len(entries) < 100 else "write"
+    return plural(len(entries), "renewal" if are_renewals else noun)

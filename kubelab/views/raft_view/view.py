@@ -90,10 +90,14 @@ def make_stop_filter(
     cluster: ClusterLike, by: str, options: dict[str, Any]
 ) -> Callable[[Event], bool]:
     """Stop at the steps of the story and, by message, at the messages that follow from them."""
-    is_step, followed = story.StepFilter(), set[int]()
+    steps, followed, seen = set[int](), set[int](), 0
 
     def is_stop(event: Event) -> bool:
-        if is_step(event):
+        nonlocal seen
+        if event.id > seen:
+            steps.update(one.id for one in story.list_steps(cluster, seen + 1, len(cluster.trace)))
+            seen = len(cluster.trace)
+        if event.id in steps:
             followed.add(event.id)
             return True
         if by != "message" or not event.target.startswith(("etcd-", "apiserver", "you/etcd")):
@@ -368,8 +372,10 @@ def list_controls(view: View, data: dict[str, Any]) -> list[Control]:
     # On a phone, the top left corner is free, because the quorum has a line of its own.
     corner = ("", 0, 0) if view.width < STACK_BELOW else ("", -drawing.SWITCH_WIDTH - 10, 0)
     if len(members.ids) == 1:
-        growth = members.list_scenes()[:1]
-        controls += [replace(one, name="grow", at=corner, style="link") for one in growth]
+        controls += [
+            replace(one, name="grow", at=corner, style="link", then=lambda view, _: view.run(0.1))
+            for one in members.list_growth_controls()[:1]
+        ]
     is_broken = data["cut"] or "lossy" in data
     return [*controls, replace(HEAL, label="Heal", at=corner) if is_broken else HEAL]
 

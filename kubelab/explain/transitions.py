@@ -14,7 +14,6 @@ from kubelab.api.objects import Obj, get
 from kubelab.api.podresources import get_pod_requests, to_node_units
 from kubelab.api.podstatus import PodSummary, is_true
 from kubelab.api.status_conditions import get_condition
-from kubelab.control_plane.apiserver.admission import limitranger
 from kubelab.control_plane.controllers.deployment.rolling import REVISION
 from kubelab.control_plane.controllers.util.pods import is_terminating
 from kubelab.control_plane.scheduler.whatif.closest_miss import format_amount
@@ -37,6 +36,7 @@ MUTATIONS = {
     "DefaultIngressClass": "Admission gives it the default IngressClass, {}",
     "dynamic": "A mutating admission webhook or policy changes it before it is stored",
 }
+LIMIT_RANGER = "kubernetes.io/limit-ranger"
 RESTARTED_AT = ("spec", "template", "metadata", "annotations", "kubectl.kubernetes.io/restartedAt")
 
 
@@ -99,7 +99,7 @@ def iter_server_effects(old: Obj | None, new: Obj, mutations: Obj) -> Iterator[s
             yield f"It stays Terminating while it has the finalizer {join_names(names)}"
         elif new["kind"] == "Pod":
             yield "Its grace period is 0, so the API server does not wait for any kubelet"
-    elif old is None and (text := get(meta, "annotations", limitranger.ANNOTATION)):
+    elif old is None and (text := get(meta, "annotations", LIMIT_RANGER)):
         yield f"Admission adds a LimitRange's defaults: {text.partition(': ')[2]}"
     elif new["kind"] == "Service" and _has_changed(old or Obj(), new, "spec", "type"):
         ports = [get(row, "nodePort") for row in get(spec, "ports") or ()]

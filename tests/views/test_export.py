@@ -64,15 +64,10 @@ def test_each_frame_is_its_own_moment() -> None:
     assert not view.pinned and not view.is_past
 
 
-def test_a_long_record_has_its_own_marks() -> None:
-    """The slider has fewer marks than steps, and none beyond the last step."""
+def test_a_recording_counts_only_its_own_steps() -> None:
     view = views.cluster(made(), by="message")
-    steps = record_view(view, steps=60)[0]["steps"]
-    walks = [land["head"]["walk"] for _, land in steps]
-    assert {walk["count"] for walk in walks} == {60}
-    for walk in walks:
-        places = [place for place, _ in walk["marks"]]
-        assert walk["at"] in places and len(places) < 50 and max(places) <= 60
+    heads = [land["head"] for _, land in record_view(view, steps=60)[0]["steps"]]
+    assert [(head["position"], head["stops"]) for head in heads] == [(n + 1, 60) for n in range(60)]
 
 
 @pytest.mark.browser

@@ -116,7 +116,7 @@ def describe_event(cluster: ClusterLike, focus: int, sentence: str = "") -> dict
     instead.
     """
     if not focus:
-        text = sentence or "Nothing has happened here yet."
+        text = sentence or "Nothing has happened here yet; press Step to begin."
         return {"actor": "you", "who": "", "text": text, **split_sentence(text)}
     event = cluster.trace[focus - 1]
     text = sentence or narrate(cluster, event)

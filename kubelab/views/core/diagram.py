@@ -365,7 +365,6 @@ def add_arrow(
         ends=(source, target),
         facts=(sender, receiver),
     )
-    picture.shapes["watch" if dashed else "send"] = None
     if not words:
         return
     words = clip_text(words, min(room, picture.width - 2) - 8, 12)

@@ -19,7 +19,6 @@ from kubelab.views.core import page as files
 from kubelab.views.core.arguments import Misuse
 from kubelab.views.core.controls.plain import PLAIN_CONTROL
 from kubelab.views.core.desk import lock_of
-from kubelab.views.core.header import choose_marks
 from kubelab.views.core.kind import BY_CHAPTER
 from kubelab.views.core.picture import WIDTH, Picture, diff_pieces
 from kubelab.views.core.view import View
@@ -113,7 +112,6 @@ def record_states(states: list[dict[str, Any]], by: str) -> list[list[Any]]:
     record: list[list[Any]] = []
     sent: dict[str, Any] = {}
     number = 0
-    actors = [state["head"]["sentence"]["actor"] for state in states]
 
     def update(picture: Picture, head: dict[str, Any]) -> dict[str, Any]:
         nonlocal sent, number
@@ -148,11 +146,6 @@ def record_states(states: list[dict[str, Any]], by: str) -> list[list[Any]]:
             "is_recording": True,
             # Other recordings begin in the middle of a story, so they get a slider.
             "chapters": state["head"]["chapters"] if by == BY_CHAPTER else None,
-            "walk": {
-                "count": len(states),
-                "at": place,
-                "marks": [[n, actors[n - 1]] for n in choose_marks(len(states), place)],
-            },
         }
         before = state["before"] if place > 1 else None
         record.append(

@@ -11,14 +11,10 @@ from kubelab.explain.story import get_story
 from kubelab.views.core import causes, headline
 from kubelab.views.core.facts import describe_selection
 from kubelab.views.core.kind import BY_CHAPTER, SWEEP, get_detail_levels
-from kubelab.views.core.palette import get_actor
 from kubelab.views.core.words import Words
 
 if TYPE_CHECKING:
     from kubelab.views.core.view import View
-
-# The maximum number of marks on the progress bar. With more stops, only some get a mark.
-MAX_MARKS = 40
 
 
 def build_header(view: View, frame: dict[str, Any], words: Words) -> dict[str, Any]:
@@ -42,7 +38,6 @@ def build_header(view: View, frame: dict[str, Any], words: Words) -> dict[str, A
         "parts": view.parts(cursor.focus),
         "position": stops.count_stops_until(cursor.focus),
         "stops": len(stops.ids),
-        "walk": None if kind.has_chapters else build_progress_bar(view),
         "chapters": headline.build_track(view) if kind.has_chapters else None,
         "summary": cursor.shows == STATE,
         "is_step": cursor.shows == STEP,
@@ -115,20 +110,6 @@ def describe_step(view: View, words: Words, *, is_preview: bool = False) -> dict
     why = " ".join(filter(None, (description["why"], age, fault)))
     since = f"{age} {fault}".strip()
     return {**description, "why": why, **({"age": since} if since else {})}
-
-
-def build_progress_bar(view: View) -> dict[str, Any]:
-    """Build the progress bar: a mark for each stop, with its position and its actor's color."""
-    actors, at = view.stops.actors, view.stops.count_stops_until(view.cursor.focus)
-    marks = [[place, get_actor(actors[place - 1])] for place in choose_marks(len(actors), at)]
-    return {"count": len(actors), "at": at, "marks": marks}
-
-
-def choose_marks(count: int, at: int) -> list[int]:
-    """Choose the stops that get a mark: an evenly spaced sample, plus the current stop."""
-    apart = max(count / MAX_MARKS, 1)
-    places = {int(number * apart) + 1 for number in range(min(count, MAX_MARKS))}
-    return sorted(places | {at} if at else places)
 
 
 def _build_side_panel(view: View, frame: dict[str, Any]) -> dict[str, Any] | None:

@@ -360,9 +360,7 @@ class Navigation:
                 f"This view found nothing to show in the next {passed_ns / SECOND:.1f} s. "
                 "Press Step or Play to keep going."
             )
-        remedy = (
-            f"Choose ⋯ › {action[0]} to repeat it." if action else "Press Back for earlier steps."
-        )
+        remedy = f"Choose ⋯ › {action[0]} again." if action else "Press Back for earlier steps."
         settled = f"The cluster has settled, and only periodic timers remain. {remedy}"
         is_busy = idle.is_disturbed(self.cluster.world) or not idle.is_settled(self.cluster)
         if is_busy or list_pending_waits(self.cluster.world) or self._has_restarting_pods():

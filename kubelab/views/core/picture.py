@@ -168,17 +168,13 @@ class Piece:
 
 @dataclass
 class Picture:
-    """Pieces in drawing order, on a canvas of `width` by `height`.
-
-    `shapes` lists the symbols that the legend must explain (see `shapes.py`).
-    """
+    """Pieces in drawing order, on a canvas of `width` by `height`."""
 
     height: float
     alt: str = ""
     pieces: list[Piece] = field(default_factory=list)
     keys: set[str] = field(default_factory=set, repr=False)
     width: float = WIDTH
-    shapes: dict[str, None] = field(default_factory=dict, repr=False)
     # The space around a standalone picture, so that outlines at its border are not cut off.
     margin: float = 2
     # The fields that new pieces get while a row of a scrolling list is being drawn.
@@ -192,14 +188,11 @@ class Picture:
         w: float,
         h: float,
         body: str,
-        shapes: str = "",
         **data: Any,
     ) -> Piece:
         """Add a piece of the given size, and extend the picture's height to fit it."""
         self.add(key, x, y, body, w=w, h=h, **data)
         self.height = max(self.height, y + h)
-        for shape in shapes.split():
-            self.shapes[shape] = None
         return self.pieces[-1]
 
     def piece(self, key: str) -> Piece | None:
@@ -217,7 +210,6 @@ class Picture:
 
     def include(self, other: Picture, prefix: str, dy: float) -> float:
         """Add the pieces of another picture, moved down by `dy`, and return their bottom edge."""
-        self.shapes |= other.shapes
         for piece in other.pieces:
             key = f"{prefix}{piece.key}"
             assert key not in self.keys, f"two pieces have the key {key!r}"

@@ -89,7 +89,7 @@ def test_four_steps_and_four_backs(lab: Lab, tour: Any) -> None:
 def test_the_scheduler_can_be_restarted_as_the_text_describes(lab: Lab, tour: Any) -> None:
     """In the challenge, clicking the scheduler offers Start, which solves it."""
     view = tour.locator(".kl[data-view]").last
-    view.locator("svg").get_by_text("kube-scheduler", exact=True).click(force=True)
+    view.locator("svg").get_by_text("Scheduler", exact=True).click(force=True)
     lab.idle(tour)
     lab.press(tour, view, "Start")
     tour.get_by_role("button", name="Check", exact=True).click()

@@ -20,7 +20,7 @@ export function strokes(svg, send, allowed, place) {
   };
   svg.addEventListener("pointerdown", (event) => {
     drawn = false;
-    const isInList = event.target.closest("[data-scroll], [data-key^='object/']");
+    const isInList = event.target.closest("[data-scroll]");
     if (allowed() && !event.button && !isInList) start = at(event);
   });
   svg.addEventListener("pointermove", (event) => {

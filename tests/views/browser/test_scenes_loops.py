@@ -78,6 +78,7 @@ def test_a_stopped_manager_leaves_the_gap(notebook: Notebook) -> None:
     assert notebook.thing(view, kind="loop", state="stopped").count() >= 1
     assert "Deployment web: desired 5, current 3" in notebook.drawn(view)
     size = int(notebook.python("len(c.trace)"))
+    notebook.click(view, kind="component", name="controller-manager")
     notebook.press(view, "Start")
     notebook.press(view, "Settle")
     acts = notebook.python(

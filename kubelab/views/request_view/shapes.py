@@ -120,6 +120,9 @@ def add_message(picture: Picture, arrow: Arrow, tone: str, spread: float = 0) ->
         return
     points = find_route(start, end, spread)
     at, room = _place_label(picture, points)
+    (x1, y1), (x2, y2) = points[0], points[-1]
+    if x1 == x2 and len(points) == 2:
+        at, room = (x1 + 56, (y1 + y2) / 2), 90
     add_arrow(
         picture,
         start.key,

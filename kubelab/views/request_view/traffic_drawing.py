@@ -235,7 +235,9 @@ def _add_backend(
     remarks = [one for one in remarks if one and not (is_picked and one.startswith("replies"))]
     place = "outside the cluster" if row["node"] == OUTSIDE else row["node"] or "no known pod"
     room, top = w - 50, 16 if remarks else 23
-    line = " · ".join(remarks if measure_text(" · ".join(remarks), 12) <= room else remarks[:2])
+    line = " · ".join(
+        remarks if measure_text(" · ".join(remarks), 12) <= room else remarks[:-1] or remarks
+    )
     title = shorten_name(name, room, 13, True) or address
     details = f"{address} · {shorten_host_name(place, room / 2, 12)}" if name else place
     body += draw_label(44, top, title, room, bold=True)

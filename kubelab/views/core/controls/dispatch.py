@@ -68,8 +68,7 @@ def describe_controls(view: View, frame: dict[str, Any], picture: Picture) -> di
     rows: dict[str, list[dict[str, object]]] = {}
     for control in controls:
         if control.at is None:
-            place = control.place if control.place in ("selection", "header") else "more"
-            rows.setdefault(place, []).append(control.to_json())
+            rows.setdefault(control.place, []).append(control.to_json())
         elif position := _put_on_picture(control, picture):
             rows.setdefault("picture", []).append(control.to_json() | position)
     # The likeliest question comes first, and the rare controls last.

@@ -12,10 +12,11 @@ export function createRefusal(root, send) {
   }
   function findAnchor({ command, name }) {
     const control = root.querySelector(`[data-input="${CSS.escape(name ?? command)}"]`);
+    const key = control?.closest("[data-piece]")?.dataset.piece;
     const candidates = [
       command === "control" && root.querySelector(".kl-form"),
       command === "control" && name.startsWith("selected-") && root.querySelector(".kl-selected"),
-      control,
+      key ? root.querySelector(`g[data-key="${CSS.escape(key)}"]`) : control,
       root.querySelector(".kl-console"),
     ];
     return candidates.find((one) => one && findVisible(one) === one) ?? root;

@@ -118,8 +118,10 @@ def _add_pod(picture: Picture, data: Frame) -> None:
         body = draw_rect(0, 0, width, 24, radius=6, fill="paper", stroke="rule", width=1)
         body += draw_label(width / 2, 16, words, width - 12, size=12, anchor="middle")
         right -= width + 6
-        fields = {"kind": "rule", "name": words, "label": words, "facts": tuple(facts)}
-        picture.put(f"rule/{index}", right + 6, 36 if is_stacked else 7, width, 24, body, **fields)
+        place = right + 6, 36 if is_stacked else 7, width, 24
+        picture.put(
+            f"rule/{index}", *place, body, kind="rule", name=words, label=words, facts=tuple(facts)
+        )
         if is_rest:
             break
 
@@ -177,8 +179,13 @@ def _iter_notes(data: Frame) -> Iterator[Note]:
         words = f"Terminating pods count until they are gone: {join_names(leaving, 2)}."
         yield "terminating", words, "muted", [constant(len(leaving) - 2)]
     if others := [entry for entry in data["waiting"] if entry["name"] != data["pod"]]:
-        names = [f"{entry['name'].rpartition('/')[2]} ({entry['state']})" for entry in others]
-        yield "queue", f"Also waiting: {join_names(names, 2)}.", "muted", [constant(len(names) - 2)]
+        queued = [f"{entry['name'].rpartition('/')[2]} ({entry['state']})" for entry in others]
+        yield (
+            "queue",
+            f"Also waiting: {join_names(queued, 2)}.",
+            "muted",
+            [constant(len(others) - 2)],
+        )
 
 
 def _add_notes(picture: Picture, data: Frame, notes: list[Note], y: float) -> None:

@@ -48,8 +48,7 @@ def test_a_filter_drops_the_nodes_with_their_numbers(notebook: Notebook) -> None
 
 def test_a_pending_pod_is_explained_by_one_click(notebook: Notebook) -> None:
     view = notebook.play(FULL + "c.settle()\nc.show()")
-    view.locator("[data-input=problems] summary").click()
-    view.locator("[data-input=problem-0]").click()
+    Bench(view).use("problem-0")
     notebook.lab.idle(notebook.page)
     words = notebook.drawn(view)
     assert "Smallest change" in words
@@ -76,8 +75,8 @@ def test_a_weight_moved_on_a_fork_moves_the_winner(notebook: Notebook) -> None:
     view = notebook.play(AFFINE + 'views.scheduler(c, "pick", by="decision").step()')
     before = notebook.thing(view, kind="Node", state="ready").get_attribute("data-name")
     assert before != "node-3"
-    notebook.choose(view, "Weight of", "NodeAffinity")
-    Bench(view).drag("weight", 20)
+    Bench(view).select("score", before).use("selected-plugin", "NodeAffinity")
+    Bench(view).drag("selected-weight", 20)
     winner = notebook.thing(view, kind="Node", state="ready")
     assert winner.get_attribute("data-name") == "node-3"
     assert notebook.python('c.scheduler.explain("pick").node') == before
@@ -121,6 +120,7 @@ def test_the_sweep_descends_to_a_run(notebook: Notebook) -> None:
     view = notebook.play(AFFINE + 'views.scheduler(c, "pick", by="decision").step()')
     notebook.choose(view, "Weight of", "NodeAffinity")
     notebook.choose(view, "Step size", "sweep")
+    view.locator(".kl-more > summary").click()
     panels: Any = notebook.thing(view, kind="outcome")
     assert panels.count() >= 6
     assert "goes to node-3" in notebook.drawn(view)

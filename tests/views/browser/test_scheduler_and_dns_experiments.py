@@ -85,7 +85,7 @@ def test_label_zones_and_spread_over_them(schedule):
 def test_switch_between_spreading_and_bin_packing(schedule):
     bench = schedule("uneven")
     for strategy, node in (("MostAllocated", "node-3"), ("LeastAllocated", "node-1")):
-        bench.use("strategy", strategy)
+        bench.select("score", "node-2").use("selected-strategy", strategy)
         assert f"would go to {node}" in bench.sentence
         bench.use("apply")
         assert get_node(bench) == node

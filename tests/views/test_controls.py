@@ -111,10 +111,10 @@ def test_every_control_works_with_its_defaults(c, kind):
     [
         ("crash", "", "container web keeps exiting"),
         ("init", "", "container setup keeps exiting"),
-        ("unready", "", "the readiness probe fails"),
+        ("unready", "", "The readiness probe fails"),
         ("leak", "", "OOMKilled"),
         ("needs-config", "", "ConfigMap settings does not exist"),
-        ("node-selector", "", "no node fits: 3 node(s) didn't match Pod's node affinity/selector"),
+        ("node-selector", "", "No node fits: 3 node(s) didn't match Pod's node affinity/selector"),
         ("resources", {"cpu_requests": "9"}, "Insufficient cpu"),
     ],
 )

@@ -32,7 +32,7 @@ def test_a_pending_pod_is_one_click_from_its_reasons() -> None:
     for number in (1, 2, 3):
         assert f"node-{number}" in svg
     # The scheduler decided before it had placed the small pod.
-    assert "requests 30 CPU" in svg and svg.count(">needs 30 CPU, 4 is free<") == 3
+    assert svg.count(">has 4 CPU free, needs 30<") == 3
 
 
 def test_a_tab_keeps_what_is_selected() -> None:

@@ -11,6 +11,7 @@ from collections.abc import Callable, Iterator
 from kubelab.api.clusterlike import ClusterLike
 from kubelab.explain import idle
 from kubelab.explain.chapter import ENDING, REPEAT, WAIT, Position
+from kubelab.explain.holds import list_holds
 from kubelab.explain.story import Story, get_story
 from kubelab.explain.waits import DEADLINE, EVICTION, MIN_WAIT_NS, list_pending_waits
 from kubelab.sim import time_skip
@@ -119,7 +120,9 @@ def find_next_chapter(cluster: ClusterLike, position: Position) -> Search:
             # A periodic check may still notice something.
             limit, wait = story.quiet_ns + idle.QUIET_NS, chapters[-1].wait
             timer = idle.find_next_significant_timer(cluster, limit)
-            if timer == world.now and story.has_effects:
+            # A container that fails its readiness probe may yet be restarted by its liveness probe.
+            is_failing = any(one.reason == "probe fails" for one in list_holds(cluster))
+            if timer == world.now and story.has_effects and not is_failing:
                 # A fault is noticed within a minute. Looking any further would only run the clock.
                 limit = cluster.trace[story.start - 1].ns + idle.QUIET_NS
             if timer is None or due > limit or (wait and wait.until_ns <= limit):

@@ -1,9 +1,8 @@
-"""Chips, pod symbols and changed fields. See diagram.py for the main shapes."""
+"""Dots and pod symbols. See diagram.py for the main shapes."""
 
 from __future__ import annotations
 
 from kubelab.views.core import diagram
-from kubelab.views.core.fonts import measure_text
 from kubelab.views.core.palette import get_color_var
 from kubelab.views.core.picture import (
     draw_path,
@@ -19,25 +18,6 @@ def draw_disc(x: float, y: float, actor: str, r: float = 5) -> str:
         f'<circle cx="{format_number(x)}" cy="{format_number(y)}" r="{format_number(r)}" '
         f'fill="{get_color_var(diagram.get_deep_shade(actor))}"/>'
     )
-
-
-def measure_chip(name: str, size: float = 14) -> float:
-    """Return the width of a chip with this name."""
-    return measure_text(name, size, True) + 14
-
-
-def draw_chip(
-    name: str,
-    actor: str,
-    *,
-    acts: bool = False,
-    stopped: bool = False,
-    h: float = 34,
-    size: float = 14,
-) -> str:
-    """Draw a component that is as wide as its name."""
-    width = measure_chip(name, size)
-    return diagram.draw_component(width, h, name, actor, active=acts, stopped=stopped, size=size)
 
 
 def draw_cross(x: float, y: float, r: float = 5) -> str:
@@ -88,66 +68,3 @@ def draw_pod(state: str, r: float = 16, tone: str = "api", name: str = "") -> st
     if state == "leaving":
         return body + draw_path(f"M{format_number(-k)} 0H{format_number(k)}", stroke="ink", width=2)
     return body + (diagram.draw_heptagon(0, 0, r=k, tone=tone) if state == "working" else "")
-
-
-def draw_field(
-    x: float,
-    y: float,
-    label: str,
-    now: str,
-    was: str | None,
-    actor: str,
-    room: float,
-    size: float = 13,
-) -> str:
-    """Draw a field, such as `node  none → node-1`, highlighting a new value in the actor's color.
-
-    If space is short, the old value is omitted first, and then the label. The current value is
-    always shown.
-    """
-    start = x + measure_text(label, 12) + 8
-    changed = was is not None and was != now
-    if start + measure_text(now, size, changed) > x + room:
-        label, start = "", x
-    out = draw_text(x, y, label, size=12, fill="muted") if label else ""
-    if not changed:
-        return out + draw_text(start, y, now, size=size)
-    old, arrow = measure_text(str(was), size), measure_text("→", size)
-    if start + old + arrow + 14 + measure_text(now, size, True) <= x + room and was:
-        out += draw_text(start, y, str(was), size=size, fill="muted")
-        out += draw_text(start + old + 5, y, "→", size=size, fill="muted")
-        start += old + arrow + 12
-    return out + draw_highlighted(start, y, now, actor, size)
-
-
-def draw_highlighted(x: float, y: float, words: str, actor: str, size: float = 13) -> str:
-    """Draw a new value, highlighted in the color of the actor that wrote it."""
-    w = measure_text(words, size, True) + 7
-    return (
-        f'<rect x="{format_number(x - 3)}" y="{format_number(y - size)}" '
-        f'width="{format_number(w)}" '
-        f'height="{format_number(size + 5)}" rx="3" fill="{get_color_var(actor)}" '
-        f'opacity="{get_color_var("mark")}"/>'
-    ) + draw_text(x, y, words, size=size, bold=True)
-
-
-def draw_share_bar(
-    x: float, y: float, w: float, part: float, was: float | None = None, actor: str = "scheduler"
-) -> str:
-    """Draw a bar that shows the requested share of a resource, and highlight any increase."""
-    part, before = min(max(part, 0), 1), min(max(part if was is None else was, 0), 1)
-    out = draw_rect(x, y, w, 6, radius=3, fill="room")
-    if part:
-        out += draw_rect(x, y, max(w * part, 2), 6, radius=3, fill="muted")
-    if part > before:
-        out += draw_rect(
-            x + w * before,
-            y,
-            max(w * (part - before), 3),
-            6,
-            radius=3,
-            fill=actor,
-            stroke="ink",
-            width=1,
-        )
-    return out

@@ -6,6 +6,7 @@ options. This module validates them, and `checks.py` runs them.
 
 from __future__ import annotations
 
+from collections.abc import Callable
 from functools import partial
 from typing import Any
 
@@ -238,7 +239,7 @@ def _parse_not_forced(fields: Fields) -> CheckSpec:
     return CheckSpec("not_forced", pod)
 
 
-READERS = {
+READERS: dict[str, Callable[[Fields], CheckSpec]] = {
     "wait": _parse_wait,
     "kubectl": _parse_kubectl,
     "ssh": partial(_parse_program, word="ssh"),

@@ -17,6 +17,7 @@ from kubelab.learn.packs.items import QUESTION, Item, Script
 from kubelab.learn.packs.runner import CommandFailedError, Runner
 from kubelab.learn.packs.stage import SetupError, Stage, find_true_options
 from kubelab.learn.packs.verdicts import fork_cluster
+from kubelab.tools.terminal.session import TerminalSession
 from kubelab.views.core import by_chapter
 from kubelab.views.core.arguments import Misuse, require_one_of
 from kubelab.views.core.controls.journal import get_journal
@@ -34,7 +35,8 @@ def open_question(item: Item, seed: int, *, tabs: bool) -> View:
     try:
         stage = Stage(item, seed)
         experiment = QuestionExperiment(stage)
-        if item.files and (session := get_journal(stage.cluster).get_session()):
+        session = get_journal(stage.cluster).get_session()
+        if item.files and isinstance(session, TerminalSession):
             session.copy_files(stage.read_handouts())
     except (SetupError, CommandFailedError) as error:
         raise Misuse(str(error)) from None
@@ -100,11 +102,11 @@ class QuestionExperiment:
     def describe(self, view: View) -> dict[str, object]:
         if self.is_open(view):
             what, *why = re.split(r"(?<=[.?!])\s+", " ".join(self.item.text.split()), maxsplit=1)
-            options = {letter: option.says for letter, option in self.item.lettered.items()}
+            texts = {letter: option.says for letter, option in self.item.lettered.items()}
             return {
                 "what": what,
                 "why": "".join(why),
-                "options": options,
+                "options": texts,
                 "commands": self.commands,
             }
         is_changed = get_journal(view.cluster).has_changes(self.end or self.start)

@@ -1,5 +1,5 @@
 kind: Question
-title: What if it is switched off?
+title: What if the API server is down?
 ask: Clients are using web, and you stop the API server. What happens to their requests?
 start:
   do: |

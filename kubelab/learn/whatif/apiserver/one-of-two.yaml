@@ -1,5 +1,5 @@
 kind: Question
-title: What if one of two replicas dies?
+title: What if one of two servers dies?
 ask: There are two API servers, and the first one stops. Can you still scale web from 3 pods to 4?
 start:
   with: {apiservers: 2}

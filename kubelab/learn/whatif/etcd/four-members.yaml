@@ -1,5 +1,5 @@
 kind: Question
-title: What if it has four members?
+title: What if etcd has four members?
 ask: etcd has four members instead of three, and two stop. Can you still write?
 view: raft
 start:

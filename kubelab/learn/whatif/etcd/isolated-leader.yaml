@@ -5,7 +5,9 @@ view: raft
 start:
   nodes: 1
   with: {etcd: 3}
-  do: etcdctl put /demo/color red
+  do: |
+    etcdctl put /demo/color red
+    skip 2s
 then: |
   partition $leader from $follower1 $follower2
   ! etcdctl --endpoints=$leader:2379 put /demo/color blue

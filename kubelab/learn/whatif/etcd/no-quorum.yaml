@@ -5,7 +5,9 @@ view: raft
 start:
   nodes: 1
   with: {etcd: 3}
-  do: etcdctl put /demo/color red
+  do: |
+    etcdctl put /demo/color red
+    skip 2s
 then: |
   stop $follower1
   stop $follower2

@@ -1,5 +1,5 @@
 kind: Question
-title: What if it is switched off?
+title: What if the scheduler is down?
 ask: You stop the scheduler and scale web from 3 pods to 5. What happens to the two new pods?
 start:
   do: |

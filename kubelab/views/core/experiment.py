@@ -4,6 +4,10 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING, Any, Protocol
 
+from kubelab.views.core import header, headline
+from kubelab.views.core.kind import BY_CHAPTER
+from kubelab.views.core.words import Words
+
 if TYPE_CHECKING:
     from kubelab.views.core.view import View
 
@@ -29,7 +33,7 @@ def get_open_experiment(view: View) -> Experiment | None:
     return experiment if experiment and experiment.is_open(view) else None
 
 
-def add_experiment(head: dict[str, Any], view: View) -> None:
+def add_experiment(head: dict[str, Any], view: View, words: Words) -> None:
     """Add a question or its verdict to a header. A question replaces the headline."""
     if view.desk.experiment is None:
         return
@@ -46,3 +50,7 @@ def add_experiment(head: dict[str, Any], view: View) -> None:
         head["headline"] = [[(what, "")], [(why, "")]]
         if head["console"]:
             head["console"]["preview"] = state["commands"]
+    elif "answer" in state and head["summary"] and head["by"] != BY_CHAPTER and head["focus"]:
+        # In a view that goes write by write, the last step is the answer.
+        step = head["sentence"] = header.describe_step(view, words)
+        head["headline"] = headline.color_sentence(step["what"], step["why"])

@@ -497,7 +497,7 @@ class View(Navigation, Nesting, PublicApi):
             picture.alt = words.alt
             top = header.build_header(self, frame, words)
             top |= dispatch.describe_controls(self, frame, picture)
-            add_experiment(top, self.owner)
+            add_experiment(top, self.owner, words)
             if self.origin is not None:
                 top |= {
                     "mode": "fork",

@@ -92,6 +92,12 @@ def test_step_skips_the_prediction_and_does_not_give_the_answer_away():
     assert page.head["experiment"] == {}
 
 
+def test_a_story_of_single_writes_ends_on_its_last_one():
+    page = open_question("etcd/lease")
+    page.ask("finish")
+    assert page.head["sentence"]["what"] == "etcd deletes /demo/lock."
+
+
 def test_every_tab_shows_the_question_and_the_users_cluster_never_changes():
     page = Page(Cluster().show())
     own = page.live.root.cluster

@@ -76,6 +76,14 @@ def test_add_an_app_scale_it_and_expose_it(bench, server):
     bench.page.wait_for_selector("text=Not connected")
 
 
+def test_a_question_runs_beside_the_served_cluster(bench, server):
+    bench.press("What if a pod fits on no node?").press("It stays Pending.").finish()
+    assert "You were right" in bench.root.get_by_role("group", name="Verdict").inner_text()
+    assert "kind: Pod" in bench.type("cat big.yaml").root.inner_text()
+    bench.press("Leave the question")
+    assert not server.cluster.moment().list("Pod", "default")
+
+
 def test_a_fork_has_undo_and_redo(bench):
     bench.use("add-configmap").press("Undo").press("Go back in a fork")
     bench.use("add-configmap", name="mine")

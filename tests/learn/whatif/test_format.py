@@ -88,10 +88,10 @@ def test_a_teachers_pack_comes_first_in_the_menu(write, tmp_path, monkeypatch):
     monkeypatch.setattr(menu, "_added", {})
     with pytest.raises(ValueError, match="has no item with `kind: Question`"):
         learn.add_questions(tmp_path)
-    id = write().id
+    name = write().id
     learn.add_questions(tmp_path)
     page = Page(Cluster().show())
-    assert page.head["questions"][0].questions == {id: QUESTION["title"]}
-    page.select("question", id)
+    assert page.head["questions"][0].questions == {name: QUESTION["title"]}
+    page.select("question", name)
     page.ask("finish")
     assert page.head["experiment"]["answer"] == "Not found."

@@ -42,7 +42,7 @@ def test_the_menu_agrees_with_the_files():
         assert (group.title, sorted(pack.order)) == (pack.title, sorted(pack.files))
         titles = [(f"{name}/{one}", packs.load_item(pack, one).title) for one in pack.order]
         assert list(group.questions.items()) == titles
-    assert [id for group in menu.GROUPS.values() for id in group.questions] == list(QUESTIONS)
+    assert [one for group in menu.GROUPS.values() for one in group.questions] == list(QUESTIONS)
 
 
 @pytest.mark.parametrize("id", QUESTIONS)

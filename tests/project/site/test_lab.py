@@ -290,9 +290,9 @@ def test_a_link_repeats_the_laboratories_but_no_what_if():
     browser.ask("open")
     browser.reply("select", kind="tab", name="scheduler")
     assert not browser.use("new-pod")
-    for tab, scene in (("etcd", "history"), ("dns", "outside")):
+    for tab, control, value in (("etcd", "put", {}), ("dns", "look-up", "")):
         browser.reply("select", kind="tab", name=tab)
-        assert not browser.use("look-up" if tab == "dns" else f"scene-{scene}")
+        assert not browser.use(control, value)
         browser.ask("tick", seconds=0.3)
     browser.reply("act")
     head = browser.reply("step")["update"]["head"]

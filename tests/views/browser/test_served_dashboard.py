@@ -80,6 +80,7 @@ def test_a_question_runs_beside_the_served_cluster(bench, server):
     bench.press("What if a pod fits on no node?").press("It stays Pending.").finish()
     assert "You were right" in bench.root.get_by_role("group", name="Verdict").inner_text()
     assert "kind: Pod" in bench.type("cat big.yaml").root.inner_text()
+    bench.page.keyboard.press("Escape")
     bench.press("Leave the question")
     assert not server.cluster.moment().list("Pod", "default")
 

@@ -14,4 +14,4 @@ options:
 - say: The name plus its namespace's domain.
   when: {kubectl: exec client -- cat /etc/resolv.conf, matches: "search default.svc.cluster.local .*ndots:[3-9]"}
   because: The name has fewer dots than ndots:5, so the search domains come first, and each of them costs a query.
-try: Look up www.example.com. with a final dot. How many queries does that take?
+try: Add a final dot to the name. How many queries does it take?

@@ -19,4 +19,4 @@ options:
 - say: It times out, uncommitted.
   when: {result: 3, fails: true}
   because: The leader cannot tell dead members from a cut network, so it commits nothing without a majority.
-try: Start one of the stopped members. Is the write that timed out committed after all?
+try: Start one of the stopped members. Is blue committed after all?

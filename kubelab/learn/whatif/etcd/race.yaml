@@ -29,4 +29,4 @@ options:
 - say: Neither, because they conflict.
   when: {etcdctl: get /demo/lock --print-value-only, says: free}
   because: etcd puts all writes in one order, and the first one meets no conflict.
-try: Type `etcdctl put /demo/lock bob`, without a condition. Who holds the lock now?
+try: Type `etcdctl put /demo/lock bob`, which has no condition.

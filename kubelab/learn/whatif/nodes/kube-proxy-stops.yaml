@@ -19,4 +19,4 @@ options:
 - say: No, its connections are refused.
   when: {curl: "http://web/", from: client, gives: refused}
   because: Despite its name, no packet passes through kube-proxy. The kernel forwards them by the rules that it left.
-try: Type `kubectl rollout restart deployment web`, let it finish, and send another request.
+try: Type `kubectl delete pods -l app=web`, and send again.

@@ -19,4 +19,4 @@ options:
 - say: To node-3, so each zone has 2.
   when: {kubectl: get pods --field-selector=spec.nodeName=node-3 -o name, count: 2}
   because: The constraint counts pods for each zone, not for each node, so node-3 gets as many as the other two together.
-try: Type `kubectl scale deployment store --replicas=10`. What happens when node-3 is full?
+try: Type `kubectl scale deploy store --replicas=10`. Do all fit?

@@ -144,9 +144,8 @@ export function drawing(send) {
       if (chosen) group.setAttribute("class", "kl-selected");
       else if (group.hasAttribute("class")) group.removeAttribute("class");
     }
-    const all = selectable();
-    if (all.length && !all.some((g) => g.getAttribute("tabindex") === "0"))
-      all[0].setAttribute("tabindex", "0");
+    // Tab enters the picture at its first item, and the arrow keys lead on from there.
+    for (const [at, group] of selectable().entries()) group.setAttribute("tabindex", at ? -1 : 0);
   }
   return { svg, draw, hover, ...motion };
 }

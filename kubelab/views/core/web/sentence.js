@@ -25,7 +25,7 @@ export function fitHeadline(box) {
   const reserved = parseFloat(getComputedStyle(box).minHeight);
   for (const size of ["large", "medium", "small"]) {
     box.dataset.size = size;
-    if (box.offsetHeight <= reserved + 1) return;
+    if (box.offsetHeight <= Math.ceil(reserved)) return;
   }
   // Keep the height of the longest sentence, so that the picture does not move back up.
   box.style.minHeight = `${box.offsetHeight}px`;

@@ -30,6 +30,7 @@ TIMEOUT, CANDIDACY, ELECTION, STEP_DOWN = "Timeout", "Candidacy", "Election", "S
 OVERWRITE, CATCH_UP = "Overwritten", "Catches up"
 OUTCOMES = (COMMIT, RESULT, FAILURE)
 ROLE_STEPS = {"pre-candidate": TIMEOUT, "candidate": CANDIDACY, "leader": ELECTION}
+FAULT_LABELS = {"spoil": "Bad link", "wake": "Your timeout"}
 MAX_VALUE_LENGTH = 30
 
 
@@ -39,7 +40,8 @@ def classify(event: Event) -> str:
     if event.target == "faults":
         lists = [detail.get(name) or () for name in ("stopped", "started", "between")]
         names = [name for group in (*lists, *(detail.get("groups") or ())) for name in group]
-        is_about_etcd = any(str(one).startswith("etcd-") for one in (*names, detail.get("member")))
+        names += [detail.get("member"), detail.get("sender")]
+        is_about_etcd = any(str(name).startswith("etcd-") for name in names)
         return FAULT if is_about_etcd or verb == "heal" else ""
     if event.target == USER_CLIENT:
         if "error" in detail or verb in ("abandon", "undelivered"):
@@ -212,7 +214,7 @@ def _build_chapter(cluster: ClusterLike, steps: list[Event]) -> Chapter:
     event = steps[-1]
     label = step = classify(event)
     if step == FAULT:
-        label = describe_action(cluster, event).transition.label
+        label = FAULT_LABELS.get(event.verb) or describe_action(cluster, event).transition.label
     elif event.actor == USER_CLIENT and event.verb in CALLS:
         label = f"Your {CALLS[event.verb]}"
     title, why = describe_step(cluster, event) or (cluster.tell(event).rstrip("."), "")

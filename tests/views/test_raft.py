@@ -270,3 +270,12 @@ def test_a_member_that_is_far_behind_shows_where_its_log_ends() -> None:
     assert drawn_text(view, behind).endswith(f"ends at {last}")
     assert drawn_text(view, cluster.leader).endswith("n=219")
     assert not list(find_problems(cluster, view.picture(), view.cursor.event))
+
+
+def test_a_bad_link_is_a_step_and_a_request_needs_a_running_member() -> None:
+    cluster = led()
+    cluster.faults.drop("etcd-1", "etcd-2")
+    view = views.raft(cluster, by="chapter")
+    assert view.chapters[-1].label == "Bad link"
+    view.use("stop-etcd-1").use("stop-etcd-2").use("stop-etcd-3")
+    assert "no member is running" in view.use("put").alert

@@ -425,6 +425,7 @@ def _show_request(view: View, start: int) -> None:
     steps = story.list_steps(view.cluster, start + 1, len(view.cluster.trace))
     results = [one for one in steps if story.classify(one) in story.OUTCOMES]
     if not results:
+        view.alert = "Your request times out, because no member is running."
         return
     cursor = view.get_cursor_at(results[-1].id)
     if view.by == BY_CHAPTER:

@@ -116,6 +116,7 @@ def iter_transitions(kind: str, old: Obj | None, new: Obj | None) -> Iterator[Tr
     if kind == "EndpointSlice":
         before, after = list_ready_endpoints(old), list_ready_endpoints(new)
         why = "A Service sends traffic only to the Ready pods that match its selector"
+        why = why if new else "The EndpointSlice that listed them is deleted"
         for text, changed in (
             ("{actor} remove{v} {total} from {who}", before - after),
             ("{actor} add{v} {total} to {who}", after - before),

@@ -9,6 +9,7 @@ from kubelab.api.clusterlike import ClusterLike
 from kubelab.api.objects import Obj, freeze, get, name_of, namespace_of
 from kubelab.api.podstatus import PodSummary, is_true
 from kubelab.explain import inference
+from kubelab.explain.inference import get_subject
 from kubelab.explain.problems import Problem
 from kubelab.sim.plurals import join_names
 from kubelab.tools.oncall import coverage
@@ -161,9 +162,12 @@ def diagnose_cronjob(case: Case, cron: Obj) -> Answer:
     if parts:
         headline = f"{name} has {format_count(len(parts), 'Job')} with a problem."
         return Answer(about, "Degraded", headline, holds, parts=parts)
+    if any(hold.reason == "Forbid" for hold in case.problems.holds.get(get_subject(cron), ())):
+        headline = f"{name} misses its schedule, because an earlier Job is still running."
+        return Answer(about, "Degraded", headline, holds)
     last = get(cron, "status", "lastScheduleTime")
     ago = f"Its last Job was scheduled {format_age(last, case.stored.now_ns)} ago."
-    headline = f"{name} has no stuck Jobs. {ago if last else 'It has not started any yet.'}"
+    headline = f"{name} has no failing Jobs. {ago if last else 'It has not started any yet.'}"
     return Answer(about, "Healthy", headline, holds, sure=LIKELY)
 
 

@@ -33,8 +33,6 @@ from kubelab.views.core.picture import (
 
 Point = tuple[float, float]
 
-PILL_HEIGHT = 22
-
 
 def get_tint(tone: str) -> str:
     """Return the pale background that belongs to an actor's color or to `alarm`."""
@@ -222,24 +220,6 @@ def draw_node_frame(
         ink = "deep-alarm" if failed else "muted"
         markup += draw_label(20 + name_width, 20, status, w - 28 - name_width, fill=ink)
     return markup
-
-
-def measure_pill(words: str, *, bold: bool = False) -> float:
-    """Return the width of a pill with this text."""
-    return measure_text(words, 12, bold) + 16
-
-
-def draw_pill(
-    x: float, y: float, words: str, *, tone: str = "", solid: bool = False, room: float = 400
-) -> str:
-    """Draw a short text in a rounded box whose top left corner is at a point."""
-    words = clip_text(words, room - 16, 12, solid)
-    w = measure_pill(words, bold=solid)
-    fill = tone if solid else get_tint(tone) if tone else "room"
-    ink = get_text_color_on(tone) if solid else get_deep_shade(tone or "muted")
-    return draw_rect(x, y, w, PILL_HEIGHT, radius=6, fill=fill) + draw_text(
-        x + w / 2, y + 15, words, size=12, bold=solid, fill=ink, anchor="middle"
-    )
 
 
 def draw_verdict(x: float, y: float, *, passed: bool, r: float = 8) -> str:

@@ -21,8 +21,6 @@ from kubelab.views.core.palette import LIGHT, get_color_var, resolve_colors
 # A JupyterLab cell on a laptop shows about 830 x 560 px. This is what remains for the picture
 # between the headline and the time track.
 WIDTH, HEIGHT = 800, 330
-# A row of inputs, or of tabs, takes this much of the picture's height.
-ROW_HEIGHT = 36
 # Below this width, a view stacks its panels and may be as tall as it needs to be.
 STACK_BELOW = 720
 MIN_FONT_SIZE = 12

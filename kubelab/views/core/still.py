@@ -24,7 +24,7 @@ def render_bundle(state: dict[str, Any], note: str = STILL_NOTE) -> dict[str, st
 def render_html(state: dict[str, Any], note: str = STILL_NOTE) -> str:
     """Render the headline and the picture as HTML that even an untrusted notebook displays.
 
-    The note takes the place of the player.
+    The note comes first, because the text before the cell may tell the reader to press Step.
     """
     head = state["head"]
     data = b64encode(state["picture"].svg().encode()).decode()
@@ -37,11 +37,11 @@ def render_html(state: dict[str, Any], note: str = STILL_NOTE) -> str:
         f'<div style="max-width: 804px; padding: 8px 12px; border: 1px solid {LIGHT["rule"]}; '
         f"border-radius: 10px; background-color: {LIGHT['paper']}; color: {LIGHT['muted']}; "
         f'font-family: {FONT}; font-size: 13px; line-height: 1.35">'
+        f'<div style="font-weight: bold; color: {LIGHT["deep-api"]}">{note}</div>'
         f'<div style="font-size: 19px; font-weight: bold; color: {LIGHT["ink"]}">{what}</div>'
         f'<div style="font-size: 14px; margin-bottom: 10px">{why}</div>'
         f'<img alt="{escape(head["alt"])}" src="data:image/svg+xml;base64,{data}" '
         'style="max-width: 100%; margin: 0">'
-        f'<div style="font-weight: bold; color: {LIGHT["deep-api"]}">{note}</div>'
         f"<div>{escape(head['title'])} · {escape(format_status_line(head))}</div>{causes}</div>"
     )
 

@@ -5,6 +5,8 @@ const STEP_PX = 10,
   NARROWEST = 340,
   USUAL_PX = 800,
   WIDEST = 1240;
+// A smaller enlargement would only blur the picture.
+const MIN_ZOOM = 1.1;
 // The height of the rows that grow (the headline, the picture and the track), and of the others.
 const GROWING_PX = 478,
   FIXED_PX = 86;
@@ -25,7 +27,8 @@ export function createSizing({ root, parts, send }, large) {
     const pane = document.fullscreenElement ? null : root.closest(".jp-WindowedPanel-outer");
     const height = pane ? pane.clientHeight - 16 : innerHeight;
     const width = parts.holder.clientWidth;
-    const zoom = Math.max(Math.min(width / USUAL_PX, (height - FIXED_PX) / GROWING_PX), 1);
+    const largest = Math.min(width / USUAL_PX, (height - FIXED_PX) / GROWING_PX);
+    const zoom = largest < MIN_ZOOM ? 1 : largest;
     root.style.setProperty("--zoom", zoom);
     parts.tools.fullScreen.hidden = !large() || !pane;
     const drawn = Math.floor(Math.round(width / zoom) / STEP_PX) * STEP_PX;

@@ -13,6 +13,7 @@ from website import later
 later.install()
 PACKAGES = (
     "control_plane.scheduler.whatif",
+    "learn.whatif",
     "node.programs",
     "tools.etcdctl",
     "tools.kubectl",
@@ -46,7 +47,6 @@ for tab in TABS:
     bench.select("tab", tab).innermost.state()
 bench.select("tab", "etcd").use("put", {}).use("race", {}).innermost.state()
 bench.select("tab", "dns").use("name", "www.example.com").use("ndots", "2").innermost.state()
-bench.select("question", "etcd/race").innermost.step(3).state()
 with TemporaryDirectory() as folder:
     trial.journal.save_cluster(Path(folder, "trial.kubelab"))
 session.start(trial.empty)

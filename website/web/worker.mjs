@@ -14,6 +14,7 @@ const PACKAGES = { extractDir: "/lib/python3.14/site-packages" };
 let unpackData = null;
 const needsData = ({ what, with: values, content }) =>
   content?.command === "control" ||
+  content?.kind === "question" ||
   (isPlayground && what && what !== "open" && values.kind !== "resize");
 
 async function quick() {

@@ -12,6 +12,7 @@ from tests.views.browser import cast
 from tests.views.test_scheduler import drawn_text
 
 NODE_3 = "kubernetes.io/hostname=node-3"
+SCORE = ("select", "score", "node-1")
 REMOVE_SELECTOR = ("select", "rule", "requires hostname=node-3"), ("remove-nodeSelector", "")
 
 
@@ -50,6 +51,7 @@ def explain(view, plugin, node):
         ([near("must not", "catalog"), near("prefers not to", "db")], "node-3"),
         ([("strategy", "MostAllocated")], "node-3"),
         ([("plugin", "NodeResourcesFit"), ("weight", "0")], "node-2"),
+        ([SCORE, ("selected-plugin", "NodeResourcesFit"), ("selected-weight", "0")], "node-2"),
         ([("select", "Node", "node-1"), ("selected-cordon", "")], "node-2"),
         ([("new-node", "")], "node-4"),
     ],

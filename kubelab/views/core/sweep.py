@@ -20,8 +20,8 @@ if TYPE_CHECKING:
     from kubelab.views.core.view import View
 
 MAX_PANELS_PER_ROW, GAP, BAR_PITCH = 5, 10, 19
-# The room in a panel for its title and caption, and the height of a panel on a narrow screen.
-TEXT_HEIGHT, STACKED_HEIGHT = 76, 176
+# The room in a panel for its title and caption.
+TEXT_HEIGHT = 76
 
 
 @dataclass(frozen=True)
@@ -62,7 +62,8 @@ def draw(data: dict[str, Any], width: float) -> Picture:
     lines = -(-len(outcomes) // (2 if width < STACK_BELOW else MAX_PANELS_PER_ROW))
     across = -(-len(outcomes) // lines)
     w = (width + GAP) / across - GAP
-    h = STACKED_HEIGHT if width < STACK_BELOW else (HEIGHT + GAP) / lines - GAP
+    needed = TEXT_HEIGHT + BAR_PITCH * max(len(outcome["bars"]) for outcome in outcomes) + 4
+    h = min(needed, HEIGHT if width < STACK_BELOW else (HEIGHT + GAP) / lines - GAP)
     for index, outcome in enumerate(outcomes):
         picture.put(
             f"outcome/{outcome['value']}",

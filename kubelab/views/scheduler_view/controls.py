@@ -375,7 +375,7 @@ def _list_additions(view: View, data: Frame, pods: list[str]) -> list[Control]:
     create = build(
         "new-pod", "Create a pod", hint=CREATE, run=lambda _: apply_manifest(fresh, "create")
     )
-    if not (data["exists"] or data["decided"] or data.get("is_announced")):
+    if not (data["exists"] or data["decided"] or data["wanted"] or data.get("is_announced")):
         x, y, _ = locate_control("rules", view.width)
         create = replace(create, style="primary", at=("card", x, y - 15), width=MENU_WIDTH)
     items = [

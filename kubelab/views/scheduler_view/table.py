@@ -140,7 +140,7 @@ def _add_node(picture: Picture, layout: Layout, data: Frame, row: Frame, y: floa
         body += _draw_group(row["count"]["value"], layout.bar_width, middle)
     elif data["preemption"]:
         w = max(layout.bar_width * row["capacity"] / layout.largest[data["resource"]], 60)
-        h = min(layout.upper / 2 - 5, 20)
+        h = min(layout.upper / 2 - 4, 19) if row["chosen"] else 21
         body += draw_victims(
             data, row, Box(BAR_X, middle - (h + 1.5 if row["chosen"] else h / 2), w, h)
         )

@@ -71,6 +71,7 @@ def scheduler(
 
 def apply_input(view: View, name: str, value: str) -> View:
     """Apply a setting that changes only what the view shows."""
+    name = name.removeprefix("selected-")
     if name not in ("find", "plugin"):
         raise Misuse(f"the scheduler view has no control named {name!r} at this step")
     view.options = {**view.options, name: value.strip()}

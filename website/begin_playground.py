@@ -24,6 +24,8 @@ for name in PACKAGES:
     package = importlib.import_module(f"kubelab.{name}")
     for module in pkgutil.walk_packages(package.__path__, f"{package.__name__}."):
         importlib.import_module(module.name)
+# The scheduler view suggests remedies for a pod that fits on no node.
+importlib.import_module("kubelab.tools.oncall.remedies")
 
 # Exercise the main features once, so that their lazy imports are in the snapshot.
 trial = session.start()

@@ -25,6 +25,13 @@ def read(page, command):
     return page.evaluate(SCREEN).partition("got-42")[2].partition("\n")[0].strip()
 
 
+def test_a_question_leads_to_its_verdict(bench):
+    for question in ("What if a pod fits on no node?", "What if the leader dies?"):
+        bench.press(question).press("Skip").finish()
+        bench.root.get_by_role("group", name="Verdict").wait_for()
+        bench.press("Leave the question")
+
+
 def test_scale_an_app_undo_and_share_it(bench, visit):
     bench.use("add-deployment", name="shop", replicas=2).press("Increase Replicas")
     assert bench.press("Expose").finish().command.startswith("kubectl expose")

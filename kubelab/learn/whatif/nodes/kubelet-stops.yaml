@@ -11,12 +11,22 @@ then: |
   skip 1m
 options:
 - say: It has stopped with the kubelet.
-  when: {ssh: node-1 "crictl ps", lacks: nginx}
+  when:
+    after: |
+      start kubelet/node-1
+      skip 15s
+    kubectl: get pods --field-selector=spec.nodeName=node-1 -o jsonpath={..restartCount}
+    least: 1
   because: The runtime runs the containers. The kubelet only tells it what to start and stop.
 - say: It runs, and still counts as Ready.
   when: {kubectl: "get deployment web -o jsonpath={.status.readyReplicas}", says: "3"}
   because: Without heartbeats, the control plane cannot tell this from a dead node, and marks its pods as not ready.
 - say: It runs, but counts as not ready.
-  when: {ssh: node-1 "crictl ps", matches: nginx}
+  when:
+    after: |
+      start kubelet/node-1
+      skip 15s
+    kubectl: get pods --field-selector=spec.nodeName=node-1 -o jsonpath={..restartCount}
+    says: "0"
   because: The container never notices. The node's heartbeats stop, however, so the control plane gives up on its pods.
 try: Type `start kubelet/node-1`. What does the kubelet do with the old pod?

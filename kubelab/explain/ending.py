@@ -74,6 +74,8 @@ def write_ending(
     traffic = describe_traffic(
         story.cluster, action.id if action else 0, len(story.cluster.trace), explains=not stuck
     )
+    if len(story.arrived) > MAX_RESULTS and not story.removals:
+        results.insert(0, f"{len(story.arrived)} workloads have reached their desired state")
     if not story.removals and all(map(is_system, story.changed)) and _describe_components(story):
         # The system's pods only follow the components that the story is about.
         results = []

@@ -55,8 +55,14 @@ def describe_control_loop(
     return {
         "workload": _describe_workload(tree, workloads[0], colors, moment) if workloads else None,
         "workloads": compute("count", *(cite_object(tree.objects[one], "kind") for one in own)),
-        "reconciled": f"{subject[0]} {subject[2]}" if subject and subject not in workloads else "",
+        "reconciled": _name_subject(subject) if subject and subject not in workloads else "",
     }
+
+
+def _name_subject(subject: Identity) -> str:
+    kind, _, name = subject
+    # The key of a periodic check names no object, as in `(all nodes)`.
+    return f"checks {name.strip('()')}" if name.startswith("(") else f"{kind} {name}"
 
 
 def _is_active(pod: Obj) -> bool:

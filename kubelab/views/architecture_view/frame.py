@@ -68,7 +68,9 @@ def build_frame(cluster: ClusterLike, cursor: Cursor, options: dict[str, Any]) -
     if event and is_refusal(event):
         hops[-1]["failed"] = True
     requests = traffic.list_recent_requests(trace, index, cursor.event)
-    involved = [hop[end]["value"] for hop in hops for end in ("sender", "receiver")]
+    # etcd only passes a watch event on, so it stays quiet unless it stores something.
+    involved = [hop["receiver"]["value"] for hop in hops]
+    involved += [hop["sender"]["value"] for hop in hops if not hop["watch"] or hop is hops[-1]]
     for one in events:
         if get_role(one.target) == get_role(events[0].target):
             involved += steps.get_initiator(one), steps.get_event_handler(one)["value"]

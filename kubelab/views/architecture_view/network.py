@@ -122,6 +122,8 @@ def _draw_service(
     title, notes = _get_title(service), [state]
     if name == DNS_SERVICE:
         notes = ["has no ready pod, so no name resolves", "has no ready pod"]
+    elif is_broken:
+        notes = [f"{service['address']} has no endpoints, so requests fail", "no endpoints"]
     elif service["is_external"]:
         notes = [f"an alias for {service['address']}", "an alias"]
     elif service["address"] == "None":
@@ -135,6 +137,8 @@ def _draw_service(
         title = f"Service {title}"
     title = clip_text(title, box.w * 0.5 if is_main else box.w - 27, 13, True)
     body += draw_text(14, 20.5, title, bold=True, fill=ink)
+    if is_broken:
+        body += draw_verdict(box.w - 6, 3, passed=False)
     if is_main:
         words = choose_wording(notes, box.w - 38 - measure_text(title, 13, True), 13)
         body += draw_text(

@@ -61,6 +61,20 @@ def draw_nodes(picture: Picture, layout: Layout, data: Frame) -> None:
         picture.add("no-nodes", layout.width / 2, layout.network.y - 60, words)
 
 
+def _list_notes(data: Frame, node: Frame) -> list[tuple[list[str], str]]:
+    """List what is unusual about a node, most important first, as wordings and their color."""
+    name, notes = node["name"], []
+    if node["failed"]:
+        notes.append(([node["status"], *node["short_statuses"]], "deep-alarm"))
+    for role in NODE_PARTS if f"kernel/{name}" not in data["stopped"] else ():
+        if f"{role}/{name}" in data["stopped"]:
+            notes.append(([f"{role} stopped", f"no {role}"], "deep-alarm"))
+    if not node["failed"]:
+        notes.append((node["short_statuses"], "deep-etcd"))
+    notes.append((node["restrictions"], "deep-etcd"))
+    return [note for note in notes if note[0]]
+
+
 def _draw_node(picture: Picture, box: Box, data: Frame, node: Frame, most: int) -> None:
     name, has_failed = node["name"], node["failed"]
     body = draw_rect(0, 0, box.w, box.h, radius=10, fill="paper", stroke="rule", width=1)
@@ -72,12 +86,7 @@ def _draw_node(picture: Picture, box: Box, data: Frame, node: Frame, most: int) 
     body += draw_text(12, 20, title, size=14, bold=True)
     # The status goes beside the name if a full wording fits there, and otherwise into the footer.
     x, used = 20 + measure_text(title, 14, True), 0.0
-    statuses = [node["status"], *node["short_statuses"]] if has_failed else node["short_statuses"]
-    notes = [
-        (statuses, "deep-alarm" if has_failed else "deep-etcd"),
-        (node["restrictions"], "deep-etcd"),
-    ]
-    notes = [note for note in notes if note[0]]
+    notes = _list_notes(data, node)
     if notes and any(measure_text(one, 12) <= end - x for one in notes[0][0][:2]):
         wordings, ink = notes.pop(0)
         body += draw_text(x, 20, choose_wording(wordings, end - x), size=12, fill=ink)

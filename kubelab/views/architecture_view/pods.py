@@ -137,7 +137,7 @@ def _draw_large_pod(picture: Picture, data: Frame, pod: Frame, cell: Box) -> Non
         for row, (words, ink) in enumerate(lines)
     )
     top = cell.y + max(min((cell.h - 2 * r - 28) / 2, 20), 6 * (len(lines) < 2))
-    _add_pod(picture, data, pod, cell.cx, top + r, r, text, 14 * len(lines) - 2)
+    _add_pod(picture, data, pod, cell.cx, top + r, r, text, 13 * len(lines) + 5 if lines else -2)
 
 
 def _draw_listed_pod(picture: Picture, data: Frame, pod: Frame, row: Box) -> None:

@@ -8,7 +8,7 @@ from typing import TYPE_CHECKING
 from kubelab.explain.chapter import CHAPTER, ENDING, STEP, WAIT, Chapter
 from kubelab.explain.ending import MAX_LENGTH
 from kubelab.explain.outages import find_last_link_change, list_faults_until
-from kubelab.explain.sentences import to_lower, to_upper
+from kubelab.explain.sentences import join_sentences, split_title, to_lower, to_upper
 from kubelab.explain.story import get_story
 from kubelab.explain.summary import summarize
 from kubelab.explain.titles import DETAILS, MAX_REASON_LENGTH
@@ -94,6 +94,11 @@ def describe_moment(view: View, words: Words) -> dict[str, str]:
             why = f"{wait.timer.why} {why}".strip()
         elif view.kind.name == "etcd" and words.result:
             what, why = words.result.title, f"{describe_age(view)} {why}".strip()
+        elif troubles:
+            # What is wrong matters more than the counts, which can hide a stopped component.
+            first, _, rest = troubles.partition("; ")
+            title, cause = split_title(first)
+            what, why = to_upper(title), join_sentences([cause, rest, summary.counts])
         elif index and len(why) + len(chapters[index - 1].title) < MAX_REASON_LENGTH:
             why = f"Latest: {to_lower(chapters[index - 1].title)}. {why}".strip()
     actor = get_actor(wait.holder) if wait and wait.holder else "you"

@@ -38,7 +38,7 @@ export function createConsole(send) {
     const [text, remark] = hint
       ? [hint, "will run"]
       : state.preview
-        ? [state.preview, "nothing has changed yet"]
+        ? [state.preview, "not run yet"]
         : [state.command, state.output];
     const invitation = state.accepts_typing ? "Type a command" : "";
     line.textContent = text.replace(/\s*\n\s*/g, " ↵ ") || invitation;

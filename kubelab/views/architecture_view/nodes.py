@@ -66,9 +66,9 @@ def _list_notes(data: Frame, node: Frame) -> list[tuple[list[str], str]]:
     name, notes = node["name"], []
     if node["failed"]:
         notes.append(([node["status"], *node["short_statuses"]], "deep-alarm"))
-    for role in NODE_PARTS if f"kernel/{name}" not in data["stopped"] else ():
-        if f"{role}/{name}" in data["stopped"]:
-            notes.append(([f"{role} stopped", f"no {role}"], "deep-alarm"))
+    if f"kernel/{name}" not in data["stopped"]:
+        stopped = [role for role in NODE_PARTS if f"{role}/{name}" in data["stopped"]]
+        notes += [([f"{role} stopped", f"no {role}"], "deep-alarm") for role in stopped]
     if not node["failed"]:
         notes.append((node["short_statuses"], "deep-etcd"))
     notes.append((node["restrictions"], "deep-etcd"))

@@ -16,7 +16,7 @@ from website import frame, shop
 
 HERE = Path(__file__).resolve().parent
 # The recording is made at these widths. The last one is the first picture, on a laptop.
-WIDTHS = (340, 800)
+WIDTHS = (340, 800, 1220)
 # The node that hosts the shop's only database, so that its failure is the most visible one.
 DATABASE = "db-"
 
@@ -61,7 +61,7 @@ def _render_still(cluster: Cluster) -> str:
     return (
         f'<div class="kl still"><div class="kl-drawing"><svg role="img" aria-label="'
         f'{escape(head["alt"])}" viewBox="0 0 {picture.width} {picture.height}" '
-        f'style="--wide:100%">{markup}</svg></div></div>'
+        f'style="--wide:{picture.width}px">{markup}</svg></div></div>'
     )
 
 

@@ -51,7 +51,7 @@ def test_scale_an_app_undo_and_share_it(bench, visit):
 def test_drag_a_request_until_another_node_wins(bench):
     type_uneven_loads(bench).drag("cpu", 1000, 2000, 3000)
     assert "would go to node-2 instead of node-1" in bench.sentence
-    assert find_outside_window(bench.page, f"{VIEW} .kl-below") == []
+    assert find_outside_window(bench.page, f"{VIEW} .kl-console") == []
     bench.use("apply")
     assert read(bench.page, "k get pod report -o jsonpath={.spec.nodeName}") == "node-2"
 
@@ -64,7 +64,9 @@ def test_race_two_writers(bench):
 
 
 def test_drag_ndots_and_count_the_queries(bench):
-    assert "4 queries sent" in bench.tab("DNS").use("name", "www.example.com").drag("ndots", 3).drawn
+    assert (
+        "4 queries sent" in bench.tab("DNS").use("name", "www.example.com").drag("ndots", 3).drawn
+    )
     assert "1 query sent" in bench.drag("ndots", 2).drawn
     bench.use("apply")
     assert read(bench.page, "k exec client -- grep ndots /etc/resolv.conf") == "options ndots:2"

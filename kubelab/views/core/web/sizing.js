@@ -23,9 +23,10 @@ export function createSizing({ root, parts, send }, large) {
   const scale = () => {
     if (large()) root.dataset.projector = "true";
     else delete root.dataset.projector;
-    // JupyterLab's menus and tabs take a part of the window.
+    // JupyterLab's menus, or the top of a page, take a part of the window.
     const pane = document.fullscreenElement ? null : root.closest(".jp-WindowedPanel-outer");
-    const height = pane ? pane.clientHeight - 16 : innerHeight;
+    const top = document.fullscreenElement ? 0 : root.getBoundingClientRect().top + scrollY;
+    const height = pane ? pane.clientHeight - 16 : innerHeight - top;
     const width = parts.holder.clientWidth;
     const largest = Math.min(width / USUAL_PX, (height - FIXED_PX) / GROWING_PX);
     const zoom = largest < MIN_ZOOM ? 1 : largest;

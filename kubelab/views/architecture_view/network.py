@@ -119,6 +119,10 @@ def _draw_service(
         dash="5 4",
     )
     ink, state = "deep-alarm" if is_broken else "ink", plural(count["value"], "endpoint")
+    pods = {pod["name"] for node in data["nodes"] for pod in node["pods"]} if is_main else set()
+    is_stale = any(one not in pods for one in service["endpoints"])
+    if is_main and is_stale and not data["focus"]:
+        state += ", although a pod is gone"
     title, notes = _get_title(service), [state]
     if name == DNS_SERVICE:
         notes = ["has no ready pod, so no name resolves", "has no ready pod"]

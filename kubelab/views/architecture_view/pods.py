@@ -16,7 +16,7 @@ from kubelab.views.core.shapes import draw_pod, get_pod_symbol
 
 LARGE_RADIUS, SYSTEM_RADIUS = 22, 8
 # The range of widths of a large pod with its captions, and the height of a pod in a list.
-MIN_CELL, MAX_CELL, ROW = 56, 104, 19
+MIN_CELL, MAX_CELL, ROW = 56, 120, 19
 MIN_LIST_WIDTH = 72
 MIN_WAITING_PITCH = 12
 # Shorter alternatives for statuses that do not fit, longest first.
@@ -121,7 +121,7 @@ def draw_pods(picture: Picture, area: Box, data: Frame, pods: Sequence[Frame], m
 
 
 def _draw_large_pod(picture: Picture, data: Frame, pod: Frame, cell: Box) -> None:
-    r, name = LARGE_RADIUS, pod["caption"]
+    r, name = float(LARGE_RADIUS), pod["caption"]
     is_inside = fits_heptagon(name, r) and get_pod_symbol(pod["state"], pod["word"]) in (
         "ready",
         "made",

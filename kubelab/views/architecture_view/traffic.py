@@ -9,7 +9,7 @@ from itertools import islice, takewhile
 from typing import TypedDict
 
 from kubelab.api.clusterlike import SnapshotLike
-from kubelab.api.objects import Obj, get, key_of, labels_of
+from kubelab.api.objects import Obj, get, key_of, labels_of, namespace_of
 from kubelab.explain.index import Index
 from kubelab.sim.kernel import SECOND, Event
 from kubelab.sim.trace import Trace
@@ -137,13 +137,12 @@ def list_services(snapshot: SnapshotLike) -> list[Service]:
         lists = [cite_object(one, "endpoints") for one in slices.get(name, ())]
         rows = [row for fact in lists for row in fact["value"] or ()]
         ready = [row for row in rows if get(row, "conditions", "ready") is not False]
+        pods = [get(row, "targetRef", "name") for row in ready]
         external = get(obj, "spec", "externalName")
         service: Service = {
             "name": name,
             "address": str(external or get(obj, "spec", "clusterIP", default="")),
-            "endpoints": [
-                f"{obj['metadata']['namespace']}/{get(row, 'targetRef', 'name')}" for row in ready
-            ],
+            "endpoints": [f"{namespace_of(obj)}/{pod}" for pod in pods if pod],
             "count": compute("ready endpoints", *lists),
             "is_external": bool(external),
         }

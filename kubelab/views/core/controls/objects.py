@@ -130,8 +130,8 @@ def _list_object_controls(
         more.append(Control("env", "Environment variables", run=env, shows_output=True))
         more.append(_build_request_form(target))
     elif target.kind == "Service":
-        main = list_traffic_controls(cluster, target)
-        more = [*_iter_service_forms(target), delete]
+        selector, *rest = _iter_service_forms(target)
+        main, more = [*list_traffic_controls(cluster, target), selector], [*rest, delete]
     elif target.kind in workloads.KINDS:
         main = list(workloads.iter_controls(cluster, snapshot, target))
         orphan = build_delete(target, "orphan", "Delete, but keep its pods", "--cascade=orphan")

@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from functools import partial
+
 import pytest
 
 from kubelab import Cluster, views
@@ -257,7 +259,9 @@ def test_a_workload_keeps_its_color_in_every_view(tmp_path):
     c.kubectl("rollout restart deployment app-2")
     c.run(40)
     for cluster in (c, c.fork(), Cluster.open(tmp_path / "apps.kubelab")):
-        for show in (views.architecture, views.cluster, views.kubelet, views.owners):
+        pod = cluster.list("Pod", selector="app=app-2")[0]["metadata"]["name"]
+        node_view = partial(views.kubelet, pod=pod)
+        for show in (views.architecture, views.cluster, node_view, views.owners):
             pieces = show(cluster).picture().pieces
             pods = [p for p in pieces if p.kind == "Pod" and p.name.startswith("default/app-2")]
             assert pods and all("var(--kl-amber)" in pod.body for pod in pods), show

@@ -251,11 +251,11 @@ def test_an_old_replica_set_that_shrinks_first_says_why(strategy, reason):
     assert reason in next(c.tell(one) for one in c.trace[start:] if " 2 → " in str(one.detail))
 
 
-def test_the_cluster_view_numbers_a_stopped_replica():
+def test_the_cluster_view_names_a_stopped_replica():
     c = build_web(1, schedulers=2, controller_managers=2)
     c.faults.stop("scheduler")
     c.faults.stop("controller-manager")
-    assert "Stopped: Controller manager 1 and Scheduler 1." in repr(views.cluster(c))
+    assert "Stopped: controller-manager and scheduler." in repr(views.cluster(c))
 
 
 def test_the_cluster_view_shows_every_replica_of_the_scheduler():

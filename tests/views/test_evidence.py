@@ -37,7 +37,7 @@ def problems_after(view, key, change):
         ("etcd-1", lambda p: {"body": draw_text(0, 0, "revision 98765")}, "no fact supports"),
         ("etcd-1", lambda p: {"facts": ({**p.facts[0], "value": 3},)}, "not 3"),
         ("scheduler", lambda p: {"stands_for": ("kubelet/*",)}, "it is highlighted"),
-        ("you", lambda p: {"body": draw_text(0, 0, "You", size=9)}, "only 9 px"),
+        ("you", lambda p: {"body": p.body.replace('font-size="13"', 'font-size="9"')}, "only 9 px"),
     ],
 )
 def test_a_false_piece_is_found(view, key, change, problem):

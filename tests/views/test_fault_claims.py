@@ -218,14 +218,15 @@ def test_the_owners_view_does_not_draw_a_dead_pod_as_running():
     assert picture.piece("own/Pod/default/client").state == "ready"
 
 
-def test_overlapping_steps_are_neither_added_up_nor_silently_hidden():
+def test_overlapping_steps_are_neither_added_up_nor_drawn_early():
     c = break_cluster("")
     c.kubectl("scale deployment shop --replicas=5")
     c.run(0.2)
     batch = find_last(c, lambda one: one.detail.get("act") == "create 2")
     assert summarize_event(batch)[1] == "create 2 remaining"
     first = find_last(c, lambda one: one.detail.get("act") == "create 3")
-    assert "later steps" in views.cluster(c).jump(first.id).state()["head"]["sentence"]["why"]
+    frame = views.cluster(c).jump(first.id).frame
+    assert frame["subjects"] and {pod["name"] for pod in frame["tray"]} >= set(frame["subjects"])
 
 
 def test_a_heartbeat_in_a_large_cluster_belongs_to_its_kubelet():

@@ -165,7 +165,7 @@ def test_what_is_not_there_is_said_with_what_to_do() -> None:
     """Each view explains an empty cluster or a missing pod."""
     cluster = StandIn()
     said = {
-        "cluster": "There are no nodes yet",
+        "cluster": "No node has registered yet",
         "controllers": "No controller has acted yet",
         "owners": "There are no workloads here yet",
         "kubelet": "There are no pods yet",

@@ -65,7 +65,6 @@ def test_requests_fail_and_recover_on_the_first_screen(visit, site):
     assert bench.select("Node", "node-1").press("Cordon").command.startswith("kubectl cordon")
     assert not bench.error
     visitor.context.set_offline(False)
-    bench.press("Clear the selection")
     assert not bench.use("add-deployment", name="extra", replicas=0).error
     assert any(url.endswith("data.zip") for url in visitor.asked)
 

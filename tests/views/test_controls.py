@@ -400,6 +400,16 @@ def test_typed_output_opens_only_if_it_does_not_fit_beside_its_command(page):
     assert page.head["console"]["output"] == "namespace/a created"
 
 
+@pytest.mark.parametrize("line", ["etcdctl snapshot restore a.db", "kubectl oops", "touch a"])
+def test_a_command_that_never_reaches_the_cluster_leaves_the_ending_in_place(page, line):
+    page.ask("type", kind="feed", text="kubectl scale deployment web --replicas=5")
+    page.ask("finish")
+    ending = page.head["sentence"]["text"]
+    assert page.ask("type", kind="feed", text=line).get("shows_output") is not False
+    assert page.head["sentence"]["text"] == ending and "5 pods" in ending
+    assert page.head["console"]["command"] == line
+
+
 @pytest.mark.parametrize("tab", ["map", "owners"])
 def test_a_deleted_pod_is_selected_until_it_is_gone(c, page, tab):
     pod = "default/" + c.moment().list("Pod", "default")[0]["metadata"]["name"]

@@ -200,3 +200,26 @@ def test_an_objects_menu_opens_beside_it_and_gives_the_focus_back(stage, keyboar
     assert bench.press("Cancel").type("kubectl get pods -A").root.bounding_box() == frame
     keys.press("Escape")
     assert bench.use("power-node-1", False).command == "stop_node node-1"
+
+
+def test_the_command_line_shows_that_a_command_has_run(stage):
+    view = Cluster().show().settle().use("add-deployment").use("selected-expose").settle()
+    bench = Bench(stage.show(view, "bench").root)
+    note, output = bench.root.locator(".kl-command-note"), bench.root.locator(".kt-output")
+    bench.select("Service", "default/web").press("Selector…")
+    stage.page.keyboard.type("app=wbe")
+    stage.page.keyboard.press("Enter")
+    bench.wait().finish()
+    assert "wbe" in bench.command and note.inner_text() == "service/web patched"
+    bench.type("kubectl get pods").type("touch notes")
+    assert output.is_visible() and note.is_visible() and "touch notes" in output.inner_text()
+    assert "no output" in note.evaluate("note => getComputedStyle(note, '::before').content")
+
+
+def test_choosing_a_setting_closes_the_menu_that_would_cover_apply(stage):
+    view = Cluster().show().settle().use("add-deployment").settle()
+    bench = Bench(stage.show(view, "bench").root).tab("Scheduler")
+    strategy = bench.root.locator(".kl-more [data-input=strategy]")
+    bench.use("strategy", strategy.locator("option").last.get_attribute("value"))
+    assert not strategy.is_visible()
+    assert "MostAllocated" in bench.press("Apply").command

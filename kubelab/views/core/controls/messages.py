@@ -60,10 +60,14 @@ def on_type(live: LiveView, content: Content) -> None:
     start, view.has_acted = len(view.cluster.trace), True
     journal = dispatch.open_journal(view)
     journal.type(str(content.get("kind")), None if text is None else str(text))
-    dispatch.show_action(view, start)
+    # A command that never reaches the cluster leaves the picture and the open output in place.
+    if has_effect := len(view.cluster.trace) != start:
+        dispatch.show_action(view, start)
     live.show_result(view)
     output = journal.last_output.strip()
-    live.reply["shows_output"] = "\n" in output or len(journal.last_command + output) > LINE_LENGTH
+    is_long = "\n" in output or len(journal.last_command + output) > LINE_LENGTH
+    if is_long or has_effect:
+        live.reply["shows_output"] = is_long
 
 
 def on_complete(live: LiveView, content: Content) -> None:

@@ -20,7 +20,8 @@ export function createForm() {
     const read = () =>
       Object.fromEntries(fields.map((field, at) => [spec.fields[at].name, field.read()]));
     const submit = () => onSubmit(read());
-    const change = () => onChange?.(read());
+    // Removing an edited field reports one more change, after the form has closed.
+    const change = () => box.hidden || onChange?.(read());
     const host = { submit, use: change, change, hint() {}, isBusy: () => false };
     const fields = spec.fields.map((field) => buildControl(field, host));
     const title = (spec.label.length < 2 && spec.title) || spec.label.replace(/^\+ |…$/g, "");

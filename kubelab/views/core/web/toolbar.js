@@ -135,11 +135,22 @@ export function controls(send, toggle, playback) {
   );
   const summary = make("summary", { text: "⋯", "aria-label": "More", title: "More" });
   const more = make("details", { class: "kl-more" }, summary, list);
-  // Choosing an item closes the menu, but a number may need several clicks.
-  listen(list, "click", ({ target }) => {
-    if (!target.closest("button") || target.dataset.sure || target.closest(".kl-stepper")) return;
+  function closeMenu() {
     more.open = false;
     if (list.contains(document.activeElement)) summary.focus({ preventScroll: true });
+  }
+  // Choosing an item closes the menu, but a number may need several clicks.
+  listen(list, "click", ({ target }) => {
+    if (target.closest("button") && !target.dataset.sure && !target.closest(".kl-stepper"))
+      closeMenu();
+  });
+  // The menu would cover a setting's result. Arrow keys change a value many times, so they keep it.
+  let usesKeys = false;
+  for (const type of ["keydown", "pointerdown"])
+    listen(more, type, () => (usesKeys = type === "keydown"));
+  listen(own, "change", ({ target }) => usesKeys || target.type === "text" || closeMenu());
+  listen(more, "focusout", ({ relatedTarget }) => {
+    if (usesKeys && relatedTarget && !more.contains(relatedTarget)) more.open = false;
   });
 
   function show(head) {

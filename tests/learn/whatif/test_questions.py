@@ -15,16 +15,17 @@ from tests.views.test_controls import Page
 FOLDER = Path(menu.__file__).parent
 # What Kubernetes does, as the letter of the option that says so.
 ANSWERS = {
-    "scheduler": "too-big c, taint b, preemption b, uneven b, zones b, drain b, stopped b",
-    "etcd": "leader-dies a, race a, no-quorum b, isolated-leader b, four-members b, history b, "
-    "lease b",
-    "dns": "other-namespace b, coredns-down b, not-ready c, outside-name b, headless c, "
-    "network-policy b",
-    "controllers": "delete-pod c, broken-version b, stopped b, rolling-update c, autoscale b, "
-    "lost-label c",
-    "nodes": "power-cut b, crash b, kube-proxy-stops a, out-of-memory b, liveness b, "
-    "kubelet-stops c, runtime-stops b",
-    "apiserver": "off a, forbidden b, quota c, one-of-two a, stored c",
+    "scheduler": "too-big c, stopped b, taint b, drain b, node-joins b, preemption b, "
+    "no-requests c",
+    "etcd": "down b, leader-dies a, race a, no-quorum b, isolated-leader b, restore b, lease b",
+    "dns": "coredns-down b, no-match c, other-namespace b, not-ready c, service-deleted "
+    "b, outside-name b, network-policy b",
+    "controllers": "delete-pod c, broken-version b, stopped b, rolling-update c, bare-pod c, "
+    "configmap c, autoscale b",
+    "nodes": "power-cut b, crash b, out-of-memory b, liveness b, cut-off c, kubelet-stops "
+    "c, kube-proxy-stops a",
+    "apiserver": "off a, crash-while-off a, forbidden b, invalid a, quota c, namespace-deleted "
+    "b, stored c",
 }
 QUESTIONS = dict(
     f"{group}/{one}".split() for group, row in ANSWERS.items() for one in row.split(", ")
@@ -70,7 +71,7 @@ def test_the_story_ends_in_the_verdict_and_the_suggestion_runs(id):
     journal = get_journal(page.live.view.cluster)
     for command in re.findall("`(.*?)`", item.suggestion):
         output, status = journal.perform("run", command)
-        assert bool(status) == (id == "apiserver/off"), output
+        assert bool(status) == (id in ("apiserver/off", "etcd/down")), output
 
 
 def open_question(id):
@@ -107,7 +108,7 @@ def test_every_tab_shows_the_question_and_the_users_cluster_never_changes():
     page.ask("guess", value="c")
     for tab in ("map", "etcd", "dns", "node", "scheduler"):
         page.select("tab", tab)
-        assert page.live.view.cluster.get("pod", "big") and page.head["can_leave"]
+        assert page.live.view.cluster.get("pod", "big-pod") and page.head["can_leave"]
     page.ask("finish")
     assert page.head["experiment"]["choice"] == page.head["experiment"]["answer"]
     assert page.use("add-node") == ""
@@ -147,7 +148,7 @@ def test_a_page_can_open_only_the_questions_of_the_menu():
     with pytest.raises(ValueError, match="a question"):
         Cluster().show().select("question", "kcna/node-dies")
     assert "options" in Page(learn.what_if("kcna/node-dies")).head["experiment"]
-    with pytest.raises(LookupError, match="expected one of: etcd/leader-dies"):
+    with pytest.raises(LookupError, match="expected one of: etcd/down"):
         learn.what_if("etcd/lader")
     with pytest.raises(ValueError, match="is not a question"):
         learn.what_if("cka/refused")

@@ -26,7 +26,7 @@ def read(page, command):
 
 
 def test_a_question_leads_to_its_verdict(bench):
-    for question in ("What if a pod fits on no node?", "What if the leader dies?"):
+    for question in ("What if a pod fits on no node?", "What if the etcd leader dies?"):
         bench.press(question).press("Skip").finish()
         bench.root.get_by_role("group", name="Verdict").wait_for()
         bench.press("Leave the question")

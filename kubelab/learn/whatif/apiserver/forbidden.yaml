@@ -1,5 +1,5 @@
 kind: Question
-title: What if a request is forbidden?
+title: What if a user lacks permission?
 ask: The user ann may only view, and she tries to delete web. Which component stops her?
 start:
   do: |
@@ -8,13 +8,13 @@ start:
     settle
 then: "! kubectl delete deployment web --as=ann"
 options:
-- say: None. The Deployment is deleted.
+- say: The Deployment is deleted.
   when: {kubectl: get deployment web, fails: not found}
   because: RBAC denies whatever no role allows, and the role view has only get, list and watch.
-- say: The API server, before etcd is asked.
+- say: The API server refuses the request.
   when: {result: 1, fails: Forbidden}
   because: The API server authenticates and authorizes every request first. Nothing is stored, so no controller hears of it.
-- say: A controller, which restores web.
+- say: A controller restores the Deployment.
   when: {result: 1, matches: deleted}
   because: Controllers see only what is stored, and do not know who asked. Permissions are checked before that.
 try: Type `kubectl auth can-i --list --as=ann` to see what she may do.

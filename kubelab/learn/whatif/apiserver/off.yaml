@@ -12,13 +12,13 @@ then: |
   stop apiserver-1
   skip 1m
 options:
-- say: They succeed as before.
+- say: Requests to the app keep succeeding.
   when: {curl: "http://web/", from: app=web}
   because: Traffic never passes through the API server. The pods, the rules and CoreDNS's records are all in place.
-- say: They fail, because DNS stops working.
+- say: Requests fail, because DNS stops.
   when: {curl: "http://web/", from: app=web, gives: unknown}
   because: CoreDNS keeps answering from its own copy of the Services.
-- say: They fail, because the pods stop.
+- say: Requests fail, because the pods stop.
   when: {curl: "http://web/", from: app=web, gives: refused}
   because: A kubelet keeps its pods running while it cannot reach the API server.
 try: Type `kubectl get pods`. What can you no longer do?

@@ -1,3 +1,3 @@
 format: 2
 title: API server
-order: ["off", forbidden, quota, one-of-two, stored]
+order: ["off", crash-while-off, forbidden, invalid, quota, namespace-deleted, stored]

@@ -15,13 +15,13 @@ then: |
   set_rate 6
   skip 90s
 options:
-- say: It gives the pod more CPU.
+- say: The autoscaler gives the pod more CPU.
   when: {kubectl: "get deployment web -o jsonpath={..requests.cpu}", least: 600m}
   because: A HorizontalPodAutoscaler changes only the number of replicas. Each pod keeps its size.
-- say: It raises the number of replicas.
+- say: The autoscaler adds pods.
   when: {kubectl: "get deployment web -o jsonpath={.spec.replicas}", least: 2}
   because: It compares the pods' CPU usage with its target, and scales the Deployment by that ratio.
-- say: It adds a node.
+- say: The autoscaler adds a node.
   when: {kubectl: get nodes -o name, count: 4}
   because: That is the job of the cluster autoscaler, which acts only when pods fit on no node.
 try: Type `set_rate 2`. How long does it wait before it removes pods?

@@ -1,5 +1,5 @@
 kind: Question
-title: What if I delete a pod?
+title: What if I delete a Deployment's pod?
 ask: The Deployment web has 3 pods, and you delete one. What happens next?
 start: {apply: [web.yaml]}
 then: |

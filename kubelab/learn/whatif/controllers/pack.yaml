@@ -1,3 +1,3 @@
 format: 2
 title: Controllers
-order: [delete-pod, broken-version, stopped, rolling-update, autoscale, lost-label]
+order: [delete-pod, broken-version, stopped, rolling-update, bare-pod, configmap, autoscale]

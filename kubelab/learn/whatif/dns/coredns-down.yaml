@@ -12,13 +12,13 @@ then: |
   kubectl scale deployment coredns -n kube-system --replicas=0
   skip 40s
 options:
-- say: All of them, since web is healthy.
+- say: All requests work, since web is healthy.
   when: {curl: "http://web/", from: app=web}
   because: A client must turn the name into an address first, and only CoreDNS knows the names of Services.
-- say: Only those that use the ClusterIP.
+- say: Requests work by IP address, not by name.
   when: {curl: "http://10.96.0.80/", from: app=web}
   because: Names need CoreDNS, but the ClusterIP needs only the rules that kube-proxy has written on each node.
-- say: None. Services need CoreDNS.
+- say: No request works, not even by IP address.
   when: {curl: "http://10.96.0.80/", from: app=web, gives: refused}
   because: CoreDNS only answers lookups. No request to a Service passes through it.
 try: Type `kubectl exec deploy/web -- curl -sI 10.96.0.80` to use the ClusterIP.

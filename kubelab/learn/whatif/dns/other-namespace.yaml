@@ -1,5 +1,5 @@
 kind: Question
-title: What if I use another namespace?
+title: What if I call another namespace?
 ask: The Service api is in default, and the client is in shop. What does the client get when it looks up api?
 view: dns
 subject: {pod: shop/client, name: api}
@@ -14,13 +14,13 @@ start:
     settle
 then: "! kubectl exec -n shop client -- nslookup api"
 options:
-- say: The ClusterIP of api.
+- say: The short name finds the Service.
   when: {result: 1, matches: api.default.svc}
   because: A short name is completed with the pod's own namespace, so the client asks for api.shop.svc.cluster.local.
-- say: "NXDOMAIN: no such name."
+- say: The short name is not found (NXDOMAIN).
   when: {kubectl: exec -n shop client -- nslookup api, matches: NXDOMAIN}
   because: None of the pod's search domains contains default, so every name that it tries is unknown.
-- say: Nothing. Namespaces block the query.
+- say: The namespace blocks the query.
   when: {kubectl: exec -n shop client -- nslookup api, matches: timed out}
   because: Namespaces separate names, not networks. CoreDNS answers every pod about every Service.
 try: Look up api.default instead.

@@ -8,10 +8,10 @@ start:
   apply: [client.yaml]
 then: kubectl exec client -- nslookup www.example.com
 options:
-- say: www.example.com, as it is.
+- say: The pod asks for the name as it is first.
   when: {kubectl: exec client -- cat /etc/resolv.conf, lacks: "ndots:[3-9]"}
   because: A pod has ndots:5, so a name with fewer than five dots is tried with each search domain first.
-- say: The name plus its namespace's domain.
+- say: The pod tries the cluster's domains first.
   when: {kubectl: exec client -- cat /etc/resolv.conf, matches: "search default.svc.cluster.local .*ndots:[3-9]"}
   because: The name has fewer dots than ndots:5, so the search domains come first, and each of them costs a query.
 try: Add a final dot to the name. How many queries does it take?

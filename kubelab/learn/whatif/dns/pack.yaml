@@ -1,3 +1,3 @@
 format: 2
 title: DNS and Services
-order: [other-namespace, coredns-down, not-ready, outside-name, headless, network-policy]
+order: [coredns-down, no-match, other-namespace, not-ready, service-deleted, outside-name, network-policy]

@@ -14,13 +14,13 @@ then: |
   heal
   skip 5s
 options:
-- say: Blue. The write was only delayed.
+- say: The write is only delayed, so blue wins.
   when: {etcdctl: get /demo/color --print-value-only, says: blue}
   because: The other two elected a new leader, whose log replaces the entry that the old one never committed.
-- say: Red. The write is discarded.
+- say: The write is discarded, so red stays.
   when: {etcdctl: get /demo/color --print-value-only, says: red}
   because: The write never reached a majority, so it was never confirmed, and the new leader's log replaces it.
-- say: It depends on which member I ask.
+- say: The members disagree about the color.
   when: {etcdctl: "--endpoints=$follower1:2379,$follower2:2379 get /demo/color --consistency=s", matches: blue}
   because: A member applies only committed entries, and those are the same on every member.
 try: Isolate a follower instead, and write again. Does the write succeed?

@@ -1,5 +1,5 @@
 kind: Question
-title: What if the leader dies?
+title: What if the etcd leader dies?
 ask: etcd has three members, and you stop the leader. Can you still write a few seconds later?
 view: raft
 start:
@@ -12,13 +12,13 @@ then: |
   stop $leader
   skip 5s
 options:
-- say: Yes, the other two elect a leader.
+- say: A new leader is elected, and writes go on.
   when: {etcdctl: put /demo/color blue, says: OK}
   because: A follower that hears no heartbeat for 1 to 2 seconds asks for votes, and two of three are a majority.
-- say: No, but I can still read.
+- say: Reads work, but writes fail.
   when: {etcdctl: put /demo/color blue, fails: true}
   because: Any member can become the leader. Writes pause only until the election is over.
-- say: No, and the data is lost.
+- say: The data is lost with the leader.
   when: {etcdctl: get /demo/color --print-value-only, lacks: red}
   because: A write is confirmed only when a majority has stored it, so a surviving member has every one.
 try: Start the old leader again. Does it take its role back?

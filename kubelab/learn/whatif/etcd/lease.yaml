@@ -10,10 +10,10 @@ then: |
   etcdctl put /demo/lock alice --lease=$(etcdctl lease grant 8 | cut -d' ' -f2)
   skip 10s
 options:
-- say: It stays until a client deletes it.
+- say: The key stays until a client deletes it.
   when: {etcdctl: get /demo/lock --print-value-only, says: alice}
   because: That is true of a key without a lease. A lease exists so that a crashed client cannot hold a lock forever.
-- say: etcd deletes it.
+- say: etcd deletes the key.
   when: {etcdctl: get /demo/lock, says: ""}
   because: When a lease expires, etcd deletes its keys and tells their watchers. Kubernetes expires Events in this way.
-try: Put another key with a lease, and renew the lease before it runs out.
+try: Type `etcdctl lease list`. Is the lease itself still there?

@@ -1,6 +1,6 @@
 kind: Question
-title: What if the quorum is lost?
-ask: Both followers stop, and only the leader is left. What happens to your next write?
+title: What if most etcd members are down?
+ask: Two of etcd's three members stop, and only the leader is left. What happens to your next write?
 view: raft
 start:
   nodes: 1
@@ -13,10 +13,10 @@ then: |
   stop $follower2
   ! etcdctl --endpoints=$leader:2379 put /demo/color blue
 options:
-- say: The leader commits it alone.
+- say: The last member commits the write alone.
   when: {result: 3, says: OK}
   because: A write needs a majority of all members, including the stopped ones. One of three is not enough.
-- say: It times out, uncommitted.
+- say: The write times out, uncommitted.
   when: {result: 3, fails: true}
-  because: The leader cannot tell dead members from a cut network, so it commits nothing without a majority.
+  because: One of three members is no majority, so it commits nothing, and soon stops being the leader.
 try: Start one of the stopped members. Is blue committed after all?

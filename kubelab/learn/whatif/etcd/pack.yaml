@@ -1,3 +1,3 @@
 format: 2
 title: etcd
-order: [leader-dies, race, no-quorum, isolated-leader, four-members, history, lease]
+order: [down, leader-dies, race, no-quorum, isolated-leader, restore, lease]

@@ -1,5 +1,5 @@
 kind: Question
-title: What if two writers race?
+title: What if two clients write at once?
 ask: Alice and Bob both see that the lock is free. Each writes their name, on condition that it still is. Who holds it?
 view: etcd
 subject: {prefix: /demo/}
@@ -20,13 +20,13 @@ then: |
 
   EOF
 options:
-- say: Alice, whose write arrives first.
+- say: Alice, who is first, gets the lock.
   when: {etcdctl: get /demo/lock --print-value-only, says: alice}
   because: etcd compares and writes in one step, so Bob's condition is false. The API server uses this to detect conflicts.
-- say: Bob, whose write arrives last.
+- say: Bob, who is last, gets the lock.
   when: {etcdctl: get /demo/lock --print-value-only, says: bob}
   because: The last plain put wins, but a transaction checks its condition first, and the lock is no longer free.
-- say: Neither, because they conflict.
+- say: Both writes fail, because they conflict.
   when: {etcdctl: get /demo/lock --print-value-only, says: free}
   because: etcd puts all writes in one order, and the first one meets no conflict.
 try: Type `etcdctl put /demo/lock bob`, which has no condition.

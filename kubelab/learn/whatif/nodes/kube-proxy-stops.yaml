@@ -13,10 +13,10 @@ then: |
   stop kube-proxy/node-1
   send_requests client http://web/ 1
 options:
-- say: Yes, as long as web's pods stay.
+- say: The Service works while its pods stay.
   when: {curl: "http://web/", from: client, times: 5}
   because: kube-proxy only writes rules, and the kernel keeps applying them. They go stale when the endpoints change.
-- say: No, its connections are refused.
+- say: Connections to the Service are refused.
   when: {curl: "http://web/", from: client, gives: refused}
   because: Despite its name, no packet passes through kube-proxy. The kernel forwards them by the rules that it left.
 try: Type `kubectl delete pods -l app=web`, and send again.

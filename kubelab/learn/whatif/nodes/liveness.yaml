@@ -1,6 +1,6 @@
 kind: Question
 title: What if a liveness probe fails?
-ask: web still runs, but it starts to fail its liveness probe. What does the kubelet do?
+ask: The pod web still runs, but it starts to fail its liveness probe. What does the kubelet do?
 view: node
 subject: {pod: web}
 start:
@@ -10,13 +10,13 @@ then: |
   kubectl exec web -- touch /tmp/stuck
   skip 20s
 options:
-- say: It only keeps traffic away.
+- say: The pod only stops getting traffic.
   when: {kubectl: "get pod web -o jsonpath={.status.containerStatuses[0].restartCount}", says: "0"}
   because: That is what a failed readiness probe does. A liveness probe decides whether to restart.
-- say: It restarts the container.
+- say: The kubelet restarts the container.
   when: {kubectl: "get pod web -o jsonpath={.status.containerStatuses[0].restartCount}", says: "1"}
   because: After three failures in a row, the kubelet stops the container and starts a fresh one in the same pod.
-- say: It deletes the pod.
+- say: The kubelet deletes the pod.
   when: {kubectl: get pod web, fails: not found}
   because: Probes act on containers. The pod stays, with its node and its IP address.
 try: Type `kubectl exec web -- ls /tmp`. Why does the new container pass its probe?

@@ -1,6 +1,6 @@
 kind: Question
 title: What if a pod exceeds its memory?
-ask: cache has a memory limit of 64 MiB, and starts to leak. Its node has plenty to spare. What happens?
+ask: The pod cache has a memory limit of 64 MiB, and starts to leak. Its node has plenty to spare. What happens?
 view: node
 subject: {pod: cache}
 start:
@@ -10,13 +10,13 @@ then: |
   kubectl exec cache -- touch /tmp/grow
   skip 5s
 options:
-- say: It borrows the node's spare memory.
+- say: The pod borrows the node's spare memory.
   when: {kubectl: get pod cache, matches: "Running +0 "}
   because: A container may exceed its request, but the kernel enforces its limit, however much is free.
-- say: It is OOM-killed and restarted.
+- say: The container is killed and restarted.
   when: {kubectl: "get pod cache -o jsonpath={..reason}", matches: OOMKilled}
   because: The kernel kills the container at its limit, and the kubelet starts a new one in the same pod.
-- say: It moves to a larger node.
+- say: The pod moves to a larger node.
   when: {kubectl: get events --field-selector=reason=Scheduled -o name, count: 2}
   because: A pod never changes its node, and its limit would be the same on any other.
 try: Type `kubectl describe pod cache`, and find the reason in its last state.

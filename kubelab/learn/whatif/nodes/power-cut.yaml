@@ -1,5 +1,5 @@
 kind: Question
-title: What if a node loses power?
+title: What if a node dies?
 ask: web has one pod on each node, and node-1 loses power. When does web have 3 running pods again?
 start:
   do: |
@@ -12,13 +12,13 @@ then: |
   stop_node node-1
   skip 1m
 options:
-- say: Within a minute.
+- say: The pod is replaced within a minute.
   when: {kubectl: "get deployment web -o jsonpath={.status.readyReplicas}", says: "3"}
   because: It takes nearly a minute just to mark the node NotReady. Its pods then get 300 seconds in case it returns.
-- say: After about 6 minutes.
+- say: The pod is replaced after about 6 minutes.
   when: {after: skip 4m, wait: "deployment/web jsonpath={.status.readyReplicas}=3", within: 90}
   because: The node is marked NotReady after about 50 seconds, and its pods tolerate that for 300 more.
-- say: Only when node-1 comes back.
+- say: The pod waits until node-1 comes back.
   when: {after: skip 6m, kubectl: "get deployment web -o jsonpath={.status.readyReplicas}", says: "2"}
   because: After 300 seconds on an unreachable node, the pod is evicted, and its ReplicaSet creates another.
 try: Switch node-1 on again. What happens to its old pod?

@@ -1,6 +1,6 @@
 apiVersion: v1
 kind: Pod
-metadata: {name: big}
+metadata: {name: big-pod}
 spec:
   containers:
   - name: app

@@ -1,7 +1,7 @@
 # Each node is nearly full, with a pod of a different priority.
 apiVersion: v1
 kind: Pod
-metadata: {name: batch}
+metadata: {name: mid-pod}
 spec:
   nodeName: node-1
   priorityClassName: medium
@@ -9,7 +9,7 @@ spec:
 ---
 apiVersion: v1
 kind: Pod
-metadata: {name: backup}
+metadata: {name: low-pod}
 spec:
   nodeName: node-2
   priorityClassName: low
@@ -17,7 +17,7 @@ spec:
 ---
 apiVersion: v1
 kind: Pod
-metadata: {name: render}
+metadata: {name: high-pod}
 spec:
   nodeName: node-3
   priorityClassName: high

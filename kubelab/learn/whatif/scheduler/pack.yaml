@@ -1,3 +1,3 @@
 format: 2
 title: Scheduler
-order: [too-big, taint, preemption, uneven, zones, drain, stopped]
+order: [too-big, stopped, taint, drain, node-joins, preemption, no-requests]

@@ -1,8 +1,8 @@
 kind: Question
-title: What if an urgent pod arrives?
-ask: Every node is full, and a pod with top priority arrives. Of the running pods, backup has the lowest priority. What happens?
+title: What if a high-priority pod arrives?
+ask: Every node is full, and a pod with top priority arrives. Of the running pods, low-pod has the lowest priority. What happens?
 view: scheduler
-subject: {pod: urgent}
+subject: {pod: urgent-pod}
 files: [urgent.yaml]
 start:
   do: |
@@ -17,13 +17,13 @@ then: |
   kubectl apply -f urgent.yaml
   settle
 options:
-- say: It waits at the front of the queue.
-  when: {kubectl: "get pod urgent -o jsonpath={.status.phase}", says: Pending}
+- say: The new pod waits at the front of the queue.
+  when: {kubectl: "get pod urgent-pod -o jsonpath={.status.phase}", says: Pending}
   because: Priority does order the queue, but it also lets the scheduler remove less important pods.
-- say: backup is deleted to make room.
-  when: {kubectl: get pods -o name, matches: urgent, lacks: backup}
-  because: The scheduler preempts where it does the least harm. backup has no controller, so it does not come back.
-- say: It squeezes in beside backup.
+- say: The least important pod is evicted for it.
+  when: {kubectl: get pods -o name, matches: urgent, lacks: low-pod}
+  because: The scheduler preempts where it does the least harm. low-pod has no controller, so it does not come back.
+- say: The new pod squeezes onto a full node.
   when: {kubectl: get pods --field-selector=status.phase=Running -o name, count: 4}
   because: Priority does not change the arithmetic. The requests on a node must still fit its capacity.
-try: Type `kubectl events --for pod/backup` to see what its owner would find.
+try: Type `kubectl events --for pod/low-pod` to see what its owner would find.

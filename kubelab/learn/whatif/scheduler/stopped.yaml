@@ -10,13 +10,13 @@ then: |
   kubectl scale deployment web --replicas=5
   skip 30s
 options:
-- say: They are never created.
+- say: The new pods are never created.
   when: {kubectl: get pods -o name, count: 3}
   because: The ReplicaSet controller creates pods. The scheduler only chooses their nodes.
-- say: They exist, but have no node.
+- say: The new pods exist, but stay Pending.
   when: {kubectl: get pods --field-selector=spec.nodeName= -o name, count: 2}
   because: The ReplicaSet controller creates them, but no kubelet starts a pod until it is bound to its node.
-- say: Idle kubelets pick them up.
+- say: Idle kubelets pick the new pods up.
   when: {kubectl: get pods --field-selector=status.phase=Running -o name, count: 5}
   because: A kubelet watches only the pods that are already bound to its own node.
 try: Type `start scheduler`. Do you have to scale again?

@@ -1,22 +1,22 @@
 kind: Question
 title: What if a node is tainted?
-ask: node-2 has the most room, but you taint it. Where does the new pod report go?
+ask: node-2 has the most room, but you taint it. Where does the new pod app-1 go?
 view: scheduler
-subject: {pod: report}
-files: [report.yaml]
+subject: {pod: app-1}
+files: [app-1.yaml]
 start: {apply: [loaded.yaml]}
 then: |
   kubectl taint node node-2 dedicated=gpu:NoSchedule
-  kubectl apply -f report.yaml
+  kubectl apply -f app-1.yaml
   settle
 options:
-- say: To node-2 anyway.
-  when: {kubectl: "get pod report -o jsonpath={.spec.nodeName}", says: node-2}
+- say: The pod goes to the tainted node anyway.
+  when: {kubectl: "get pod app-1 -o jsonpath={.spec.nodeName}", says: node-2}
   because: A NoSchedule taint is a filter. It removes the node before any score is computed.
-- say: To node-3, the next emptiest.
-  when: {kubectl: "get pod report -o jsonpath={.spec.nodeName}", says: node-3}
+- say: The pod goes to the best untainted node.
+  when: {kubectl: "get pod app-1 -o jsonpath={.spec.nodeName}", says: node-3}
   because: The taint filters node-2 out, and node-3 has the best score of the rest. Pods already on node-2 stay.
-- say: Nowhere. It waits for node-2.
-  when: {kubectl: "get pod report -o jsonpath={.spec.nodeName}", says: ""}
+- say: The pod waits for the tainted node.
+  when: {kubectl: "get pod app-1 -o jsonpath={.spec.nodeName}", says: ""}
   because: The scheduler has no favorite to wait for. It picks the best of the nodes that pass its filters.
-try: Give report a toleration for the taint. Which node would win then?
+try: Give app-1 a toleration for the taint. Which node would win then?

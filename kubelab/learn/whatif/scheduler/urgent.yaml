@@ -1,6 +1,6 @@
 apiVersion: v1
 kind: Pod
-metadata: {name: urgent}
+metadata: {name: urgent-pod}
 spec:
   priorityClassName: urgent
   containers:

@@ -1,6 +1,6 @@
 apiVersion: v1
 kind: Pod
-metadata: {name: report}
+metadata: {name: app-1}
 spec:
   containers:
   - name: app

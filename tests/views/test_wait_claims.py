@@ -61,7 +61,7 @@ def test_the_pods_of_a_deleted_node_wait_for_garbage_collection():
     c = break_cluster("")
     node = get_node(c, "web")
     c.faults.stop_node(node)
-    assert f"without a running kubelet: {node}" in repr(views.cluster(c))
+    assert f"Down: {node} (powered off, API says Ready)" in repr(views.cluster(c))
     assert "faults" not in repr(views.architecture(c))
     c.run(1)
     c.kubectl(f"delete node {node}")

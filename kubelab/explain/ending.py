@@ -7,10 +7,11 @@ desired state, Settled if a fault, a timer or an earlier problem remains, and ot
 
 from __future__ import annotations
 
+from collections.abc import Sequence
 from typing import NamedTuple
 
 from kubelab.api.clusterlike import ClusterLike
-from kubelab.api.objects import name_of
+from kubelab.api.objects import get, name_of
 from kubelab.explain import outcomes
 from kubelab.explain.clients import EndpointHistory, describe_traffic
 from kubelab.explain.comparison import MAX_RESULTS, Comparison, is_system
@@ -18,6 +19,7 @@ from kubelab.explain.faults import name_component
 from kubelab.explain.holds import describe_hold, find_subject
 from kubelab.explain.inference import get_subject
 from kubelab.explain.logs import read_errors
+from kubelab.explain.milestones import UNREPORTED, Milestone
 from kubelab.explain.outages import PERMANENT, Outages
 from kubelab.explain.problems import Problem
 from kubelab.explain.sentences import join_sentences, shorten_note, split_title, to_upper
@@ -26,6 +28,7 @@ from kubelab.explain.titles import MAX_REASON_LENGTH
 from kubelab.explain.transitions import DROPPED, USER, describe_memory_limit, get_container
 from kubelab.sim.kernel import Event
 from kubelab.sim.plurals import format_count, join_names
+from kubelab.sim.reasons import Subject
 
 DONE, SETTLED, STUCK = "Done", "Settled", "Stuck"
 # The space for the headline and the rest together, in the smallest type.
@@ -48,6 +51,8 @@ REFRESH = (
     "mounted with subPath are not refreshed until the container restarts"
 )
 KEEPS_RUNNING = "Pods that are running keep running, because they do not need the control plane"
+COREDNS = Subject("Deployment", "kube-system/coredns")
+DNS_SERVICE = Subject("Service", "kube-system/kube-dns")
 # What a cluster cannot do while it lacks a role.
 OUTAGES = {
     "apiserver": "nothing can be changed through the API",
@@ -101,10 +106,16 @@ def write_ending(
         for app in story.arrived[:1] if not story.removals else ():
             if old := story.before.apps.get(get_subject(app.obj)):
                 details.insert(0, outcomes.describe_turnover(old, app))
+                is_only_news = not (old.problem or story.written or results[1:])
+                if is_only_news and (restart := describe_restart(story.milestones)):
+                    title, *details = restart
     else:
         title, *details = _describe_other_change(story, endpoints)
     if not (stuck or cycle or refusal) and (closed := endpoints.find_closed_port(story.cluster)):
         title, details, is_failure = closed[0], [closed[1], title, *details], True
+    if not is_failure and _has_lost_dns(story):
+        effect = "every request fails, because " * traffic.startswith("100%")
+        title, details = f"{effect}no name can be resolved", [title, *details]
     title, cause = split_title(title)
     remains = _list_remains(story, stuck, " ".join([title, cause, *details]))
     is_fault = action is not None and action.target == "faults"
@@ -117,23 +128,47 @@ def write_ending(
     return Ending(label, to_upper(title), join_sentences([cause, why]))
 
 
+def _has_lost_dns(story: Comparison) -> bool:
+    """Check whether the story has taken the last ready pod from CoreDNS's Service."""
+    had_pods = any(app.active for one, app in story.before.apps.items() if one == COREDNS)
+    troubled = {one.subject for one in story.problems.list_all()} - story.before.troubled
+    return had_pods and DNS_SERVICE in troubled
+
+
+def describe_restart(milestones: Sequence[Milestone]) -> list[str]:
+    """Tell of a restart and its cause, if the milestones are about one pod that had one."""
+    own = [one for one in milestones if one.subject[0] == "Pod" and not one.is_system]
+    labels = {one.transition.label: one for one in own}
+    if len({one.name for one in own}) != 1 or labels.keys().isdisjoint(("Restart", UNREPORTED)):
+        return []
+    causes = [labels[label] for label in (UNREPORTED, "Killed", "Exit") if label in labels]
+    return [
+        f"the kubelet has restarted the container in pod {own[0].name}",
+        *(one.reason or one.transition.why for one in causes[:1]),
+        "The pod keeps its name and its node",
+    ]
+
+
 def _list_evidence(story: Comparison, root: Problem) -> list[str]:
     """Add what lies behind a root cause, or say that it is only inferred."""
     name = root.subject.key.rpartition("/")[2]
-    pod = find_subject(story.problems.stored.moment, root.subject)
+    obj = find_subject(story.problems.stored.moment, root.subject)
     for one in story.milestones if root.subject.kind == "Pod" else ():
         if one.transition.label == "Refused" and one.actor.endswith(f"/{name}"):
             return [f"The API server refuses its requests: {one.transition.why}"]
         if one.transition.label == DROPPED:
             return [f"A NetworkPolicy drops connections: {one.transition.why}"]
-    if pod and root.reason == "crash back-off":
-        container = get_container(pod, root.values["container"])
+    if obj and root.reason == "crash back-off":
+        container = get_container(obj, root.values["container"])
         if root.values["exit_reason"] == "OOMKilled":
             return [describe_memory_limit(container)]
         return [
             f"Its log says: {shorten_note(line)}"
-            for line in read_errors(story.cluster, pod, container)[:1]
+            for line in read_errors(story.cluster, obj, container)[:1]
         ]
+    if root.subject.kind == "Service" and "endpoints" in root.text:
+        is_headless = get(obj, "spec", "clusterIP") == "None"
+        return ["Its name does not resolve" if is_headless else "Connections to it are refused"]
     return ["This is inferred from the stored objects"] if root.is_inferred else []
 
 
@@ -199,7 +234,7 @@ def _describe_other_change(story: Comparison, endpoints: EndpointHistory) -> lis
         lacking = next((text for role, text in OUTAGES.items() if problems.find_outage(role)), "")
         title = problems.faults[0].text + (f", and {lacking}" if lacking else "")
         return [title, *(spared or ["The same pods are on the same nodes as before"])]
-    if action.verb == "ask":
+    if action.verb == "ask" and action.detail.get("method") != "GET":
         return ["Nothing changed, because your request asked for nothing new", counts]
     return ["No pod changed", counts]
 

@@ -194,6 +194,8 @@ class LookupRecord:
             where = f"This pod searches {join_names(own, empty='no namespace')}"
             why = f"{f'The name says {wanted}' if wanted else where}, and the Service is in "
             why += f"{join_names(sorted(services))}."
+            if f"svc.{zone}" in searches and "ndots:5" in self.start.detail["resolv_conf"]:
+                full = full.removesuffix(f".svc.{zone}")
             return Caption("it is in another namespace", why + f" Use {full}." * is_certain)
         homes = [namespace_of(one) for one in stored if [name_of(one)] == labels[:-1]]
         if labels[1:] and not wanted and (homes or is_internal):

@@ -16,12 +16,14 @@ from kubelab.explain.milestones import (
     HOLD,
     MAX_WAVE_NS,
     ORDER_RULES,
+    UNREPORTED,
     Milestone,
     describe_action,
     get_workload,
     is_action,
     read_object,
 )
+from kubelab.explain.outages import Outages
 from kubelab.explain.past import find_object, split_name
 from kubelab.explain.sentences import join_sentences, shorten_message
 from kubelab.explain.transitions import DROPPED, NETWORK, USER, Transition
@@ -345,6 +347,14 @@ def _read_other_event(cluster: ClusterLike, event: Event) -> Milestone | None:
             Transition("Static pod", text, detail["container"], why=why),
             actor=actor,
         )
+    elif verb == "create_container" and detail.get("attempt") and not pod.startswith(SYSTEM):
+        outages = Outages(cluster, event.id)
+        if not outages.members or outages.can_write(actor):
+            # The pod's status tells of the restart.
+            return None
+        kind, name = "Pod", pod
+        why = "It needs no control plane for that, but it cannot report the restart yet"
+        result = Transition(UNREPORTED, "{actor} restart{v} the container in {who}", why=why)
     elif verb == "sync" and detail.get("changed") and event.target.startswith("kube-proxy"):
         # Hollow nodes have no kube-proxy of their own, so a list of nodes would leave them out.
         where = "" if "kubelets" in cluster.world.components else " on {notes}"
@@ -385,7 +395,7 @@ def _read_other_event(cluster: ClusterLike, event: Event) -> Milestone | None:
     elif detail.get("outcome") == "failure" and detail.get("in_a_row") == 1:
         kind, name, why = "Pod", pod, reported.partition(" failed: ")[2]
         text = f"{{actor}} find{{v}} that {{who}} fail{{s}} the {detail['probe']} probe"
-        result = Transition("Probe fails", text, is_minor=True, why=why)
+        result = Transition("Probe fails", text, is_minor=True, why=why and f"The result: {why}")
     elif detail.get("waits_for") and event.target.startswith("kubelet"):
         kind, name = "Pod", pod
         reasons = detail["waits_for"]

@@ -20,6 +20,12 @@ NODE_ROLES = ("kubelet", "kube-proxy")
 # A new cluster starts its own workloads within this time.
 BOOT_NS = 10 * SECOND
 NODE_COMMAND_VERBS = ("shell", "login", "login_input")
+# A command in a container begins a story if it changes something. One that only looks does not.
+CHANGING_EXEC = re.compile(
+    r"exec session that runs `.*(\b(rm|mv|touch|p?kill|killall)\s|\s>+ ?/(?!dev))"
+)
+# The label of a restart that the kubelet cannot report.
+UNREPORTED = "Restarted"
 # A fault calls the first replica of these "the scheduler", as if there were no other.
 REPLICATED_COMPONENTS = {
     "apiserver": "API server",
@@ -95,6 +101,8 @@ def is_action(event: Event) -> bool:
         return event.cause is None
     if event.verb in NODE_COMMAND_VERBS:
         return event.detail.get("command") not in (None, "", "exit")
+    if event.verb == "ask" and CHANGING_EXEC.search(str(event.detail.get("what"))):
+        return True
     is_question = str(event.detail.get("path", "")).endswith("reviews")
     return (is_user_action(event) and not is_question) or is_direct_etcd_write(event)
 

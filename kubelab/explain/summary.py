@@ -25,8 +25,10 @@ class Summary(NamedTuple):
     faults: list[str]
 
     def describe_troubles(self, most: int = MAX_PROBLEMS) -> str:
-        troubles = [*self.problems[:most], *self.faults[:most]]
-        rest = len(self.problems) + len(self.faults) - len(troubles)
+        shown = self.problems[:most]
+        faults = [one for one in self.faults if not any(text.endswith(one) for text in shown)]
+        troubles = [*shown, *faults[:most]]
+        rest = len(self.problems) + len(faults) - len(troubles)
         return "; ".join(troubles) + (f"; and {format_count(rest, 'more problem')}" if rest else "")
 
 

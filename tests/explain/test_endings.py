@@ -50,6 +50,33 @@ def break_target_port(c, n):
     c.kubectl("""patch service web -p '{"spec":{"ports":[{"port":80,"targetPort":8080}]}}'""")
 
 
+def crash_without_api(c, n):
+    pod = c.list("pods")[0]["metadata"]["name"]
+    c.faults.stop("apiserver-1")
+    c.faults.kill_container(pod, "nginx")
+
+
+def remove_coredns(c, n):
+    c.load.start("http://web/", rps=5)
+    c.run(2)
+    c.kubectl("scale deployment coredns -n kube-system --replicas=0")
+
+
+def fail_silent_probe(c, n):
+    probe = {"exec": {"command": ["test", "!", "-e", "/tmp/x"]}, "periodSeconds": 2}
+    c.apply(manifest("quiet", 1, readinessProbe=probe))
+    c.run(20)
+    c.kubectl("exec deploy/quiet -- touch /tmp/x")
+    c.run(10)
+
+
+def repair_probe(c, n):
+    fail_silent_probe(c, n)
+    c.kubectl("exec deploy/quiet -- rm /tmp/x")
+    c.run(3)
+    c.kubectl("exec deploy/quiet -- ls /tmp")
+
+
 def bypass_scheduler(c, n):
     c.apply(manifest("big", 1, pod={"nodeName": "node-1"}, resources={"requests": {"cpu": "64"}}))
 
@@ -67,8 +94,13 @@ ENDINGS = {
     ),
     "selector": (
         run("""patch service web -p '{"spec":{"selector":{"app":"wbe"}}}'"""),
-        "Stuck: Service web has no endpoints, because no pod matches app=wbe",
+        "Stuck: Service web has no endpoints, because no pod matches app=wbe"
+        "|Connections to it are refused",
     ),
+    "no API": (crash_without_api, "Settled: The kubelet has restarted the|no control plane"),
+    "no DNS": (remove_coredns, "Settled: Every request fails, because no name can be resolved"),
+    "silent probe": (fail_silent_probe, "Stuck|readiness probe fails: its command"),
+    "repair": (repair_probe, "rm /tmp/x|quiet now has 1 Ready pod"),
     "class": (use_missing_class, "Stuck: album|StorageClass fast does not exist|Create Storage"),
     "host port": (
         roll_out_on_host_port,
@@ -172,6 +204,24 @@ def test_the_raft_view_ends_with_etcd():
     c.faults.stop("etcd-2")
     assert_tells(step_until(views.raft(c, by="chapter")), "a quorum needs 2 of its 3 members")
     assert Problems(c).find_outage().reason == "no quorum"
+
+
+def test_the_keys_end_with_what_the_story_stored():
+    c = build_cluster()
+    c.kubectl("create configmap a")
+    view = step_until(views.etcd(c, by="chapter"))
+    assert_tells(view, "etcd has created /registry/configmaps/default/a")
+    c.kubectl("scale deployment web --replicas=5")
+    view = step_until(views.etcd(c, "/registry/pods/", by="chapter"))
+    assert_tells(view, "etcd has created 2 keys")
+
+
+def test_the_node_view_ends_with_a_restart_and_its_cause():
+    c = build_cluster()
+    pod = c.list("pods")[0]["metadata"]["name"]
+    c.faults.kill_container(pod, "nginx")
+    view = step_until(views.kubelet(c, pod=pod, by="chapter"))
+    assert_tells(view, f"The kubelet has restarted the container in pod {pod}|program has failed")
 
 
 def test_a_cluster_that_is_being_assembled_says_what_has_started():

@@ -22,6 +22,12 @@ RESTORE = STATUS.extend(
     harmless="name= initial-cluster-token= initial-advertise-peer-urls=",
 )
 SUBCOMMANDS = {"snapshot status": STATUS, "snapshot restore": RESTORE, "version": STATUS}
+MANIFEST = "/etc/kubernetes/manifests/etcd.yaml"
+NEXT_STEP = (
+    "The cluster does not change until etcd runs on that directory. To simulate that, restore on "
+    f'the node of a Cluster(control_plane="kubeadm") and edit {MANIFEST}, '
+    'or open "What if I restore an old backup?"'
+)
 
 
 def etcdutl(script: Script, args: list[str]) -> int:
@@ -90,3 +96,5 @@ def _restore(script: Script, options: Options, body: str) -> None:
         body = f"{json.dumps(header)}\n{records}"
     script.files.make_directory(path.rpartition("/")[0])
     script.files.write(path, body + _compute_digest(body))
+    if not script.files.is_file(MANIFEST):
+        script.error(f"Restored the snapshot into {folder}. {NEXT_STEP}")

@@ -2,11 +2,14 @@
 
 from __future__ import annotations
 
+from collections.abc import Mapping
 from typing import Any
 
 from kubelab.api.clusterlike import ClusterLike
 from kubelab.explain.captions import Caption, join_sentences
 from kubelab.explain.ending import describe_etcd
+from kubelab.explain.milestone_reader import HEARTBEAT_KEYS
+from kubelab.explain.story import get_story
 from kubelab.explain.writes import describe_woken
 from kubelab.sim.plurals import join_names
 from kubelab.sim.templates import describe_component, format_subject
@@ -197,6 +200,32 @@ def describe_frame(data: dict[str, Any]) -> Words:
     return Words(alt, _describe_step(data), actor=actor, who=who, tables=tables, result=write)
 
 
+def describe_stored(cluster: ClusterLike, options: Mapping[str, object]) -> str:
+    """Say which keys the latest story has changed, or else how etcd stands."""
+    trace, story = cluster.trace, get_story(cluster, len(cluster.trace))
+    changes: dict[str, str] = {}
+    for event in (trace[number - 1] for number in sorted(set(story.reader.writes.values()))):
+        for write in (*event.detail.get("earlier", ()), event.detail):
+            keys = write.get("keys") or [str(write.get("key"))]
+            for key, change in zip(keys, write.get("changes") or [write["change"]], strict=True):
+                is_shown = key.startswith(str(options["prefix"])) and not key.startswith(
+                    HEARTBEAT_KEYS
+                )
+                # A key that the story has created is new, however often it is updated.
+                if is_shown and (key not in changes or change != "update"):
+                    changes[key] = f"{change}d"
+    if not changes or trace[story.start - 1].target == "faults":
+        return describe_etcd(cluster)
+    groups = {
+        verb: [key for key in changes if changes[key] == verb] for verb in PAST_TENSE.values()
+    }
+    return "etcd has " + join_names(
+        f"{verb} {plural(len(keys), 'key') if keys[1:] or len(changes) > 2 else keys[0]}"
+        for verb, keys in groups.items()
+        if keys
+    )
+
+
 def get_title(data: dict[str, Any]) -> str:
     """Return the title of the view."""
     return f"{data['stand_in'] or 'etcd'} · {data['prefix'] or 'all keys'}"
@@ -241,7 +270,7 @@ KIND = Kind(
     selection_controls=controls.list_selection_controls,
     use=apply_input,
     pick=on_pick,
-    answer=lambda cluster, options: describe_etcd(cluster),
+    answer=describe_stored,
     lands_ns=LANDS_NS,
     panels={"key": describe_key},
 )

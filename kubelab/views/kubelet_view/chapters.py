@@ -5,6 +5,7 @@ from __future__ import annotations
 from kubelab.api.clusterlike import ClusterLike
 from kubelab.api.objects import get
 from kubelab.explain.chapter import ENDING, Chapter
+from kubelab.explain.ending import describe_restart
 from kubelab.explain.holds import find_subject
 from kubelab.explain.index import index_of
 from kubelab.explain.milestones import Milestone, describe_action, is_action
@@ -13,7 +14,7 @@ from kubelab.explain.outline import Outline, Wave
 from kubelab.explain.past import find_object
 from kubelab.explain.problems import Problems
 from kubelab.explain.sentences import to_upper
-from kubelab.explain.story import Story
+from kubelab.explain.story import Story, get_story
 from kubelab.explain.summary import explain
 from kubelab.explain.transitions import NETWORK, USER
 from kubelab.explain.writers import iter_causes
@@ -58,7 +59,11 @@ def describe_pod(cluster: ClusterLike, pod: str) -> str:
     problems, subject = Problems(cluster), Subject("Pod", pod)
     if problem := problems.find(subject):
         return to_upper(explain(problem))
+    waves, name = get_story(cluster, len(cluster.trace)).waves, pod.partition("/")[2]
+    own = [one for wave in waves for one in wave.milestones if one.name == name]
     stored = find_subject(problems.stored.moment, subject)
+    if stored and (restart := describe_restart(own)):
+        return to_upper(restart[0])
     return to_upper(describe_success(None, App(stored, [stored], None))) if stored else ""
 
 

@@ -21,4 +21,4 @@ options:
 - say: The data is lost with the leader.
   when: {etcdctl: get /demo/color --print-value-only, lacks: red}
   because: A write is confirmed only when a majority has stored it, so a surviving member has every one.
-try: Start the old leader again. Does it take its role back?
+try: Start the old leader in the Members menu. Does it take its role back?

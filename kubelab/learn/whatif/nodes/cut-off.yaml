@@ -7,7 +7,7 @@ start:
     kubectl expose deployment web --port=80
     settle
 then: |
-  partition node-1
+  partition node-1 from apiserver-1
   skip 7m
 options:
 - say: The cut-off kubelet stops its pod.

@@ -19,4 +19,4 @@ options:
 - say: Connections to the Service are refused.
   when: {curl: "http://web/", from: client, gives: refused}
   because: Despite its name, no packet passes through kube-proxy. The kernel forwards them by the rules that it left.
-try: Type `kubectl delete pods -l app=web`, and send again.
+try: Type `kubectl delete pods -l app=web`, and press Send 100.

@@ -19,4 +19,4 @@ options:
 - say: The pod waits for the tainted node.
   when: {kubectl: "get pod app-1 -o jsonpath={.spec.nodeName}", says: ""}
   because: The scheduler has no favorite to wait for. It picks the best of the nodes that pass its filters.
-try: Give app-1 a toleration for the taint. Which node would win then?
+try: Press + Add a rule, and add a toleration. Which node would win then?

@@ -215,9 +215,9 @@ class Prober:
             threshold = probe.get_threshold("failure")
             due_ns += max(threshold - probe.run - 1, 0) * probe.period_ns
             reason = "failure threshold"
-            values |= {"message": probe.message, "threshold": threshold}
+            values |= {"message": probe.output, "threshold": threshold}
         elif has_failed:
-            reason, values["message"] = "probe fails", probe.message
+            reason, values["message"] = "probe fails", probe.output
         elif record and self.kubelet.now < _get_initial_delay_end_ns(probe, record):
             reason, values["seconds"] = "probe delay", probe.spec["initialDelaySeconds"]
         else:

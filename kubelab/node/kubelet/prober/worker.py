@@ -38,7 +38,7 @@ class Probe:
     @property
     def output(self) -> str:
         """What the last failure reported, in a form that can end a sentence."""
-        return self.message.strip() or "no output"
+        return self.message.strip() or "its command exited with an error"
 
     def reset(self, container_id: str, initial: bool | None) -> None:
         """Reset the result for a new container. The count of consecutive outcomes is kept."""

@@ -22,7 +22,7 @@ class Chapter(NamedTuple):
 
     Attributes:
         title: A sentence that says what happens.
-        label: The short name in the chapter strip.
+        label: The short name on the time track.
         kind: `action`, `change`, `repeat`, `wait` or `ending`.
         start: The ID of the first event.
         end: The ID of the event after which the picture is drawn. A wait is drawn as it begins.

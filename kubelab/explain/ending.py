@@ -62,7 +62,7 @@ OUTAGES = {
 
 
 class Ending(NamedTuple):
-    """A label for the chapter strip, a headline without a final period, and further sentences."""
+    """A label for the time track, a headline without a final period, and further sentences."""
 
     label: str
     title: str

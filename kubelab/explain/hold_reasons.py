@@ -16,7 +16,7 @@ class HoldReason(NamedTuple):
     """How to explain one reason.
 
     Attributes:
-        label: The short name, for the chapter strip and a countdown.
+        label: The short name, for the time track and a countdown.
         sentence: A clause about the subject, without a final period.
         purpose: What follows "The kubelet waits 20 s". It fits several subjects at once.
         rule: The rule of Kubernetes behind the hold, as a sentence.

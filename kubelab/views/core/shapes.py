@@ -25,7 +25,7 @@ def draw_cross(x: float, y: float, r: float = 5) -> str:
     return diagram.draw_verdict(x, y, passed=False, r=r * 1.6)
 
 
-# For each state of a pod, the style of its heptagon and its entry in the legend.
+# For each state of a pod, the style of its heptagon and what it means.
 POD_STATES = {
     "waiting": ("dashed", "pod without a node"),
     "made": ("outline", "pod whose containers have not started"),

@@ -70,8 +70,7 @@ class Piece:
     """One keyed part of a picture. `body` is drawn relative to (0, 0) and placed at (x, y).
 
     `w` and `h` are its size, which determines where messages attach. For a message, `way` is the
-    path that it travels, `beat` is its position in the animation (starting at 1), and `rest` is the
-    distance from the end of the path at which its label stops.
+    path that it travels, and `beat` is its position in the animation (starting at 1).
 
     A `passing` piece is visible only while it travels, or once its row is scrolled into view. A
     piece that `glides` is animated to its new position, because that move is the point of the step.
@@ -94,7 +93,6 @@ class Piece:
     layer: int = THINGS
     way: str = ""
     beat: int = 0
-    rest: float = 0
     passing: bool = False
     glides: bool = False
     # The facts behind the piece's numbers. For an arrow, the first two name sender and receiver.
@@ -139,7 +137,6 @@ class Piece:
             "label": self.label,
             "way": self.way,
             "beat": self.beat,
-            "rest": round(self.rest, 1),
             "passing": self.passing,
             "glides": self.glides,
             "source": self.source,

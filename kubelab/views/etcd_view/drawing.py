@@ -264,7 +264,8 @@ def _add_watchers(picture: Picture, grid: Grid, data: dict[str, Any]) -> None:
     body = draw_text(x - 8, 17, words, fill="muted", anchor="end")
     label = f"Watched by {', '.join(map(_describe_watcher, rows))}"
     picture.add("watchers", 0, y, body, label=label, facts=(others,))
-    is_waiting, ink = row["state"].startswith("waiting"), "alarm" if is_failed else row["actor"]
+    is_waiting = row["state"].startswith("waiting") or data["in_flight"]
+    ink = "alarm" if is_failed else row["actor"]
     body = draw_card(0, 0, w, CHIP_HEIGHT, tone=ink, active=not is_waiting, failed=is_failed)
     body += draw_label(
         w / 2, 17.5, text, w - 12, fill=get_deep_shade(ink), bold=True, anchor="middle"
@@ -285,7 +286,12 @@ def _add_watchers(picture: Picture, grid: Grid, data: dict[str, Any]) -> None:
         acts=notification[1] if notification and notification[1]["value"] in row["names"] else None,
         facts=(*row["facts"], constant(410)),
     )
-    if grid.current and row["woken"] and not is_failed and x < middle < x + w:
+    if (
+        grid.current
+        and row["woken"]
+        and not (is_failed or data["in_flight"])
+        and x < middle < x + w
+    ):
         _add_watch_event(picture, get_column_name(grid.current), chip, notification)
 
 

@@ -271,6 +271,7 @@ KIND = Kind(
     use=apply_input,
     pick=on_pick,
     answer=describe_stored,
+    before=lambda data: data | {"in_flight": True} if data["notification"] else None,
     lands_ns=LANDS_NS,
     panels={"key": describe_key},
 )

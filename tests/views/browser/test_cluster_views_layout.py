@@ -56,8 +56,7 @@ def test_a_quiz_fits_before_and_after_the_answer(stage, busy_cluster, name):
 def test_details_the_legend_and_a_comparison_stay_inside_the_cell(stage, busy_cluster, name):
     view = OPENERS[name](busy_cluster.fork()).compare(100)
     stage.show(view).click("node-1")
-    if name == "dashboard":
-        stage.press("Node node-1")
+    stage.press("Details and YAML")
     stage.press("Keys")
     assert stage.layout_problems() == []
     for panel in (".kl-side", ".kl-help-box"):
@@ -65,10 +64,10 @@ def test_details_the_legend_and_a_comparison_stay_inside_the_cell(stage, busy_cl
         assert box["y"] + box["height"] <= 520
 
 
-def test_a_projector_in_a_small_cell_fits_and_offers_full_screen(stage, busy_cluster):
+def test_a_projector_in_a_small_cell_fits(stage, busy_cluster):
     view = views.architecture(busy_cluster.fork())
     stage.show(view)
     view.projector = True
     stage.press("Back")
     assert stage.layout_problems() == []
-    assert stage.root.get_by_role("button", name="Full screen").is_visible()
+    assert "seed 0" in stage.root.locator(".kl-place").inner_text()

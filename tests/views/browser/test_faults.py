@@ -17,9 +17,9 @@ import pytest
 from kubelab import Cluster, views
 from kubelab.control_plane.etcd import EtcdCluster
 from kubelab.views.core import page as files
+from kubelab.views.core.controls.plain import PLAIN_CONTROL
 from kubelab.views.core.export import iter_states
 from tests.views.browser.cast import client, deployment, pod, service
-from tests.views.browser.lab import Lab
 
 pytestmark = [pytest.mark.browser, pytest.mark.slow]
 
@@ -95,10 +95,10 @@ def cluster() -> Any:
 
 
 @pytest.fixture(scope="module")
-def page(lab: Lab) -> Iterator[Any]:
+def page(browser: Any) -> Iterator[Any]:
     """A blank page that has loaded the views' JavaScript module."""
     trouble: list[str] = []
-    made = lab.context.browser.new_page()
+    made = browser.new_page()
     made.on("pageerror", lambda error: trouble.append(str(error)))
     made.set_content(
         f'<!DOCTYPE html><html lang="en"><style>{files.load_stylesheet()}</style>'
@@ -120,7 +120,8 @@ def frames(page: Any, view: Any, window: int) -> list[Any]:
     """Return the pictures before and after each of a view's last steps, at one window width."""
 
     def whole(picture: Any, head: Any) -> Any:
-        pieces = [piece.to_json() for piece in picture.pieces]
+        # A live page shows the controls themselves instead of their stand-ins.
+        pieces = [piece.to_json() for piece in picture.pieces if piece.kind != PLAIN_CONTROL]
         return {
             "number": 1,
             "base": 0,
@@ -131,7 +132,7 @@ def frames(page: Any, view: Any, window: int) -> list[Any]:
             "head": head,
         }
 
-    page.set_viewport_size({"width": window, "height": 1400})
+    page.set_viewport_size({"width": window, "height": 720 if window == max(WIDTHS) else 1400})
     state = view.state()
     view.width = asked(page, "room", whole(state["picture"], state["head"]))
     return [
@@ -145,7 +146,7 @@ def frames(page: Any, view: Any, window: int) -> list[Any]:
 
 @pytest.mark.parametrize("name", VIEWS)
 def test_texts_are_seen_whole(page: Any, cluster: Any, name: str) -> None:
-    """No text is under 11 pixels, clipped or covered, and a wide view fits a laptop screen."""
+    """No text is under 12 pixels, clipped or covered, and a wide view fits a laptop screen."""
     view = VIEWS[name](cluster)
     found = []
     for window, font in WIDTHS.items():
@@ -168,25 +169,24 @@ def test_a_step_lands_in_its_still(page: Any, cluster: Any, name: str) -> None:
 
 @pytest.mark.parametrize(("name", "window"), [("cluster", max(WIDTHS)), ("traffic", min(WIDTHS))])
 def test_a_message_travels_and_soon_rests(page: Any, cluster: Any, name: str, window: int) -> None:
-    """A message moves within the picture, its arrow never runs ahead, and the step ends in time."""
+    """A message's arrow grows and never runs ahead, and the step ends in time."""
     shown = frames(page, VIEWS[name](cluster), window)
     beats = [str(frame["update"]).count("'beat': 2") for frame in shown]
     step = next((at for at in range(len(shown) - 1, 0, -1) if beats[at]), None)
     # In the traffic view, use the response, which has a wide label and a pod at the edge.
     step = step or next(at for at in range(1, len(shown)) if "'200'" in str(shown[at]["update"]))
     moved = asked(page, "rest", shown[step - 1 : step + 1])
-    # The cluster view's labels travel. The traffic view's stay in place while the arrow grows.
-    assert moved["places" if name == "cluster" else "lengths"] >= 2
+    assert moved["lengths"] >= 2
     assert moved["ms"] <= REST_MS
     assert not moved["ahead"], "a line is drawn before its message has gone there"
-    assert not moved["outside"], "a label leaves the picture"
 
 
 HARNESS = """
 const box = document.getElementById("view");
+const PASSING = "[data-travels], [data-layer=controls], g[aria-hidden]";
 const markup = svg => {
   const copy = svg.cloneNode(true);
-  for (const one of copy.querySelectorAll("[data-travels], [data-layer=controls]")) one.remove();
+  for (const one of copy.querySelectorAll(PASSING)) one.remove();
   return copy.innerHTML.replace(/ tabindex="-?\\d"/g, "");
 };
 
@@ -225,7 +225,7 @@ function look(svg) {
   for (const [at, line] of lines.entries()) {
     const words = line.text.textContent;
     const size = parseFloat(getComputedStyle(line.text).fontSize) * scale;
-    if (size < 10.95) found.push(`small (${size.toFixed(1)} px): ${words}`);
+    if (size < 11.95) found.push(`small (${size.toFixed(1)} px): ${words}`);
     if (line.left < frame.left - 1 || line.right > frame.right + 1 || line.top < frame.top - 1
         || line.bottom > frame.bottom + 1) found.push(`outside: ${words}`);
     const over = lines.slice(at + 1).filter(other => meet(line, other));
@@ -269,17 +269,19 @@ globalThis.kubelab = {
     }
     return [...found].map(([fault, at]) => `step ${at}: ${fault}`);
   },
-  // How long a step takes, without the time in which the page itself was held up.
-  async rest([before, {start, update}]) {
-    const view = shown(before.update), places = new Set(), lengths = new Set();
-    const frame = view.svg.getBoundingClientRect();
-    let ahead = 0, outside = 0;
+  // How long a step takes: first its messages, and then the pieces that move.
+  rest([before, {start, update}]) {
+    const view = shown(before.update), lengths = new Set();
+    let ahead = 0;
+    // The messages get a clock of their own, so that a busy machine skips none of their frames.
+    const {requestAnimationFrame: real} = window;
+    let next = null, ms = 0;
+    window.requestAnimationFrame = callback => { next = callback; };
+    const begin = performance.now();
+    performance.now = () => begin;
     view.tell({start, update});
-    let ms = 0, last = performance.now();
-    while (view.root.dataset.moving) {
-      await new Promise(requestAnimationFrame);
-      const now = performance.now();
-      [ms, last] = [ms + Math.min(now - last, 50), now];
+    while (view.svg.querySelector("[data-travels]")) {
+      next(begin + (ms += 20));
       const travelling = [...view.svg.querySelectorAll("[data-travels]:not([visibility=hidden])")];
       for (const line of travelling.flatMap(one => [...one.querySelectorAll(".way")])) {
         const end = line.getPointAtLength(line.getTotalLength() - 1);
@@ -287,16 +289,13 @@ globalThis.kubelab = {
         const {strokeDasharray, strokeDashoffset} = getComputedStyle(line);
         lengths.add(`${strokeDasharray} ${strokeDashoffset}`);
       }
-      for (const label of travelling.filter(one => one.querySelector("text"))) {
-        const {left, right} = label.getBoundingClientRect();
-        outside += left < frame.left - 2 || right > frame.right + 2;
-      }
-      for (const label of view.svg.querySelectorAll("[data-travels]")) {
-        places.add(label.getAttribute("transform") ?? label.style.transform);
-      }
     }
+    window.requestAnimationFrame = real;
+    delete performance.now;
+    const ends = view.svg.getAnimations({subtree: true}).map(one => one.effect.getComputedTiming());
+    ms += Math.max(0, ...ends.map(one => one.endTime).filter(Number.isFinite));
     view.close();
-    return {ms, places: places.size, lengths: lengths.size, ahead, outside};
+    return {ms, lengths: lengths.size, ahead};
   },
   async play(frames) {
     const found = [];
@@ -306,11 +305,12 @@ globalThis.kubelab = {
     for (const [at, {start, update}] of frames.entries()) {
       if (!at) continue;
       view.tell({start: start ?? undefined, update});
-      if (view.root.dataset.moving) {
+      const isTraveling = () => view.svg.querySelector("[data-travels]");
+      if (isTraveling()) {
         moved += 1;
         await new Promise(requestAnimationFrame);
         const before = drawn({...start, head: update.head});
-        const early = view.root.dataset.moving && markup(view.svg) !== before;
+        const early = isTraveling() && markup(view.svg) !== before;
         if (early) found.push(`step ${at} shows something before it has landed`);
       }
       while (view.root.dataset.moving) await new Promise(requestAnimationFrame);

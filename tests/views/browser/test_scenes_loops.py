@@ -23,7 +23,7 @@ c.settle()
 PLACES = """drawing => {
   const box = one => one.getBoundingClientRect();
   const nodes = [...drawing.querySelectorAll("g[data-kind=Node]")];
-  const pods = [...drawing.querySelectorAll("g[data-kind=Pod][data-key^='po/']")];
+  const pods = [...drawing.querySelectorAll("g[data-kind=Pod]")];
   return pods.map(pod => {
     const of = box(pod), x = of.x + of.width / 2, y = of.y + of.height / 2;
     const inside = ({left, right, top, bottom}) => left < x && x < right && top < y && y < bottom;
@@ -55,13 +55,10 @@ def test_a_deleted_pod_is_replaced_and_none_moves(notebook: Notebook) -> None:
     for _ in range(12):
         notebook.press(whole, "Step")
         for name, nodes in places(whole).items():
-            if name not in seen:
-                # In this step the scheduler picks a node for the pod, which had none before.
-                record = notebook.thing(whole, kind="Pod", name=name).first.locator("text")
-                words = record.all_text_contents()
-                assert words[words.index("node") + 1 :][:3] == ["none", "→", *nodes]
+            # The new pod first waits at the scheduler, outside every node.
+            assert name in seen or nodes == []
             seen.setdefault(name, set()).update(nodes)
-        if len(seen) > len(before) and len(places(whole)) == 3:
+        if len(seen) > len(before) and all(seen.values()) and len(places(whole)) == 3:
             break
     assert len(seen) == len(before) + 1
     assert len(places(whole)) == 3

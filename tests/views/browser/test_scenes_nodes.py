@@ -84,7 +84,7 @@ views.kubelet(c, "app", by="decision")
 def test_a_dead_nodes_pods_are_replaced_in_time(notebook: Notebook) -> None:
     """A node is NotReady 40 to 55 s after losing power, and its pods are replaced at about 350 s.
 
-    The old pods show a question mark, the timeline collapses the idle period, and the story
+    The old pods stay on the dead node, the timeline collapses the idle period, and the story
     describes the failure.
     """
     source = """
@@ -101,14 +101,14 @@ shown
     start = notebook.python("c.trace[began].ns")
     for _ in range(5):
         notebook.press(view, "Run 10 s")
+    old = notebook.thing(view, kind="Pod", state="unreported").get_attribute("data-name")
     notebook.python("c.run(330)")
     line = notebook.play("views.timeline(c)")
     view = notebook.play("views.cluster(c)")
     node = notebook.thing(view, kind="Node", name="node-2")
-    assert node.get_attribute("data-state") == "unknown"
-    old = view.locator(".kl-drawing g[data-kind=Pod][data-state=unknown]")
-    assert old.count() >= 1
-    assert "?" in "".join(old.first.locator("text").all_text_contents())
+    assert node.get_attribute("data-state") == "powered off, API says NotReady"
+    assert "Terminating" in notebook.thing(view, kind="Pod", name=old).text_content()
+    assert notebook.thing(view, kind="Pod", state="ready").count() == 3
     seconds = "[round((e.ns - {start}) / 1e9) for e in c.trace[began:] if {test}][0]"
     marked = "e.target == 'etcd-1' and e.detail.get('key') == '/registry/minions/node-2'"
     unknown = seconds.format(start=start, test=marked)

@@ -2,8 +2,8 @@
 
 import { SVG } from "./dom.js";
 
-// The duration of one beat. It is shorter if there are several, to keep a step within about 0.8 s.
-const beatMs = (beats) => (beats > 1 ? 270 : 380);
+// The duration of one beat. It is shorter if there are several, so that all take at most 0.72 s.
+const beatMs = (beats) => (beats > 1 ? Math.min(270, 720 / beats) : 380);
 export const LABELS = 3;
 const GLIDE_MS = 450;
 
@@ -67,7 +67,7 @@ export function createMotion(layers) {
         layers[piece.layer].append(group);
         const path = document.createElementNS(SVG, "path");
         path.setAttribute("d", piece.way);
-        return { piece, group, path, length: path.getTotalLength(), half: (piece.w ?? 0) / 2 };
+        return { piece, group, length: path.getTotalLength() };
       });
     const beats = Math.max(0, ...travellers.map(({ piece }) => piece.beat));
     if (!beats) {
@@ -78,23 +78,16 @@ export function createMotion(layers) {
     const frame = (now) => {
       const ms = (now - begin) / slow;
       for (const traveller of travellers)
-        show(traveller, progress(ms, traveller.piece.beat, beats), after.width);
+        show(traveller, progress(ms, traveller.piece.beat, beats));
       if (ms >= beats * beatMs(beats)) rest();
       else motion.clock = requestAnimationFrame(frame);
     };
     motion = { travellers, landed, clock: requestAnimationFrame(frame) };
   }
-  function show({ piece, group, path, length, half }, t, width) {
+  function show({ piece, group, length }, t) {
     const hidden = t === 0 || (t === 1 && piece.passing);
     group.setAttribute("visibility", hidden ? "hidden" : "visible");
     if (hidden) return;
-    const gone = eased(t) * Math.max(length - (piece.rest ?? 0), 1);
-    if (piece.layer === LABELS) {
-      const at = path.getPointAtLength(gone);
-      const x = Math.max(half + 1, Math.min(width - half - 1, at.x));
-      group.setAttribute("transform", `translate(${x.toFixed(1)} ${at.y.toFixed(1)})`);
-      return;
-    }
     const run = t < 1 ? eased(t) * length : length;
     for (const line of group.querySelectorAll(".way")) {
       line.dataset.dash ??= line.getAttribute("stroke-dasharray") ?? "";

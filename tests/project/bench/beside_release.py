@@ -1,10 +1,12 @@
 """Compare CPU time with another checkout: `python -m tests.project.bench.beside_release FOLDER`.
 
 Each measurement runs in a new process with cached bytecode. The two checkouts take turns, so that
-a busy machine slows both alike, and the median of each is reported.
+a busy machine slows both alike, and the median of each is reported. A step or a preview is timed
+from the page's command to the serialized answer. Stages that a checkout lacks are left out.
 """
 
 import argparse
+import json
 import os
 import subprocess
 import sys
@@ -13,65 +15,98 @@ from pathlib import Path
 from statistics import median
 
 ROOT = Path(__file__).resolve().parents[3]
-STAGES = (
-    "import",
-    "import and boot",
-    "import, boot and first picture",
-    "drawing the first picture",
-    "ten steps of the map",
-    "ten previews of the scheduler",
-    "300 pods",
-)
 PROGRAM = """
+import json, sys
 from time import process_time
-start = process_time()
+times, start = {}, process_time()
 from kubelab import Cluster
-print(process_time() - start)
+times["import"] = process_time() - start
 c = Cluster(nodes=3)
 c.settle()
-print(process_time() - start)
+times["import and boot"] = process_time() - start
 from kubelab import views
 show, loaded = views.architecture, process_time()
 show(c).picture().svg()
-print(process_time() - start, process_time() - loaded)
+times["import, boot and first picture"] = process_time() - start
+times["drawing the first picture"] = process_time() - loaded
+
+from kubelab.views.core.widget import LiveView
+
+class Page:
+    def on_msg(self, handler):
+        self.handler = handler
+    def send(self, answer):
+        assert "update" in answer and "refusal" not in answer, answer
+        assert not answer["update"]["head"]["alert"].startswith("Error"), answer
+        json.dumps(answer)
+
+def time_commands(view, commands):
+    page = Page()
+    view.live = LiveView(view, page)
+    start = process_time()
+    for command in commands:
+        page.handler(page, command, [])
+    seconds = process_time() - start
+    view.live.view.desk.leave(view)
+    return seconds
+
+def time_steps(view):
+    return time_commands(view.jump(first_event), [{"command": "step"}] * 10)
+
 small = c.fork()
+small.kubectl("run client --image=busybox -- sleep 3600")
+small.kubectl("create service clusterip shop --tcp=80")
+small.settle()
+first_event = len(small.trace)
 small.kubectl("create deployment shop --image=nginx --replicas=3")
 small.settle()
-view, start = show(small).mine(), process_time()
-for _ in range(10):
-    view.step().state()
-print(process_time() - start)
-view = views.scheduler(small, small.list("Pod", "default")[0]["metadata"]["name"])
-view.state()
-start = process_time()
-for tenths in range(1, 11):
-    view.use("cpu", str(tenths * 100)).innermost.state()
-print(process_time() - start)
-c.kubectl("create deployment web --image=nginx --replicas=300")
-start = process_time()
-c.settle(timeout=3600)
-assert c.get("Deployment", "web")["status"]["readyReplicas"] == 300
-print(process_time() - start)
+for name in ("shop", "shop.default", "shop.default.svc"):
+    small.curl("default/client", f"http://{name}/")
+pod = small.list("Pod", "default")[-1]["metadata"]["name"]
+times["ten steps of the map"] = time_steps(views.architecture(small))
+times["ten steps of the scheduler"] = time_steps(views.scheduler(small))
+times["ten steps of etcd"] = time_steps(views.etcd(small))
+times["ten steps of DNS"] = time_steps(views.dns(small))
+times["ten steps of the kubelet"] = time_steps(views.kubelet(small, pod))
+times["ten steps of the workbench"] = time_steps(views.dashboard(small))
+view = views.scheduler(small, pod).now()
+if hasattr(view, "preview"):
+    drag = {"command": "control", "name": "cpu", "phase": "drag"}
+    moves = [drag | {"value": f"{tenths}00"} for tenths in range(1, 11)]
+    times["ten previews of the scheduler"] = time_commands(view, moves)
+
+if "--quick" not in sys.argv:
+    c.kubectl("create deployment web --image=nginx --replicas=300")
+    start = process_time()
+    c.settle(timeout=3600)
+    assert c.get("Deployment", "web")["status"]["readyReplicas"] == 300
+    times["300 pods"] = process_time() - start
+print(json.dumps(times))
 """
 
 
-def measure(checkout, bytecode):
+def measure(checkout, bytecode, is_quick):
     env = {**os.environ, "PYTHONPYCACHEPREFIX": bytecode, "PYTHONDONTWRITEBYTECODE": ""}
-    output = subprocess.check_output([sys.executable, "-c", PROGRAM], cwd=checkout, env=env)
-    return [float(seconds) for seconds in output.split()]
+    command = [sys.executable, "-c", PROGRAM, *["--quick"] * is_quick]
+    return json.loads(subprocess.check_output(command, cwd=checkout, env=env))
 
 
 def main():
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("folder", type=Path)
-    other = parser.parse_args().folder
-    if not (other / "kubelab/__init__.py").is_file():
-        parser.error(f"{other} is not a checkout of kubelab")
+    parser.add_argument("--quick", action="store_true", help="take fewer turns, without 300 pods")
+    wanted = parser.parse_args()
+    if not (wanted.folder / "kubelab/__init__.py").is_file():
+        parser.error(f"{wanted.folder} is not a checkout of kubelab")
     with tempfile.TemporaryDirectory() as bytecode:
-        runs = [(measure(other, bytecode), measure(ROOT, bytecode)) for _ in range(7)]
-    for index, stage in enumerate(STAGES):
-        before, now = (median(run[side][index] for run in runs) for side in (0, 1))
-        print(f"{stage:32} {before:.3f} s there, {now:.3f} s here, ratio {now / before:.2f}")
+        runs = [
+            [measure(checkout, bytecode, wanted.quick) for checkout in (wanted.folder, ROOT)]
+            for _ in range(4 if wanted.quick else 8)
+        ]
+    for stage in runs[0][0]:
+        # The first turn only compiles the bytecode.
+        before, now = (median(run[side][stage] for run in runs[1:]) * 1000 for side in (0, 1))
+        print(f"{stage:32} {before:7.1f} ms there, {now:7.1f} ms here, ratio {now / before:.2f}")
 
 
 if __name__ == "__main__":

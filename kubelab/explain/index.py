@@ -78,7 +78,7 @@ _READINGS: weakref.WeakKeyDictionary[ClusterLike, Readings] = weakref.WeakKeyDic
 
 
 def get_readings(cluster: ClusterLike) -> Readings:
-    return _READINGS.setdefault(cluster, Readings())
+    return _READINGS.get(cluster) or _READINGS.setdefault(cluster, Readings())
 
 
 def index_of(cluster: ClusterLike, name: str, about: Callable[[Event], str]) -> Index:

@@ -69,6 +69,8 @@ class Outline:
         self.chapters: list[Chapter] = []
         # The timers that the story has already waited for.
         self.timers: set[Timer] = set()
+        # The chapters about one pod on one node. They are dropped together with this outline.
+        self.excerpts: dict[tuple[str, str], list[Chapter]] = {}
         self._steps: set[tuple[str, ...]] = set()
         self._known: set[object] = set()
         # The latest chapter if it has repeats, to which the next wave can add.

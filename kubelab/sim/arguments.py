@@ -11,7 +11,6 @@ import math
 from numbers import Real
 from operator import index
 from reprlib import repr as short
-from typing import SupportsIndex
 
 
 class WrongType(TypeError, ValueError):
@@ -23,7 +22,7 @@ def check_integer(
 ) -> int:
     """Validate an integer. Floats, booleans and strings are rejected."""
     wanted = f"an integer{_describe_range(least, most)}"
-    if isinstance(value, bool) or not isinstance(value, SupportsIndex):
+    if isinstance(value, bool) or not hasattr(value, "__index__"):
         raise WrongType(f"{name} must be {wanted}, got {short(value)}")
     number = index(value)
     if (least is not None and number < least) or (most is not None and number > most):

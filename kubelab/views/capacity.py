@@ -46,17 +46,13 @@ class Allocation(NamedTuple):
 
 
 def get_node_allocations(
-    nodes: Iterable[Any], pods: Iterable[Any], without: str = ""
+    nodes: Iterable[Any], pods: Iterable[Any]
 ) -> dict[str, dict[str, Allocation]]:
-    """Return each node's allocation by resource, ignoring the pod named `without`
-    (`namespace/name`).
-    """
+    """Return each node's allocation by resource."""
     asked: dict[str, dict[str, int]] = {}
     for pod in pods:
         node = get(pod, "spec", "nodeName")
         if not node or get(pod, "status", "phase") in ("Succeeded", "Failed"):
-            continue
-        if without and f"{pod['metadata'].get('namespace')}/{pod['metadata']['name']}" == without:
             continue
         sums = asked.setdefault(node, {})
         sums["pods"] = sums.get("pods", 0) + 1

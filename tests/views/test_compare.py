@@ -96,7 +96,7 @@ def test_changed_cells_are_marked_in_words() -> None:
 
 
 def test_what_is_long_is_sent_only_while_it_is_open() -> None:
-    """Tables and skipped events are sent only while their panel is open."""
+    """Tables, causes and skipped events are sent only while their panel is open."""
     page, view = Page(), views.etcd(story())
     view.live = LiveView(view, page)
     for _ in range(7):
@@ -107,3 +107,6 @@ def test_what_is_long_is_sent_only_while_it_is_open() -> None:
     head = page.press("open", name="tables", open=True)["update"]["head"]
     assert head["tables"]
     assert page.press("open", name="tables")["update"]["head"]["tables"] == []
+    assert not head["chain"] and "<summary>Why?" in view.live.render_still()["text/html"]
+    head = page.press("open", name="why", open=True)["update"]["head"]
+    assert head["chain"][-1]["event"] == head["crumbs"][-1]["event"] == head["focus"]

@@ -8,7 +8,6 @@ from typing import Any
 import pytest
 
 from kubelab import views
-from kubelab.views.core.kind import draw_frame
 from tests.views.stand_in import StandIn, story
 from tests.views.test_frames import GOLDEN, SHOWN
 
@@ -39,7 +38,7 @@ def test_drawings_are_as_recorded(
 ) -> None:
     view = getattr(views, kind)(make(), *options)
     for width in WIDTHS:
-        picture = draw_frame(view.kind, view.frame, width).svg()
+        picture = view.kind.draw(view.frame, width).svg()
         path = GOLDEN / "drawings" / f"{kind}-{make.__name__}-{width}.svg"
         if update_golden:
             path.write_text(picture, "utf-8")

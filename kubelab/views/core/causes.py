@@ -32,6 +32,8 @@ CRUMBS_FIRST, CRUMBS_LAST, MAX_CRUMB_LENGTH, CRUMB_WIDTH = 2, 3, 26, 210
 # The number of events that are read from each end of a chain to build the breadcrumbs.
 CHAIN_END_EVENTS = 100
 
+NO_CAUSES = {"crumbs": (), "chain": (), "followed": ()}
+
 # The number of later events to search for effects, and the most effects to collect and to show.
 EFFECT_SEARCH_WINDOW, MAX_EFFECTS, MAX_EFFECTS_SHOWN = 4000, 72, 6
 
@@ -95,11 +97,6 @@ def format_elapsed(ns: int) -> str:
     return f"t+{head}:{rest // 1000:02d}.{rest % 1000:03d}"
 
 
-def get_handler(event: Any) -> str:
-    """Return the name of the component that handled an event."""
-    return str(event.target)
-
-
 def narrate(cluster: ClusterLike, event: Event) -> str:
     """Return an event's sentence, but call a write an attempt if etcd cannot store it."""
     text: str = cluster.tell(event)
@@ -144,7 +141,7 @@ def describe_event(cluster: ClusterLike, focus: int, sentence: str = "") -> dict
             text = text.replace(" because ", " because its rollout is paused and ", 1)
     who = find_subject(event, text)
     return {
-        "actor": get_actor(get_handler(event)),
+        "actor": get_actor(event.target),
         "who": who,
         "text": text,
         **split_sentence(text),
@@ -171,7 +168,7 @@ def split_sentence(text: str) -> dict[str, str]:
 
 def find_subject(event: Any, text: str) -> str:
     """Return the name of the actor, spelled as it is at the start of the sentence if possible."""
-    who = get_handler(event)
+    who = event.target
     if (stand_in := event.detail.get("stand_in")) and text.startswith(f"{stand_in} "):
         return str(stand_in)
     loop = ACTORS.get(str(event.detail.get("controller")), "")
@@ -190,6 +187,15 @@ def find_subject(event: Any, text: str) -> str:
         if name and text.startswith(f"{name} "):
             return name
     return loop or get_label(who)
+
+
+def describe_why(cluster: ClusterLike, cursor: Cursor) -> dict[str, object]:
+    """Return the contents of the section "Why?"."""
+    return {
+        "crumbs": build_breadcrumbs(cluster, cursor.focus),
+        "chain": describe_causes(cluster, cursor.focus),
+        "followed": describe_effects(cluster, cursor.focus, cursor.event),
+    }
 
 
 def build_breadcrumbs(cluster: ClusterLike, focus: int) -> list[dict[str, Any]]:
@@ -244,14 +250,14 @@ def summarize_event(event: Any) -> tuple[str, str]:
     if verb == event.verb.replace("_", " ") and event.verb in VERB_LABELS:
         verb, about = _label_verb(event), ""
     words = f"{verb} {about}".strip()
-    who = ACTORS.get(str(event.detail.get("controller")), "") or get_label(get_handler(event))
+    who = ACTORS.get(str(event.detail.get("controller")), "") or get_label(event.target)
     who = event.detail.get("stand_in") or who
     return who, words if len(words) <= MAX_CRUMB_LENGTH else clip_text(verb, CRUMB_WIDTH)
 
 
 def _build_breadcrumb(event: Any) -> dict[str, Any]:
     who, words = summarize_event(event)
-    return {"event": event.id, "actor": get_actor(get_handler(event)), "who": who, "text": words}
+    return {"event": event.id, "actor": get_actor(event.target), "who": who, "text": words}
 
 
 def describe_causes(cluster: ClusterLike, focus: int) -> list[dict[str, Any]]:
@@ -288,8 +294,8 @@ def describe_causes(cluster: ClusterLike, focus: int) -> list[dict[str, Any]]:
 def _describe_link(cluster: ClusterLike, event: Any) -> dict[str, Any]:
     return {
         "event": event.id,
-        "actor": get_actor(get_handler(event)),
-        "who": event.detail.get("stand_in") or get_label(get_handler(event)),
+        "actor": get_actor(event.target),
+        "who": event.detail.get("stand_in") or get_label(event.target),
         "verb": _label_verb(event),
         "clock": format_elapsed(event.ns - cluster.trace[0].ns),
         "text": narrate(cluster, event),

@@ -83,13 +83,6 @@ class Desk:
         for view in self.iter_views():
             view.forget_trace()
 
-    def undock(self) -> None:
-        """Close the panels next to the notebook."""
-        for view in self.docked:
-            if view.live is not None:
-                view.live.close()
-        self.docked.clear()
-
     def refresh(self) -> None:
         """Redraw every view that is displayed."""
         for view in self.iter_views():

@@ -181,8 +181,6 @@ def draw_component(
     lines: Sequence[str] = (),
     active: bool = False,
     stopped: bool = False,
-    size: float = 13,
-    bold: bool = True,
 ) -> str:
     """Draw a component: gray at rest, in its color while it acts, and red if it is stopped.
 
@@ -190,9 +188,9 @@ def draw_component(
     """
     tone = "alarm" if stopped else actor if active else ""
     markup = draw_card(0, 0, w, h, tone=tone, active=active, failed=stopped, radius=min(h / 4, 8))
-    ink = get_deep_shade(tone) if tone else "ink" if bold else "muted"
+    ink = get_deep_shade(tone) if tone else "ink"
     y, inset = 19 if lines or h > 40 else h / 2 + 4.5, 12 if w > 70 else 6
-    markup += draw_label(inset, y, name, w - 2 * inset, size=size, bold=bold, fill=ink)
+    markup += draw_label(inset, y, name, w - 2 * inset, bold=True, fill=ink)
     for row, line in enumerate(lines, 1):
         markup += draw_label(
             inset, y + 17 * row, line, w - 2 * inset, fill="ink" if tone else "muted"
@@ -222,6 +220,7 @@ def draw_node_frame(
     return markup
 
 
+@lru_cache(maxsize=1024)
 def draw_verdict(x: float, y: float, *, passed: bool, r: float = 8) -> str:
     """Draw a green check mark or a red cross, centered on a point."""
     a, b, c = (format_number(r * share) for share in (0.62, 0.25, 0.85))
@@ -277,9 +276,9 @@ def _build_route_path(points: Sequence[Point], radius: float) -> str:
     return f"{data}L{_format_point(points[-1])}"
 
 
-def draw_link(points: Sequence[Point], *, dashed: bool = False) -> str:
+def draw_link(points: Sequence[Point]) -> str:
     """Draw a faint connection on which no message is traveling."""
-    return draw_path(build_route_path(points), stroke="rule", dash="3 3" if dashed else "")
+    return draw_path(build_route_path(points), stroke="rule")
 
 
 def add_arrow(

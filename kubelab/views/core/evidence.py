@@ -55,8 +55,7 @@ OPERATIONS: dict[str, Callable[[list[Any]], Any]] = {
     # The length of the only input, which is a list or a dictionary.
     "length": lambda values: len(values[0] or ()),
     "or zero": lambda values: values[0] or 0,
-    # The number of input facts that are true, and of those that are false.
-    "count true": lambda values: sum(map(bool, values)),
+    # The number of input facts that are false.
     "count false": lambda values: sum(not value for value in values),
     # The number of true values in the only input, which is a dictionary.
     "votes": lambda values: sum(map(bool, values[0].values())),

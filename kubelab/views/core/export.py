@@ -17,6 +17,7 @@ from kubelab.sim import storage
 from kubelab.views.core import by_chapter, still
 from kubelab.views.core import page as files
 from kubelab.views.core.arguments import Misuse
+from kubelab.views.core.causes import NO_CAUSES
 from kubelab.views.core.controls.plain import PLAIN_CONTROL
 from kubelab.views.core.desk import lock_of
 from kubelab.views.core.kind import BY_CHAPTER
@@ -30,8 +31,6 @@ WIDTHS = (340, WIDTH)
 
 # Printed frames are drawn at the width of the page, so that the smallest text stays readable.
 PRINT_WIDTH = WIDTH
-# A list of causes cannot be unfolded on paper.
-NO_CAUSES = {"chain": ()}
 
 
 def iter_states(view: View, steps: int) -> Iterator[dict[str, Any]]:
@@ -178,6 +177,7 @@ def sheet(view: View, path: str | Path | None = None, *, frames: int = DEFAULT_F
         states = list(iter_states(view, frames))
     finally:
         view.width = width
+    # A list of causes cannot be unfolded on paper.
     items = [
         f"<li><b>{number}.</b>{still.render_html(state | {'head': state['head'] | NO_CAUSES}, '')}"
         for number, state in enumerate(states, 1)

@@ -9,6 +9,7 @@ from __future__ import annotations
 
 import re
 from functools import lru_cache
+from itertools import repeat
 
 FAMILY = (
     '-apple-system, "Segoe UI", Roboto, "Noto Sans", "Helvetica Neue", "DejaVu Sans", sans-serif'
@@ -45,7 +46,7 @@ def measure_text(words: str, size: float = 14, bold: bool = False, mono: bool = 
     if mono:
         return len(words) * 0.602 * size
     table = BOLD_WIDTHS if bold else WIDTHS
-    return sum(table.get(letter, _FALLBACK_WIDTH) for letter in words) * size / 100
+    return sum(map(table.get, words, repeat(_FALLBACK_WIDTH))) * size / 100
 
 
 def get_workload_name(pod: str) -> str:

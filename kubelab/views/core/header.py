@@ -17,7 +17,9 @@ if TYPE_CHECKING:
     from kubelab.views.core.view import View
 
 
-def build_header(view: View, frame: dict[str, Any], words: Words) -> dict[str, Any]:
+def build_header(
+    view: View, frame: dict[str, Any], words: Words, *, has_causes: bool
+) -> dict[str, Any]:
     """Build the header for a view at its current cursor."""
     cluster, cursor, stops, kind = view.cluster, view.cursor, view.stops, view.kind
     size = len(cluster.trace)
@@ -40,7 +42,6 @@ def build_header(view: View, frame: dict[str, Any], words: Words) -> dict[str, A
         "stops": len(stops.ids),
         "chapters": headline.build_track(view) if kind.has_chapters else None,
         "summary": cursor.shows == STATE,
-        "is_step": cursor.shows == STEP,
         "between_steps": view.is_between_steps,
         "by": view.by,
         "rungs": list(get_detail_levels(kind)),
@@ -49,16 +50,13 @@ def build_header(view: View, frame: dict[str, Any], words: Words) -> dict[str, A
         if cursor.shows == STEP or frame.get("explains") or is_hypothetical
         else headline.describe_moment(view, words),
         "alt": words.alt,
-        "crumbs": causes.build_breadcrumbs(cluster, cursor.focus),
-        "chain": causes.describe_causes(cluster, cursor.focus),
-        "followed": causes.describe_effects(cluster, cursor.focus, cursor.event),
+        **(causes.describe_why(cluster, cursor) if has_causes else causes.NO_CAUSES),
         "alert": view.alert,
         "searching": bool(view.searched),
         "tables": [table.to_json() for table in words.tables],
         "action": kind.action[0] if kind.action else "",
         "selected": _build_side_panel(view, frame),
         "strokes": (kind.cut or kind.span) is not None and not swept,
-        "is_map": kind.related is not None,
         "desk": view.desk.number,
         "pinned": view.pinned,
         "projector": view.projector,

@@ -7,6 +7,7 @@ SVG needs no extra packages. PNG and GIF are rendered with resvg and Pillow, whi
 from __future__ import annotations
 
 import os
+from dataclasses import replace
 from importlib.util import find_spec
 from io import BytesIO
 from itertools import groupby
@@ -23,7 +24,7 @@ from kubelab.views.core.export import iter_states
 from kubelab.views.core.fonts import wrap_text
 from kubelab.views.core.kind import BY_CHAPTER
 from kubelab.views.core.palette import DARK, LIGHT, get_color_var
-from kubelab.views.core.picture import LINES, Picture, Piece, draw_text, escape_text
+from kubelab.views.core.picture import LINES, Picture, Piece, draw_text, escape_text, shift_path
 from kubelab.views.core.view import View
 
 THEMES = {"light": LIGHT, "dark": DARK}
@@ -208,9 +209,12 @@ def _compose(states: list[dict[str, Any]], caption: bool) -> list[Picture]:
     pictures = []
     for state, (markup, _) in zip(states, captions, strict=True):
         picture = Picture(height, width=width, margin=MARGIN)
-        picture.include(state["picture"], "picture/", top)
+        picture.pieces = [
+            replace(one, y=one.y + top, way=shift_path(one.way, top))
+            for one in state["picture"].pieces
+        ]
         if caption:
-            picture.add("caption", 0, 0, markup)
+            picture.add("image/caption", 0, 0, markup)
         pictures.append(picture)
     return pictures
 

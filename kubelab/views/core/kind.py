@@ -16,7 +16,7 @@ from typing import TYPE_CHECKING, Any
 
 from kubelab.sim.kernel import Event
 from kubelab.views.core.cursor import Cursor
-from kubelab.views.core.picture import WIDTH, Picture
+from kubelab.views.core.picture import Picture
 from kubelab.views.core.words import Words
 
 if TYPE_CHECKING:
@@ -101,11 +101,6 @@ class Kind:
     # Returns how many simulated seconds Play covers per second, for a frame. Play then does not
     # pause at each step, so the picture should show what is in flight at the cursor's time.
     pace: Callable[[dict[str, Any]], float] | None = None
-
-
-def draw_frame(kind: Kind, frame: dict[str, Any], width: float = WIDTH) -> Picture:
-    """Draw a frame for a page of the given width."""
-    return kind.draw(frame, width)
 
 
 def get_detail_levels(kind: Kind) -> tuple[str, ...]:

@@ -9,7 +9,7 @@ pictures can share a page.
 from __future__ import annotations
 
 import re
-from dataclasses import dataclass, field, replace
+from dataclasses import dataclass, field
 from functools import lru_cache
 from html import escape as marked_up
 from typing import Any, NamedTuple
@@ -65,7 +65,8 @@ class Scroll(NamedTuple):
     height: float
 
 
-@dataclass(frozen=True)
+# Not frozen, because each step builds hundreds, and freezing makes that several times slower.
+@dataclass
 class Piece:
     """One keyed part of a picture. `body` is drawn relative to (0, 0) and placed at (x, y).
 
@@ -202,18 +203,6 @@ class Picture:
         self.keys.add(key)
         data |= self.row_fields
         self.pieces.append(Piece(key, x, y, body, **data))
-
-    def include(self, other: Picture, prefix: str, dy: float) -> float:
-        """Add the pieces of another picture, moved down by `dy`, and return their bottom edge."""
-        for piece in other.pieces:
-            key = f"{prefix}{piece.key}"
-            assert key not in self.keys, f"two pieces have the key {key!r}"
-            self.keys.add(key)
-            ends = piece.ends and (prefix + piece.ends[0], prefix + piece.ends[1])
-            way = shift_path(piece.way, dy)
-            row = piece.row and (prefix + piece.row[0], piece.row[1])
-            self.pieces.append(replace(piece, key=key, y=piece.y + dy, way=way, ends=ends, row=row))
-        return dy + other.height
 
     def svg(self, theme: dict[str, str] = LIGHT) -> str:
         """Return the picture as a standalone SVG document in the colors of a theme."""

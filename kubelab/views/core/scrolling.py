@@ -24,12 +24,10 @@ def add_scrolling_list(
     row_height: float,
     add_row: Callable[[int, float], object],
     reveal: int = 0,
-    has_summary_rows: bool = False,
 ) -> range:
     """Draw `count` rows in a box (x, y, width, height), and return those that are visible at first.
 
     `add_row(index, y)` adds the pieces of one row to the picture. The row `reveal` is visible.
-    With `has_summary_rows`, a row can stand for several items, so the footer says what it counts.
     """
     x, y, width, height = box
     fits = count * row_height <= height
@@ -46,7 +44,7 @@ def add_scrolling_list(
         if not fits:
             picture.height, picture.row_fields = bottom, {}
     if not fits:
-        note = f"{count - size} more {'rows' if has_summary_rows else 'not shown'}"
+        note = f"{count - size} more not shown"
         footer = draw_text(width - 6, height - 4, note, size=11, fill="muted", anchor="end")
         scroll = Scroll(first, size, start, end, count, row_height, width, height)
         picture.add(key, x, y, footer, scroll=scroll)

@@ -20,11 +20,6 @@ def draw_disc(x: float, y: float, actor: str, r: float = 5) -> str:
     )
 
 
-def draw_cross(x: float, y: float, r: float = 5) -> str:
-    """Draw the cross that marks something as failed, rejected or stopped."""
-    return diagram.draw_verdict(x, y, passed=False, r=r * 1.6)
-
-
 # For each state of a pod, the style of its heptagon and what it means.
 POD_STATES = {
     "waiting": ("dashed", "pod without a node"),
@@ -53,7 +48,7 @@ def draw_pod(state: str, r: float = 16, tone: str = "api", name: str = "") -> st
     )
     k = r * 0.375
     if state == "failed":
-        return body + draw_cross(0, 0, r * 0.32)
+        return body + diagram.draw_verdict(0, 0, passed=False, r=r * 0.512)
     if state == "unreported":
         side = 2 * r + 2
         return body + draw_rect(-r - 1, -r - 1, side, side, stroke="alarm", width=1, dash="3 2")

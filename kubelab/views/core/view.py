@@ -28,7 +28,6 @@ from kubelab.views.core.kind import (
     DETAIL_LEVELS,
     SWEEP,
     Kind,
-    draw_frame,
     get_detail_levels,
 )
 from kubelab.views.core.navigation import Navigation
@@ -469,7 +468,7 @@ class View(Navigation, Nesting, PublicApi):
         sweep = self.kind.sweep if self.by == SWEEP else None
         if sweep is not None:
             return sweep.draw(frame, self.width), sweep.describe_outcomes(frame)
-        picture = draw_frame(self.kind, frame, self.width)
+        picture = self.kind.draw(frame, self.width)
         if not self._shows_messages():
             picture.pieces = [
                 one for one in picture.pieces if not one.way and one.kind != "message"
@@ -487,15 +486,17 @@ class View(Navigation, Nesting, PublicApi):
             return None
         with lock_of(self.cluster):
             before = self.kind.before(frame or self.frame) if self._shows_messages() else None
-            return None if before is None else draw_frame(self.kind, before, self.width)
+            return None if before is None else self.kind.draw(before, self.width)
 
-    def state(self, frame: dict[str, Any] | None = None) -> dict[str, Any]:
+    def state(
+        self, frame: dict[str, Any] | None = None, *, has_causes: bool = True
+    ) -> dict[str, Any]:
         """Return everything needed to render the view: the picture, the header and the text."""
         with lock_of(self.cluster):
             frame = frame or self.frame
             picture, words = self._render(frame)
             picture.alt = words.alt
-            top = header.build_header(self, frame, words)
+            top = header.build_header(self, frame, words, has_causes=has_causes)
             top |= dispatch.describe_controls(self, frame, picture)
             add_experiment(top, self.owner, words)
             if self.origin is not None:
@@ -516,7 +517,7 @@ class View(Navigation, Nesting, PublicApi):
         place = (since, self.cursor.shows, self.desk.selection, repr(sorted(self.options.items())))
         if self._since is None or self._since[0] != place:
             then = self._build_frame(self.get_cursor_at(since), has_step=self._shows_messages())
-            self._since = place, draw_frame(self.kind, then, self.width)
+            self._since = place, self.kind.draw(then, self.width)
         differ, lost = (
             find_changed_keys(self._since[1], picture),
             find_removed_labels(self._since[1], picture),

@@ -54,7 +54,7 @@ def show(view: View) -> dict[str, str]:
     live = _connect(view)
     reruns.track_output(live)
     if live.still is None:
-        live.still = Still(live.widget, lambda: still.render_bundle(live.state, note=""))
+        live.still = Still(live.widget, live.render_still)
     else:
         live.state = live.view.state()
     return live.still.show()
@@ -100,8 +100,7 @@ class LiveView:
         self.is_embedded = False
         # The number of pages that display the view, and whether the last of them has removed it.
         self.pages, self.left = 0, False
-        # The sections that are open. `tables` and `passed` can be long, so they are only sent if
-        # open.
+        # The sections that are open. A step sends `why`, `tables` and `passed` only if they are.
         self.opened: dict[str, bool] = {}
         self.panel: Any = None
         # The output that the notebook saves, and the state that was last drawn, which it shows.
@@ -153,7 +152,7 @@ class LiveView:
     def build_update(self) -> dict[str, Any]:
         """Build the next update. For a new step, also include the picture before the step."""
         frame = self.view.frame
-        state = self.state = self.view.state(frame)
+        state = self.state = self.view.state(frame, has_causes=bool(self.opened.get("why")))
         out: dict[str, Any] = {}
         before = self.view.before_step(frame) if self.view.fresh else None
         self.view.fresh = False
@@ -194,6 +193,14 @@ class LiveView:
                 self.view.cluster, before, head["focus"]
             )
         return head
+
+    def render_still(self) -> dict[str, str]:
+        """Render the state that was last drawn, with its causes if the trace still has them."""
+        head, cluster = self.state["head"], self.view.cluster
+        with lock_of(cluster):
+            if cluster.trace.begins < head["focus"] == self.view.cursor.focus <= len(cluster.trace):
+                head = head | {"chain": causes.describe_causes(cluster, head["focus"])}
+        return still.render_bundle(self.state | {"head": head}, note="")
 
     def refresh(self) -> None:
         """Send an update, unless no page displays the view anymore."""

@@ -30,7 +30,18 @@ def list_pod_chapters(cluster: ClusterLike, story: Story, pod: str) -> list[Chap
     last = index_of(cluster, "pods", get_pod).find_last(pod, story.seen)
     stored = find_object(cluster.at(event=story.seen), "Pod", pod)
     node = trace[last - 1].target.partition("/")[2] if last else get(stored, "spec", "nodeName")
-    waves = []
+    excerpts, node = story.outline.excerpts, node or ""
+    if (pod, node) not in excerpts:
+        excerpts[pod, node] = Outline(
+            story.start, _select_waves(cluster, story, pod, node)
+        ).chapters
+    tails = story.list_chapters(cluster)[len(story.outline.chapters) :]
+    tails = [one for one in tails if one.kind == ENDING or _may_hold_up(trace, one, pod, node)]
+    return [*excerpts[pod, node], *tails]
+
+
+def _select_waves(cluster: ClusterLike, story: Story, pod: str, node: str) -> list[Wave]:
+    trace, waves = cluster.trace, []
     if story.start <= len(trace) and is_action(action := trace[story.start - 1]):
         if not any(one.transition.topic == USER for wave in story.waves for one in wave.milestones):
             waves.append(Wave([describe_action(cluster, action)], story.start))
@@ -39,17 +50,13 @@ def list_pod_chapters(cluster: ClusterLike, story: Story, pod: str) -> list[Chap
         own = [
             one if one.transition.topic == USER else one._replace(group="")
             for one in wave.milestones
-            if _concerns_pod(trace, one, pod, node or "")
+            if _concerns_pod(trace, one, pod, node)
         ]
         if own:
             # A wait belongs to the milestone that ends it.
             has_pause = own[0].event == wave.milestones[0].event
             waves.append(Wave(own, wave.limit, wave.pause if has_pause else None))
-    chapters = Outline(story.start, waves).chapters
-    for tail in story.list_chapters(cluster)[len(story.outline.chapters) :]:
-        if tail.kind == ENDING or _may_hold_up(trace, tail, pod, node or ""):
-            chapters.append(tail)
-    return chapters
+    return waves
 
 
 def describe_pod(cluster: ClusterLike, pod: str) -> str:

@@ -96,7 +96,7 @@ def mark_unattended(
 def find_obstacle(cluster: ClusterLike, event: int, pod: Obj) -> str:
     """Explain why no scheduler can bind a pod, or return an empty string if one can."""
     components = cluster.world.components
-    parts = (components[name] for name in components if "/" not in name.removeprefix("scheduler/"))
+    parts = (components[name] for name in components if name.startswith("scheduler"))
     schedulers = [part for part in parts if isinstance(part, Scheduler)]
     if not schedulers or cluster.history.followed:
         return ""

@@ -31,7 +31,8 @@ class Refused(Misuse):
         self.offers = offers
 
 
-@dataclass(frozen=True)
+# Not frozen, because each step builds dozens, and freezing makes that several times slower.
+@dataclass
 class Control:
     """A `button`, `text`, `area`, `choice`, `toggle`, `range`, `stepper`, `form`, `menu` or `note`.
 

@@ -17,7 +17,7 @@ import { controls } from "./toolbar.js";
 import { applied } from "./updates.js";
 
 // The sections that the kernel sends only while they are open, and its name for each.
-const SENT = { table: "tables", passed: "passed" };
+const SENT = { why: "why", table: "tables", passed: "passed" };
 
 export function render({ model, el, signal }) {
   const root = make("div", { class: "kl", tabindex: "0", role: "group" });
@@ -64,8 +64,7 @@ export function render({ model, el, signal }) {
     }
     open[name] = name === "projector" ? !large() : !open[name];
     if (name === "projector") screen(open.projector);
-    if (name === "table" || name === "passed")
-      send({ command: "open", name: SENT[name], open: open[name] });
+    if (SENT[name]) send({ command: "open", name: SENT[name], open: open[name] });
     if (shown) words(shown.head);
     if (name === "projector") fit();
     if (["why", "table"].includes(name) && open[name])

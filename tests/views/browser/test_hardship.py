@@ -130,9 +130,8 @@ def test_a_panel_beside_the_notebook(notebook: Notebook) -> None:
     notebook.press(view, "Back", 2)
     assert docked.get_attribute("data-event") == view.get_attribute("data-event")
     assert docked.locator("xpath=ancestor::*[contains(@class, 'jp-Notebook')]").count() == 0
-    notebook.python(
-        "from kubelab.views.core.desk import get_desk; get_desk(c).docked.pop().live.close()"
-    )
+    notebook.python("from kubelab.views.core.desk import get_desk")
+    notebook.python("get_desk(c).docked.pop().live.close()")
 
 
 def restored(page: Any, count: int) -> None:

@@ -57,7 +57,7 @@ GROUPS = {
         "dns",
         {
             "dns/coredns-down": "What if CoreDNS is down?",
-            "dns/no-match": "What if a selector matches no pod?",
+            "dns/no-match": "What if a Service selects no pods?",
             "dns/other-namespace": "What if I call another namespace?",
             "dns/not-ready": "What if a readiness probe fails?",
             "dns/service-deleted": "What if I delete a Service?",
@@ -96,9 +96,9 @@ GROUPS = {
         "api",
         {
             "apiserver/off": "What if the API server is down?",
-            "apiserver/crash-while-off": "What if a pod crashes while it is down?",
             "apiserver/forbidden": "What if a user lacks permission?",
             "apiserver/invalid": "What if my manifest is invalid?",
+            "apiserver/crash-while-off": "What if it is down and a pod crashes?",
             "apiserver/quota": "What if a quota is used up?",
             "apiserver/namespace-deleted": "What if I delete a namespace?",
             "apiserver/stored": "What if I create a Deployment?",

@@ -24,7 +24,7 @@ ANSWERS = {
     "configmap c, autoscale b",
     "nodes": "power-cut b, crash b, out-of-memory b, liveness b, cut-off c, kubelet-stops "
     "c, kube-proxy-stops a",
-    "apiserver": "off a, crash-while-off a, forbidden b, invalid a, quota c, namespace-deleted "
+    "apiserver": "off a, forbidden b, invalid a, crash-while-off a, quota c, namespace-deleted "
     "b, stored c",
 }
 QUESTIONS = dict(

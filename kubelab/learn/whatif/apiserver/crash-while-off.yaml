@@ -1,6 +1,6 @@
 kind: Question
-title: What if a pod crashes while it is down?
-ask: The API server is down, and the container of the pod web crashes. Does it come back?
+title: What if it is down and a pod crashes?
+ask: You stop the API server, and then the container of the pod web crashes. Does it come back?
 view: node
 subject: {pod: web}
 start:
@@ -13,7 +13,7 @@ then: |
   kill_container web web
   skip 20s
 options:
-- say: The kubelet restarts it on its own.
+- say: The kubelet restarts the container anyway.
   when:
     after: |
       start apiserver-1
@@ -21,7 +21,7 @@ options:
     kubectl: "get pod web -o jsonpath={..running.startedAt}"
     matches: "T00:00:[01]"
   because: The kubelet remembers its pods and restarts their containers by itself. Only its report has to wait.
-- say: It stays dead until the API server is back.
+- say: The container waits for the API server.
   when:
     after: |
       start apiserver-1

@@ -1,3 +1,3 @@
 format: 2
 title: API server
-order: ["off", crash-while-off, forbidden, invalid, quota, namespace-deleted, stored]
+order: ["off", forbidden, invalid, crash-while-off, quota, namespace-deleted, stored]

@@ -1,5 +1,5 @@
 kind: Question
-title: What if a selector matches no pod?
+title: What if a Service selects no pods?
 ask: Clients are using the Service web, and you mistype its selector as app=wbe. What do they get?
 start:
   do: |
@@ -18,7 +18,7 @@ options:
 - say: The name web no longer resolves.
   when: {curl: "http://web/", from: app=web, gives: unknown}
   because: The name belongs to the Service, so it resolves to the ClusterIP even without endpoints.
-- say: Every connection is refused.
+- say: Connections to the Service are refused.
   when: {curl: "http://web/", from: app=web, gives: refused}
   because: The name still resolves, but the Service has no endpoints, so kube-proxy's rules reject each connection.
 try: Type `kubectl set selector service web app=web` to repair it.

@@ -18,7 +18,7 @@ options:
 - say: web keeps its 4 running pods.
   when: {kubectl: get pods -o name, count: 4}
   because: The cluster follows what etcd stores. The kubelets stop the pods that the backup does not contain.
-- say: web goes back to 2 pods.
+- say: web goes back to the 2 pods of the backup.
   when: {kubectl: get pods -o name, count: 2}
   because: Every change since the backup is lost, so the kubelets stop the two pods that etcd no longer knows.
 - say: All pods are gone until I deploy again.

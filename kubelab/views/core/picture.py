@@ -128,7 +128,7 @@ class Piece:
 
     def to_json(self) -> dict[str, Any]:
         """Return the data that the page needs to draw the piece, without empty fields."""
-        fields = {
+        fields: dict[str, object] = {
             "kind": self.kind,
             "name": self.name,
             "state": self.state,

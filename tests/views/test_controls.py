@@ -503,7 +503,7 @@ def select_coredns(page):
     ("kind", "control", "value", "outcome"),
     [
         ("ReplicaSet", "delete", "", "got 3 new pods. ReplicaSet web-567cd74cd7 was created again"),
-        ("Pod", "kill", "", "A container restarted in pod web-"),
+        ("Pod", "kill", "", "The kubelet has restarted the container in pod web-"),
         ("Pod", "labels", {"labels": "app=debug"}, "web has released pod web-"),
         ("Deployment", "orphan", "", "is gone, but has left 3 pods running"),
     ],

@@ -18,14 +18,13 @@ ANSWERS = {
     "scheduler": "too-big c, stopped b, taint b, drain b, node-joins b, preemption b, "
     "no-requests c",
     "etcd": "down b, leader-dies a, race a, no-quorum b, isolated-leader b, restore b, lease b",
-    "dns": "coredns-down b, no-match c, other-namespace b, not-ready c, service-deleted "
-    "b, outside-name b, network-policy b",
+    "dns": "coredns-down b, no-match c, wrong-port a, other-namespace b, not-ready c, "
+    "outside-name b, network-policy b",
     "controllers": "delete-pod c, broken-version b, stopped b, rolling-update c, bare-pod c, "
     "configmap c, autoscale b",
     "nodes": "power-cut b, crash b, out-of-memory b, liveness b, cut-off c, kubelet-stops "
     "c, kube-proxy-stops a",
-    "apiserver": "off a, forbidden b, invalid a, crash-while-off a, quota c, namespace-deleted "
-    "b, stored c",
+    "apiserver": "off a, forbidden b, invalid a, conflict b, crash-while-off a, quota c, stored c",
 }
 QUESTIONS = dict(
     f"{group}/{one}".split() for group, row in ANSWERS.items() for one in row.split(", ")

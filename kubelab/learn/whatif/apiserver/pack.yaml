@@ -1,3 +1,3 @@
 format: 2
 title: API server
-order: ["off", forbidden, invalid, crash-while-off, quota, namespace-deleted, stored]
+order: ["off", forbidden, invalid, conflict, crash-while-off, quota, stored]

@@ -1,3 +1,3 @@
 format: 2
 title: DNS and Services
-order: [coredns-down, no-match, other-namespace, not-ready, service-deleted, outside-name, network-policy]
+order: [coredns-down, no-match, wrong-port, other-namespace, not-ready, outside-name, network-policy]

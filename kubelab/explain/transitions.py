@@ -123,6 +123,13 @@ def iter_transitions(kind: str, old: Obj | None, new: Obj | None) -> Iterator[Tr
         ):
             if changed:
                 yield Transition("Endpoints", text, str(len(changed)), NETWORK, True, why)
+        was, ports = (
+            [str(row.get("port")) for row in get(one, "ports") or ()] for one in (old, new)
+        )
+        if before and after and was and (added := [port for port in ports if port not in was]):
+            text = "{actor} point{v} {who} at port {note} of its pods"
+            why = "An EndpointSlice lists the Service's targetPort along with the pods' addresses"
+            yield Transition("Port", text, join_names(added), NETWORK, why=why)
     elif old is None and kind == "Node":
         why = "A kubelet registers its node when it starts"
         yield Transition("Node created", "{actor} add{v} {who} to the cluster", why=why)

@@ -112,7 +112,11 @@ ENDINGS = {
     ),
     "broken API": (delete_namespace_with_broken_api, "Stuck: Namespace team|v1.a.example.com"),
     "older problem": (scale_beside_a_crash_loop, "Settled: web now has 4 pods instead of 3|crash"),
-    "target port": (break_target_port, "Settled|100% of the requests fail|not listening on port"),
+    "target port": (break_target_port, "Stuck|sends to port 8080|100% of the requests fail"),
+    "target port without clients": (
+        run("""patch service web -p '{"spec":{"ports":[{"port":80,"targetPort":8080}]}}'"""),
+        "Stuck: Service web sends to port 8080, where its pods do not listen|They listen on 80",
+    ),
     "quick retries": (
         run("create quota small --hard=pods=4", "scale deployment web --replicas=6"),
         "Stuck: web is stuck with 4 of 6 pods Ready|exceeded quota",

@@ -500,3 +500,15 @@ def test_a_stopped_api_server_is_not_said_to_be_notifying():
     view = views.etcd(break_cluster("stop apiserver-1", 3))
     assert not any(piece.way for piece in view.picture().pieces)
     assert "notifies" not in read_sentence(view)
+
+
+def test_refused_requests_are_tallied_and_return_by_way_of_the_rules():
+    c = break_cluster("")
+    c.curl("client", "http://web/")
+    c.kubectl("""patch service web -p '{"spec":{"ports":[{"port":80,"targetPort":8080}]}}'""")
+    c.run(3)
+    view = views.traffic(c, "client", "http://web/").use("hundred")
+    state = view.state()
+    assert "100 of the last 100 connections failed." in state["head"]["sentence"]["why"]
+    returns = [key for key in state["picture"].keys if key.endswith("/client")]
+    assert returns == ["trail/rules/client"]

@@ -6,9 +6,10 @@ from typing import Any
 
 import pytest
 
-from kubelab import Cluster, views
+from kubelab import Cluster, learn, views
 from kubelab.views.core.picture import HEIGHT
 from tests.views.browser.cast import pod
+from tests.views.test_controls import Page
 from tests.views.truth import find_problems
 
 SECRET = """
@@ -255,3 +256,15 @@ def test_a_static_pod_is_known_to_its_kubelet():
     view = views.kubelet(c, "kube-system/etcd-control-plane")
     assert view.frame["node"] == "control-plane"
     assert get_tasks(view)["Start"] == ("ready", "etcd: running")
+
+
+def test_the_restart_task_names_the_memory_limit_that_killed_the_container():
+    view = learn.what_if("nodes/out-of-memory", tabs=False)
+    page = Page(view)
+    page.ask("finish")
+    while page.head["searching"]:
+        page.ask("finish")
+    text = get_tasks(page.live.view)["Restart"][1]
+    assert text == "1 restart of app, after OOMKilled (memory limit 64Mi)"
+    view = page.live.view
+    assert list(find_problems(view.cluster, view.state()["picture"], view.cursor.event)) == []

@@ -157,7 +157,7 @@ def test_a_real_change_is_no_preview_and_survives_reset():
     for _ in range(2):
         assert not view.state()["head"]["preview"]
         assert "dedicated=gpu" in drawn_text(view, "verdict/node-1")
-        assert "node-1 is real" in drawn_text(view, "changed")
+        assert "shows node-1 after the change" in drawn_text(view, "changed")
         assert view.use("cpu", "600").state()["head"]["preview"]
         view.use("reset")
     assert "before the change to node-1" in drawn_text(view.use("original"), "changed")

@@ -30,8 +30,7 @@ WRITE: Outcomes = {
     "taken": "etcd rejects {whose} write because {compared} already exists at revision {found}.",
     "vanished": "etcd rejects {whose} write because {compared} does not exist.",
     "failed": (
-        "etcd runs the failure branch of {whose} transaction because this comparison is false: "
-        "{compare:…}."
+        "etcd finds {whose} condition {compare:…} false, so the transaction does not succeed."
     ),
     "confirmed": (
         "etcd updates {keys} at revision {revision}{notice}; the key had not changed since "

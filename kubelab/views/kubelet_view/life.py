@@ -47,6 +47,7 @@ MAX_PROBE_RESULTS = 14
 # The fields of an event from which the reason for a wait is built.
 # During a back-off, the kubelet also wakes up earlier, but only to report the status.
 DELAY_FIELDS = ("waits_seconds", "backoff_seconds", "next_try_seconds")
+OOM = " (OOMKilled)"
 WAIT_FIELDS = ("message", "waits_for", *DELAY_FIELDS)
 
 
@@ -154,7 +155,7 @@ class PodLifecycle:
         self._record_wait(event)
         if detail.get("exit_code") is not None and detail.get("ended"):
             row, code = self._get_container(str(detail["ended"])), detail["exit_code"]
-            row["ended"] = f"exit code {code}"
+            row["ended"] = f"exit code {code}" + OOM * (detail.get("reason") == "OOMKilled")
             row["facts"]["exit code"] = cite(event, "exit_code")
             row["state"], row["word"] = (
                 "failed" if code else "stopped",

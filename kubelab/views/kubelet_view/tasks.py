@@ -9,12 +9,12 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import Any, TypedDict
 
-from kubelab.api.objects import Obj
+from kubelab.api.objects import Obj, get
 from kubelab.explain.holds import describe_hold, get_reason, name_subject
 from kubelab.sim.plurals import format_count, join_names
 from kubelab.sim.reasons import Hold
 from kubelab.views.core.evidence import Fact, constant
-from kubelab.views.kubelet_view.life import PodLifecycle
+from kubelab.views.kubelet_view.life import OOM, PodLifecycle
 
 # The tasks, by the name of the stage that each one begins with.
 TITLES = {
@@ -71,13 +71,18 @@ def list_tasks(life: PodLifecycle, spec: Obj, holds: Sequence[Hold], now_ns: int
         "sandbox, address": ("ready", f"gave the pod the IP address {life.address}"),
     }
     outcomes = {name: outcome for name, outcome in outcomes.items() if name in life.done}
+    limits = {
+        one["name"]: get(one, "resources", "limits", "memory") or "not set"
+        for one in (*(spec.get("initContainers") or ()), *(spec.get("containers") or ()))
+        if OOM in life.containers.get(one["name"], {}).get("ended", "")
+    }
     if life.node and not life.rejection:
         outcomes |= {
             "pull": _describe_images(life),
             "create": _describe_containers(life, spec, are_init=True),
             "start": _describe_containers(life, spec, are_init=False),
             "ready": _describe_probes(life, spec),
-            "stopping": _describe_ending(life) if life.ending else _describe_restarts(life),
+            "stopping": _describe_ending(life) if life.ending else _describe_restarts(life, limits),
         }
     facts = [fact for row in life.containers.values() for fact in row["facts"].values()]
     tasks: dict[str, Task] = {}
@@ -86,7 +91,11 @@ def list_tasks(life: PodLifecycle, spec: Obj, holds: Sequence[Hold], now_ns: int
         title = "Termination" if name == "stopping" and life.ending else title
         tasks[name] = Task(name=name, title=title, state=state, text=text, facts=[])
     tasks["bound"]["facts"] = [constant(life.rejection)]
-    tasks["stopping"]["facts"] = [constant(life.ending), *life.grace_facts, *facts]
+    tasks["stopping"]["facts"] = [
+        *map(constant, (life.ending, *limits.values())),
+        *life.grace_facts,
+        *facts,
+    ]
     tasks["create"]["facts"] = tasks["start"]["facts"] = tasks["ready"]["facts"] = facts
     for hold in holds:
         _apply_hold(tasks, hold, now_ns)
@@ -206,10 +215,11 @@ def _describe_probes(life: PodLifecycle, spec: Obj) -> tuple[str, str]:
     return ("working", text) if is_running else ("ahead", "")
 
 
-def _describe_restarts(life: PodLifecycle) -> tuple[str, str]:
+def _describe_restarts(life: PodLifecycle, limits: dict[str, str]) -> tuple[str, str]:
+    causes = {name: f"OOMKilled (memory limit {limit})" for name, limit in limits.items()}
     clauses = [
         f"{format_count(row['restarts'], 'restart')} of {row['name']}"
-        + (f", after {row['ended']}" if row["ended"] else "")
+        + (f", after {causes.get(row['name'], row['ended'])}" if row["ended"] else "")
         for row in life.containers.values()
         if row["restarts"]
     ]

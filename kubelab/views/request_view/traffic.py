@@ -9,6 +9,7 @@ Upstream: comparable to `iptables-save`, `conntrack -L` and `tcpdump` on a node.
 
 from __future__ import annotations
 
+from collections.abc import Iterator
 from itertools import islice
 from typing import Any
 from urllib.parse import urlsplit
@@ -250,6 +251,8 @@ def build_frame(cluster: ClusterLike, cursor: Cursor, options: dict[str, Any]) -
             data["stage"] = list(_describe_response(data, scene))
         elif event.verb == "transmit" and (stage := _describe_choice(scene)):
             data["stage"], data["sentence"] = list(stage), cluster.tell(event)
+        if event == result and data["stage"] and (tally := _tally(cluster, event)):
+            data["stage"][1] = f"{tally} {data['stage'][1]}".strip()
     summary: dict[str, object] = {
         "node": scene["node"],
         "client": scene["client"],
@@ -305,7 +308,7 @@ def _read_lookup(data: dict[str, Any], lookup: list[Event]) -> str:
     data["address"] = ended.detail.get("connects", "")
     data["name"] = f"DNS: {data['address'] or rcode}"
     data["end"] = "" if data["address"] else f"no address: {rcode}"
-    return f"DNS: {data['address'] or 'no address'}"
+    return f"to {data['address']}" if data["address"] else "name not resolved"
 
 
 def _read_result(
@@ -353,7 +356,7 @@ def _describe_choice(scene: Scene) -> Caption | None:
 
 def _describe_response(data: dict[str, Any], scene: Scene) -> Caption:
     response, _, sender = scene["result"].replace("A reply", "a reply").partition(" from ")
-    why = f"It comes from {sender}." if data["answered_by"] else ""
+    why = f"The response comes from {sender}." if data["answered_by"] else ""
     why += "" if scene["lookup"] else " The request needed no DNS lookup."
     return Caption(f"The request to {data['host']} gets {response}", why.strip())
 
@@ -380,21 +383,37 @@ def _describe_proxying(cluster: ClusterLike, scene: Scene, moment: Moment) -> di
 def _find_responses(cluster: ClusterLike, event: int, host: str) -> dict[str, list[Fact]]:
     """Group the responses from a host, up to an event, by the pod that sent them."""
     responses: dict[str, list[Fact]] = {}
-    index = index_of(cluster, "answers", _get_responding_host)
+    for result in _iter_results(cluster, event, host):
+        if result.detail.get("answered_by"):
+            fact = cite(result, "answered_by")
+            responses.setdefault(fact["value"], []).append(fact)
+    return responses
+
+
+def _tally(cluster: ClusterLike, result: Event) -> str:
+    """Say how many of the latest connections to a request's host have failed, if any have."""
+    latest = list(islice(_iter_results(cluster, result.id, _get_host(result)), BATCH_SIZE))
+    failed = sum(bool(one.detail.get("error")) for one in latest)
+    return (
+        f"{failed} of the last {len(latest)} connections failed." if failed and latest[1:] else ""
+    )
+
+
+def _iter_results(cluster: ClusterLike, event: int, host: str) -> Iterator[Event]:
+    """Yield the events that ended the connections to a host, beginning with the latest."""
+    index = index_of(cluster, "answers", _get_host)
     for number in islice(index.iter_backward(host, event), MAX_RESPONSES):
         # A load traces only a few sample requests, whose number would be misleading.
         if "load" in cluster.world.components:
             causes = iter_causes(cluster.trace, cluster.trace[number - 1])
             if any(one.actor == "load" for one in causes):
                 continue
-        fact = cite(cluster.trace[number - 1], "answered_by")
-        responses.setdefault(fact["value"], []).append(fact)
-    return responses
+        yield cluster.trace[number - 1]
 
 
-def _get_responding_host(event: Event) -> str:
+def _get_host(event: Event) -> str:
     done = event.verb == "answered" and event.target.startswith("tools/")
-    return str(event.detail.get("host") or "") if done and event.detail.get("answered_by") else ""
+    return str(event.detail.get("host") or "") if done else ""
 
 
 def describe_step(data: dict[str, Any]) -> str:

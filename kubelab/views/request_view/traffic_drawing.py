@@ -112,7 +112,7 @@ def _add_rules(picture: Picture, scene: Scene, x: float, y: float, w: float) -> 
         one for one in scene["hops"] if (one["actor"], one["where"]) == ("proxy", scene["node"])
     ]
     is_rejected, service = any(hop["bad"] for hop in hops), scene["service"]
-    title, note = "No Service", "No rule applies until the client has an address."
+    title, note = "Service rules", "None applies until the client has an address."
     if service:
         title = f"Service {service.removeprefix('default/')}"
         address = "node port" if scene["is_node_port"] else scene["address"]
@@ -305,6 +305,11 @@ def _add_path(picture: Picture, scene: Scene) -> None:
     if arrow is not None:
         trail.pop((arrow["source"], arrow["target"]), None)
         add_message(picture, arrow, "you", SPREAD)
+    for source in [start for start, end in trail if start.startswith("pod/") and end == "client"]:
+        # A line straight from a pod to the client would run behind the rules.
+        trail["rules", "client"] = trail.setdefault(
+            (source, "rules"), trail.pop((source, "client"))
+        )
     for (source, target), one in trail.items():
         add_trail(
             picture, source, target, "muted", failed=one["failed"], spread=SPREAD, message=one

@@ -130,7 +130,7 @@ def describe_changed_nodes(data: Frame) -> str:
     """Tell the real changes to nodes since the decision apart from what is only a preview."""
     nodes = join_names(data["changed_nodes"], 2)
     if data["what_if"] and not data.get("obstacle"):
-        return f"The change to {nodes} is real, and the picture includes it."
+        return f"This preview shows {nodes} after the change."
     return f"The picture is from before the change to {nodes}."
 
 

@@ -213,6 +213,8 @@ def test_the_command_line_shows_that_a_command_has_run(stage):
     assert "wbe" in bench.command and note.inner_text() == "service/web patched"
     bench.type("kubectl get pods").type("touch notes")
     assert output.is_visible() and note.is_visible() and "touch notes" in output.inner_text()
+    shown, player = output.bounding_box(), bench.root.locator(".kl-player").bounding_box()
+    assert shown["y"] + shown["height"] <= player["y"]
     assert "no output" in note.evaluate("note => getComputedStyle(note, '::before').content")
 
 

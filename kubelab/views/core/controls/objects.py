@@ -116,26 +116,27 @@ def _list_object_controls(
 ) -> list[Control]:
     """Return an object's few common controls, followed by a menu of the others."""
     delete = build_delete(target, "delete", "Delete")
-    main, more = [], [_build_label_form(target), delete]
+    labels = _build_label_form(target)
+    main, more = [], [labels, delete]
     if target.kind == "Node":
         main = list(_iter_node_controls(cluster, target))
     elif target.kind == "Pod":
         force = build_delete(target, "force", "Force delete", "--force", "--grace-period=0")
-        main, more = [delete, *_iter_pod_controls(snapshot, target)], [more[0], force]
+        main, more = [delete, labels, *_iter_pod_controls(snapshot, target)], [force]
         if get(target.obj, "metadata", "deletionTimestamp"):
-            main, more = [force], more[:1]
+            main, more = [force], [labels]
         logs = join_command("kubectl", "logs", target.name, *target.scope, "--tail=50")
         more.append(Control("logs", "Logs", run=logs, shows_output=True))
         env = _exec_in(target, "env")
         more.append(Control("env", "Environment variables", run=env, shows_output=True))
         more.append(_build_request_form(target))
     elif target.kind == "Service":
-        selector, *rest = _iter_service_forms(target)
-        main, more = [*list_traffic_controls(cluster, target), selector], [*rest, delete]
+        *common, change_type = _iter_service_forms(target)
+        main, more = [*list_traffic_controls(cluster, target), *common], [change_type, delete]
     elif target.kind in workloads.KINDS:
-        main = list(workloads.iter_controls(cluster, snapshot, target))
+        main = [*workloads.iter_controls(cluster, snapshot, target), delete]
         orphan = build_delete(target, "orphan", "Delete, but keep its pods", "--cascade=orphan")
-        more = [delete, orphan]
+        more = [orphan]
     else:
         main = [_build_data_form(target)] if target.kind == "ConfigMap" else []
         main.append(more.pop())

@@ -22,8 +22,8 @@ ANSWERS = {
     "outside-name b, network-policy b",
     "controllers": "delete-pod c, broken-version b, stopped b, rolling-update c, bare-pod c, "
     "configmap c, autoscale b",
-    "nodes": "power-cut b, crash b, out-of-memory b, liveness b, cut-off c, kubelet-stops "
-    "c, kube-proxy-stops a",
+    "nodes": "power-cut b, crash b, out-of-memory b, liveness b, kubelet-stops c, "
+    "runtime-stops b, kube-proxy-stops a",
     "apiserver": "off a, forbidden b, invalid a, conflict b, crash-while-off a, quota c, stored c",
 }
 QUESTIONS = dict(

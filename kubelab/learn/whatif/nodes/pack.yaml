@@ -1,3 +1,3 @@
 format: 2
 title: Nodes
-order: [power-cut, crash, out-of-memory, liveness, cut-off, kubelet-stops, kube-proxy-stops]
+order: [power-cut, crash, out-of-memory, liveness, kubelet-stops, runtime-stops, kube-proxy-stops]

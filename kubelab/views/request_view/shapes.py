@@ -122,7 +122,10 @@ def add_message(picture: Picture, arrow: Arrow, tone: str, spread: float = 0) ->
     at, room = _place_label(picture, points)
     (x1, y1), (x2, y2) = points[0], points[-1]
     if x1 == x2 and len(points) == 2:
-        at, room = (x1 + 56, (y1 + y2) / 2), 90
+        # On a phone, the note about kube-proxy fills the gap below the rules.
+        note = picture.piece("proxy")
+        is_taken = note and min(y1, y2) < note.y < max(y1, y2)
+        at, room = (x1 + 56, (y1 + y2) / 2), 0 if is_taken else 90
     add_arrow(
         picture,
         start.key,

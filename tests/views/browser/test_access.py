@@ -117,7 +117,7 @@ def test_it_flows_into_one_column(notebook: Notebook) -> None:
     notebook.lab.idle(page)
     notebook.press(view, "Details and YAML")
     view.evaluate("root => { root.parentElement.style.width = '320px'; }")
-    page.wait_for_timeout(200)
+    view.locator(".kl-drawing > svg[viewBox^='0 0 340 ']").wait_for()
     drawing = view.locator(".kl-drawing").bounding_box()
     side = view.locator(".kl-side").bounding_box()
     assert drawing is not None

@@ -116,8 +116,9 @@ def test_shift_enter_brings_a_view_into_sight_and_run_all_does_not(lab):
     view = page.locator(".kl")
     view.wait_for()
     lab.idle(page)
+    # Let JupyterLab finish its own scrolling, which could hide the view again.
     page.wait_for_timeout(1500)
-    assert view.evaluate(IN_SIGHT)
+    page.wait_for_function(IN_SIGHT, arg=view.element_handle())
     page.evaluate(
         "() => { window.scrolled = []; const {scrollIntoView} = Element.prototype;"
         "Element.prototype.scrollIntoView = function (how) {"

@@ -20,6 +20,7 @@ def find_leaks(target, *keys):
 
 def test_only_unused_keys_leave_a_view(stage):
     c = Cluster(nodes=1)
+    c.kubectl("run web --image=nginx")
     c.settle()
     stage.show(c.show(), "bench").page.evaluate(LISTEN)
     line, piece = stage.root.get_by_label("Command line"), stage.root.locator("g[data-name]").first

@@ -154,8 +154,8 @@ view
 """
     view = notebook.play(source)
     lead = notebook.python("lead")
-    view.locator(".kl-drawing svg").scroll_into_view_if_needed()
-    notebook.page.wait_for_timeout(300)
+    # Hovering waits until the picture is in sight and has stopped scrolling.
+    view.locator(".kl-drawing svg").hover()
     above, below = (notebook.thing(view, kind="log", name=f"etcd-{n}").bounding_box() for n in "23")
     y = (above["y"] + above["height"] + below["y"]) / 2
     start, end = (above["x"], y), (above["x"] + 300, y)

@@ -101,7 +101,7 @@ shown
     start = notebook.python("c.trace[began].ns")
     for _ in range(5):
         notebook.press(view, "Run 10 s")
-    old = notebook.thing(view, kind="Pod", state="unreported").get_attribute("data-name")
+    old = notebook.thing(view, kind="Pod", state="unknown").get_attribute("data-name")
     notebook.python("c.run(330)")
     line = notebook.play("views.timeline(c)")
     view = notebook.play("views.cluster(c)")

@@ -37,8 +37,9 @@ def test_step_and_back_in_a_page(lab: Lab, page: Any) -> None:
         "rules out 3 nodes with the NodeResourcesFit" in view.locator(".kl-sentence").inner_text()
     )
     assert view.locator("g[data-kind=Node][data-state=failed]").count() == 3
+    assert not view.locator("g[data-kind=answer]").count()
     lab.press(page, view, "Step")
-    assert view.locator("g[data-changed=true]").get_attribute("data-kind") == "answer"
+    assert view.locator("g[data-kind=answer]").count() == 1
     lab.press(page, view, "Back", 3)
     assert view.locator("svg").evaluate("svg => svg.innerHTML") == before
     lab.press(page, view, "First")

@@ -166,7 +166,9 @@ def _read_state(
         pods_by_node.get(row["node"], pods_by_node[""]).append(row)
     if len(names) > MAX_DETAILED_NODES:
         down = [one for one in names if f"kubelet/{one}" in stopped or outages.is_cut_off(one)]
-        names = [_choose_node(cluster, [*down, *names], pods, event, subject)]
+        used = [row["node"] for row in pod_rows if not row["name"].startswith("kube-system/")]
+        first = [one for one in used[:1] if one in names]
+        names = [_choose_node(cluster, [*down, *first, *names], pods, event, subject)]
     node_rows = [
         _describe_node(node, pods_by_node[name], outages) | {"detailed": name in names}
         for node in nodes

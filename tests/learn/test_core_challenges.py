@@ -11,7 +11,7 @@ from kubelab.learn import catalog, challenge
 from kubelab.views.core.controls import dispatch
 from tests.support.make_outputs import find_notebook
 
-WEB = ("Deployment", "default/web")
+WEB, ETCD = ("Deployment", "default/web"), ("component", "etcd-1")
 # A tuple clicks a tab or the first item whose name starts like this. A list uses a control.
 CLICKS = {
     "0": [
@@ -28,7 +28,13 @@ CLICKS = {
         ("Deployment", "default/report"),
         ["Replicas", 0],
     ],
-    "02": [("component", "controller-manager"), ["Stop"], WEB, ["Replicas", 3]],
+    "02": [
+        ("component", "controller-manager"),
+        ["Stop"],
+        ("Pod", "default/web"),
+        ["Select its Deployment"],
+        ["Replicas", 3],
+    ],
     "07": [
         ("tab", "map"),
         ("Node", "node-2"),
@@ -36,7 +42,8 @@ CLICKS = {
         ["Remove maintenance=done:NoSchedule"],
     ],
     "10": [
-        ("ConfigMap", "default/settings"),
+        ETCD,
+        ["ConfigMap settings"],
         ["Set a value…", {"value": "live"}],
         ("Pod", "default/web"),
         ["Environment variables"],
@@ -50,7 +57,7 @@ CLICKS = {
         ["Port…", {"port": "8080"}],
     ],
     "15": [
-        ["Name", "web"],
+        ["looks up", "web"],
         ["Look up"],
         ["CoreDNS pods", 2],
         ["Search domains…", {"domains": "shop.svc.cluster.local"}],
@@ -67,7 +74,8 @@ CLICKS = {
         ["Remove setup=unfinished:NoSchedule"],
         ("component", "kube-proxy/node-1"),
         ["Start"],
-        ("Deployment", "kube-system/coredns"),
+        ETCD,
+        ["Deployment kube-system/coredns"],
         ["Replicas", 1],
     ],
 }
@@ -114,6 +122,6 @@ def test_the_overwritten_value_can_be_read_from_the_picture():
     columns = [piece for piece in view.picture().pieces if piece.kind == "revision"]
     host = value.search(view.select("revision", columns[-2].name).picture().svg())[0]
     view.now()
-    restore = [("tab", "map"), ("ConfigMap", "default/settings"), ["Set a value…", {"value": host}]]
+    restore = [("tab", "map"), ETCD, ["ConfigMap settings"], ["Set a value…", {"value": host}]]
     perform(task, restore)
     assert task.check().good, task.results

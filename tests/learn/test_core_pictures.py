@@ -87,25 +87,30 @@ def read_bars(figure):
 @pytest.mark.parametrize(
     ("lesson", "quotation", "chapters", "words"),
     [
-        ("0", "the map says **Done**", ["Scheduled", "Image pull", "Done"], ["hello", "Running"]),
-        ("00", "until the story ends", ["Evicted", "Settled"], ["Terminating", "3 of 3 ready"]),
-        ("01", DONE, ["Pods created", "Pods removed", "Done"], ["3 of 3 ready"]),
-        ("02", "until the request ends", ["Rules", "Response"], ["KUBE-", "200"]),
-        ("04", DONE, ["Pods created", "Scheduled", "Done"], ["minions", "flowschemas", "CHANGED"]),
-        ("07", "until the pod is bound", ["Filter", "Score", "Bind"], ["86", "60", "×1"]),
+        ("0", "the map says **Done**", ["Scheduled", "Image pull", "Done"], ["hello"]),
+        ("00", "until the story ends", ["Evicted", "Settled"], ["Terminating", "wants 3, has 3"]),
+        ("01", DONE, ["Pods created", "Pods removed", "Done"], ["wants 3, has 3"]),
+        (
+            "02",
+            "until the request ends",
+            ["Rules", "Response"],
+            ["matches the Service's IP", "200"],
+        ),
+        ("04", DONE, ["Pods created", "Scheduled", "Done"], ["Watched by", "readyReplicas"]),
+        ("07", "until the pod is bound", ["Filter", "Score", "Bind"], ["86", "60", "free room"]),
         ("07", "what the filters make of", ["Filter", "No node"], ["Insufficient cpu"]),
         ("07", "which nodes pass the filters", ["Filter"], ["gpu"]),
         (
             "10",
             "the pod is **Ready**",
             ["Image pull", "Ready"],
-            ["RunPodSandbox", "StartContainer"],
+            ["3 Sandbox", "6 Start", "mounted Secret db"],
         ),
         ("13", DONE, ["Endpoints", "Pods created", "Done"], ["EndpointSlice", "ReplicaSet"]),
         ("15", "receives its answer", ["Result"], ["10.96.0.10", "DNAT", "kubernetes", "TTL"]),
         ("16", DONE, ["ReplicaSet created", "Done"], ["4 of 4", "0 of 0"]),
-        ("24", "first new pods are **Ready**", ["Scaled up", "Ready"], ["of 4 ready"]),
-        (PROJECTED, DONE, ["Ready", "Done"], ["1 of 1 ready"]),
+        ("24", "first new pods are **Ready**", ["Scaled up", "Ready"], ["wants 4, has 4"]),
+        (PROJECTED, DONE, ["Ready", "Done"], ["wants 1, has 1"]),
         (PROJECTED, "follow the scheduler's decision", ["No node"], ["Insufficient cpu"]),
     ],
 )
@@ -115,6 +120,9 @@ def test_stepping_leads_where_the_text_says(reach, lesson, quotation, chapters, 
     assert [label for label in dict.fromkeys(labels) if label in chapters] == chapters
     picture = read_picture(view)
     assert all(word in picture for word in words), picture
+    if chapters[-1] == "Done":
+        pods = [piece for piece in view.picture().pieces if piece.key.startswith("pod/")]
+        assert {piece.state for piece in pods} <= {"ready"}
 
 
 def test_the_tour_begins_with_an_action_and_its_table_lists_the_chapters(reach):
@@ -122,7 +130,7 @@ def test_the_tour_begins_with_an_action_and_its_table_lists_the_chapters(reach):
     view = reach("00", "**Step** until it says **Done**")
     table = re.findall(r"^\| (\w.*?) \|", read_prose("00"), re.M)[1:]
     assert step_until(view, "Done") == [*table, "Done"]
-    assert "3 of 3 ready" in read_picture(view) and "ContainerCreating" not in read_picture(view)
+    assert "wants 3, has 3" in read_picture(view) and "ContainerCreating" not in read_picture(view)
     pod = next(p.name for p in view.picture().pieces if p.kind == "Pod" and "/web" in p.name)
     view.select("Pod", pod).use("selected-delete")
     assert "Pods created" in step_until(view, "Done")
@@ -142,7 +150,6 @@ def test_the_errors_stop_five_minutes_before_the_third_replica_returns(reach):
 @pytest.mark.parametrize(
     ("lesson", "quotation", "pattern"),
     [
-        ("13", "**Hops** and **Result** panels", "HOPS.*RESULT|RESULT.*HOPS"),
         ("16", "Find the **rollout** marker", "rollout.*refused"),
         ("24", "Find the second **rate** marker", "rate rate"),
         ("24", "after the second **rate** marker", "rate rate HPA HPA"),

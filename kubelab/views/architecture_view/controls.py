@@ -33,13 +33,16 @@ def list_controls(view: View, data: Frame) -> list[Control]:
     if others := [("Service", one["name"]) for one in rank_services(data)[1:]]:
         menu = _build_selection_menu("services", plural(len(others), "more Service"), others)
         controls.append(replace(menu, at=("more-services", -1, 0), style="link"))
-    items = [
-        (row["kind"], row["name"]) for row in data["objects"] if row["kind"] and not row["depth"]
-    ]
-    items += [("component", one["name"]) for one in data["components"]["add-ons"]]
-    controls.append(_build_selection_menu("objects", "Select an object", items))
+    controls.append(_build_selection_menu("objects", "Select an object", _list_objects(data)))
     controls.append(Control("find", "Find by name", "text", width=100, apply=_find))
     return [*controls, *_iter_general_controls(view)]
+
+
+def _list_objects(data: Frame) -> list[tuple[str, str]]:
+    """List the kind and name of each object that has no owner, and of each add-on."""
+    rows = (row for row in data["objects"] if row["kind"] and not row["depth"])
+    add_ons = (("component", one["name"]) for one in data["components"]["add-ons"])
+    return [*((row["kind"], row["name"]) for row in rows), *add_ons]
 
 
 def _build_selection_menu(name: str, label: str, items: list[tuple[str, str]]) -> Control:
@@ -96,6 +99,9 @@ def describe_selection(view: View, kind: str, name: str, standard: list[Control]
     if any(one.name == "selected-members" for one in peers):
         # The menu has its own entries for isolating a member.
         standard = [one for one in standard if one.name != "selected-isolate"]
+    if get_role(name) == "etcd":
+        stored = [item for item in _list_objects(view.frame) if item[0] != "component"]
+        peers.insert(0, _build_selection_menu("stored", "Objects", stored))
     return [*standard, *peers, Control("description", text, "note", title=text, style="fill")]
 
 

@@ -14,7 +14,7 @@ checks:
   wait: deployment/web jsonpath={.status.readyReplicas}=3
 hints:
 - The pod exists, but it has no node. Which component chooses one?
-- Click kube-scheduler, and press Start. Then press End to see the result.
+- Click the scheduler, and press Start. Then press End to see the result.
 solution: start scheduler
 cheats:
 - kubectl scale deployment web --replicas=4

@@ -3,7 +3,7 @@ title: Recover an overwritten value
 vary: {host: [db-amber, db-cedar, db-maple, db-olive]}
 text: |
   The setting `host` in the ConfigMap `settings` has been overwritten twice, and there is no backup.
-  Find its first value in etcd's history. Then open the Map tab, click the ConfigMap and set that value again.
+  Find its first value in etcd's history. Then open the Map tab, click etcd to choose the ConfigMap from its objects, and set that value again.
 allow: [etcdctl]
 start:
   nodes: 1
@@ -21,7 +21,7 @@ checks:
   says: $host
 hints:
 - Each dot in the row of settings is a write. Click the column of the first update, and read which fields it changed.
-- Press Now and open the Map tab. Click settings inside etcd, press Set a value, and enter $host.
+- Go to now, and open the Map tab. Click etcd, choose Objects > ConfigMap settings, press Set a value, and enter $host.
 solution: |
   kubectl patch configmap settings -p '{"data": {"host": "$host"}}'
 cheats:

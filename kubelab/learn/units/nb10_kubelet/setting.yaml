@@ -18,7 +18,7 @@ checks:
   kubectl: exec deployment/web -- printenv MODE
   says: live
 hints:
-- Click settings inside etcd, and press Set a value. When does a container get its environment?
+- Click etcd, choose Objects > ConfigMap settings, and press Set a value. When does a container get its environment?
 - After you have set the value, click the Deployment and choose Roll out > Restart all pods.
 solution: |
   kubectl patch configmap settings -p '{"data": {"MODE": "live"}}'

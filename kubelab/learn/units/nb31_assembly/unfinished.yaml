@@ -24,7 +24,7 @@ checks:
   from: client
 hints:
 - Press Check to see how far a request gets. Which part is responsible for the first step that fails?
-- Click node-1, and remove its taint under Taints. Click kube-proxy, and press Start. Click the Deployment coredns, and raise Replicas.
+- Click node-1, and remove its taint under Taints. Click kube-proxy, and press Start. Click etcd, choose the Deployment coredns under Objects, and raise Replicas.
 solution: |
   kubectl taint node node-1 setup-
   start kube-proxy/node-1

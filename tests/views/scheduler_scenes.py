@@ -41,11 +41,11 @@ def uneven(nodes=3):
     return fill(nodes, UNEVEN, "500m")
 
 
-def type_uneven_loads(bench):
+def type_uneven_loads(bench, type_line=None):
     """Load three nodes through a page's command line, and let its button create `report`."""
     for number, (name, cpu, memory, _) in enumerate(UNEVEN, 1):
         pod = build_pod(name, f"{cpu}m", f"{memory}Mi", nodeName=f"node-{number}")
-        bench.type(f"echo '{json.dumps(pod)}' | kubectl create -f -")
+        (type_line or bench.type)(f"echo '{json.dumps(pod)}' | kubectl create -f -")
     return bench.tab("Scheduler").use("new-pod")
 
 

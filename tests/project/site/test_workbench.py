@@ -1,5 +1,7 @@
 """One experiment for each main view in the playground. Typed commands check the results."""
 
+import re
+
 import pytest
 
 from kubelab import Cluster
@@ -49,7 +51,12 @@ def test_scale_an_app_undo_and_share_it(bench, visit):
 
 
 def test_drag_a_request_until_another_node_wins(bench):
-    type_uneven_loads(bench).drag("cpu", 1000, 2000, 3000)
+    def type_line(line):
+        # The playground has a terminal of its own, in place of the view's command line.
+        name = re.search(r'"name": "(\w+)"', line)[1]
+        enter(bench.page, line, f"pod/{name} created")
+
+    type_uneven_loads(bench, type_line).drag("cpu", 1000, 2000, 3000)
     assert "would go to node-2 instead of node-1" in bench.sentence
     assert find_outside_window(bench.page, f"{VIEW} .kl-console") == []
     bench.use("apply")

@@ -231,9 +231,9 @@ def draw(data: dict[str, Any], width: float) -> Picture:
         picture.add(f"title/{side}", side * (w + GUTTER), 0, title, facts=(constant(name),))
     ranked = sorted(data["rows"], key=_get_row_sort_key)
     hidden = ranked[12 if width < STACK_BELOW else (HEIGHT - HEADER - FOOTER) // (h + GAP) :]
-    omitted = {id(row) for row in hidden}
+    omitted = {(row["kind"], row["name"]) for row in hidden}
     y = HEADER
-    for row in (row for row in data["rows"] if id(row) not in omitted):
+    for row in (row for row in data["rows"] if (row["kind"], row["name"]) not in omitted):
         for side, cell in enumerate(row["cells"]):
             picture.put(
                 f"{side}/{row['kind']}/{row['name']}",

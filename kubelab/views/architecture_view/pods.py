@@ -182,7 +182,7 @@ def draw_system_pods(
     failed = [pod for pod in pods if pod["state"] == "failed"]
     static = [pod for pod in pods if pod["hosts"] and "/" not in pod["hosts"]]
     names = {pod["workload"].replace("coredns", "CoreDNS") for pod in failed or pods}
-    words = names.pop() if len(names) == 1 else "kube-system"
+    words = min(names) if len(names) == 1 else "kube-system"
     count = compute("count", *(cite_name("Pod", pod["name"]) for pod in static))
     words = f"{words} fails" if failed else f"{len(static)} static pods" if static[1:] else words
     room = row.w - len(pods) * pitch - 4

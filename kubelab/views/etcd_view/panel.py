@@ -134,6 +134,8 @@ def _describe(data: dict[str, Any], room: float) -> Content:
 def _describe_write(data: dict[str, Any], room: float) -> Content:
     current, value = data["current"], data["value"]
     notes, facts = [f"by {describe_component(current['who'])}"], [*data["transaction"]["facts"]]
+    # A replica's name has a number, as in `controller manager 2`.
+    facts.append(constant(current["who"]))
     lease = value["lease"] or {}
     for template, fact in (
         ("version {}", value["exists"] and current["source"] and value["version"]),

@@ -93,8 +93,8 @@ def _split_rows(rows: list[Row], most: int) -> tuple[list[Row], list[Row]]:
     """Split rows into those to draw and at least two to summarize, preserving their order."""
     if len(rows) <= most + 1:
         return rows, []
-    kept = {id(row) for row in sorted(rows, key=_rank_row)[:most]}
-    return [row for row in rows if id(row) in kept], [row for row in rows if id(row) not in kept]
+    ranked = sorted(range(len(rows)), key=lambda at: _rank_row(rows[at]))
+    return [rows[at] for at in sorted(ranked[:most])], [rows[at] for at in sorted(ranked[most:])]
 
 
 def _rank_row(row: Row) -> tuple[bool, ...]:

@@ -110,7 +110,7 @@ def solve_by_mouse(lab, page):
     page.evaluate(RUN_CELL, ['experiment("07.1"', ""])
     page.evaluate(RUN_CELL, ['experiment("07.1"', "views.scheduler(c, pod)"])
     bench = Bench(page.locator(".jp-Cell.jp-mod-active .kl[data-view]")).wait()
-    bench.use("edit-node-3").press("Remove maintenance=done:NoSchedule")
+    bench.select("Node", "node-3").press("Remove maintenance=done:NoSchedule")
     page.evaluate(RUN_CELL, ['check("07.1"', ""])
     page.get_by_text("07.1 ✓").wait_for()
     lab.save(page)

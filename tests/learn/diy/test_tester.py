@@ -63,8 +63,8 @@ def test_a_race_is_shown_as_belief_next_to_truth():
     assert ("Pod pod-1", "has no node", "on node-2") in result.beliefs
     view = result.show()
     assert result.cluster.tell(view.cursor.focus) == "SimpleScheduler picks node-2 for pod pod-2."
-    assert "THIS IS THE MISTAKE" in view.picture().pieces[0].body
-    assert "BEFORE THE MISTAKE" in view.back().picture().pieces[0].body
+    assert "This is the mistake" in view.picture().pieces[0].body
+    assert "Before the mistake" in view.back().picture().pieces[0].body
 
 
 def test_a_misspelled_optional_method_is_pointed_out():

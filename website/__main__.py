@@ -38,7 +38,12 @@ WORKER_MODULES = ("__init__", "later", "shop")
 SNAPSHOTS = {"begin_front.py": "cluster.zst", "begin_playground.py": "playground.zst"}
 # Only notebooks use the data files of these packages, apart from those of the playground's folders.
 COURSE_PACKAGES = ("kubelab/learn/", "kubelab/_compat/")
-PLAYGROUND_PACKAGES = ("kubelab/learn/packs/", "kubelab/learn/playground/", "kubelab/learn/whatif/")
+PLAYGROUND_PACKAGES = (
+    "kubelab/learn/packs/",
+    "kubelab/learn/playground/",
+    "kubelab/learn/whatif/",
+    "kubelab/learn/core_lessons/",
+)
 FONT = "@fontsource/m-plus-1-code/files/m-plus-1-code-latin-400-normal.woff2"
 
 

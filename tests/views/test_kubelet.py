@@ -259,7 +259,7 @@ def test_a_static_pod_is_known_to_its_kubelet():
 
 
 def test_the_restart_task_names_the_memory_limit_that_killed_the_container():
-    view = learn.what_if("nodes/out-of-memory", tabs=False)
+    view = learn.what_if("kubelet/out-of-memory", tabs=False)
     page = Page(view)
     page.ask("finish")
     while page.head["searching"]:

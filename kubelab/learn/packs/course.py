@@ -9,6 +9,12 @@ from pathlib import Path
 PACKAGE = Path(__file__).resolve().parents[2]
 # These identify a copy of the course, even if the learner has renamed one of them.
 LANDMARKS = ("00-tour.ipynb", "glossary.md", "manifests/web.yaml")
+# The lessons at the top of the course. Each has a folder of questions and a task.
+CORE_LESSONS = (
+    *("tour", "api-server", "etcd", "controllers", "scheduler"),
+    *("kubelet", "kube-proxy", "dns", "assemble"),
+)
+CORE_FOLDER = PACKAGE / "learn" / "core_lessons"
 # The copies that have been found, because looking for files is slow in JupyterLite.
 _COPIES: set[Path] = set()
 

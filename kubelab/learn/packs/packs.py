@@ -167,7 +167,12 @@ def load_pack(what: str | os.PathLike[str]) -> Pack:
     if lesson := find_lesson(text):
         return read_pack(lesson.folder)
     if text and Path(text).is_dir():
-        return read_pack(Path(text))
+        pack = read_pack(Path(text))
+        # A folder of notes or manifests may happen to be named like a core lesson.
+        if pack.files or text not in course.CORE_LESSONS:
+            return pack
+    if text in course.CORE_LESSONS:
+        return read_pack(course.CORE_FOLDER / text)
     if text in course.list_lesson_folders():
         return read_pack(course.list_lesson_folders()[text], text)
     here = read_lesson_file(Path())

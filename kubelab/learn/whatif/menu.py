@@ -7,7 +7,6 @@ reads no files. A test keeps the two in agreement.
 from __future__ import annotations
 
 import os
-from pathlib import Path
 from typing import TYPE_CHECKING, NamedTuple
 
 from kubelab.views.core.arguments import Misuse
@@ -57,10 +56,10 @@ GROUPS = {
         "dns",
         {
             "dns/coredns-down": "What if CoreDNS is down?",
-            "dns/no-match": "What if a Service selects no pods?",
-            "dns/wrong-port": "What if the targetPort is wrong?",
+            "kube-proxy/no-match": "What if a Service selects no pods?",
+            "kube-proxy/wrong-port": "What if the targetPort is wrong?",
             "dns/other-namespace": "What if I call another namespace?",
-            "dns/not-ready": "What if a readiness probe fails?",
+            "kube-proxy/not-ready": "What if a readiness probe fails?",
             "dns/outside-name": "What if I look up an outside name?",
             "dns/network-policy": "What if I add a NetworkPolicy?",
         },
@@ -82,26 +81,26 @@ GROUPS = {
         "Nodes",
         "kubelet",
         {
-            "nodes/power-cut": "What if a node dies?",
-            "nodes/crash": "What if a container crashes?",
-            "nodes/out-of-memory": "What if a pod exceeds its memory?",
-            "nodes/liveness": "What if a liveness probe fails?",
-            "nodes/kubelet-stops": "What if a kubelet stops?",
-            "nodes/runtime-stops": "What if containerd stops?",
-            "nodes/kube-proxy-stops": "What if kube-proxy stops?",
+            "tour/power-cut": "What if a node dies?",
+            "kubelet/crash": "What if a container crashes?",
+            "kubelet/out-of-memory": "What if a pod exceeds its memory?",
+            "kubelet/liveness": "What if a liveness probe fails?",
+            "kubelet/kubelet-stops": "What if a kubelet stops?",
+            "kubelet/runtime-stops": "What if containerd stops?",
+            "kube-proxy/stopped": "What if kube-proxy stops?",
         },
     ),
     "apiserver": Group(
         "API server",
         "api",
         {
-            "apiserver/off": "What if the API server is down?",
-            "apiserver/forbidden": "What if a user lacks permission?",
-            "apiserver/invalid": "What if my manifest is invalid?",
-            "apiserver/conflict": "What if two people edit one object?",
-            "apiserver/crash-while-off": "What if it is down and a pod crashes?",
-            "apiserver/quota": "What if a quota is used up?",
-            "apiserver/stored": "What if I create a Deployment?",
+            "api-server/off": "What if the API server is down?",
+            "api-server/forbidden": "What if a user lacks permission?",
+            "api-server/invalid": "What if my manifest is invalid?",
+            "api-server/conflict": "What if two people edit one object?",
+            "api-server/crash-while-off": "What if it is down and a pod crashes?",
+            "api-server/quota": "What if a quota is used up?",
+            "api-server/stored": "What if I create a Deployment?",
         },
     ),
 }
@@ -121,7 +120,7 @@ def add_questions(pack: str | os.PathLike[str]) -> None:
 
     Raises:
         LookupError: There is no such pack.
-        ValueError: The pack is invalid, has no questions, or has the name of a built-in group.
+        ValueError: The pack is invalid, or has no questions.
 
     Example:
         >>> learn.add_questions("week3")  # doctest: +SKIP
@@ -129,8 +128,6 @@ def add_questions(pack: str | os.PathLike[str]) -> None:
     from kubelab.learn.packs import items, packs
 
     loaded = packs.load_pack(pack)
-    if loaded.name in GROUPS:
-        raise Misuse(f"the menu already has a group named {loaded.name!r}; rename your pack")
     parsed = (packs.load_item(loaded, name) for name in loaded.order or loaded.files)
     questions = {item.id: item.title for item in parsed if item.kind == items.QUESTION}
     if not questions:
@@ -160,13 +157,8 @@ def what_if(question: str | os.PathLike[str], *, tabs: bool = True, seed: int = 
     from kubelab.learn.whatif.experiment import open_question
 
     group, _, name = os.fspath(question).partition("/")
-    if any(question in one.questions for one in list_groups()):
-        pack = (
-            _added[group][1] if group in _added else packs.read_pack(Path(__file__).parent / group)
-        )
-    elif group in GROUPS and not os.path.isdir(group):
-        known = ", ".join(GROUPS[group].questions)
-        raise packs.NotFoundError(f"there is no question {question!r}; expected one of: {known}")
+    if group in _added and question in _added[group][0].questions:
+        pack = _added[group][1]
     else:
         pack, name = packs.resolve_location(question)
     if not name:

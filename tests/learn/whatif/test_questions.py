@@ -7,42 +7,30 @@ import pytest
 
 from kubelab import Cluster, learn
 from kubelab.learn.packs import packs
+from kubelab.learn.packs.course import CORE_LESSONS
+from kubelab.learn.packs.items import QUESTION
 from kubelab.learn.packs.stage import Stage
 from kubelab.learn.whatif import menu
 from kubelab.views.core.controls.journal import get_journal
 from tests.views.test_controls import Page
 
-FOLDER = Path(menu.__file__).parent
 # What Kubernetes does, as the letter of the option that says so.
-ANSWERS = {
-    "scheduler": "too-big c, stopped b, taint b, drain b, node-joins b, preemption b, "
-    "no-requests c",
-    "etcd": "down b, leader-dies a, race a, no-quorum b, isolated-leader b, restore b, lease b",
-    "dns": "coredns-down b, no-match c, wrong-port a, other-namespace b, not-ready c, "
-    "outside-name b, network-policy b",
-    "controllers": "delete-pod c, broken-version b, stopped b, rolling-update c, bare-pod c, "
-    "configmap c, autoscale b",
-    "nodes": "power-cut b, crash b, out-of-memory b, liveness b, kubelet-stops c, "
-    "runtime-stops b, kube-proxy-stops a",
-    "apiserver": "off a, forbidden b, invalid a, conflict b, crash-while-off a, quota c, stored c",
-}
 QUESTIONS = dict(
-    f"{group}/{one}".split() for group, row in ANSWERS.items() for one in row.split(", ")
+    f"{path.stem}/{line}".split()
+    for path in sorted(Path(__file__).with_name("answers").iterdir())
+    for line in path.read_text().splitlines()
 )
 
 
 def load(id, seed=0):
-    group, name = id.split("/")
-    return packs.load_item(packs.read_pack(FOLDER / group), name, seed)
+    return packs.load_item(*packs.resolve_location(id), seed)
 
 
 def test_the_menu_agrees_with_the_files():
-    for name, group in menu.GROUPS.items():
-        pack = packs.read_pack(FOLDER / name)
-        assert (group.title, sorted(pack.order)) == (pack.title, sorted(pack.files))
-        titles = [(f"{name}/{one}", packs.load_item(pack, one).title) for one in pack.order]
-        assert list(group.questions.items()) == titles
-    assert [one for group in menu.GROUPS.values() for one in group.questions] == list(QUESTIONS)
+    for group in menu.GROUPS.values():
+        assert group.questions == {id: load(id).title for id in group.questions}
+    ids = [f"{lesson}/{name}" for lesson in CORE_LESSONS for name in packs.load_pack(lesson).files]
+    assert sorted(id for id in ids if load(id).kind == QUESTION) == sorted(QUESTIONS)
 
 
 @pytest.mark.parametrize("id", QUESTIONS)
@@ -70,7 +58,7 @@ def test_the_story_ends_in_the_verdict_and_the_suggestion_runs(id):
     journal = get_journal(page.live.view.cluster)
     for command in re.findall("`(.*?)`", item.suggestion):
         output, status = journal.perform("run", command)
-        assert bool(status) == (id in ("apiserver/off", "etcd/down")), output
+        assert bool(status) == (id in ("api-server/off", "etcd/down")), output
 
 
 def open_question(id):
@@ -139,7 +127,7 @@ def test_the_start_screen_is_only_for_an_untouched_cluster():
     page.ask("undo")
     assert page.head["starts"]
     assert not Page(Cluster().show(by="message")).head["starts"]
-    assert not Page(learn.what_if("apiserver/stored").select("tab", "map")).head["starts"]
+    assert not Page(learn.what_if("api-server/stored").select("tab", "map")).head["starts"]
     assert not Page(learn.challenge("ckad/cron-job").view).head["starts"]
 
 
@@ -147,7 +135,7 @@ def test_a_page_can_open_only_the_questions_of_the_menu():
     with pytest.raises(ValueError, match="a question"):
         Cluster().show().select("question", "kcna/node-dies")
     assert "options" in Page(learn.what_if("kcna/node-dies")).head["experiment"]
-    with pytest.raises(LookupError, match="expected one of: etcd/down"):
+    with pytest.raises(LookupError, match="did you mean 'etcd/"):
         learn.what_if("etcd/lader")
     with pytest.raises(ValueError, match="is not a question"):
         learn.what_if("cka/refused")

@@ -1,0 +1,5 @@
+kind: Lesson
+format: 1
+id: dns
+title: DNS
+minutes: 30

@@ -1,0 +1,5 @@
+kind: Lesson
+format: 1
+id: etcd
+title: etcd
+minutes: 30

@@ -1,0 +1,5 @@
+kind: Lesson
+format: 1
+id: kubelet
+title: The kubelet
+minutes: 30

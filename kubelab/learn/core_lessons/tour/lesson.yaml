@@ -1,0 +1,5 @@
+kind: Lesson
+format: 1
+id: tour
+title: A tour of Kubernetes
+minutes: 30

@@ -1,10 +1,10 @@
 """Convert a notebook to MyST Markdown for editing, and back.
 
-    python -m generators.notebook_text notebooks/07-scheduler-filtering.ipynb /tmp/07.md
-    python -m generators.notebook_text /tmp/07.md notebooks/07-scheduler-filtering.ipynb
+    python -m generators.notebook_text notebooks/5-scheduler.ipynb /tmp/scheduler.md
+    python -m generators.notebook_text /tmp/scheduler.md notebooks/5-scheduler.ipynb
 
 Only the notebook is committed. It has no outputs after the conversion, so store them with
-`python -m tests.support.make_outputs 07`.
+`python -m tests.support.make_outputs scheduler`.
 """
 
 from __future__ import annotations

@@ -224,7 +224,7 @@ def describe_items(unit):
     return questions, [(one.asks, one.hints) for one in unit.exercises]
 
 
-@pytest.mark.parametrize("number", sorted(filter(str.isdecimal, course.list_notebook_files())))
+@pytest.mark.parametrize("number", course.NUMBERED_LESSONS)
 def test_a_copy_of_a_built_in_lesson_has_its_own_ids_code_and_files(tmp_path, number):
     folder = tmp_path / "mine"
     scaffold.create_lesson(folder, number)

@@ -13,7 +13,7 @@ import sys
 
 import pytest
 
-from tests.support.make_outputs import FOLDER, find_revealing_cells, list_notebooks
+from tests.support.make_outputs import FOLDER, find_notebook, find_revealing_cells, list_notebooks
 from tests.support.tidy import ROOT
 
 NOTEBOOKS = [path.relative_to(FOLDER).as_posix() for path in list_notebooks()]
@@ -85,7 +85,7 @@ def test_a_notebook_survives_the_round_trip_through_text():
         found = json.loads(text)["cells"]
         return [(c["cell_type"], "".join(c["source"]).strip(), c["metadata"]) for c in found]
 
-    path = next(FOLDER.glob("07-*.ipynb"))
+    path = find_notebook("07")
     converted = convert_to_notebook(convert_to_text(path))
     assert summarize(converted) == summarize(path.read_text("utf-8"))
 

@@ -1,6 +1,6 @@
 """Run notebooks and store their outputs: `python -m tests.support.make_outputs [--show] [NAME …]`.
 
-A name is a lesson's number or a path below `notebooks/`. Outputs are stored in static form, without
+A name is a lesson's ID or a path below `notebooks/`. Outputs are stored in static form, without
 timestamps or random IDs, so running this again changes nothing unless a result has changed. Cells
 that would reveal an answer are stored as if they had never run. nbval still executes them.
 """
@@ -14,6 +14,7 @@ import sys
 from pathlib import Path
 from typing import Any
 
+from kubelab.learn.packs.course import NOTEBOOK_FILES
 from tests.support.tidy import ROOT
 
 FOLDER = ROOT / "notebooks"
@@ -37,8 +38,8 @@ def list_notebooks() -> list[Path]:
 
 
 def find_notebook(name: str) -> Path:
-    """Return the notebook with a lesson number, or with a path in or below `notebooks/`."""
-    for path in (FOLDER / name, Path(name), *FOLDER.glob(f"{Path(name).name}-*.ipynb")):
+    """Return the notebook with a lesson's ID, or with a path in or below `notebooks/`."""
+    for path in (FOLDER / NOTEBOOK_FILES.get(name, name), Path(name)):
         if path.is_file():
             return path.resolve()
     raise SystemExit(f"error: there is no notebook {name!r} in {FOLDER}")
@@ -126,7 +127,7 @@ def clean(notebook: Any) -> None:
 def main(arguments: list[str]) -> int:
     """Run the named notebooks, or run all of them and draw the README's animation."""
     parser = argparse.ArgumentParser(prog="python -m tests.support.make_outputs")
-    parser.add_argument("names", nargs="*", help="lesson numbers or paths below notebooks/")
+    parser.add_argument("names", nargs="*", help="lesson IDs or paths below notebooks/")
     parser.add_argument("--show", action="store_true", help="print every output, stored or not")
     options = parser.parse_args(arguments)
     os.environ["KUBELAB_STILL"] = "1"

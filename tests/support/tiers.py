@@ -20,6 +20,7 @@ control_plane/controllers/*
 control_plane/etcd/*
 control_plane/scheduler/*
 learn/packs/test_checks.py
+learn/packs/test_lesson_choice.py
 learn/packs/test_reading.py
 learn/test_session.py
 learn/whatif/test_format.py
@@ -75,7 +76,7 @@ TESTS = {
     "tools/serve/test_access.py": "*",
     "cli/test_demo.py": "*",
     "project/test_lazy_loading.py": "*",
-    "project/test_notebooks.py": "*00-tour*",
+    "project/test_notebooks.py": "*1-tour*",
     "project/test_tiers.py": "*",
 }
 # These fixtures need a program that pip does not install, or a download.

@@ -60,7 +60,7 @@ def _read(folder: Path) -> dict[str, str]:
 
 
 def _find_number(example: str) -> str:
-    numbers = sorted(filter(str.isdecimal, course.list_notebook_files()))
+    numbers = list(course.NUMBERED_LESSONS)
     # The primer is 0, and the tour is 00.
     number = example if example in numbers else example.zfill(2)
     if not example or number not in numbers:
@@ -72,7 +72,7 @@ def _copy_lesson(number: str, name: str) -> dict[str, str]:
     """Return the files of a built-in lesson, with IDs that leave the original's progress alone."""
     folder = course.list_lesson_folders().get(number)
     files = _read(folder) | _copy_code(folder) if folder else {}
-    notebook = json.loads((NOTEBOOKS / course.list_notebook_files()[number]).read_text("utf-8"))
+    notebook = json.loads((NOTEBOOKS / course.NOTEBOOK_FILES[number]).read_text("utf-8"))
     rename = partial(_rename_ids, number, name)
     files = {file: rename(text) for file, text in files.items()}
     # The primer and the lesson with the incidents have no questions or exercises.

@@ -1,4 +1,8 @@
-"""Look up course notebooks by number, so that they can be recommended for review."""
+"""The lessons of the course, where their notebooks are, and how a copy of the course is found.
+
+A core lesson's ID is its name, such as `scheduler`. The ID of a lesson in `more/` is the number
+that its file name began with in earlier releases, such as `07`.
+"""
 
 from __future__ import annotations
 
@@ -7,38 +11,71 @@ from functools import cache
 from pathlib import Path
 
 PACKAGE = Path(__file__).resolve().parents[2]
-# These identify a copy of the course, even if the learner has renamed one of them.
-LANDMARKS = ("00-tour.ipynb", "glossary.md", "manifests/web.yaml")
+# The originals are inside the package in a wheel, and next to it in a clone.
+NOTEBOOKS = (PACKAGE if (PACKAGE / "notebooks").is_dir() else PACKAGE.parent) / "notebooks"
+START_PAGE = "0-start.ipynb"
+# Any two of these identify a copy of the course. Only earlier releases had 00-tour.ipynb.
+LANDMARKS = (START_PAGE, "00-tour.ipynb", "glossary.md", "manifests/web.yaml")
 # The lessons at the top of the course. Each has a folder of questions and a task.
 CORE_LESSONS = (
     *("tour", "api-server", "etcd", "controllers", "scheduler"),
     *("kubelet", "kube-proxy", "dns", "assemble"),
 )
 CORE_FOLDER = PACKAGE / "learn" / "core_lessons"
+NUMBERED_LESSONS = {
+    "0": "primer",
+    "00": "python-tour",
+    "01": "reconciliation",
+    "02": "architecture",
+    "03": "api-server",
+    "04": "etcd",
+    "05": "raft",
+    "06": "controllers",
+    "07": "scheduler-filtering",
+    "08": "scheduler-scoring",
+    "09": "volumes-and-preemption",
+    "10": "kubelet",
+    "11": "probes",
+    "12": "container-runtime",
+    "13": "services-and-endpoints",
+    "14": "kube-proxy",
+    "15": "dns",
+    "16": "rolling-updates",
+    "17": "node-failure",
+    "18": "end-to-end",
+    "19": "rbac-quotas-network-policies",
+    "20": "operators",
+    "21": "troubleshooting",
+    "22": "inspecting-a-cluster",
+    "23": "control-plane-maintenance",
+    "24": "load-and-autoscaling",
+    "25": "requests-limits-qos",
+    "26": "shipping-your-app",
+    "27": "ingress-and-gateway",
+    "28": "pod-network",
+    "29": "jobs-and-cronjobs",
+    "30": "helm-and-kustomize",
+    "31": "assemble-a-cluster",
+}
+# Each lesson's notebook by ID, relative to a copy of the course.
+NOTEBOOK_FILES = {
+    **{name: f"{position}-{name}.ipynb" for position, name in enumerate(CORE_LESSONS, 1)},
+    **{number: f"more/{topic}.ipynb" for number, topic in NUMBERED_LESSONS.items()},
+}
 # The copies that have been found, because looking for files is slow in JupyterLite.
 _COPIES: set[Path] = set()
 
 
 @cache
-def list_notebook_files() -> dict[str, str]:
-    """Return the notebook file names by number, or an empty dict if none are installed."""
-    folders = (PACKAGE / "notebooks", PACKAGE.parent / "notebooks")
-    course_folder = next((folder for folder in folders if folder.is_dir()), None)
-    paths = [] if course_folder is None else course_folder.glob("*.ipynb")
-    return {path.name.partition("-")[0]: path.name for path in paths}
-
-
-@cache
 def list_lesson_folders() -> dict[str, Path]:
-    """Return the folders with the built-in lessons' questions and challenges, by number."""
+    """Return the folders with the numbered lessons' questions and challenges, by number."""
     folders = sorted((PACKAGE / "learn" / "units").glob("nb*_*"))
     return {folder.name[2:].partition("_")[0]: folder for folder in folders}
 
 
 def get_notebook_title(number: str) -> str:
-    """Return a notebook's title, such as `13 services and endpoints`."""
-    name = list_notebook_files().get(number, "").removesuffix(".ipynb").replace("-", " ")
-    return name or f"notebook {number}"
+    """Return what a learner should look for, such as `more/services-and-endpoints.ipynb`."""
+    return NOTEBOOK_FILES.get(number, f"notebook {number}")
 
 
 def find_work_folder() -> Path:
@@ -46,7 +83,7 @@ def find_work_folder() -> Path:
     with suppress(OSError):
         here = Path.cwd()
         for folder in (here, *here.parents):
-            if folder in _COPIES or sum(not (folder / one).exists() for one in LANDMARKS) <= 1:
+            if folder in _COPIES or sum((folder / one).exists() for one in LANDMARKS) >= 2:
                 _COPIES.add(folder)
                 return Path() if folder == here else folder
     return Path()

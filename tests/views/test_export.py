@@ -8,8 +8,8 @@ from pathlib import Path
 
 import pytest
 
-from kubelab import Cluster, views
-from kubelab.views.core.export import record_view
+from kubelab import Cluster, learn, views
+from kubelab.views.core.export import play_question, record_view
 from tests.views.browser.cast import client
 from tests.views.stand_in import story
 from tests.views.test_measures import looking
@@ -68,6 +68,19 @@ def test_a_recording_counts_only_its_own_steps() -> None:
     view = views.cluster(made(), by="message")
     heads = [land["head"] for _, land in record_view(view, steps=60)[0]["steps"]]
     assert [(head["position"], head["stops"]) for head in heads] == [(n + 1, 60) for n in range(60)]
+
+
+@pytest.mark.parametrize("id", ["scheduler/too-big", "etcd/lease"])
+def test_a_played_question_ends_in_a_verdict_for_each_prediction(id: str) -> None:
+    view = learn.what_if(id, tabs=False)
+    narrow, wide = play_question(view).values()
+    assert narrow[-1]["picture"].width < wide[-1]["picture"].width
+    question, verdicts = wide[0]["head"]["experiment"], wide[-1]["head"]["verdicts"]
+    assert {key: one["choice"] for key, one in verdicts.items()} == question["options"] | {"": ""}
+    assert len({one["because"] for one in verdicts.values()}) == len(question["options"])
+    assert not any(state["head"]["alert"] for state in wide)
+    with pytest.raises(ValueError, match="no open question"):
+        play_question(view)
 
 
 @pytest.mark.browser

@@ -17,6 +17,7 @@ class Experiment(Protocol):
 
     tab: str
     subject: dict[str, str]
+    choice: str
 
     def is_open(self, view: View) -> bool:
         """Check whether the cluster still waits for the question's commands."""

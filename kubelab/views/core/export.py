@@ -8,7 +8,7 @@ nor the cluster.
 from __future__ import annotations
 
 import json
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from html import escape
 from pathlib import Path
 from typing import Any
@@ -20,11 +20,14 @@ from kubelab.views.core.arguments import Misuse
 from kubelab.views.core.causes import NO_CAUSES
 from kubelab.views.core.controls.plain import PLAIN_CONTROL
 from kubelab.views.core.desk import lock_of
+from kubelab.views.core.experiment import get_open_experiment
 from kubelab.views.core.kind import BY_CHAPTER
 from kubelab.views.core.picture import WIDTH, Picture, diff_pieces
 from kubelab.views.core.view import View
 
 DEFAULT_STEPS, DEFAULT_FRAMES = 200, 8
+# A question whose story never reaches a verdict is cut off here.
+MAX_QUESTION_STEPS = 60
 
 # A page is recorded at each of these widths. It shows the widest that fits, and only scales up.
 WIDTHS = (340, WIDTH)
@@ -51,12 +54,46 @@ def iter_states(view: View, steps: int) -> Iterator[dict[str, Any]]:
                 places = [by_chapter.get_cursor(view, one) for one in by_chapter.locate(view)[0]]
             for cursor in places[-steps:] or [before]:
                 view.cursor = cursor
-                state, start = view.state(), view.before_step()
-                if start is not None:
-                    start.pieces += [p for p in state["picture"].pieces if p.kind == PLAIN_CONTROL]
-                yield state | {"before": start}
+                yield _capture(view)
         finally:
             view.cursor, view.pinned = before, pinned
+
+
+def _capture(view: View) -> dict[str, Any]:
+    state, start = view.state(), view.before_step()
+    if start is not None:
+        start.pieces += [p for p in state["picture"].pieces if p.kind == PLAIN_CONTROL]
+    return state | {"before": start}
+
+
+def play_question(view: View, widths: Sequence[int] = WIDTHS) -> dict[int, list[dict[str, Any]]]:
+    """Step a view from its open What if… question to the verdict, which advances its cluster.
+
+    Return the states at each width, for `record_states`. The header of the first state has the
+    question as `experiment`. That of the last has `verdicts`: one for the letter of each option,
+    and one for "", which stands for no prediction.
+    """
+    experiment = get_open_experiment(view)
+    if experiment is None:
+        raise Misuse("this view has no open question; create one with learn.what_if")
+    states: dict[int, list[dict[str, Any]]] = {width: [] for width in widths}
+    own_width = view.width
+    for _ in range(MAX_QUESTION_STEPS):
+        for width in widths:
+            view.width = width
+            states[width].append(_capture(view))
+        if "answer" in experiment.describe(view) or view.step().alert:
+            break
+    view.width = own_width
+    verdicts = {}
+    for letter in (*states[widths[0]][0]["head"]["experiment"]["options"], ""):
+        experiment.choice = letter
+        verdicts[letter] = experiment.describe(view)
+    for first, *rest in states.values():
+        # The chapters before the question belong to its setup.
+        first["head"]["chapters"] = None
+        (rest or [first])[-1]["head"]["verdicts"] = verdicts
+    return states
 
 
 def export_page(view: View, path: str | Path | None = None, *, steps: int = DEFAULT_STEPS) -> str:

@@ -16,6 +16,7 @@ export function recorded(records, first = false) {
   let record = played[0],
     at = first ? 0 : record.frames.length - 1,
     tell = () => {},
+    choice = "",
     number = 0;
   const whole = (picture) => ({
     ...picture,
@@ -26,6 +27,7 @@ export function recorded(records, first = false) {
   const moves = {
     step: () => at + 1,
     tick: () => at + 1,
+    guess: () => at + 1,
     chapter: (m) => record.frames.findIndex((f) => f.land.head.chapters?.at === m.index),
     back: () => at - 1,
     first: () => 0,
@@ -45,10 +47,13 @@ export function recorded(records, first = false) {
     send(message) {
       if (message.width) record = played.findLast((one) => one.width <= message.width) ?? played[0];
       const to = moves[message.command]?.(message) ?? at,
-        fresh = ["step", "tick"].includes(message.command) && to === at + 1;
+        fresh = ["step", "tick", "guess"].includes(message.command) && to === at + 1;
+      // A recorded question is the first step, and any other way of leaving it skips the prediction.
+      if (at === 0) choice = message.command === "guess" ? message.value : "";
       if (to >= 0 && to < record.frames.length) at = to;
       const { before, land } = record.frames[at];
       const head = { ...land.head, is_last: at === record.frames.length - 1 };
+      if (head.verdicts) head.experiment = head.verdicts[choice];
       setTimeout(() =>
         tell({
           start: fresh && before ? whole(before) : undefined,

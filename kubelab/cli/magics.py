@@ -5,12 +5,13 @@
     %%kubectl apply -f -        Run kubectl with the cell as its standard input.
     %%terminal                  Type the cell into a simulated bash. See `Cluster.terminal`.
     %%terminal --experiment B --start A     The same in a new experiment. See `learn.experiment`.
+    %%experiment ID             Ask a question, and step through what the cell's commands do.
     %step 10                    Handle the next ten events and describe each one.
     %run_for 30                 Advance the simulation by 30 seconds.
     %%manifest web.yaml         Write the cell to a file. Without a file name, apply it.
 
-The magics act on the cluster in the variable `c`. If there is none, they use the most recently
-defined variable that contains a Cluster.
+`%%experiment` has a cluster of its own. The other magics act on the cluster in the variable `c`.
+If there is none, they use the most recently defined variable that contains a Cluster.
 """
 
 from __future__ import annotations
@@ -298,6 +299,14 @@ def register_magics(shell: Any) -> None:
             """Type the cell into a simulated bash, or one line: `%terminal k get pods | wc -l`."""
             announce_choice(shell.user_ns)
             run_terminal(shell.user_ns, line, cell)
+
+        @no_var_expand
+        @cell_magic
+        def experiment(self, line: str, cell: str) -> object:
+            """Ask a question about the cell's commands: `%%experiment scheduler/too-big`."""
+            from kubelab.learn.whatif.cell import open_cell
+
+            return open_cell(line, cell)
 
         @line_magic
         def step(self, line: str) -> None:

@@ -8,15 +8,18 @@ from __future__ import annotations
 
 import re
 from contextlib import suppress
+from copy import copy
 from dataclasses import replace
 
 from kubelab import views
 from kubelab.explain.chapter import ENDING, STATE
+from kubelab.explain.past import find_object
 from kubelab.explain.story import get_story
-from kubelab.learn.packs.items import QUESTION, Item, Script
+from kubelab.learn.packs.items import Item, Script
 from kubelab.learn.packs.runner import CommandFailedError, Runner
 from kubelab.learn.packs.stage import SetupError, Stage, find_true_options
 from kubelab.learn.packs.verdicts import fork_cluster
+from kubelab.learn.whatif.files import read_files, read_script_files
 from kubelab.tools.terminal.session import TerminalSession
 from kubelab.views.core import by_chapter
 from kubelab.views.core.arguments import Misuse, require_one_of
@@ -27,24 +30,50 @@ from kubelab.views.core.kind import BY_CHAPTER
 from kubelab.views.core.view import View
 from kubelab.views.dashboard_view.tabs import open_tab
 
+MAX_CACHED_STARTS = 8
+EDITED_NOTE = "The cell differs from the question, so there is no verdict."
+_starts: dict[str, Stage] = {}
 
-def open_question(item: Item, seed: int, *, tabs: bool) -> View:
-    """Set up a question's cluster, and show it. Raises ValueError if that fails."""
-    if item.kind != QUESTION:
-        raise Misuse(f"{item.id} is not a question; open it with challenge({item.id!r})")
+
+def open_question(item: Item, seed: int, *, tabs: bool, cell: Item | None = None) -> View:
+    """Set up a question's cluster, and show it. Raises ValueError if that fails.
+
+    `cell` is the question with the commands and the folder of a notebook cell. If it has no
+    options, its commands run at once.
+    """
     try:
-        stage = Stage(item, seed)
-        experiment = QuestionExperiment(stage)
-        session = get_journal(stage.cluster).get_session()
-        if item.files and isinstance(session, TerminalSession):
-            session.copy_files(stage.read_handouts())
+        stage = _fork_start(item, seed)
+        experiment = QuestionExperiment(stage, cell or item)
+        files = stage.read_handouts() if item.files else {}
+        files |= read_script_files(cell.broken, cell) if cell else {}
+        if files:
+            session = get_journal(stage.cluster).get_session()
+            assert isinstance(session, TerminalSession)
+            session.copy_files(files)
     except (SetupError, CommandFailedError) as error:
         raise Misuse(str(error)) from None
     cluster = stage.cluster
     get_desk(cluster).experiment = experiment
     if tabs:
         return views.dashboard(cluster).select("tab", item.view)
-    return open_tab(cluster, item.view, Cursor(stage.since, 0))
+    view = open_tab(cluster, item.view, Cursor(stage.since, 0))
+    if not experiment.shown.options:
+        view.guess("").alert = EDITED_NOTE
+    return view
+
+
+def _fork_start(item: Item, seed: int) -> Stage:
+    """Return a stage on a fork of a question's starting cluster, which is built only once."""
+    files = [read_files(name, item) for name in item.start.apply]
+    key = repr((seed, item.start, files, read_script_files(item.start.script, item)))
+    # The most recently used start comes last.
+    _starts[key] = _starts.pop(key, None) or Stage(item, seed)
+    if len(_starts) > MAX_CACHED_STARTS:
+        del _starts[next(iter(_starts))]
+    stage = copy(_starts[key])
+    stage.item = item
+    stage.reset()
+    return stage
 
 
 def _format_commands(runner: Runner) -> str:
@@ -63,10 +92,11 @@ def _format_commands(runner: Runner) -> str:
 class QuestionExperiment:
     """The state of one question. Its cluster's desk holds it, so it must not hold that cluster."""
 
-    def __init__(self, stage: Stage) -> None:
-        self.item, self.before = stage.item, stage.before
+    def __init__(self, stage: Stage, shown: Item) -> None:
+        # The commands of `shown` run on the cluster, and those of `item` decide the answer.
+        self.item, self.shown, self.before = stage.item, shown, stage.before
         self.tab, self.subject = stage.item.view, stage.item.subject
-        self.commands = _format_commands(stage.fork())
+        self.commands = _format_commands(Runner(fork_cluster(stage.cluster), shown))
         self.choice = self.answer = ""
         # The number of the cluster's inputs at the start, and after the commands.
         self.start = len(stage.cluster.history.inputs)
@@ -79,25 +109,32 @@ class QuestionExperiment:
 
     def run(self, view: View, choice: str = "") -> None:
         self.choice = choice and require_one_of(choice, list(self.item.lettered), "the answer")
-        cluster, steps = view.cluster, list(self.item.broken.steps)
+        cluster, steps = view.cluster, list(self.shown.broken.steps)
         # Step crosses the last wait, so that a control still acts at the moment that is shown.
         while steps and steps[-1].is_wait and not view.kind.stages:
             steps.pop()
-        rehearsal = Runner(fork_cluster(cluster), self.item)
+        if self.shown.options:
+            self._decide(Runner(fork_cluster(cluster), self.item))
+        start, runner = view.now().cursor, Runner(cluster, self.shown)
+        view.desk.readings.action_starts.append(len(cluster.trace))
+        runner.run(Script("", tuple(steps)), strict=False)
+        cluster.history.end = float("inf")
+        self.end = len(cluster.history.inputs)
+        pod = "" if self.shown.options else self.subject.get("pod")
+        if pod and not find_object(cluster.moment(), "Pod", pod):
+            # An edited cell may create another pod than the question does.
+            view.change(pod=None)
+        output = "".join(done.out + done.err for done in runner.done)
+        get_journal(cluster).show_command(self.commands, output)
+        by_chapter.reveal(view, start._replace(shows=STATE, ns=0), has_advanced=True)
+        view.step()
+
+    def _decide(self, rehearsal: Runner) -> None:
         try:
             self.answer = find_true_options(rehearsal, self.before)
         except CommandFailedError as error:
             raise Misuse(f"{self.item.id} cannot be run: {error}") from None
         self.decided_ns = rehearsal.cluster.world.now
-        start, runner = view.now().cursor, Runner(cluster, self.item)
-        view.desk.readings.action_starts.append(len(cluster.trace))
-        runner.run(Script("", tuple(steps)))
-        cluster.history.end = float("inf")
-        self.end = len(cluster.history.inputs)
-        output = "".join(done.out + done.err for done in runner.done)
-        get_journal(cluster).show_command(self.commands, output)
-        by_chapter.reveal(view, start._replace(shows=STATE, ns=0), has_advanced=True)
-        view.step()
 
     def describe(self, view: View) -> dict[str, object]:
         if self.is_open(view):

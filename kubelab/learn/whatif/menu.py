@@ -12,7 +12,7 @@ from typing import TYPE_CHECKING, NamedTuple
 from kubelab.views.core.arguments import Misuse
 
 if TYPE_CHECKING:
-    from kubelab.learn.packs.items import Pack
+    from kubelab.learn.packs.items import Item, Pack
     from kubelab.views.core.view import View
 
 
@@ -153,8 +153,22 @@ def what_if(question: str | os.PathLike[str], *, tabs: bool = True, seed: int = 
     Example:
         >>> view = learn.what_if("scheduler/too-big").guess("c")
     """
-    from kubelab.learn.packs import packs
     from kubelab.learn.whatif.experiment import open_question
+
+    return open_question(load_question(question, seed), seed, tabs=tabs)
+
+
+def open_listed(id: str) -> View:
+    """Open a question of the menu, even if a teacher's lesson has the ID of its core lesson."""
+    from kubelab.learn.packs.course import CORE_FOLDER
+
+    is_added = any(id in group.questions for group, _ in _added.values())
+    return what_if(id if is_added else CORE_FOLDER / f"{id}.yaml", tabs=False)
+
+
+def load_question(question: str | os.PathLike[str], seed: int) -> Item:
+    """Load a question by its ID or path. Raises LookupError or ValueError."""
+    from kubelab.learn.packs import items, packs
 
     group, _, name = os.fspath(question).partition("/")
     if group in _added and question in _added[group][0].questions:
@@ -163,4 +177,7 @@ def what_if(question: str | os.PathLike[str], *, tabs: bool = True, seed: int = 
         pack, name = packs.resolve_location(question)
     if not name:
         raise Misuse(f"{pack.name!r} is a whole pack; name one question, such as 'etcd/race'")
-    return open_question(packs.load_item(pack, name, seed), seed, tabs=tabs)
+    item = packs.load_item(pack, name, seed)
+    if item.kind != items.QUESTION:
+        raise Misuse(f"{item.id} is not a question; open it with challenge({item.id!r})")
+    return item

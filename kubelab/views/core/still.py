@@ -33,6 +33,9 @@ def render_html(state: dict[str, Any], note: str = STILL_NOTE) -> str:
         f"<li>{escape(link['clock'])} {format_sentence(link)}</li>" for link in head["chain"]
     )
     causes = f"<details><summary>Why?</summary><ol>{chain}</ol></details>" if chain else ""
+    options = "".join(f"<li>{escape(text)}</li>" for text in _list_options(head))
+    status = f"<div>{escape(head['title'])} · {escape(format_status_line(head))}</div>{causes}"
+    footer = f'<ol type="a" style="color: {LIGHT["ink"]}">{options}</ol>' if options else status
     return (
         f'<div style="max-width: 804px; padding: 8px 12px; border: 1px solid {LIGHT["rule"]}; '
         f"border-radius: 10px; background-color: {LIGHT['paper']}; color: {LIGHT['muted']}; "
@@ -42,8 +45,13 @@ def render_html(state: dict[str, Any], note: str = STILL_NOTE) -> str:
         f'<div style="font-size: 14px; margin-bottom: 10px">{why}</div>'
         f'<img alt="{escape(head["alt"])}" src="data:image/svg+xml;base64,{data}" '
         'style="max-width: 100%; margin: 0">'
-        f"<div>{escape(head['title'])} · {escape(format_status_line(head))}</div>{causes}</div>"
+        f"{footer}</div>"
     )
+
+
+def _list_options(head: dict[str, Any]) -> list[str]:
+    """Return the possible answers, while the view asks a What if… question."""
+    return list(head.get("experiment", {}).get("options", {}).values())
 
 
 def format_spans(spans: list[tuple[str, str]]) -> str:
@@ -84,6 +92,7 @@ def render_text(state: dict[str, Any]) -> str:
     head = state["head"]
     lines = [f"{head['title']} · {format_status_line(head)}", head["alt"]]
     lines.append(_get_dated_text(head["sentence"]))
+    lines += [f"- {text}" for text in _list_options(head)]
     for table in head["tables"]:
         lines += ["", table["caption"], *align_columns([table["columns"], *table["rows"]])]
     return "\n".join(lines)

@@ -32,4 +32,4 @@ def is_untouched(view: View) -> bool:
 def open_question(id: str) -> View:
     """Open a question of the menu. A page cannot name any other file or URL."""
     known = [one for group in list_groups() for one in group.questions]
-    return menu.what_if(require_one_of(id, known, "a question"), tabs=False)
+    return menu.open_listed(require_one_of(id, known, "a question"))

@@ -28,9 +28,9 @@ def load(id, seed=0):
 
 def test_the_menu_agrees_with_the_files():
     for group in menu.GROUPS.values():
-        assert group.questions == {id: load(id).title for id in group.questions}
+        assert group.questions == {one: load(one).title for one in group.questions}
     ids = [f"{lesson}/{name}" for lesson in CORE_LESSONS for name in packs.load_pack(lesson).files]
-    assert sorted(id for id in ids if load(id).kind == QUESTION) == sorted(QUESTIONS)
+    assert sorted(one for one in ids if load(one).kind == QUESTION) == sorted(QUESTIONS)
 
 
 @pytest.mark.parametrize("id", QUESTIONS)

@@ -1,0 +1,49 @@
+"""Run the cells of the core lessons, and operate their widgets as a browser would."""
+
+import json
+import os
+from pathlib import Path
+
+from kubelab.learn.packs.course import CORE_LESSONS
+from kubelab.learn.whatif.cell import open_cell
+from tests.views.test_controls import Page
+
+NOTEBOOKS = Path(__file__).parents[3] / "notebooks"
+MAX_STEPS = 40
+
+
+def read_cells(lesson):
+    """Return a lesson's cells, each with its source as one string."""
+    path = NOTEBOOKS / f"{CORE_LESSONS.index(lesson) + 1}-{lesson}.ipynb"
+    cells = json.loads(path.read_text("utf-8"))["cells"]
+    return [{**cell, "source": "".join(cell["source"])} for cell in cells]
+
+
+def find_experiments(lesson):
+    """Return the commands of each of a lesson's experiments, by ID."""
+    sources = [cell["source"] for cell in read_cells(lesson) if cell["cell_type"] == "code"]
+    texts = [one.removeprefix("%%experiment ") for one in sources if one.startswith("%%experiment")]
+    return dict(text.split("\n", 1) for text in texts)
+
+
+def run_cell(id, lesson=None):
+    """Run the cell of an experiment beside its notebook, and return the page that shows it."""
+    commands, before = find_experiments(lesson or id.partition("/")[0])[id], Path.cwd()
+    os.chdir(NOTEBOOKS)
+    try:
+        return Page(open_cell(id, commands))
+    finally:
+        os.chdir(before)
+
+
+def tell(page, choice="a"):
+    """Choose an answer, press Step until the verdict appears, and return the headlines."""
+    page.ask("guess", value=choice)
+    headlines = []
+    for _ in range(MAX_STEPS):
+        if not page.head["searching"]:
+            headlines.append(page.head["sentence"]["text"])
+        if "answer" in page.head["experiment"]:
+            return headlines
+        page.ask("step")
+    raise AssertionError(f"there is no verdict after {MAX_STEPS} steps: {headlines}")

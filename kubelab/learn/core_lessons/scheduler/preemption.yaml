@@ -17,13 +17,13 @@ then: |
   kubectl apply -f urgent.yaml
   settle
 options:
-- say: The new pod waits at the front of the queue.
+- say: It waits at the front of the queue.
   when: {kubectl: "get pod urgent-pod -o jsonpath={.status.phase}", says: Pending}
   because: Priority does order the queue, but it also lets the scheduler remove less important pods.
-- say: The least important pod is evicted for it.
+- say: A less important pod is deleted for it.
   when: {kubectl: get pods -o name, matches: urgent, lacks: low-pod}
   because: The scheduler preempts where it does the least harm. low-pod has no controller, so it does not come back.
-- say: The new pod squeezes onto a full node.
+- say: It squeezes onto a full node.
   when: {kubectl: get pods --field-selector=status.phase=Running -o name, count: 4}
   because: Priority does not change the arithmetic. The requests on a node must still fit its capacity.
-try: Type `kubectl events --for pod/low-pod` to see what its owner would find.
+try: Type `kubectl events --for pod/low-pod` to see why that pod vanished.

@@ -10,13 +10,13 @@ then: |
   kubectl apply -f app-1.yaml
   settle
 options:
-- say: The pod goes to the tainted node anyway.
+- say: It goes to the tainted node anyway.
   when: {kubectl: "get pod app-1 -o jsonpath={.spec.nodeName}", says: node-2}
   because: A NoSchedule taint is a filter. It removes the node before any score is computed.
-- say: The pod goes to the best untainted node.
+- say: It goes to the best untainted node.
   when: {kubectl: "get pod app-1 -o jsonpath={.spec.nodeName}", says: node-3}
   because: The taint filters node-2 out, and node-3 has the best score of the rest. Pods already on node-2 stay.
-- say: The pod waits for the tainted node.
+- say: It waits for the tainted node.
   when: {kubectl: "get pod app-1 -o jsonpath={.spec.nodeName}", says: ""}
   because: The scheduler has no favorite to wait for. It picks the best of the nodes that pass its filters.
 try: Press + Add a rule, and add a toleration. Which node would win then?

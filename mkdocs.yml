@@ -9,7 +9,7 @@ theme:
   font: false
   logo: logo.svg
   favicon: logo.svg
-  features: [content.code.copy, navigation.sections, navigation.footer, search.highlight]
+  features: [content.code.copy, navigation.footer, search.highlight]
   palette:
     - media: "(prefers-color-scheme: light)"
       scheme: default
@@ -17,7 +17,7 @@ theme:
     - media: "(prefers-color-scheme: dark)"
       scheme: slate
       toggle: { icon: material/weather-sunny, name: Switch to the light theme }
-extra_javascript: [offline.js]
+extra_javascript: [moved.js, offline.js]
 markdown_extensions:
   - admonition
   - pymdownx.highlight
@@ -41,30 +41,55 @@ plugins:
             show_source: false
 nav:
   - index.md
-  - For students:
-      - Getting started: [installation.md, course.md, workbench.md, views.md, troubleshooting.md]
-      - Experiments: [quickstart.md, concepts.md, faults.md, experiments.md, load.md, own-images.md, saving.md]
-      - Shells: [terminal.md, lab-sheets.md]
-      - Inside the components: [machines.md, assembling.md, node-internals.md, etcd.md, monitoring.md, autoscaling.md, devices.md]
-      - Writing components: [extending.md, build-your-own.md, reference-solutions.md]
-      - Real clients and clusters: [serving.md, own-cluster.md, on-call.md]
+  - quickstart.md
+  - workbench.md
+  - views.md
+  - concepts.md
+  - faults.md
+  - extending.md
+  - architecture.md
+  - The course: course.md
   - For teachers: [teaching/README.md]
   - Reference:
-      - reference/api.md
-      - Public names: reference/public-names.md
-      - reference/cli.md
-      - reference/magics.md
-      - reference/images.md
-      - reference/annotations.md
-      - glossary.md
-      - limits.md
-      - performance.md
-      - compatibility.md
-      - changes.md
+      - Using kubelab:
+          - reference/installation.md
+          - reference/saving.md
+          - reference/terminal.md
+          - reference/troubleshooting.md
+          - reference/website.md
+          - glossary.md
+      - Experiments:
+          - reference/experiments.md
+          - reference/load.md
+          - reference/own-images.md
+          - reference/build-your-own.md
+      - Inside the cluster:
+          - reference/etcd.md
+          - reference/nodes.md
+          - reference/kubeadm.md
+          - reference/monitoring.md
+          - reference/ingress.md
+          - reference/autoscaling.md
+          - reference/devices.md
+      - Real clients and clusters:
+          - reference/serving.md
+          - reference/lab-sheets.md
+          - reference/own-cluster.md
+          - reference/on-call.md
+      - Names and commands:
+          - reference/api.md
+          - reference/public-names.md
+          - reference/cli.md
+          - reference/magics.md
+          - reference/images.md
+          - reference/annotations.md
+      - Limits and versions:
+          - reference/limits.md
+          - reference/performance.md
+          - reference/compatibility.md
+          - changes.md
   - For contributors:
       - About kubelab: about.md
-      - architecture.md
-      - source-index.md
       - contributing.md
-      - style.md
-      - website.md
+      - reference/source-index.md
+      - reference/style.md

@@ -25,6 +25,7 @@ ROOT = Path(__file__).resolve().parent.parent
 # MkDocs loads this file by its path, and an installed kubelab does not include `website`.
 sys.path.insert(0, str(ROOT))
 
+from kubelab._compat.manual import MOVED_PAGES  # noqa: E402
 from kubelab.views.core.view import View  # noqa: E402
 from website import frame, reference  # noqa: E402
 
@@ -38,13 +39,11 @@ OUTSIDE_PAGES = {
 }
 # The answer key is not published. Teachers can find it in the repository.
 UNPUBLISHED = "teaching/answers.md"
-# Earlier addresses of pages that have moved.
-REDIRECTS = {
-    "figures": "performance",
-    "words": "style",
-    "teaching": "teaching/index",
-    **{name: f"teaching/{name}" for name in ("lesson", "notebooks", "packs", "rooms")},
-}
+# The script keeps the anchor, which a refresh would lose.
+REDIRECT = (
+    '<!DOCTYPE html><script src="{up}moved.js"></script>'
+    '<noscript><meta http-equiv="refresh" content="0; url={up}{new}"></noscript>'
+)
 LINK = re.compile(r"\[([^\[\]]*)\]\((?![a-z]+:)([^)#\s]+)(#[^)\s]*)?\)")
 LOGO_LINK = re.compile(r'<a href="[^"]*"(?=[^>]*\bmd-logo\b)')
 MARKER = re.compile(r"<!-- generated: (\w+) -->")
@@ -68,9 +67,14 @@ def on_config(config: MkDocsConfig) -> None:
 
 
 def on_files(files: Files, config: MkDocsConfig) -> Files:
-    """Add the outside pages, the gallery's pictures and the script for offline use."""
+    """Add the outside pages, the gallery's pictures and the scripts."""
     generated = {name: (ROOT / path).read_text("utf-8") for path, name in OUTSIDE_PAGES.items()}
     generated["offline.js"] = (ROOT / "website/web/manual-offline.js").read_text("utf-8")
+    generated["moved.js"] = (
+        (ROOT / "website/web/manual-moved.js")
+        .read_text("utf-8")
+        .replace('"{{moved}}"', json.dumps(list_redirects()))
+    )
     generated["logo.svg"] = frame.load_logo()
     generated |= draw_gallery((ROOT / "docs/views.md").read_text("utf-8"))
     for name in (UNPUBLISHED, *generated):
@@ -79,6 +83,15 @@ def on_files(files: Files, config: MkDocsConfig) -> Files:
     for name, content in generated.items():
         files.append(File.generated(config, name, content=content))
     return files
+
+
+def list_redirects() -> dict[str, str]:
+    """Return the current address on the site for each earlier one."""
+
+    def translate(address: str) -> str:
+        return address.replace("README.md", "index.md").replace(".md", ".html")
+
+    return {translate(old): translate(new) for old, new in MOVED_PAGES.items()}
 
 
 def draw_gallery(markdown: str) -> dict[str, str]:
@@ -136,9 +149,10 @@ def on_post_page(output: str, page: Page, config: MkDocsConfig) -> str:
 def on_post_build(config: MkDocsConfig) -> None:
     """Write the redirects, and a service worker that caches the whole manual."""
     folder = Path(config.site_dir)
-    for old, new in REDIRECTS.items():
-        redirect = f'<!DOCTYPE html><meta http-equiv="refresh" content="0; url={new}.html">'
-        (folder / f"{old}.html").write_text(redirect, "utf-8")
+    for old, new in list_redirects().items():
+        if "#" not in old:
+            redirect = REDIRECT.format(up="../" * old.count("/"), new=new)
+            (folder / old).write_text(redirect, "utf-8")
     # English search needs none of the theme's language packs.
     paths = [
         path

@@ -1,7 +1,7 @@
 """The compatibility tables: where the modules and names of earlier releases are now.
 
 When code moves, update the entries that point to it. Add an entry only for an offered name (see
-docs/compatibility.md). Remove the alias of an internal name together with its target.
+docs/reference/compatibility.md). Remove the alias of an internal name together with its target.
 """
 
 import json

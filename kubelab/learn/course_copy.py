@@ -14,6 +14,7 @@ from dataclasses import dataclass, field
 from pathlib import Path
 
 from kubelab._compat.course import RENAMED_NOTEBOOKS
+from kubelab._compat.manual import add_forwarding_notes
 from kubelab.learn import course_files
 from kubelab.sim import storage
 
@@ -102,6 +103,8 @@ def update_copy(folder: Path, course: Mapping[str, bytes]) -> Changes:
                 continue
             (folder / old).replace(folder / new)
             changes.renamed.append(old)
+        own_texts = _read_own_texts(folder, unedited)
+        course = add_forwarding_notes(course, own_texts)
         for name, data in course.items():
             current = course_files.fingerprint(name, data)
             if not os.path.lexists(folder / name):
@@ -115,7 +118,7 @@ def update_copy(folder: Path, course: Mapping[str, bytes]) -> Changes:
                 _back_up(folder, name)
                 storage.write_file(folder / name, data)
                 changes.updated.append(name)
-        for name in _list_unused(folder, unedited - set(course), {*unedited, *changes.added}):
+        for name in _list_unused(unedited - set(course), own_texts):
             _back_up(folder, name)
             (folder / name).unlink()
             changes.removed.append(name)
@@ -123,13 +126,21 @@ def update_copy(folder: Path, course: Mapping[str, bytes]) -> Changes:
     return changes
 
 
-def _list_unused(folder: Path, obsolete: set[str], unedited: set[str]) -> list[str]:
+def _read_own_texts(folder: Path, unedited: set[str]) -> list[str]:
+    """Return the notebooks and READMEs that the learner has written, edited or run."""
+    patterns = ("*.ipynb", "[!.]*/*.ipynb", "README.md", "[!.]*/README.md")
+    return [
+        path.read_text("utf-8", "replace")
+        for pattern in patterns
+        for path in folder.glob(pattern)
+        if path.is_file() and path.relative_to(folder).as_posix() not in unedited
+    ]
+
+
+def _list_unused(obsolete: set[str], own_texts: list[str]) -> list[str]:
     """Return the obsolete files, except manifests and figures that a learner's notebook names."""
-    for path in (*folder.glob("*.ipynb"), *folder.glob("[!.]*/*.ipynb")):
-        if obsolete and path.is_file() and path.relative_to(folder).as_posix() not in unedited:
-            text = path.read_text("utf-8", "replace")
-            obsolete = {name for name in obsolete if name.endswith(".ipynb") or name not in text}
-    return sorted(obsolete)
+    named = {name for name in obsolete if any(name in text for text in own_texts)}
+    return sorted(name for name in obsolete if name.endswith(".ipynb") or name not in named)
 
 
 def _back_up(folder: Path, name: str) -> None:

@@ -33,7 +33,12 @@ BLOCK = re.compile(
 # These pages need a server, a kubeconfig or a teacher's files. See
 # tests/project/test_served_examples.py, tests/tools/oncall/test_page.py and
 # tests/learn/packs/test_page.py.
-TESTED_ELSEWHERE = ("docs/serving.md", "docs/own-cluster.md", "docs/on-call.md", "docs/teaching/")
+TESTED_ELSEWHERE = (
+    "docs/reference/serving.md",
+    "docs/reference/own-cluster.md",
+    "docs/reference/on-call.md",
+    "docs/teaching/",
+)
 PAGES = [
     name
     for path in [*sorted(ROOT.glob("*.md")), *sorted((ROOT / "docs").rglob("*.md"))]

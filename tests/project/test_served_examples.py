@@ -37,7 +37,7 @@ PRELUDE = "from kubelab import views\n"
 
 
 def blocks(page, language):
-    text = (ROOT / "docs" / page).read_text("utf-8")
+    text = (ROOT / "docs/reference" / page).read_text("utf-8")
     return [block["code"] for block in BLOCK.finditer(text) if block["language"] == language]
 
 

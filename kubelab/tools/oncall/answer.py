@@ -13,7 +13,7 @@ from kubelab.sim.plurals import format_count as format_count
 if TYPE_CHECKING:
     from kubelab.tools.oncall.remedies import Remedy
 
-# Confidence levels, which are explained in docs/own-cluster.md.
+# Confidence levels, which are explained in docs/reference/own-cluster.md.
 CERTAIN, LIKELY, UNKNOWN = "certain", "likely", "cannot say"
 CONFIDENCE = {CERTAIN: "certain", LIKELY: "likely", UNKNOWN: "unknown"}
 # The state of an answer for which data is missing.

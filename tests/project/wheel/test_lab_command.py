@@ -84,7 +84,7 @@ def test_every_link_leads_to_a_file_in_the_copy(folder, course):
         text = re.sub(r"```.*?```", "", text, flags=re.S)
         links = re.findall(r'(?:\]\(|src="|href=")([^\s:#)"]+)[#)"]', text)
         targets += [(path.parent / link).resolve() for link in links]
-    assert len(targets) > 500 and folder / "docs/on-call.md" in targets
+    assert len(targets) > 500 and folder / "docs/reference/on-call.md" in targets
     assert [path for path in targets if not (path.exists() and path.is_relative_to(folder))] == []
 
 

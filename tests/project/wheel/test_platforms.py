@@ -67,7 +67,7 @@ class Environment:
 
     def run_alone(self, name, wheel, folder):
         """Run a lesson in an empty folder, after the first cell that the manual gives for Colab."""
-        manual = (ROOT / "docs/installation.md").read_text("utf-8")
+        manual = (ROOT / "docs/reference/installation.md").read_text("utf-8")
         first_cell = re.search(r"```python\n(%pip .*?)```", manual, re.S)[1]
         lesson = nbformat.read(ROOT / f"notebooks/{name}.ipynb", 4)
         lesson.cells.insert(0, nbformat.v4.new_code_cell(first_cell.replace("git+URL", str(wheel))))

@@ -1,4 +1,4 @@
-"""The cluster used in `docs/on-call.md`: the shop from notebook 22 after 15 minutes."""
+"""The cluster used in `docs/reference/on-call.md`: the shop from notebook 22 after 15 minutes."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""The output shown in `docs/on-call.md` matches what the commands print."""
+"""The output shown in `docs/reference/on-call.md` matches what the commands print."""
 
 from __future__ import annotations
 
@@ -13,7 +13,7 @@ from kubelab.cli.main import main
 from tests.support.tidy import ROOT
 from tests.tools.oncall import shift
 
-PAGE = ROOT / "docs/on-call.md"
+PAGE = ROOT / "docs/reference/on-call.md"
 BLOCK = re.compile(r"```console\n\$ kubelab (.+)\n((?:(?!```).*\n)*)```")
 
 

@@ -183,7 +183,7 @@ def test_the_lab_sheet_in_the_manual_runs_without_the_real_programs(home, tmp_pa
         (traps / name).chmod(0o755)
     monkeypatch.setenv("PATH", f"{traps}{os.pathsep}{os.environ['PATH']}")
     (tmp_path / "json.py").write_text("raise SystemExit('imported from the working directory')")
-    page = (ROOT / "docs" / "lab-sheets.md").read_text("utf-8")
+    page = (ROOT / "docs/reference/lab-sheets.md").read_text("utf-8")
     (sheet,) = [block["code"] for block in BLOCK.finditer(page) if "docker build" in block["code"]]
     more = """
     curl -fsSk https://menu.example

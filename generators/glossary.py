@@ -12,7 +12,7 @@ from pathlib import Path
 ROOT = Path(__file__).resolve().parent.parent
 SOURCE = ROOT / "notebooks/glossary.md"
 TARGET = ROOT / "kubelab/views/core/web/glossary.js"
-ROW = re.compile(r"^\| (.+?) \| (.+) \| \[(\d+)\]\(.+\) \|$", re.MULTILINE)
+ROW = re.compile(r"^\| (.+?) \| (.+) \| \[[^\]]+\]\(([^)#]+)\.ipynb[^)]*\) \|$", re.MULTILINE)
 # In a view, these words usually have another meaning than the glossary's.
 AMBIGUOUS = re.compile(
     "available|base|chart|dump|environment|key|limit|log|operator|overlay|port|prefer|registry|"
@@ -21,7 +21,7 @@ AMBIGUOUS = re.compile(
 
 
 def render_module() -> str:
-    """Return the module, which lists the spellings, the definition and the lesson of each term."""
+    """Return the module, which lists the spellings, the definition and the notebook of each term."""
     rows = (
         json.dumps([names.split(", "), text.replace("`", ""), lesson], ensure_ascii=False)
         for names, text, lesson in ROW.findall(SOURCE.read_text("utf-8"))

@@ -19,7 +19,7 @@ import zipfile
 from pathlib import Path
 from typing import Any
 
-from kubelab._compat.course import RENAMED_NOTEBOOKS
+from kubelab.learn.course_files import list_old_addresses
 from kubelab.learn.work_file import WEBSITE_FILE_TIME
 from website import downloads, memory
 
@@ -187,7 +187,7 @@ def build(site: Path, work: Path, root: Path) -> None:
     kernel(site, here, root)
     more = (memory.HERE / "web/course.html").read_text("utf-8")
     more = more.replace("{{version}}", data["appVersion"])
-    more = more.replace("{{renamed}}", json.dumps(RENAMED_NOTEBOOKS))
+    more = more.replace("{{renamed}}", json.dumps(list_old_addresses()))
     for page in course.glob("*/index.html"):
         text = page.read_text("utf-8")
         page.write_text(text.replace("</head>", more + "</head>", 1), "utf-8")

@@ -3,10 +3,13 @@
 Those notebooks load manifests such as `web.yaml` from their own folder. The course now keeps its
 manifests in a subfolder and may change them, so the released versions are stored here. When a cell
 of an old notebook names one that is missing from the course folder, it is put back.
+
+They also link to each other by their old names, where an upgrade leaves a forwarding notebook.
 """
 
 from __future__ import annotations
 
+import json
 import re
 from collections.abc import Sequence
 from contextlib import suppress
@@ -17,34 +20,20 @@ from kubelab.sim import storage
 
 MANIFESTS = Path(__file__).with_name("course_manifests")
 QUOTED_FILE_NAME = re.compile(r"""["']([a-z]+\.yaml)["']""")
-CURRENT_PATH = re.compile(r"""["']manifests/""")
+CURRENT_PATH = re.compile(r"""["'](\.\./)?manifests/""")
 
-# The current file name of each notebook that has been renamed. The site redirects these.
-RENAMED_NOTEBOOKS = {
-    "01-who-brought-the-pod-back.ipynb": "01-reconciliation.ipynb",
-    "02-what-stops.ipynb": "02-architecture.ipynb",
-    "03-a-request.ipynb": "03-api-server.ipynb",
-    "04-where-it-remembers.ipynb": "04-etcd.ipynb",
-    "05-how-many-must-agree.ipynb": "05-raft.ipynb",
-    "06-one-program-how-many-loops.ipynb": "06-controllers.ipynb",
-    "07-which-nodes-can-take-it.ipynb": "07-scheduler-filtering.ipynb",
-    "08-which-node-is-best.ipynb": "08-scheduler-scoring.ipynb",
-    "09-data-urgency-deadlines.ipynb": "09-volumes-and-preemption.ipynb",
-    "10-from-bound-to-running.ipynb": "10-kubelet.ipynb",
-    "11-who-says-it-is-ill.ipynb": "11-probes.ipynb",
-    "12-does-it-run-docker.ipynb": "12-container-runtime.ipynb",
-    "13-how-a-service-finds-its-pods.ipynb": "13-services-and-endpoints.ipynb",
-    "14-where-is-its-address.ipynb": "14-kube-proxy.ipynb",
-    "15-who-answers-for-a-name.ipynb": "15-dns.ipynb",
-    "16-changing-without-stopping.ipynb": "16-rolling-updates.ipynb",
-    "17-when-machines-die.ipynb": "17-node-failure.ipynb",
-    "18-from-apply-to-the-first-answer.ipynb": "18-end-to-end.ipynb",
-    "19-fences.ipynb": "19-rbac-quotas-network-policies.ipynb",
-    "20-your-own-controller.ipynb": "20-operators.ipynb",
-    "21-what-is-broken.ipynb": "21-troubleshooting.ipynb",
-    "22-ask-your-own-cluster.ipynb": "22-inspecting-a-cluster.ipynb",
-    "23-where-the-control-plane-lives.ipynb": "23-control-plane-maintenance.ipynb",
-}
+
+def build_forwarding_notebook(path: str) -> bytes:
+    """Return a notebook that has nothing but a link to a lesson's current path."""
+    text = f"This lesson has moved to [{path}]({path})."
+    kernel = {"display_name": "Python 3", "language": "python", "name": "python3"}
+    notebook = {
+        "cells": [{"cell_type": "markdown", "metadata": {}, "source": text}],
+        "metadata": {"kernelspec": kernel},
+        "nbformat": 4,
+        "nbformat_minor": 4,
+    }
+    return json.dumps(notebook, indent=1).encode()
 
 
 def restore_manifests(cells: Sequence[str], folder: Path) -> None:
@@ -56,7 +45,8 @@ def restore_manifests(cells: Sequence[str], folder: Path) -> None:
     names = [name for name in QUOTED_FILE_NAME.findall(cells[-1]) if (MANIFESTS / name).is_file()]
     if not names or any(CURRENT_PATH.search(cell) for cell in cells):
         return
-    if not (folder / "manifests").is_dir() or not (folder / "00-tour.ipynb").is_file():
+    is_course = any((folder / name).is_file() for name in ("0-start.ipynb", "00-tour.ipynb"))
+    if not (is_course and (folder / "manifests").is_dir()):
         return
     for name in names:
         if not (folder / name).exists():

@@ -8,16 +8,24 @@ import re
 import shlex
 import subprocess
 import sys
+from contextlib import suppress
 from importlib import metadata
 from importlib.util import find_spec
 from pathlib import Path
+from urllib.parse import quote
 
 from kubelab.learn import course_files
-from kubelab.learn.course_copy import update_copy
+from kubelab.learn.course_copy import list_forwarding_notebooks, update_copy
+from kubelab.learn.packs.course import START_PAGE
 from kubelab.sim import storage
 
 DEFAULT_FOLDER = Path("kubelab-notebooks")
-TOUR = "00-tour.ipynb"
+# Its settings turn off Jupyter's news prompt, which would cover the notebook.
+CONFIG_FOLDER = Path(__file__).with_name("jupyter_config")
+# Jupyter's defaults for `hide_globs`, which that option replaces.
+HIDDEN_FILES = ("__pycache__", "*.pyc", "*.pyo", ".DS_Store", "*~")
+# The kernel adds this key to a notebook's metadata. The shipped notebooks do not have it.
+SAVED_BY_JUPYTER = b'"nbconvert_exporter"'
 # The JupyterLab options that take a value.
 VALUE_OPTION = re.compile(
     r"--(\w+\.[\w.]+|ip|port|port-retries|sock|sock-mode|transport|browser|config|log-level"
@@ -57,10 +65,20 @@ def run_lab(folder: Path | None, options: list[str]) -> int:
         root = folder.parent
     elif not _prepare_copy(folder):
         return 1
-    command = [sys.executable, "-m", "jupyterlab", str(folder / TOUR), *options]
+    hidden = list_forwarding_notebooks(folder)
+    notebook = _choose_notebook(folder, hidden)
+    command = [sys.executable, "-m", "jupyterlab", str(notebook), *options]
     # Jupyter refuses to start if its configuration names a root that lacks the notebook.
     if not any(ROOT_OPTION.match(option) for option in options):
         command.append(f"--ServerApp.root_dir={root}")
+        if not any("default_url" in option for option in options):
+            # This is the URL that Jupyter prints.
+            address = quote(notebook.relative_to(root).as_posix())
+            command.append(f"--LabApp.default_url=/lab/tree/{address}")
+    if hidden:
+        command += [f"--ContentsManager.hide_globs={name}" for name in (*HIDDEN_FILES, *hidden)]
+    paths = [os.environ.get("JUPYTER_CONFIG_PATH"), str(CONFIG_FOLDER)]
+    os.environ["JUPYTER_CONFIG_PATH"] = os.pathsep.join(filter(None, paths))
     if hasattr(os, "geteuid") and os.geteuid() == 0:
         command.append("--allow-root")
     sys.stdout.flush()
@@ -68,6 +86,20 @@ def run_lab(folder: Path | None, options: list[str]) -> int:
         # Replace this process, so that JupyterLab receives Ctrl-C and other signals directly.
         os.execv(sys.executable, command)
     return subprocess.call(command)
+
+
+def _choose_notebook(folder: Path, hidden: list[str]) -> Path:
+    """Return the notebook that the learner saved last, or else the start page."""
+    saved = []
+    for path in (*folder.glob("[!.]*.ipynb"), *folder.glob("[!.]*/[!.]*.ipynb")):
+        with suppress(OSError):
+            if path.name not in hidden and SAVED_BY_JUPYTER in path.read_bytes():
+                saved.append((path.stat().st_mtime, path))
+    if saved:
+        return max(saved)[1]
+    # An update that failed may have left the folder without a start page.
+    start = folder / START_PAGE
+    return start if start.exists() else min(folder.glob("*.ipynb"), default=start)
 
 
 def _find_copy() -> Path:
@@ -82,7 +114,7 @@ def _find_copy() -> Path:
 
 def _prepare_copy(folder: Path) -> bool:
     """Update a copy and report the result. Return whether there is a course to open."""
-    was_usable = os.path.isfile(folder / TOUR)
+    was_usable = any(folder.glob("*.ipynb"))
     try:
         changes = update_copy(folder, course_files.read_course())
     except FileExistsError as error:

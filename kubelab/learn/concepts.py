@@ -15,6 +15,7 @@ from kubelab.learn import catalog
 from kubelab.learn.catalog import LETTERS, PredictionQuestion
 from kubelab.learn.checks import truncate_value
 from kubelab.learn.misconceptions import get_correction
+from kubelab.learn.packs.course import get_notebook_title
 from kubelab.learn.progress import get_progress_store
 from kubelab.learn.rendering import Note, Renderable
 from kubelab.learn.tables.loading import load_table
@@ -100,7 +101,7 @@ class ConceptInventory(Renderable):
                 f"before: {before}; normalized gain {gain:.2f} (a good course achieves 0.45)"
             )
         for moment, doubt in wrong.items():
-            place = f"notebook {moment.partition('.')[0]}"
+            place = get_notebook_title(moment.partition(".")[0])
             lines.append(f"{place}: {get_correction(doubt) if doubt else 'work through it again'}")
         return lines
 

@@ -1,7 +1,7 @@
 """Create a learner's copy of the course, and update it after an upgrade.
 
-The contents of an edited file never change. Each step is atomic and the record is written last, so
-the next launch completes an update that was interrupted.
+An edited file keeps its name, its place and its contents. Each step is atomic and the record is
+written last, so the next launch completes an update that was interrupted.
 """
 
 from __future__ import annotations
@@ -13,15 +13,16 @@ from collections.abc import Mapping
 from dataclasses import dataclass, field
 from pathlib import Path
 
-from kubelab._compat.course import RENAMED_NOTEBOOKS
+from kubelab._compat.course import build_forwarding_notebook
 from kubelab._compat.manual import add_forwarding_notes
 from kubelab.learn import course_files
+from kubelab.learn.packs.course import NOTEBOOKS
 from kubelab.sim import storage
 
 # Replaced files are kept here, because the originals in a clone may have held a learner's work.
 BACKUP_FOLDER = ".kubelab-replaced"
 MAX_LISTED_FILES = 5
-MANIFEST_PATH = re.compile(r"(?<![\w/])manifests/[\w.-]+")
+MANIFEST_PATH = re.compile(r"(?<![\w/])(\.\./)?(manifests/[\w.-]+)")
 
 
 @dataclass
@@ -32,7 +33,8 @@ class Changes:
     updated: list[str] = field(default_factory=list)
     removed: list[str] = field(default_factory=list)
     kept: list[str] = field(default_factory=list)
-    renamed: list[str] = field(default_factory=list)
+    # The current path of each lesson that the learner has kept under its old name.
+    moved: dict[str, str] = field(default_factory=dict)
 
     def describe(self) -> list[str]:
         """Return the lines of a report. Only the learner's own files are listed in full."""
@@ -46,7 +48,7 @@ class Changes:
                 others = len(names) - MAX_LISTED_FILES
                 ending = f" and {others} more" if others > 0 else ""
                 lines.append(f"{action}: {', '.join(names[:MAX_LISTED_FILES])}{ending}")
-        lines += [f"Renamed your {old} to {RENAMED_NOTEBOOKS[old]}" for old in self.renamed]
+        lines += [f"Kept your {old}. The lesson is now {new}." for old, new in self.moved.items()]
         if self.kept:
             lines.append(f"Kept, because you have edited or run them: {', '.join(self.kept)}")
             lines.append("To get the current version of one, rename your copy and start again.")
@@ -67,7 +69,7 @@ def copy_course() -> None:
         The course is in ...
     """
     folder = Path.cwd().resolve()
-    if folder in (course_files.SOURCE, course_files.SOURCE / "notebooks"):
+    if folder in (course_files.SOURCE, NOTEBOOKS):
         sys.stdout.write("This folder holds the original course, so nothing was copied.\n")
         return
     changes = update_copy(folder, course_files.read_course())
@@ -76,13 +78,14 @@ def copy_course() -> None:
 
 def warn_if_missing(cell: str | None) -> None:
     """Say how to get the course's manifests, if a cell names one in a folder that has none."""
-    names = MANIFEST_PATH.findall(cell or "")
-    is_shipped = any(os.path.exists(course_files.SOURCE / "notebooks" / name) for name in names)
-    if is_shipped and not os.path.exists("manifests"):
-        sys.stderr.write(
-            "The course's files are not in this folder. "
-            "Next: run `from kubelab import learn; learn.copy_course()`, and then this cell.\n"
-        )
+    for parent, name in MANIFEST_PATH.findall(cell or ""):
+        if os.path.exists(NOTEBOOKS / name) and not os.path.exists(f"{parent}manifests"):
+            change_folder = " and `%cd more`" if parent else ""
+            sys.stderr.write(
+                "The course's files are not in this folder. Next: run `from kubelab import learn; "
+                f"learn.copy_course()`{change_folder}, and then this cell.\n"
+            )
+            return
 
 
 def update_copy(folder: Path, course: Mapping[str, bytes]) -> Changes:
@@ -92,19 +95,17 @@ def update_copy(folder: Path, course: Mapping[str, bytes]) -> Changes:
     with storage.lock(folder / course_files.RECORD_NAME):
         recorded = course_files.read_record(folder)
         unedited = course_files.find_unedited(folder, course)
-        for old, new in RENAMED_NOTEBOOKS.items():
-            if old in unedited or not (folder / old).is_file():
-                continue
-            if new in unedited:
-                _back_up(folder, new)
-                unedited.remove(new)
-            elif os.path.lexists(folder / new):
-                changes.kept.append(old)
-                continue
-            (folder / old).replace(folder / new)
-            changes.renamed.append(old)
         own_texts = _read_own_texts(folder, unedited)
-        course = add_forwarding_notes(course, own_texts)
+        addresses = course_files.list_old_addresses()
+        own = {old for old in addresses.keys() - unedited if os.path.lexists(folder / old)}
+        changes.moved = {
+            old: addresses[old] for old in sorted(own) if old in recorded or not recorded
+        }
+        course = add_forwarding_notes(course, own_texts) | {
+            old: build_forwarding_notebook(new)
+            for old, new in addresses.items()
+            if old not in own and any(old in text for text in own_texts)
+        }
         for name, data in course.items():
             current = course_files.fingerprint(name, data)
             if not os.path.lexists(folder / name):
@@ -117,13 +118,23 @@ def update_copy(folder: Path, course: Mapping[str, bytes]) -> Changes:
             elif course_files.fingerprint_copy(folder, name) != current:
                 _back_up(folder, name)
                 storage.write_file(folder / name, data)
-                changes.updated.append(name)
+                (changes.removed if name in addresses else changes.updated).append(name)
         for name in _list_unused(unedited - set(course), own_texts):
             _back_up(folder, name)
             (folder / name).unlink()
             changes.removed.append(name)
         course_files.write_record(folder, course)
     return changes
+
+
+def list_forwarding_notebooks(folder: Path) -> list[str]:
+    """Return the notebooks that only lead from a lesson's old name to its current one."""
+    return [
+        old
+        for old, new in course_files.list_old_addresses().items()
+        if course_files.fingerprint_copy(folder, old)
+        == course_files.fingerprint(old, build_forwarding_notebook(new))
+    ]
 
 
 def _read_own_texts(folder: Path, unedited: set[str]) -> list[str]:

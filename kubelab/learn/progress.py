@@ -4,14 +4,26 @@ from __future__ import annotations
 
 import csv
 import io
+import os
+import re
+import sys
 from contextlib import suppress
 from html import escape
+from pathlib import Path
 from typing import Any
 
-from kubelab.learn import catalog, student
+from kubelab.learn import catalog, student, work
 from kubelab.learn.misconceptions import claim_of, get_correction, is_misconception
-from kubelab.learn.packs import course
-from kubelab.learn.packs.packs import PackError, find_lesson, list_ids, load_pack
+from kubelab.learn.packs import course, lesson_file
+from kubelab.learn.packs.items import TASK
+from kubelab.learn.packs.packs import (
+    PackError,
+    find_lesson,
+    list_ids,
+    load_item,
+    load_pack,
+    read_pack,
+)
 from kubelab.learn.packs.progress import FILE as FILE
 from kubelab.learn.packs.progress import ProgressStore as ProgressStore
 from kubelab.learn.packs.progress import get_progress_store as get_progress_store
@@ -19,13 +31,44 @@ from kubelab.learn.packs.rendering import escape_csv_cell
 from kubelab.learn.rendering import Renderable, format_html_table, format_table
 
 EMPTY_MESSAGE = "No progress yet. predict(…) records your predictions, and check(…) your results."
+WHOLE_PATH = "core"
+# A cell that runs an experiment or opens the task of a lesson.
+LESSON_IN_CELL = re.compile(r"""^(?:%%experiment +|challenge\(["'])([\w-]+)/""", re.M)
 
 
 class ProgressReport(Renderable):
-    """The learner's progress by notebook, and the misconceptions to review."""
+    """The learner's progress, and the misconceptions to review.
 
-    def __init__(self, entries: dict[str, dict[str, Any]], remark: str = "") -> None:
-        self.entries, self.remark = entries, remark
+    If `lesson` is the ID of a core lesson, the report has only its task. If it is WHOLE_PATH, the
+    report begins with the core lessons even if the learner has started none.
+    """
+
+    def __init__(
+        self, entries: dict[str, dict[str, Any]], remark: str = "", lesson: str = ""
+    ) -> None:
+        self.entries, self.remark, self.lesson = entries, remark, lesson
+
+    def _list_tasks(self, lesson: str) -> list[tuple[str, bool]]:
+        """Return the title of each task of a core lesson, and whether it is solved."""
+        pack = read_pack(course.CORE_FOLDER / lesson)
+        items = [load_item(pack, name) for name in pack.files]
+        tasks = [item for item in items if item.kind == TASK]
+        return [(one.title, bool(self.entries.get(one.id, {}).get("passed"))) for one in tasks]
+
+    def _describe_core(self) -> list[str]:
+        """Return the lines about one core lesson's task, or about all of them."""
+        if self.lesson in course.CORE_LESSONS:
+            return [
+                f"✓ Task solved: {title}" if is_solved else f"○ Task not solved yet: {title}"
+                for title, is_solved in self._list_tasks(self.lesson)
+            ]
+        with_entries = {name.partition("/")[0] for name, entry in self.entries.items() if entry}
+        started = [name for name in course.CORE_LESSONS if name in with_entries]
+        if not (started or self.lesson):
+            return []
+        solved = [name for name in started if any(done for _, done in self._list_tasks(name))]
+        marks = [f"{'✓' if name in solved else '○'} {name}" for name in course.CORE_LESSONS]
+        return [f"Tasks solved: {len(solved)} of {len(marks)}", "   ".join(marks)]
 
     def build_rows(self) -> list[list[str]]:
         """Return a header and a row for each started notebook, for the incidents and for each
@@ -64,6 +107,8 @@ class ProgressReport(Renderable):
                     row = [f"{name} challenges", "", "", f"{solved} of {count}"]
                 elif lesson := find_lesson(name):
                     row = self._build_row(lesson.title, *list_ids(lesson))
+                elif name in course.CORE_LESSONS:
+                    continue
             rows.append(row)
         return rows
 
@@ -103,27 +148,40 @@ class ProgressReport(Renderable):
                 parts.append(f"confidence {level}: {right} of {len(matches)} correct")
         return "; ".join(parts)
 
-    def plain(self) -> str:
-        """Return the report as text."""
-        rows = self.build_rows()
-        if len(rows) == 1:
-            return "\n".join(line for line in (EMPTY_MESSAGE, self.remark) if line)
-        lines = [format_table(rows)]
-        lines += [line for line in (self.summarize_confidence(), self.remark) if line]
-        lines += [
+    def _build_parts(self) -> tuple[list[str], list[list[str]], list[str]]:
+        """Return the lines above the table, its rows, and the lines below it."""
+        above, below = self._describe_core(), [self.remark] if self.remark else []
+        rows = [] if self.lesson in course.CORE_LESSONS else self.build_rows()
+        if len(rows) <= 1:
+            return above or [EMPTY_MESSAGE], [], below
+        below = [line for line in (self.summarize_confidence(), *below) if line]
+        below += [
             f"Misconception: {claim_of(m)} Correction: {get_correction(m)}"
             for m in self.list_misconceptions()
         ]
-        return "\n".join(lines)
+        return above, rows, below
+
+    def plain(self) -> str:
+        """Return the report as text."""
+        above, rows, below = self._build_parts()
+        return "\n".join([*above, *([format_table(rows)] if rows else []), *below])
 
     def html(self) -> str:
         """Return the report as HTML."""
-        if len(self.build_rows()) == 1:
-            return f"<p>{EMPTY_MESSAGE} {escape(self.remark)}</p>"
-        tail = self.plain().split("\n")[len(self.build_rows()) :]
-        return format_html_table(self.build_rows(), "Your progress") + "".join(
-            f"<p>{escape(x, quote=False)}</p>" for x in tail
-        )
+        above, rows, below = self._build_parts()
+        head = escape("\n".join(above))
+        table = format_html_table(rows, "Your progress") if rows else ""
+        tail = "".join(f"<p>{escape(line, quote=False)}</p>" for line in below)
+        return f'<div style="white-space:pre-wrap">{head}</div>{table}{tail}'
+
+    def get_state(self) -> dict[str, object]:
+        """Return what the widget shows, including what other notebooks have recorded since."""
+        self.remark = get_progress_store().remark
+        can_restore = self.lesson not in course.CORE_LESSONS
+        return {"html": self.html(), "isNotice": False, "canRestore": can_restore}
+
+    def _repr_mimebundle_(self, **_: object) -> dict[str, str]:
+        return work.show_buttons(self)
 
     def csv(self) -> str:
         """Export all results as CSV, with one row for each question."""
@@ -147,14 +205,40 @@ class ProgressReport(Renderable):
         return text.getvalue()
 
 
-def report() -> ProgressReport:
-    """Summarize your progress through the course.
+def _find_open_lesson() -> str:
+    """Return the ID of the core lesson that this kernel runs, or an empty string.
+
+    Only a Jupyter server names the notebook. Elsewhere, the cells that have run identify it.
+    """
+    shell = sys.modules["IPython"].get_ipython() if "IPython" in sys.modules else None
+    # A teacher's lesson has its own report, even if it borrows from a core lesson.
+    if getattr(shell, "kernel", None) is None or os.path.exists(lesson_file.NAME):
+        return ""
+    file = Path(os.environ.get("JPY_SESSION_NAME", "")).name
+    names = {name for name in course.CORE_LESSONS if course.NOTEBOOK_FILES[name] == file}
+    names = names or set(LESSON_IN_CELL.findall("\n".join(shell.history_manager.input_hist_raw)))
+    return min(names) if len(names) == 1 and names <= set(course.CORE_LESSONS) else ""
+
+
+def report(lesson: str = "") -> ProgressReport:
+    """Show your progress, with buttons that save your work and hand it in.
+
+    Args:
+        lesson: The ID of a core lesson, such as `scheduler`, to show only its task, or `core` to
+            show all of them. By default, a core lesson shows its own task, and any other notebook
+            shows everything that you have started.
 
     Returns:
-        The report, for display. Its `csv` method exports it for a teacher.
+        The report, for display. Its `csv` method exports all of your results for a teacher.
+
+    Raises:
+        ValueError: There is no such core lesson.
 
     Example:
         >>> text = learn.report().csv()
     """
+    choices = (WHOLE_PATH, *course.CORE_LESSONS)
+    if lesson and lesson not in choices:
+        raise ValueError(f"lesson must be one of {', '.join(choices)}, got {lesson!r}")
     progress = get_progress_store()
-    return ProgressReport(progress.entries, progress.remark)
+    return ProgressReport(progress.entries, progress.remark, lesson or _find_open_lesson())

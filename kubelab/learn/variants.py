@@ -15,6 +15,7 @@ from typing import Any
 from kubelab.learn import catalog
 from kubelab.learn.catalog import REVIEW_SUFFIX, PredictionQuestion, UnknownIdError
 from kubelab.learn.concepts import load_questions
+from kubelab.learn.packs.course import get_notebook_title
 from kubelab.learn.tables.loading import load_table
 
 Text = tuple[str, dict[str, str]]
@@ -43,8 +44,8 @@ def again(id: str) -> PredictionQuestion:
 
 def _with_cluster_note(first: PredictionQuestion) -> Callable[[Any], str]:
     """Prefix a question's explanation with a note about which cluster it describes."""
-    notebook = first.id.partition(".")[0]
-    return lambda c: f"In a cluster like the one in notebook {notebook}: {first.tells(c)}"
+    notebook = get_notebook_title(first.id.partition(".")[0])
+    return lambda c: f"In a cluster like the one in {notebook}: {first.tells(c)}"
 
 
 def list_variants(number: str) -> list[PredictionQuestion]:

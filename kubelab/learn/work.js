@@ -1,5 +1,5 @@
-// The buttons that download and restore a student's work, and the copy of it that the browser keeps
-// on Binder. The kernel (work.py) creates and reads the zip file.
+// The buttons that save, hand in and restore a student's work, and the copy of it that the browser
+// keeps on Binder. The kernel (work.py) creates and reads the zip file.
 
 import { keepKeys } from "../views/core/web/notebook_keys.js";
 import { element } from "./element.js";
@@ -47,12 +47,31 @@ async function restore(model, file, name) {
 }
 
 function render({ model, el }) {
-  const { text, isNotice, fileName, launch } = model.get("whole");
+  const { isNotice, canRestore, fileName, launch } = model.get("whole");
   const lifetime = new AbortController();
+  const heading = element("div", { class: "klq-report" });
   const status = element("p", { class: "klq-text", role: "status" });
   const problem = element("p", { class: "klq-alert", role: "alert" });
   const controls = element("fieldset");
   const offers = element("div");
+
+  const drawHeading = ({ text, html }) => {
+    // The kernel has escaped everything that it puts into a progress report.
+    if (html) heading.innerHTML = html;
+    else {
+      const [first, ...rest] = text.split("\n");
+      const lines = [element("b", {}, first), ["", ...rest].join("\n")];
+      heading.replaceChildren(element("p", { class: "klq-text" }, ...lines));
+    }
+  };
+  // A report is usually drawn before the task is solved, so it is updated when it comes into sight.
+  const refresh = () =>
+    request(model, { do: "refresh" }).then(({ state }) => state && drawHeading(state), console.warn);
+  const sight = new IntersectionObserver((seen) => seen.at(-1).isIntersecting && refresh());
+  if (model.get("whole").html) {
+    sight.observe(heading);
+    el.addEventListener("pointerenter", refresh, { signal: lifetime.signal });
+  }
 
   // Binder may have ended the session already, in which case the browser's copy is all that is left.
   const offerOwnCopy = async (reason) => {
@@ -68,6 +87,7 @@ function render({ model, el }) {
     const timer = setTimeout(offerOwnCopy, SLOW_REPLY_MS, "Waiting for the kernel…");
     try {
       status.textContent = await action();
+      refresh();
     } catch (error) {
       await offerOwnCopy(`That did not work. ${error.message}`);
     }
@@ -78,11 +98,30 @@ function render({ model, el }) {
   const button = (label, action, style = "") =>
     element("button", { class: style, onclick: () => perform(action) }, label);
 
-  const save = async () => {
+  const save = async (name = fileName, next = "") => {
     const warning = await saveNotebooks();
-    const reply = await request(model, { do: "save" });
-    if (reply.file) download(reply.file, fileName);
-    return reply.text + warning;
+    const reply = await request(model, { do: "save", name });
+    if (reply.file) download(reply.file, name);
+    return reply.text + (reply.file ? next : "") + warning;
+  };
+  // `kubelab grade` takes the student's name from the name of the file.
+  const student = element("input", { type: "text", required: true, autocomplete: "name" });
+  const handIn = element(
+    "form",
+    { hidden: true },
+    element("label", {}, "Your name, as on your teacher's list", student),
+    element("button", { class: "klq-main" }, "Download the hand-in"),
+  );
+  handIn.addEventListener("submit", (event) => {
+    event.preventDefault();
+    const name = student.value.replace(/[\s\\/:*?"<>|]+/g, " ").replace(/^[ .]+| +$/g, "");
+    if (!name) return student.select();
+    handIn.hidden = true;
+    perform(() => save(`${name}.zip`, " Now send that file to your teacher."));
+  });
+  const askForName = () => {
+    handIn.hidden = false;
+    student.focus();
   };
   const restoreCopy = async (copy) => {
     const reply = await restore(model, copy.file, "this browser's copy");
@@ -115,21 +154,14 @@ function render({ model, el }) {
   });
   controls.append(
     button("Save my work", save, "klq-main"),
-    element("button", { onclick: () => picker.click() }, "Restore my work…"),
+    element("button", { onclick: askForName }, "Hand in…"),
+    canRestore ? element("button", { onclick: () => picker.click() }, "Restore my work…") : "",
     picker,
+    handIn,
     offers,
   );
-  const [first, ...rest] = text.split("\n");
-  el.append(
-    element(
-      "div",
-      { class: "klq", "data-work": true },
-      element("p", { class: "klq-text" }, element("b", {}, first), ["", ...rest].join("\n")),
-      controls,
-      status,
-      problem,
-    ),
-  );
+  drawHeading(model.get("whole"));
+  el.append(element("div", { class: "klq", "data-work": true }, heading, controls, status, problem));
   keepKeys(el.lastChild);
 
   const context = model.widget_manager?.context;
@@ -141,7 +173,10 @@ function render({ model, el }) {
   };
   if (isNotice) window.addEventListener(PROBLEM_EVENT, onProblem, { signal });
   drawOffers();
-  return () => lifetime.abort();
+  return () => {
+    sight.disconnect();
+    lifetime.abort();
+  };
 }
 
 export default { render };

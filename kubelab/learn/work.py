@@ -1,4 +1,4 @@
-"""`save_work` and `restore_work`, and the buttons that do the same from the browser."""
+"""`save_work` and `restore_work`, and the buttons that save, hand in and restore."""
 
 from __future__ import annotations
 
@@ -8,6 +8,7 @@ import platform
 import sys
 from collections.abc import Mapping, Sequence
 from pathlib import Path
+from typing import Protocol
 
 from kubelab.learn import page, student, work_file
 from kubelab.learn.packs import course
@@ -37,12 +38,32 @@ class WorkReport(Renderable):
         return escape_controls("\n".join(self.lines))
 
     def _repr_mimebundle_(self, **_: object) -> dict[str, str]:
-        still = super()._repr_mimebundle_()
-        if is_static() or (widget_class := page.load_widget_class("work.js")) is None:
-            return still
-        widget = WorkConnection(widget_class, self).widget
-        page.register_widget(widget, f"work {self.plain()}", is_permanent=self.is_notice)
-        return Still(widget, still.copy).show()
+        return show_buttons(self)
+
+    def get_state(self) -> dict[str, object]:
+        """Return what the widget shows above the buttons. Every reply carries it again."""
+        return {"text": self.plain(), "isNotice": self.is_notice, "canRestore": True}
+
+
+class WorkPage(Protocol):
+    """Something that is displayed with the buttons."""
+
+    def plain(self) -> str: ...
+    def html(self) -> str: ...
+    def get_state(self) -> dict[str, object]: ...
+
+
+def show_buttons(shown: WorkPage) -> dict[str, str]:
+    """Return the MIME bundle of a message or a progress report, with the buttons below it."""
+
+    def render() -> dict[str, str]:
+        return {"text/plain": escape_controls(shown.plain()), "text/html": shown.html()}
+
+    if is_static() or (widget_class := page.load_widget_class("work.js")) is None:
+        return render()
+    widget = WorkConnection(widget_class, shown).widget
+    page.register_widget(widget, f"work {shown.plain()}", is_permanent=widget.whole["isNotice"])
+    return Still(widget, render).show()
 
 
 def save_work(path: str | os.PathLike[str] = DEFAULT_NAME) -> WorkReport:
@@ -180,14 +201,13 @@ def _warn(report: WorkReport) -> WorkReport:
 class WorkConnection:
     """The kernel's side of `work.js` or `autosave.js`, which replies to each of its requests."""
 
-    def __init__(self, widget_class: type, report: WorkReport) -> None:
-        self.upload = bytearray()
+    def __init__(self, widget_class: type, shown: WorkPage) -> None:
+        self.shown, self.upload = shown, bytearray()
         self.widget = widget_class()
         # Every launch on Binder has its own URL prefix and host name.
         launch = f"{os.environ.get('JUPYTERHUB_SERVICE_PREFIX', '')} {platform.node()}"
         self.widget.whole = {
-            "text": report.plain(),
-            "isNotice": report.is_notice,
+            **shown.get_state(),
             "fileName": DEFAULT_NAME,
             "maxBytes": work_file.MAX_BYTES,
             "launch": f"{launch} {course.find_work_folder().absolute()}",
@@ -197,7 +217,10 @@ class WorkConnection:
     def on_message(
         self, _: object, request: Mapping[str, object], buffers: Sequence[memoryview]
     ) -> None:
-        """Handle a request to save the work, to receive a part of a file, or to restore it."""
+        """Handle a request to save the work, to receive a part of a file, or to restore it.
+
+        Any other request only asks for the current state.
+        """
         reply, files, report = {"id": request.get("id")}, [], WorkReport()
         action = request.get("do")
         try:
@@ -208,7 +231,8 @@ class WorkConnection:
                 reply["digest"] = _digest(data)
                 reply["summary"] = "" if work_file.is_empty(work, folder) else _summarize(work)
                 files = [] if reply["digest"] == request.get("digest") else [data]
-                report = _report(work, f"Downloaded {_summarize(work)} as {DEFAULT_NAME}.")
+                name = request.get("name", DEFAULT_NAME)
+                report = _report(work, f"Downloaded {_summarize(work)} as {name}.")
             elif action == "upload":
                 if not request.get("offset"):
                     self.upload.clear()
@@ -216,6 +240,7 @@ class WorkConnection:
             elif action == "restore":
                 data, self.upload = bytes(self.upload), bytearray()
                 report = _restore(data, str(request.get("name")))
+            reply["state"] = self.shown.get_state()
         except Exception as error:
             # A traceback in a message handler would not appear in the notebook.
             report = _report_error("saved" if action == "save" else "restored", error)

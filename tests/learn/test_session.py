@@ -228,7 +228,7 @@ def test_reworded_question_is_graded_on_its_own_cluster():
     assert claim_of("M02") in repr(report())
     predict("06.b again", "a", sure=3)
     verdict = check("06.b again")
-    assert verdict.passed and "like the one in notebook 06" in verdict.said
+    assert verdict.passed and "like the one in more/controllers.ipynb" in verdict.said
     assert (
         claim_of("M02") not in repr(report())
         and get_progress_store().get_entry("06.b")["key"] == "kept"

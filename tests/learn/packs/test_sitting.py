@@ -167,7 +167,7 @@ def test_exam_withholds_feedback_until_the_end(week3):
 
 def test_unsolved_items_point_to_their_notebooks(week3):
     sitting = PracticeSession([packs.resolve_location("week3/more")])
-    assert "16 rolling updates" in sitting.finish().plain()
+    assert "more/rolling-updates.ipynb" in sitting.finish().plain()
 
 
 def test_items_are_drawn_by_weight(week3):

@@ -4,7 +4,7 @@ import { listen, make } from "./dom.js";
 import { GLOSSARY } from "./glossary.js";
 
 // Underlining the primer's terms, such as "pod", would underline most of every sentence.
-const PRIMER = "0";
+const PRIMER = "more/primer";
 const MAX_TIP_TERMS = 3;
 const TIP_DELAY_MS = 400;
 
@@ -48,8 +48,7 @@ export function markTerms(text = "") {
 
 function defineTerms(terms) {
   return [...new Map(terms.map((term) => [term.text, term])).values()].map((term) => {
-    const where = { [PRIMER]: "primer", "00": "tour" }[term.lesson] ?? `lesson ${term.lesson}`;
-    const source = make("span", { class: "kl-muted", text: `(${where})` });
+    const source = make("span", { class: "kl-muted", text: `(${term.lesson})` });
     return make("div", {}, make("b", { text: term.title }), `: ${term.text} `, source);
   });
 }

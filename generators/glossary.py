@@ -21,7 +21,7 @@ AMBIGUOUS = re.compile(
 
 
 def render_module() -> str:
-    """Return the module, which lists the spellings, the definition and the notebook of each term."""
+    """Return the module, which lists the spellings, definition and notebook of each term."""
     rows = (
         json.dumps([names.split(", "), text.replace("`", ""), lesson], ensure_ascii=False)
         for names, text, lesson in ROW.findall(SOURCE.read_text("utf-8"))

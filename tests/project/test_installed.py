@@ -110,3 +110,8 @@ def test_a_lesson_without_its_files_says_how_to_get_them(tmp_path, monkeypatch, 
     exec(capsys.readouterr().err.split("`")[1])
     course_copy.warn_if_missing(cell)
     assert capsys.readouterr().err == "" and Path("manifests/07-tenant.yaml").is_file()
+    cell = cell.replace("manifests", "../manifests")
+    course_copy.warn_if_missing(cell)
+    monkeypatch.chdir(capsys.readouterr().err.split("`")[3].removeprefix("%cd "))
+    course_copy.warn_if_missing(cell)
+    assert capsys.readouterr().err == ""

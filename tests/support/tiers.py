@@ -22,6 +22,7 @@ control_plane/scheduler/*
 learn/packs/test_checks.py
 learn/packs/test_lesson_choice.py
 learn/packs/test_reading.py
+learn/test_report.py
 learn/test_session.py
 learn/whatif/test_format.py
 network/dns/*

@@ -74,7 +74,7 @@ def test_binder_has_one_cluster_that_outlives_a_killed_notebook(user, config):
         "from jupyterlab.labapp import LabApp\n"
         "app = LabApp(); app.load_config_file(); print(app.default_url)"
     )
-    assert "00-tour.ipynb" in user.run(ROOT / "binder/start", "python", "-c", code).stdout
+    assert "0-start.ipynb" in user.run(ROOT / "binder/start", "python", "-c", code).stdout
     wait_until(lambda: get_current(config) == "kubelab")
     assert "already running" in user.run("kubelab", "start").stdout
     user.run("kubelab", "shell", "-c", WEB)

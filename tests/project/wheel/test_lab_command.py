@@ -1,8 +1,10 @@
 """`kubelab lab` starts every time, and an upgrade or a crash loses nothing."""
 
 import json
+import os
 import re
 import signal
+import subprocess
 import sys
 import tarfile
 from importlib import metadata
@@ -17,7 +19,7 @@ from tests.support.tidy import ROOT
 
 pytestmark = pytest.mark.slow
 
-OLD_LESSON, LESSON = "04-where-it-remembers.ipynb", "04-etcd.ipynb"
+OLD_LESSON, LESSON = "04-where-it-remembers.ipynb", "more/etcd.ipynb"
 # The system kills the process in the middle of the first file that exceeds the size.
 KILL_AT_SIZE = """
 import resource, signal, sys
@@ -96,18 +98,36 @@ def test_an_unedited_copy_of_a_release_becomes_the_current_course(user, folder, 
     assert read_files(folder) == course
 
 
-@pytest.mark.parametrize("new_lesson", ["missing", "unedited", "edited"])
-def test_an_edited_lesson_follows_its_new_name(folder, course, new_lesson):
+def test_an_edited_lesson_keeps_its_name_and_its_manifest(folder, course):
     unpack_release("b8b38ae", folder)
     mine = add_cell(folder / OLD_LESSON, "%kubectl apply -f fill.yaml")
-    expected = {LESSON: mine, "fill.yaml": (folder / "fill.yaml").read_bytes()}
-    if new_lesson != "missing":
-        (folder / LESSON).write_bytes(course[LESSON])
-    if new_lesson == "edited":
-        expected |= {OLD_LESSON: mine, LESSON: add_cell(folder / LESSON, "also_mine = 1")}
-    assert OLD_LESSON in "".join(update_copy(folder, course).describe())
+    expected = {OLD_LESSON: mine, "fill.yaml": (folder / "fill.yaml").read_bytes()}
+    assert f"{OLD_LESSON}. The lesson is now {LESSON}" in update_copy(folder, course).describe()[-1]
     update_copy(folder, course)
     assert read_files(folder) == course | expected
+
+
+@pytest.mark.skipif(os.name != "posix", reason="replaces os.execv")
+def test_the_start_page_or_the_last_notebook_opens_at_the_printed_url(tmp_path, monkeypatch):
+    def launch_here():
+        commands = []
+        monkeypatch.setattr(os, "execv", lambda _, command: commands.append(command))
+        monkeypatch.setattr(subprocess, "call", lambda _: 0)
+        lab.run_lab(tmp_path, [])
+        return " ".join(commands[0])
+
+    monkeypatch.setenv("JUPYTER_CONFIG_PATH", "mine")
+    assert f"default_url=/lab/tree/{lab.START_PAGE}" in launch_here()
+    assert os.environ["JUPYTER_CONFIG_PATH"] == f"mine:{lab.CONFIG_FOLDER}"
+    for time, name in enumerate(["5-scheduler.ipynb", LESSON]):
+        notebook = nbformat.read(tmp_path / name, 4)
+        notebook.metadata.language_info["nbconvert_exporter"] = "python"
+        notebook.cells.append(nbformat.v4.new_markdown_cell("[Raft](05-raft.ipynb)"))
+        nbformat.write(notebook, tmp_path / name)
+        os.utime(tmp_path / name, (time, time))
+    command = launch_here()
+    assert f"default_url=/lab/tree/{LESSON}" in command and str(tmp_path / LESSON) in command
+    assert "hide_globs=05-raft.ipynb" in command
 
 
 def test_a_later_upgrade_uses_the_record(tmp_path):
@@ -129,12 +149,12 @@ def test_a_damaged_record_loses_nothing(tmp_path, record):
 
 def test_a_folder_that_cannot_be_updated(user, folder):
     folder.mkdir()
-    (folder / lab.TOUR).write_text("newer")
+    (folder / lab.START_PAGE).write_text("newer")
     (folder / course_files.RECORD_NAME).write_text('{"version": 2}')
     assert "upgrade kubelab" in launch(user).stderr
-    result = launch(user, folder / lab.TOUR, check=False)
+    result = launch(user, folder / lab.START_PAGE, check=False)
     assert result.returncode == 1 and "is not a folder" in result.stderr
-    assert read_files(folder) == {lab.TOUR: b"newer"}
+    assert read_files(folder) == {lab.START_PAGE: b"newer"}
 
 
 @needs_limits
@@ -146,11 +166,11 @@ def test_an_upgrade_that_was_killed_is_completed(user, folder, course):
         killed = user.python(KILL_AT_SIZE.format(size) + code, check=False)
         assert killed.returncode == -signal.SIGXFSZ
     launch(user)
-    assert read_files(folder) == course | {LESSON: mine}
+    assert read_files(folder) == course | {OLD_LESSON: mine}
 
 
 VIEW = "from kubelab import Cluster, views; view = views.etcd(Cluster(nodes=1))"
-NOTEBOOK = "from kubelab.learn.course_files import *; lesson = SOURCE / 'notebooks/04-etcd.ipynb'"
+NOTEBOOK = "from kubelab.learn.course_files import *; lesson = SOURCE / 'notebooks/more/etcd.ipynb'"
 WRITERS = {
     "store.py": ("from kubelab import diy", "diy.save(diy.get_lab('store').solution, '.')"),
     "web.yaml": ("from kubelab import magics", "magics.manifest({}, name, 'kind: Pod' * 9)"),

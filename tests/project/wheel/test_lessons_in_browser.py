@@ -8,6 +8,7 @@ import shutil
 import pytest
 
 from kubelab.learn import course_files
+from kubelab.learn.packs.course import NOTEBOOK_FILES, START_PAGE
 from tests.learn.grading.hand_ins import read_grades
 from tests.views.browser.bench import Bench
 from tests.views.browser.lab import POLL_MS, READY, Lab
@@ -15,8 +16,9 @@ from tests.views.browser.lab import POLL_MS, READY, Lab
 pytestmark = [pytest.mark.browser, pytest.mark.slow]
 
 # The student stops early in the other lessons, which leaves those notebooks untrusted.
-FINISHED_LESSON = "04-etcd.ipynb"
-LESSONS = ["07-scheduler-filtering.ipynb", "04-etcd.ipynb", "15-dns.ipynb"]
+FINISHED_LESSON = NOTEBOOK_FILES["04"]
+NUMBERS = {NOTEBOOK_FILES[number]: number for number in ("07", "04", "15")}
+LESSONS = list(NUMBERS)
 OPEN = """async path => {
   jupyterapp.shell.currentWidget.dispose();
   const opened = await jupyterapp.commands.execute('docmanager:open', {path});
@@ -63,8 +65,8 @@ class InstalledLab(Lab):
         return ["kubelab", "lab"], {**self.user.env, "JUPYTER_CONFIG_PATH": str(config)}
 
 
-def open_tour(lab):
-    page = lab.open("00-tour.ipynb", run=False)
+def open_start_page(lab):
+    page = lab.open(START_PAGE, run=False)
     assert not page.evaluate("jupyterapp.hasPlugin('@jupyterlab/debugger-extension:service')")
     page.set_viewport_size({"width": 1280, "height": 720})
     return page
@@ -83,8 +85,8 @@ def work_through(lab, page, lesson):
     if lesson == FINISHED_LESSON:
         lab.run_all(page)
     else:
-        page.evaluate(RUN_THROUGH, f'predict("{lesson[:2]}.a")')
-    question = page.locator(f'[data-question="{lesson[:2]}.a"]')
+        page.evaluate(RUN_THROUGH, f'predict("{NUMBERS[lesson]}.a")')
+    question = page.locator(f'[data-question="{NUMBERS[lesson]}.a"]')
     option = question.get_by_role("radio").nth(1)
     option.check()
     question.get_by_role("button", name="Submit").click()
@@ -120,7 +122,7 @@ def solve_by_mouse(lab, page):
 def test_the_mark_the_pictures_and_the_progress_are_there_on_the_second_day(user, chromium):
     folder = user.home / "kubelab-notebooks"
     with InstalledLab(user, chromium) as lab:
-        page = open_tour(lab)
+        page = open_start_page(lab)
         assert "site-packages" in page.evaluate(RUN_CODE, "import kubelab; print(kubelab.__file__)")
         lab.save(page)
         pictures = {lesson: work_through(lab, page, lesson) for lesson in LESSONS}
@@ -134,7 +136,7 @@ def test_the_mark_the_pictures_and_the_progress_are_there_on_the_second_day(user
     assert edited == set(LESSONS)
 
     with InstalledLab(user, chromium) as lab:
-        page = open_tour(lab)
+        page = open_start_page(lab)
         for lesson, (description, event, _) in pictures.items():
             switch_to(page, lesson)
             still = page.locator(".kubelab-still:has(img)").first
@@ -144,5 +146,5 @@ def test_the_mark_the_pictures_and_the_progress_are_there_on_the_second_day(user
             text = page.inner_text(".jp-Notebook")
             assert "Error displaying widget" not in text and "Loading widget" not in text
         for lesson, (*_, answer) in pictures.items():
-            code = f"from kubelab import learn; print(learn.predict('{lesson[:2]}.a').guess['key'])"
+            code = f"from kubelab import learn; print(learn.predict('{NUMBERS[lesson]}.a').guess['key'])"
             assert page.evaluate(RUN_CODE, code) == f"{answer}\n"

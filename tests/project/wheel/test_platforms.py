@@ -25,9 +25,9 @@ COLAB = [
     "jupyter-client==7.4.9",
     "traitlets==5.7.1",
 ]
-LESSONS = ["07-scheduler-filtering"]
+LESSONS = ["5-scheduler"]
 if os.environ.get("KUBELAB_EVERY"):
-    LESSONS += ["00-tour", "26-shipping-your-app", "build/01-replicaset-controller"]
+    LESSONS += ["more/scheduler-filtering", "more/shipping-your-app", "build/01-replicaset-controller"]
 # These use cryptography, dnspython, Flask, h11, Matplotlib, NetworkX and wsproto.
 USES_DEPENDENCIES = [
     "tests/node/programs/apps/test_tutorials.py",
@@ -70,6 +70,8 @@ class Environment:
         manual = (ROOT / "docs/reference/installation.md").read_text("utf-8")
         first_cell = re.search(r"```python\n(%pip .*?)```", manual, re.S)[1]
         lesson = nbformat.read(ROOT / f"notebooks/{name}.ipynb", 4)
+        if subfolder := name.rpartition("/")[0]:
+            first_cell += f"%cd {subfolder}"
         lesson.cells.insert(0, nbformat.v4.new_code_cell(first_cell.replace("git+URL", str(wheel))))
         text = self.run(self.python, "-c", EXECUTE, input=nbformat.writes(lesson), cwd=folder)
         cells = nbformat.reads(text, 4).cells

@@ -27,7 +27,11 @@ COLAB = [
 ]
 LESSONS = ["5-scheduler"]
 if os.environ.get("KUBELAB_EVERY"):
-    LESSONS += ["more/scheduler-filtering", "more/shipping-your-app", "build/01-replicaset-controller"]
+    LESSONS += [
+        "more/scheduler-filtering",
+        "more/shipping-your-app",
+        "build/01-replicaset-controller",
+    ]
 # These use cryptography, dnspython, Flask, h11, Matplotlib, NetworkX and wsproto.
 USES_DEPENDENCIES = [
     "tests/node/programs/apps/test_tutorials.py",

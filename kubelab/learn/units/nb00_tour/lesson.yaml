@@ -1,12 +1,13 @@
 kind: Lesson
 format: 1
 id: "00"
-title: A tour of Kubernetes
+title: A tour of kubelab from Python
 language: en
-minutes: 12
+minutes: 15
 
 questions:
   b:
+    retired: true
     ask: >-
       node-2 loses power while it is running one of the three web pods. When is a replacement pod
       created?

@@ -3,9 +3,9 @@ format: 1
 id: "01"
 title: "Reconciliation: how Kubernetes keeps pods running"
 language: en
-minutes: 40
+minutes: 30
 statements: [S06, S15]
-misconceptions: [M01, M02, M03]
+misconceptions: [M02, M03]
 
 questions:
   a:
@@ -39,6 +39,7 @@ questions:
     cause: questions.find_replacement_cause
 
   b:
+    retired: true
     ask: One of three web pods is deleted. Which component acts first to replace it?
     options:
       scheduler:
@@ -68,6 +69,7 @@ questions:
     cause: questions.find_replacing_sync
 
   c:
+    retired: true
     ask: >-
       While the controller manager is stopped, you scale web from 3 to 5. You start the controller
       manager again 30 seconds later. How many pods does it create?

@@ -3,12 +3,13 @@ format: 1
 id: "02"
 title: "Cluster architecture: what each component does"
 language: en
-minutes: 40
+minutes: 25
 statements: [S01, S02, S29]
-misconceptions: [M05, M08, M32]
+misconceptions: [M05, M08]
 
 questions:
   b:
+    retired: true
     ask: The only API server is stopped for a minute. What still works?
     options:
       nothing:
@@ -36,6 +37,7 @@ questions:
     cause: questions.find_apiserver_outage_cause
 
   c:
+    retired: true
     ask: The kubelet of a node with a web pod is stopped. What is true two minutes later?
     options:
       stopped:
@@ -67,6 +69,7 @@ questions:
     cause: questions.find_kubelet_cause
 
   e:
+    retired: true
     ask: >-
       You stop kube-proxy on every node, and then create a second Service, new, for the pods of web.
       Which Services can the client reach?

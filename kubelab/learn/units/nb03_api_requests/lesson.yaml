@@ -3,9 +3,9 @@ format: 1
 id: "03"
 title: "The API server: how a request is handled"
 language: en
-minutes: 40
+minutes: 30
 statements: [S03, S04, S05]
-misconceptions: [M04, M05, M06]
+misconceptions: [M06]
 
 questions:
   a:
@@ -39,6 +39,7 @@ questions:
     cause: questions.find_editors_cause
 
   c:
+    retired: true
     ask: >-
       You create a Deployment with 3 replicas and get 201 Created. How many of its pods exist at
       that moment?
@@ -69,6 +70,7 @@ questions:
     cause: questions.find_creation_cause
 
   d:
+    retired: true
     ask: >-
       A cluster has three API servers. You create an object through the first one, which is then
       stopped. What is lost?

@@ -3,7 +3,7 @@ format: 1
 id: "04"
 title: 'etcd: where the cluster stores its state'
 language: en
-minutes: 50
+minutes: 40
 statements: [S07]
 misconceptions: [M03]
 

@@ -3,7 +3,7 @@ format: 1
 id: "05"
 title: "Raft: how etcd survives failures"
 language: en
-minutes: 45
+minutes: 40
 statements: [S08, S09]
 misconceptions: [M07, M08, M09]
 
@@ -105,6 +105,7 @@ questions:
     cause: questions.find_minority_write_cause
 
   d:
+    retired: true
     ask: >-
       To be safer, you add a fourth member to a cluster of three. How many members can now fail
       without stopping writes?

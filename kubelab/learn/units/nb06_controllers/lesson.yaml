@@ -3,7 +3,7 @@ format: 1
 id: "06"
 title: "Controllers: ownership and garbage collection"
 language: en
-minutes: 40
+minutes: 35
 statements: [S10, S11]
 misconceptions: [M10, M11, M36]
 
@@ -86,6 +86,7 @@ questions:
     cause: questions.find_collection_cause
 
   d:
+    retired: true
     ask: >-
       The controller manager crashes and is restarted one second later. You scale a ReplicaSet from
       three pods to five. When are the new pods created?

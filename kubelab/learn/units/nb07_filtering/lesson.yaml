@@ -3,7 +3,7 @@ format: 1
 id: "07"
 title: 'Scheduling: finding the nodes that can run a pod'
 language: en
-minutes: 50
+minutes: 40
 misconceptions: [M12, M13, M15, M16]
 
 questions:

@@ -3,12 +3,13 @@ format: 1
 id: "08"
 title: 'Scheduling: scoring nodes and spreading pods'
 language: en
-minutes: 50
+minutes: 40
 statements: [S16, S18, S20, S23]
-misconceptions: [M14, M17]
+misconceptions: [M17]
 
 questions:
   a:
+    retired: true
     ask: >-
       You create a Deployment with six replicas and no scheduling constraints on three identical
       nodes. Where do the pods run?
@@ -93,6 +94,7 @@ questions:
     cause: questions.find_anti_affinity_cause
 
   d:
+    retired: true
     ask: >-
       Six pods run on two nodes because the third was cordoned. You now uncordon the empty node.
       What has changed two minutes later?

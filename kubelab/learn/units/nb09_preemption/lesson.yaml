@@ -9,6 +9,7 @@ misconceptions: [M14]
 
 questions:
   a:
+    retired: true
     ask: >-
       The pod bank uses a disk in zone a, where no node has room. Zone b has room. Where does bank
       run?

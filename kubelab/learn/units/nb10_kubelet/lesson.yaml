@@ -3,12 +3,13 @@ format: 1
 id: "10"
 title: "The kubelet: how a pod starts on its node"
 language: en
-minutes: 45
+minutes: 30
 statements: [S34, S35, S36, S38]
-misconceptions: [M06, M18, M22]
+misconceptions: [M22]
 
 questions:
   c:
+    retired: true
     ask: When does the pod get its IP address?
     options:
       bound:
@@ -35,6 +36,7 @@ questions:
     cause: questions.find_sandbox_call
 
   b:
+    retired: true
     ask: >-
       The pod app uses a Secret that does not exist. You create the Secret 40 seconds later. What
       has to be done to the pod?
@@ -100,6 +102,7 @@ questions:
     cause: questions.find_rotation_cause
 
   f:
+    retired: true
     ask: >-
       The kubelet on the node of app stops. After 90 seconds, which STATUS does kubectl get pods
       show for app?

@@ -3,12 +3,13 @@ format: 1
 id: "11"
 title: "Probes: liveness, readiness and startup"
 language: en
-minutes: 45
+minutes: 30
 statements: [S39]
-misconceptions: [M19, M20, M21]
+misconceptions: [M20, M21]
 
 questions:
   a:
+    retired: true
     ask: >-
       The pod live has a liveness probe. Its app starts returning 500 twenty seconds after it
       starts. What happens?
@@ -43,6 +44,7 @@ questions:
     cause: questions.find_last_failure
 
   b:
+    retired: true
     ask: >-
       The pod ready runs the same app but uses the probe as a readiness probe. What happens when the
       app starts returning 500?

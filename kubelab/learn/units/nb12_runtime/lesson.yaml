@@ -3,12 +3,13 @@ format: 1
 id: "12"
 title: Container runtimes, images and the CRI
 language: en
-minutes: 35
+minutes: 30
 statements: [S37, S40]
 misconceptions: [M19]
 
 questions:
   b:
+    retired: true
     ask: The process in the container named side is killed. What changes?
     options:
       all:

@@ -3,12 +3,13 @@ format: 1
 id: "13"
 title: "Services and EndpointSlices: how traffic finds pods"
 language: en
-minutes: 40
+minutes: 30
 statements: [S13, S14]
-misconceptions: [M21, M24, M26]
+misconceptions: [M26]
 
 questions:
   b:
+    retired: true
     ask: >-
       You make a typo in the selector of the Service web, so that it reads app: wbe. What does a
       client get when it requests http://web/?
@@ -42,6 +43,7 @@ questions:
     cause: questions.find_emptying_sync
 
   c:
+    retired: true
     ask: >-
       Both pods of the Deployment sick start responding to their readiness probe with 500. What
       changes?

@@ -3,9 +3,9 @@ format: 1
 id: "14"
 title: "kube-proxy: how a ClusterIP works"
 language: en
-minutes: 50
+minutes: 40
 statements: [S30, S31, S32, S33]
-misconceptions: [M24, M25, M27, M30]
+misconceptions: [M24, M25, M27]
 
 questions:
   b:
@@ -61,6 +61,7 @@ questions:
     cause: questions.find_second_rule_cause
 
   d:
+    retired: true
     ask: >-
       You create a Service named late while the client is already running. How can the client find
       the Service's ClusterIP?

@@ -3,12 +3,13 @@ format: 1
 id: "15"
 title: Service discovery with DNS
 language: en
-minutes: 45
+minutes: 30
 statements: [S24, S25, S26, S27, S28]
-misconceptions: [M28, M29]
+misconceptions: [M28]
 
 questions:
   a:
+    retired: true
     ask: >-
       The Service web is in the namespace default. A pod in the namespace prod looks up the name
       web. What does it get?
@@ -72,6 +73,7 @@ questions:
     cause: questions.find_external_name_cause
 
   c:
+    retired: true
     ask: >-
       The Service named pods is headless, meaning that it has clusterIP: None. A client looks up its
       name. What does the client get?
@@ -98,6 +100,7 @@ questions:
     cause: questions.find_headless_cause
 
   d:
+    retired: true
     ask: CoreDNS is scaled to 0. What still works?
     options:
       nothing:

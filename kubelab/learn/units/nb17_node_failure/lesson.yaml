@@ -3,12 +3,13 @@ format: 1
 id: "17"
 title: "Node failure: detection, eviction and recovery"
 language: en
-minutes: 45
+minutes: 40
 statements: [S12, S38]
 misconceptions: [M02, M31, M32, M33]
 
 questions:
   a:
+    retired: true
     ask: A node that runs one of three web pods loses power. When does it become NotReady?
     options:
       once:
@@ -38,6 +39,7 @@ questions:
     cause: questions.find_not_ready_delay_cause
 
   b:
+    retired: true
     ask: When is a new pod created to replace the one on the dead node?
     options:
       once:

@@ -3,12 +3,13 @@ format: 1
 id: "18"
 title: "End to end: from kubectl apply to the first response"
 language: en
-minutes: 50
+minutes: 35
 statements: [S06, S34]
-misconceptions: [M01, M06, M18]
+misconceptions: [M01, M18]
 
 questions:
   a:
+    retired: true
     ask: >-
       You apply the Deployment web and its Service, and kubectl reports that both were created. A
       client immediately requests http://web/. What does it get?
@@ -71,6 +72,7 @@ questions:
     cause: questions.find_slowest_step_cause
 
   c:
+    retired: true
     ask: >-
       The controllers, the scheduler, the kubelets, kube-proxy and CoreDNS have all done their part.
       How many messages did they send to each other to coordinate the work?
@@ -126,6 +128,7 @@ questions:
     cause: questions.find_scheduling_step
 
   e:
+    retired: true
     ask: The scheduler is down when you apply the Deployment. What exists 30 seconds later?
     options:
       rejected:

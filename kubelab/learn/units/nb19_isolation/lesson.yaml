@@ -141,6 +141,7 @@ questions:
     cause: questions.find_exceeded_quota_cause
 
   d:
+    retired: true
     ask: >-
       A program in the pod front uses the pod's own ServiceAccount to ask the API server for the
       list of pods in shop. Does it get the list?

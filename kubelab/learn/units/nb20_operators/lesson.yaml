@@ -28,6 +28,7 @@ questions:
     cause: questions.find_unmanaged_crew_cause
 
   b:
+    retired: true
     ask: >-
       Your controller has to create three pods. It crashes after the first one and is restarted. How
       many pods are there in the end?

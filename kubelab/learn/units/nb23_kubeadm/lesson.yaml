@@ -3,10 +3,11 @@ format: 1
 id: "23"
 title: "The control plane: static pods, backup and repair"
 language: en
-minutes: 25
+minutes: 20
 
 questions:
   a:
+    retired: true
     ask: >-
       You move the scheduler's manifest away, and then create the Deployment late. What happens to
       its pod, and to the pods of web?

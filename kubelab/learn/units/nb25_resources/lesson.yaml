@@ -29,6 +29,7 @@ questions:
     stage: questions.stage_cpu_shares
 
   b:
+    retired: true
     ask: >-
       The container in hungry has a memory limit of 200Mi and tries to use 300Mi. Its node has
       almost 8Gi free. What happens?

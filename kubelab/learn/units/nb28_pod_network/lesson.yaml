@@ -3,7 +3,7 @@ format: 1
 id: "28"
 title: "The pod network: how packets travel between pods"
 language: en
-minutes: 45
+minutes: 40
 
 questions:
   a:
@@ -26,6 +26,7 @@ questions:
     stage: questions.stage_restart
 
   b:
+    retired: true
     ask: >-
       The pod far has no Service and declares no ports. A pod in another namespace requests port
       8080 on its IP address. What happens?

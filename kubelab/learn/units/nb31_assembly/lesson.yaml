@@ -3,10 +3,11 @@ format: 1
 id: "31"
 title: Assemble a cluster
 language: en
-minutes: 50
+minutes: 30
 
 questions:
   a:
+    retired: true
     ask: >-
       etcd is the only control plane component that runs. How far do a Deployment and a request to
       it get?
@@ -26,6 +27,7 @@ questions:
     stage: questions.stage_etcd
 
   b:
+    retired: true
     ask: >-
       etcd and the API server are the only control plane components that run. How far do a
       Deployment and a request to it get?
@@ -45,6 +47,7 @@ questions:
     stage: questions.stage_apiserver
 
   c:
+    retired: true
     ask: >-
       The controller manager starts after the Deployment was stored. There is no scheduler. How far
       do a Deployment and a request to it get?
@@ -64,6 +67,7 @@ questions:
     stage: questions.stage_controllers
 
   d:
+    retired: true
     ask: >-
       The whole control plane runs, on the cluster's only node. How far do a Deployment and a
       request to it get?
@@ -121,6 +125,7 @@ questions:
     stage: questions.stage_network
 
   g:
+    retired: true
     ask: >-
       The cluster's only add-ons are a network plugin and kube-proxy. How far do a Deployment and a
       request to it get?

@@ -1,4 +1,4 @@
-# website/manual.py adds the generated pages and pictures, and the pages that live outside docs/.
+# website/manual.py adds the generated sections, the redirects and the pages that live outside docs/.
 # Do not set repo_url: the theme would then call GitHub's API, and the site contacts no other host.
 site_name: kubelab
 site_dir: build/manual
@@ -47,14 +47,16 @@ nav:
   - concepts.md
   - faults.md
   - extending.md
+  - differences.md
   - architecture.md
   - The course: course.md
   - For teachers: [teaching/README.md]
   - Reference:
       - Using kubelab:
           - reference/installation.md
-          - reference/saving.md
+          - reference/views.md
           - reference/terminal.md
+          - reference/saving.md
           - reference/troubleshooting.md
           - reference/website.md
           - glossary.md
@@ -82,7 +84,6 @@ nav:
           - reference/cli.md
           - reference/magics.md
           - reference/images.md
-          - reference/annotations.md
       - Limits and versions:
           - reference/limits.md
           - reference/performance.md

@@ -1,4 +1,4 @@
-"""Draw the README's animation of the map, and the picture under each of its examples.
+"""Draw the README's animation of the map, and the pictures of the README and the gallery.
 
 Run `python -m generators.readme_animation` after changing a view.
 """
@@ -12,7 +12,7 @@ from kubelab import Cluster, views
 
 ROOT = Path(__file__).resolve().parent.parent
 TARGET = ROOT / "docs/architecture.svg"
-EXAMPLE = re.compile(r'```python\n([^`]*)\n(views\..*)\n```\n\n<img src="docs/(\w+\.svg)"')
+EXAMPLE = re.compile(r'```python\n([^`]*)\n(views\..*)\n```\n\n<img src="\w+/(\w+\.svg)"')
 
 
 def main(target: Path = TARGET) -> None:
@@ -23,11 +23,25 @@ def main(target: Path = TARGET) -> None:
     cluster.kubectl("create deployment web --image=nginx")
     cluster.settle()
     views.save_animation(views.architecture(cluster), target, seconds=2.5)
+    draw_examples(ROOT / "README.md", target.parent, caption=False)
+
+
+def draw_gallery() -> None:
+    """Draw the pictures of the manual's gallery, whose first block sets up their cluster."""
+    page = ROOT / "docs/views.md"
+    setup = page.read_text("utf-8").partition("```python\n")[2].partition("```")[0]
+    draw_examples(page, ROOT / "docs/pictures", caption=True, setup=setup)
+
+
+def draw_examples(page: Path, folder: Path, *, caption: bool, setup: str = "") -> None:
+    """Run each example that is followed by an image, and save its view under that name."""
     namespace: dict[str, object] = {}
-    for code, view, name in EXAMPLE.findall((ROOT / "README.md").read_text("utf-8")):
+    exec(setup, namespace)
+    for code, view, name in EXAMPLE.findall(page.read_text("utf-8")):
         exec(code, namespace)
-        views.save_frame(eval(view, namespace), target.with_name(name), caption=False)
+        views.save_frame(eval(view, namespace), folder / name, caption=caption)
 
 
 if __name__ == "__main__":
     main()
+    draw_gallery()

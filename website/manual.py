@@ -1,13 +1,12 @@
 """Build the manual with MkDocs. The `on_…` functions are hooks that `mkdocs.yml` registers.
 
 The Markdown in `docs/` is written to be readable in the repository too. The hooks add the pages
-that live elsewhere, translate links, fill in `<!-- generated: NAME -->` markers and draw the
-gallery's pictures.
+that live elsewhere, translate links, fill in `<!-- generated: NAME -->` markers and redirect
+earlier addresses.
 """
 
 from __future__ import annotations
 
-import ast
 import hashlib
 import json
 import posixpath
@@ -15,7 +14,6 @@ import re
 import subprocess
 import sys
 from pathlib import Path
-from typing import Any
 
 from mkdocs.config.defaults import MkDocsConfig
 from mkdocs.structure.files import File, Files
@@ -26,7 +24,6 @@ ROOT = Path(__file__).resolve().parent.parent
 sys.path.insert(0, str(ROOT))
 
 from kubelab._compat.manual import MOVED_PAGES  # noqa: E402
-from kubelab.views.core.view import View  # noqa: E402
 from website import frame, reference  # noqa: E402
 
 # Pages outside docs/, and their names in the manual.
@@ -47,7 +44,6 @@ REDIRECT = (
 LINK = re.compile(r"\[([^\[\]]*)\]\((?![a-z]+:)([^)#\s]+)(#[^)\s]*)?\)")
 LOGO_LINK = re.compile(r'<a href="[^"]*"(?=[^>]*\bmd-logo\b)')
 MARKER = re.compile(r"<!-- generated: (\w+) -->")
-PYTHON_BLOCK = re.compile(r"^```python\n(.*?)^```\n", re.MULTILINE | re.DOTALL)
 
 
 def build(folder: Path) -> None:
@@ -67,7 +63,7 @@ def on_config(config: MkDocsConfig) -> None:
 
 
 def on_files(files: Files, config: MkDocsConfig) -> Files:
-    """Add the outside pages, the gallery's pictures and the scripts."""
+    """Add the outside pages, the logo and the scripts."""
     generated = {name: (ROOT / path).read_text("utf-8") for path, name in OUTSIDE_PAGES.items()}
     generated["offline.js"] = (ROOT / "website/web/manual-offline.js").read_text("utf-8")
     generated["moved.js"] = (
@@ -76,7 +72,6 @@ def on_files(files: Files, config: MkDocsConfig) -> Files:
         .replace('"{{moved}}"', json.dumps(list_redirects()))
     )
     generated["logo.svg"] = frame.load_logo()
-    generated |= draw_gallery((ROOT / "docs/views.md").read_text("utf-8"))
     for name in (UNPUBLISHED, *generated):
         if file := files.get_file_from_path(name):
             files.remove(file)
@@ -92,27 +87,6 @@ def list_redirects() -> dict[str, str]:
         return address.replace("README.md", "index.md").replace(".md", ".html")
 
     return {translate(old): translate(new) for old, new in MOVED_PAGES.items()}
-
-
-def draw_gallery(markdown: str) -> dict[str, str]:
-    """Run the gallery's examples. Return the illustrated page and its pictures, by file name."""
-    namespace: dict[str, Any] = {}
-    files: dict[str, str] = {}
-
-    def illustrate(block: re.Match[str]) -> str:
-        code = block[1]
-        if not isinstance(ast.parse(code).body[0], ast.Expr):
-            # The first block sets up the cluster. Later statements have no picture.
-            if not namespace:
-                exec(code, namespace)
-            return block[0]
-        view: View = eval(code, namespace)
-        name = code.partition("(")[0].removeprefix("views.")
-        files[f"gallery/{name}.svg"] = view.picture().svg()
-        return f'{block[0]}\n<img src="gallery/{name}.svg" alt="The {name} view">\n'
-
-    files["views.md"] = PYTHON_BLOCK.sub(illustrate, markdown)
-    return files
 
 
 def on_page_markdown(markdown: str, page: Page, config: MkDocsConfig, files: Files) -> str:

@@ -8,7 +8,10 @@ import re
 import pytest
 
 from kubelab import Cluster, views
+from kubelab.learn.whatif.cell import open_cell
+from tests.learn.core.lesson import tell
 from tests.support.tidy import ROOT
+from tests.views.test_controls import Page
 
 pytest.importorskip("mkdocs", reason="no MkDocs: pip install -e '.[site]'")
 
@@ -36,9 +39,25 @@ def test_search_finds_the_generated_references(built):
 
 @pytest.mark.slow
 def test_the_gallery_has_a_picture_of_every_view(built):
-    pictures = re.findall(r'src="(gallery/\w+\.svg)"', (built / "views.html").read_text("utf-8"))
-    assert len(pictures) >= 11
+    pictures = re.findall(r'src="(pictures/\w+\.svg)"', (built / "views.html").read_text("utf-8"))
+    assert len(pictures) >= 12
     assert all("<text" in (built / name).read_text("utf-8") for name in pictures)
+
+
+@pytest.mark.slow
+def test_every_earlier_address_leads_to_a_page_and_an_anchor_of_the_site(built):
+    for old, new in manual.list_redirects().items():
+        page, _, anchor = new.partition("#")
+        assert not anchor or f'id="{anchor}"' in (built / page).read_text("utf-8"), old
+        assert 'moved.js"' in (built / old.partition("#")[0]).read_text("utf-8"), old
+
+
+@pytest.mark.parametrize("page", ["workbench.md", "reference/magics.md"])
+def test_the_example_of_an_experiment_reaches_its_verdict(page, monkeypatch):
+    text = (ROOT / "docs" / page).read_text("utf-8")
+    ((question, commands),) = re.findall(r"^%%experiment (\S+)\n(.*?)```", text, re.M | re.S)
+    monkeypatch.chdir(ROOT / "notebooks")
+    assert tell(Page(open_cell(question, commands)))
 
 
 def test_every_annotation_is_documented():

@@ -15,7 +15,10 @@ import pytest
 from tests.support.tidy import ROOT
 
 README = (ROOT / "README.md").read_text("utf-8")
-ARCHITECTURE = (ROOT / "docs/architecture.md").read_text("utf-8")
+ARCHITECTURE = "".join(
+    (ROOT / "docs" / name).read_text("utf-8")
+    for name in ("architecture.md", "reference/source-index.md")
+)
 CONTRIBUTING = (ROOT / "CONTRIBUTING.md").read_text("utf-8")
 
 # Modules that only some features need or that are unavailable in a browser.

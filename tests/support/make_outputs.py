@@ -135,6 +135,7 @@ def main(arguments: list[str]) -> int:
         from generators import readme_animation
 
         readme_animation.main()
+        readme_animation.draw_gallery()
     status = 0
     for path in [find_notebook(name) for name in options.names] or list_notebooks():
         for verdict in run(path, options.show):

@@ -117,7 +117,7 @@ def test_the_controls_stay_in_view_in_a_narrow_window(bench):
 
 
 def test_the_panel_in_the_manual(open_bench, notebook):
-    manual = (ROOT / "docs/workbench.md").read_text("utf-8")
+    manual = (ROOT / "docs/reference/views.md").read_text("utf-8")
     bench = open_bench(re.findall(r"```python\n(.*?)```", manual, re.S)[-1])
     bench.select("Node", "node-1")
     notebook.page.get_by_text("('Node', 'node-1')").wait_for()

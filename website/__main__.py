@@ -24,10 +24,12 @@ from collections.abc import Callable
 from pathlib import Path
 
 from kubelab.learn import slides
+from kubelab.learn.packs.lesson_choice import choose_lesson
+from kubelab.learn.packs.lesson_file import read_lesson_file
 from kubelab.learn.playground import practice
 from kubelab.views.core import page
 from kubelab.views.terminal_view import view as terminal_view
-from website import course, downloads, frame, later, manual, memory, stories
+from website import course, downloads, frame, later, manual, memory, reference, stories
 from website import front as front_page
 
 HERE = Path(__file__).resolve().parent
@@ -176,8 +178,15 @@ def pages(site: Path, work: Path) -> None:
 
 
 def decks(site: Path, work: Path) -> None:
-    """Run every lesson, and add its slides to the manual."""
-    slides.write_decks(ROOT / "notebooks", site / "manual/teaching/slides")
+    """Run every lesson, and add its slides and its plan to the manual."""
+    folder = site / "manual/teaching/slides"
+    folder.mkdir(parents=True, exist_ok=True)
+    for key, name in reference.list_deck_names().items():
+        lesson = choose_lesson(key)
+        settings = read_lesson_file(lesson.folder) if lesson.folder else None
+        pages = slides.build_pages(lesson.find_notebook(), settings)
+        (folder / f"{name}.html").write_text(pages["slides"], "utf-8")
+        (folder / f"{name}-plan.html").write_text(pages["plan"], "utf-8")
 
 
 def lessons(site: Path, work: Path) -> None:

@@ -14,8 +14,9 @@ from kubelab import learn, views
 from kubelab.addons.autoscaler import node_groups
 from kubelab.addons.metrics import series
 from kubelab.cli.main import main
-from kubelab.learn import diy, slides
+from kubelab.learn import diy
 from kubelab.learn.decks import execution
+from kubelab.learn.packs import course
 from kubelab.node.kubelet import usage
 from kubelab.node.programs import catalog, generic, samples
 
@@ -84,11 +85,20 @@ def cli() -> str:
 def slide_links() -> str:
     """Link to each lesson's slides, which are added to the site after MkDocs has run."""
     links = []
-    for path in slides.list_lessons(ROOT / "notebooks"):
-        title = execution.read_cells(path)[0].source.partition("\n")[0].removeprefix("# ")
-        number = path.stem.partition("-")[0]
-        links.append(f'- <a href="slides/{path.stem}.html">{number} {title}</a>')
+    for key, name in list_deck_names().items():
+        cells = execution.read_cells(course.NOTEBOOKS / course.NOTEBOOK_FILES[key])
+        title = cells[0].source.partition("\n")[0].removeprefix("# ")
+        plan = f'<a href="slides/{name}-plan.html">plan</a>'
+        links.append(f'- `{key}`: <a href="slides/{name}.html">{title}</a> ({plan})')
+    links.insert(len(course.CORE_LESSONS), "\nThe lessons in `more/` have them too:\n")
     return "\n".join(links)
+
+
+def list_deck_names() -> dict[str, str]:
+    """Name each lesson's deck. The numbered lessons keep the addresses that teachers link to."""
+    names = {key: Path(course.NOTEBOOK_FILES[key]).stem for key in course.CORE_LESSONS}
+    names |= {number: f"{number}-{topic}" for number, topic in course.NUMBERED_LESSONS.items()}
+    return names | {"00": "00-tour"}
 
 
 def magics() -> str:

@@ -1,4 +1,4 @@
-"""`kubelab lesson`: create a lesson folder, test it and build its slides."""
+"""`kubelab lesson`: create and test a lesson folder, and prepare any lesson for a class."""
 
 from __future__ import annotations
 
@@ -9,6 +9,7 @@ from pathlib import Path
 from typing import TYPE_CHECKING
 
 if TYPE_CHECKING:
+    from kubelab.learn.packs.lesson_choice import Choice
     from kubelab.learn.packs.lesson_file import LessonFile
 
 MAX_SEEDS = 100
@@ -16,36 +17,50 @@ MAX_SEEDS = 100
 
 def add_commands(commands: argparse._SubParsersAction[argparse.ArgumentParser]) -> None:
     """Add `lesson` and its subcommands to the command line."""
-    parser = commands.add_parser("lesson", help="write a lesson of your own")
+    parser = commands.add_parser(
+        "lesson", help="prepare a lesson for your class, or write your own"
+    )
     parser.set_defaults(run=_run)
     actions = parser.add_subparsers(dest="action", required=True)
     new = actions.add_parser("new", help="create a working lesson to edit")
     test = actions.add_parser("test", help="run a lesson's notebook, solutions and cheats")
     slides = actions.add_parser("slides", help="run a lesson and write its slides as one page")
-    for action in (new, test, slides):
+    plan = actions.add_parser("plan", help="run a lesson and write a one-page plan for teaching it")
+    handout = actions.add_parser("handout", help="write a student's copy, without the solutions")
+    for action in (new, test):
         action.add_argument("folder", type=Path, metavar="FOLDER", help="the lesson's folder")
+    for action in (slides, plan, handout):
+        action.add_argument(
+            "lesson",
+            metavar="LESSON",
+            help="an ID such as scheduler or 07, a notebook, or the folder of your own lesson",
+        )
+    handout.add_argument("folder", type=Path, metavar="FOLDER", help="a new folder for the copy")
     new.add_argument(
         "--from",
         dest="example",
-        metavar="NUMBER",
-        help="copy a lesson of the course, such as 07",
+        metavar="LESSON",
+        help="copy a lesson of the course, such as scheduler or 07",
     )
     test.add_argument("--seeds", type=int, default=3, help="the number of seeds (default: 3)")
-    slides.add_argument(
-        "-o", "--output", type=Path, help="the file to write (default: FOLDER/slides.html)"
-    )
+    for name, action in (("slides", slides), ("plan", plan)):
+        default = f"LESSON-{name}.html, or {name}.html in your own lesson's folder"
+        action.add_argument(
+            "-o", "--output", type=Path, help=f"the file to write (default: {default})"
+        )
 
 
 def _run(arguments: argparse.Namespace) -> int:
     from kubelab.learn.packs.rendering import escape_controls
 
+    actions = {"new": _create, "test": _test, "handout": _write_handout}
     try:
-        return {"new": _create, "test": _test, "slides": _write_slides}[arguments.action](arguments)
+        return actions.get(arguments.action, _write_page)(arguments)
     except BrokenPipeError:
         raise
     except OSError as error:
-        problem = f"{error.filename or arguments.folder}: {error.strerror or error}"
-    except ValueError as error:
+        problem = f"{error.filename}: {error.strerror}" if error.filename else str(error)
+    except (LookupError, ValueError) as error:
         problem = str(error)
     sys.stderr.write(escape_controls(f"error: {problem}\n"))
     return 1
@@ -63,9 +78,36 @@ def _read_lesson(folder: Path) -> LessonFile:
     return lesson
 
 
+def _choose(name: str) -> Choice:
+    from kubelab.learn.packs.lesson_choice import choose_lesson
+
+    choice = choose_lesson(name)
+    sys.stderr.write(choice.notice and f"{choice.notice}\n")
+    return choice
+
+
+def _find_notebook(name: str) -> tuple[Path, LessonFile | None]:
+    """Return the notebook that an argument names, and its lesson's settings if it has any."""
+    from kubelab.learn.packs import course
+    from kubelab.learn.packs.lesson_file import read_lesson_file
+
+    path = Path(name)
+    own = read_lesson_file(path.parent if path.is_file() else path)
+    if path.suffix == ".ipynb" and path.is_file():
+        key = course.find_lesson_id(path.name)
+        folder = course.list_lesson_folders().get(key, course.CORE_FOLDER / key)
+        return path, own or read_lesson_file(folder)
+    if own:
+        return own.find_notebook(), own
+    choice = _choose(name)
+    return choice.find_notebook(), read_lesson_file(choice.folder) if choice.folder else None
+
+
 def _create(arguments: argparse.Namespace) -> int:
     from kubelab.learn.lessons.scaffold import create_lesson
 
+    if arguments.example is not None:
+        _choose(arguments.example)
     names = create_lesson(arguments.folder, arguments.example)
     folder = shlex.quote(str(arguments.folder))
     sys.stdout.write("".join(f"{arguments.folder / name}\n" for name in names))
@@ -88,20 +130,28 @@ def _test(arguments: argparse.Namespace) -> int:
     return int(count > 0)
 
 
-def _write_slides(arguments: argparse.Namespace) -> int:
+def _write_handout(arguments: argparse.Namespace) -> int:
+    from kubelab.learn.lessons import handout
+
+    notebook, _ = _find_notebook(arguments.lesson)
+    names = handout.write_folder(arguments.folder, handout.read_lesson(notebook))
+    sys.stdout.write("".join(f"{arguments.folder / name}\n" for name in names))
+    sys.stdout.write(f"\nGive your students the whole folder {arguments.folder}.\n")
+    return 0
+
+
+def _write_page(arguments: argparse.Namespace) -> int:
     from kubelab.learn import slides
-    from kubelab.learn.lessons.loading import load_lesson
-    from kubelab.learn.packs.packs import list_ids
     from kubelab.sim import storage
 
-    lesson = _read_lesson(arguments.folder)
-    target = arguments.output or lesson.folder / "slides.html"
+    notebook, lesson = _find_notebook(arguments.lesson)
+    default = Path(f"{Path(arguments.lesson).stem}-{arguments.action}.html")
+    if lesson and lesson.folder == notebook.resolve().parent:
+        default = lesson.folder / f"{arguments.action}.html"
+    target = arguments.output or default
     if target.suffix.lower() not in (".html", ".htm"):
         raise ValueError(f"--output must name an .html file, got {target}")
-    # An error in one of the lesson's files would otherwise end up on a slide.
-    load_lesson(lesson.folder)
-    list_ids(lesson)
-    page = slides.build_deck(lesson.find_notebook(), labels=lesson.labels, language=lesson.language)
+    page = slides.build_pages(notebook, lesson)[arguments.action]
     target.parent.mkdir(parents=True, exist_ok=True)
     storage.save_file(target, page)
     sys.stdout.write(f"Wrote {target}. Open it in a browser.\n")

@@ -8,6 +8,8 @@ from pathlib import Path
 
 from kubelab.learn import guide, slides, teaching
 from kubelab.learn.catalog import UnknownIdError
+from kubelab.learn.packs.lesson_choice import choose_lesson
+from kubelab.learn.packs.packs import NotFoundError
 from kubelab.sim.plurals import format_count
 
 
@@ -25,31 +27,38 @@ def main(args: list[str] | None = None) -> int:
     )
     graded.add_argument("notebook", type=Path)
     graded.add_argument("target", type=Path)
-    pages = commands.add_parser("guide", help="update the generated parts of the teacher's guide")
+    pages = commands.add_parser("guide", help="update the answer key of the teacher's guide")
     pages.add_argument("notebooks", type=Path, help="the directory that contains the notebooks")
     pages.add_argument("pages", type=Path, help="the directory that contains the guide")
-    pages.add_argument(
-        "--keep", action="store_true", help="reuse the existing answers instead of computing them"
-    )
+    # Earlier releases computed the answers unless this flag was given.
+    pages.add_argument("--keep", action="store_true", help=argparse.SUPPRESS)
     decks = commands.add_parser("slides", help="write slides for a lesson, or for all lessons")
     decks.add_argument("source", type=Path, nargs="+", help="notebooks, or their directory")
     decks.add_argument("target", type=Path, help="the directory to write the slides to")
     options = parser.parse_args(args)
     try:
         if options.command == "answers":
-            sys.stdout.write(teaching.format_answers(options.notebook, options.seeds) + "\n")
+            _print_answers(options.notebook, options.seeds)
         elif options.command == "guide":
-            count = guide.write_pages(options.notebooks, options.pages, options.keep)
+            count = guide.write_pages(options.pages)
             sys.stdout.write(f"{options.pages}: {count} questions\n")
         elif options.command == "slides":
             _write_slides(options.source, options.target)
         else:
             count = teaching.write_assignment(options.notebook, options.target)
             sys.stdout.write(f"{options.target}: {count} exercises to grade\n")
-    except (UnknownIdError, OSError, ValueError) as error:
+    except (UnknownIdError, NotFoundError, OSError, ValueError) as error:
         sys.stderr.write(f"error: {error}\n")
         return 1
     return 0
+
+
+def _print_answers(name: str, seeds: int) -> None:
+    lesson = choose_lesson(name)
+    if not lesson.id.isdecimal():
+        raise ValueError(f"the answers of {name} are in its plan; run `kubelab lesson plan {name}`")
+    sys.stderr.write(lesson.notice and f"{lesson.notice}\n")
+    sys.stdout.write(teaching.format_answers(lesson.id, seeds) + "\n")
 
 
 def _write_slides(sources: list[Path], target: Path) -> None:

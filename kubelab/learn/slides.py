@@ -8,12 +8,19 @@ from __future__ import annotations
 
 import re
 import sys
+import tempfile
 from collections.abc import Mapping
 from html import escape
 from pathlib import Path
 
-from kubelab.learn.decks import execution, markup
-from kubelab.learn.decks.outline import Outline, Slide
+from kubelab.learn.decks import execution, markup, plan
+from kubelab.learn.decks.outline import Outline
+from kubelab.learn.decks.records import Slide
+from kubelab.learn.lessons import handout
+from kubelab.learn.lessons.loading import DEFAULT_MINUTES, load_lesson
+from kubelab.learn.packs import course, packs
+from kubelab.learn.packs.items import QUESTION
+from kubelab.learn.packs.lesson_file import LessonFile
 from kubelab.sim import optional, storage
 
 DEFAULT_LABELS = {
@@ -30,22 +37,39 @@ def build_slides(notebook: Path, labels: Mapping[str, str] = DEFAULT_LABELS) -> 
         optional.require(module, "making slides", ValueError)
     outline = Outline(notebook.parent, labels)
     for number, cell in enumerate(execution.run_cells(cells, notebook.parent), 1):
-        outline.add_cell(cell)
+        outline.add_cell(cell, cells[number].source if cells[number:] else "")
         for output in cell.outputs:
-            if "error" in output and "raises-exception" not in cell.tags:
-                sys.stderr.write(f"warning: {notebook.name}, cell {number}: {output['error']}\n")
+            problem = output.get("error") or output.get("warning")
+            if problem and "raises-exception" not in cell.tags:
+                sys.stderr.write(f"warning: {notebook.name}, cell {number}: {problem}\n")
     outline.end_section()
     if not outline.slides:
         raise ValueError(f"{notebook} has no text to make slides from")
     return outline.slides
 
 
-def build_deck(
-    notebook: Path, *, labels: Mapping[str, str] = DEFAULT_LABELS, language: str = "en"
-) -> str:
-    """Run a lesson and return its slides as an HTML page."""
-    labels = {**DEFAULT_LABELS, **labels}
-    slides = build_slides(notebook, labels)
+def build_pages(notebook: Path, lesson: LessonFile | None = None) -> dict[str, str]:
+    """Run a lesson, and return its `slides` and its `plan` as HTML pages."""
+    labels, language, minutes, tasks = DEFAULT_LABELS, "en", DEFAULT_MINUTES, []
+    if lesson is not None:
+        labels, language = DEFAULT_LABELS | lesson.labels, lesson.language
+        # An error in one of the lesson's files would otherwise end up on a slide.
+        minutes, pack = load_lesson(lesson.folder).minutes, packs.read_pack(lesson.folder)
+        items = [packs.load_item(pack, name) for name in pack.files]
+        tasks = [item for item in items if item.kind != QUESTION]
+    with tempfile.TemporaryDirectory() as scratch:
+        if notebook.is_relative_to(course.NOTEBOOKS):
+            # A lesson may write files, which do not belong among the originals.
+            handout.write_folder(Path(scratch), handout.read_lesson(notebook))
+            notebook = Path(scratch, notebook.name)
+        slides = build_slides(notebook, labels)
+    return {
+        "slides": _render_deck(slides, labels, language),
+        "plan": plan.render_plan(slides, minutes, tasks),
+    }
+
+
+def _render_deck(slides: list[Slide], labels: Mapping[str, str], language: str) -> str:
     values = {
         "language": escape(language),
         "title": escape(slides[0].title),
@@ -63,8 +87,9 @@ def build_deck(
 
 
 def list_lessons(folder: Path) -> list[Path]:
-    """Return the numbered notebooks in the course's folder."""
-    return sorted(folder.glob("[0-9]*-*.ipynb"))
+    """Return the numbered lessons in a copy of the course and those in `more/`, or else all."""
+    numbered = sorted(set(folder.glob("[0-9]*-*.ipynb")) - {folder / course.START_PAGE})
+    return numbered + sorted(folder.glob("more/*.ipynb" if numbered else "*.ipynb"))
 
 
 def write_decks(source: Path, target: Path) -> int:
@@ -78,7 +103,7 @@ def write_decks(source: Path, target: Path) -> int:
     if not lessons:
         raise ValueError(f"{source} contains no lessons; pass the course's directory")
     for lesson in lessons:
-        page = build_deck(lesson)
+        page = build_pages(lesson)["slides"]
         target.mkdir(parents=True, exist_ok=True)
         storage.save_file(target / f"{lesson.stem}.html", page)
     return len(lessons)

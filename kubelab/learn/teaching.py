@@ -1,7 +1,7 @@
 """Tools for teachers: answer tables by seed, and nbgrader assignments.
 
     python -m kubelab.learn answers 07 --seeds 5
-    python -m kubelab.learn assignment notebooks/07-….ipynb source/ps1/07.ipynb
+    python -m kubelab.learn assignment notebooks/more/raft.ipynb source/ps1/raft.ipynb
 
 Answers are computed by building each question's cluster for each seed. In an assignment, each
 exercise becomes a solution cell and a locked cell that grades it with the usual `check`.
@@ -16,6 +16,7 @@ from typing import Any
 
 from kubelab.learn import catalog, lab
 from kubelab.learn.catalog import Exercise
+from kubelab.learn.lessons.handout import PARENT_FOLDER
 from kubelab.learn.lessons.solutions import CHECK_CALL, Solution
 from kubelab.learn.packs import packs
 from kubelab.learn.rendering import format_table
@@ -90,7 +91,8 @@ def write_assignment(notebook: Path, target: Path) -> int:
     """Write the nbgrader source version of a notebook, and return the number of graded
     exercises.
     """
-    book = json.loads(notebook.read_text("utf-8-sig"))
+    # An assignment has the course's manifests and figures in its own folder.
+    book = json.loads(PARENT_FOLDER.sub("", notebook.read_text("utf-8-sig")))
     if target.exists() and target.samefile(notebook):
         raise ValueError(f"{target} is the lesson itself; write the assignment to another file")
     # This makes the IDs of a lesson folder known outside that folder.

@@ -54,10 +54,13 @@ def run_cells(cells: list[Cell], folder: Path) -> list[Cell]:
     """
     from nbformat import v4
 
+    # No slide depends on the cells after this one.
+    shown = (n for n, one in enumerate(cells) if "no-slide" not in one.tags | one.section_tags)
+    last_shown = max(shown, default=0)
     code = {
         index: v4.new_code_cell(cell.source)  # type: ignore[no-untyped-call]
         for index, cell in enumerate(cells)
-        if cell.is_code and not is_exercise(cell)
+        if cell.is_code and not is_exercise(cell) and index <= last_shown
     }
     if code:
         first = v4.new_code_cell(START_RECORDING)  # type: ignore[no-untyped-call]

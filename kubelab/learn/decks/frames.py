@@ -1,4 +1,4 @@
-"""Record the chapters of a view as pictures, without moving the view or its cluster."""
+"""Record the chapters of a view as pictures. Only an experiment moves the view itself."""
 
 from __future__ import annotations
 
@@ -7,13 +7,51 @@ from kubelab.cluster.cluster import Cluster
 from kubelab.explain.chapter import ACTION, ENDING
 from kubelab.explain.index import get_readings
 from kubelab.explain.story import get_story
-from kubelab.learn.decks.records import Frame
+from kubelab.learn.decks.records import Answer, Frame
+from kubelab.learn.packs.items import LETTERS
+from kubelab.learn.whatif.experiment import QuestionExperiment
 from kubelab.views.core import by_chapter
+from kubelab.views.core.experiment import get_open_experiment
 from kubelab.views.core.kind import BY_CHAPTER, SWEEP
 from kubelab.views.core.view import View
 
 # A story that never ends, such as a crash loop, is cut off here.
 MAX_FRAMES = 20
+MAX_EXPERIMENT_STEPS = 60
+
+
+def record_experiment(view: View, id: str) -> Answer:
+    """Step the view of a `%%experiment` cell to its verdict. Raise ValueError if it has none."""
+    experiment = get_open_experiment(view)
+    if not isinstance(experiment, QuestionExperiment):
+        raise ValueError(
+            f"the cell differs from `then` in {id}; it must have the same commands without the "
+            "waits, and its files must have the same contents"
+        )
+    story = [_capture(view)]
+    for _ in range(MAX_EXPERIMENT_STEPS):
+        frame = _capture(view.step())
+        if frame != story[-1] and not view.searched:
+            story[MAX_FRAMES - 1 :] = [frame]
+        if "answer" in experiment.describe(view):
+            break
+    else:
+        raise ValueError(
+            f"{id} reaches no verdict in {MAX_EXPERIMENT_STEPS} steps; exactly one option must be "
+            "true, and its story must end"
+        )
+    item, correct = experiment.item, LETTERS.index(experiment.answer)
+    options = [option.says for option in item.options]
+    feedback = [option.because for option in item.options]
+    reason, feedback[correct] = feedback[correct], ""
+    return {
+        "question": {"id": id, "text": item.text, "options": options, "first_label": "a"},
+        "correct": correct,
+        "reason": reason,
+        "evidence": item.suggestion,
+        "feedback": feedback,
+        "story": story,
+    }
 
 
 def record_view(view: View) -> list[Frame]:

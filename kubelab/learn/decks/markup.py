@@ -6,11 +6,12 @@ import math
 import re
 import textwrap
 from bisect import bisect_right
+from collections.abc import Iterable
 from html import escape, unescape
 from itertools import accumulate
 
 from kubelab.learn.decks.execution import to_data_url
-from kubelab.learn.decks.records import Frame, Question
+from kubelab.learn.decks.records import Answer, Frame, Question
 from kubelab.views.core.headline import color_sentence
 from kubelab.views.core.still import format_spans
 
@@ -29,7 +30,7 @@ def render_markdown(text: str) -> str:
     return str(mistune.create_markdown(plugins=["table"])(LOCAL_LINK.sub(r"\1", text)))
 
 
-def _render_code_spans(text: str) -> str:
+def render_code_spans(text: str) -> str:
     """Escape plain text, and show the parts between backticks as code."""
     return re.sub(r"`([^`]+)`", r"<code>\1</code>", escape(text))
 
@@ -113,18 +114,40 @@ def _split_evenly(lines: list[str], limit: int) -> list[list[str]]:
 
 def render_question(question: Question, correct: int | None = None) -> str:
     rows = "".join(
-        f'<li class="correct">{escape(text)} ✓</li>'
+        f'<li class="correct">{render_code_spans(text)} ✓</li>'
         if index == correct
-        else f"<li>{escape(text)}</li>"
+        else f"<li>{render_code_spans(text)}</li>"
         for index, text in enumerate(question["options"])
     )
     numbering = escape(question["first_label"])
-    return f'<p>{escape(question["text"])}</p><ol type="{numbering}">{rows}</ol>'
+    return f'<p>{render_code_spans(question["text"])}</p><ol type="{numbering}">{rows}</ol>'
+
+
+def render_vote(question: Question, setup: Iterable[str], commands: str) -> str:
+    """Render a question beside the Markdown blocks that set it up, and above its commands."""
+    context = render_markdown("\n\n".join(setup)).strip()
+    return (
+        f'<div class="vote"><div class="setup">{context}</div>'
+        f"<div>{render_question(question)}</div></div>"
+        f'<pre class="commands">{escape(commands)}</pre>'
+    )
+
+
+def render_option(question: Question, index: int) -> str:
+    """Render an option with its letter or number."""
+    label = chr(ord(question["first_label"]) + index)
+    return f"{label}) {render_code_spans(question['options'][index])}"
+
+
+def render_conclusion(answer: Answer, conclusion: str) -> str:
+    option = render_option(answer["question"], answer["correct"] or 0)
+    text = render_markdown(conclusion)
+    return f'<p class="correct">✓ {option}</p><div class="conclusion">{text}</div>'
 
 
 def _render_spans(spans: list[tuple[str, str]]) -> str:
     return "".join(
-        format_spans([span]) if span[1] else _render_code_spans(span[0]) for span in spans
+        format_spans([span]) if span[1] else render_code_spans(span[0]) for span in spans
     )
 
 

@@ -1,7 +1,8 @@
 """Arrange a lesson's cells and their outputs as slides.
 
-A section opens with its first paragraph. Paragraphs that define a term in bold, figures, tables,
-lists and the cells' results get slides too, and the remaining prose becomes speaker notes. The
+A section opens with its first paragraph. Paragraphs that define a term in bold, explanations,
+figures, tables, lists and the cells' results get slides too, and the remaining prose becomes
+speaker notes. An experiment is three slides, which take in the text before and after its cell. The
 structure comes from Markdown and from cell tags, so a lesson can be in any language.
 """
 
@@ -13,18 +14,18 @@ from collections.abc import Mapping
 from html import escape
 from itertools import takewhile
 from pathlib import Path
-from typing import NamedTuple
 from urllib.parse import unquote
 
 from kubelab.learn.decks import markup
 from kubelab.learn.decks.execution import is_exercise, to_data_url
-from kubelab.learn.decks.records import Answer, Cell, Output, Question
+from kubelab.learn.decks.records import EXPERIMENT_CELL, Answer, Cell, Output, Question, Slide
 
 IMAGE = re.compile(r"!\[([^\]]*)\]\((?!\w+:)([^)]+\.(?:svg|png|jpe?g|gif|webp))\)", re.I)
 HEADING = re.compile(r"(#{1,4}) (.+)")
 # A fenced code block, a heading, or else a paragraph.
 BLOCK = re.compile(r"```.*?```|#{1,4} [^\n]*|\S.*?(?=\n\s*\n|\n#{1,4} |\n```|\Z)", re.S)
 LIST_OR_TABLE = re.compile(r"[-*] |\d+\. |\|")
+PARAGRAPH_OR_CODE = re.compile(rf"(?!#|!\[|{LIST_OR_TABLE.pattern})")
 SENTENCE_END = re.compile(r"(?<=[.?!])\s+(?=[^\sa-z])|(?<=[。？！])")
 BOLD = re.compile(r"\*\*(.+?)\*\*")
 PARTS = "chart|code|diagram|figure|list|manifest|output|rule|table"
@@ -34,7 +35,7 @@ INSTRUCTION = re.compile(
     r"\*\*(Back|Check|Delete|End|Hint|Play|Replay|Step|Submit|Undo|Zoom in|\?)\*\*"
     r"|\*\*(⋯|Step size|Keys and terms)\*\*"
     r"|\b(?:[Rr]un (?:the|a) cell|the (?:next|exercise) cell|Click|by clicking|[Dd]rag the)\b"
-    r"|\b(?:To follow along|the controls around)\b"
+    r"|\b(?:To follow along|the controls around|(?:[Ii]n|of) the picture)\b"
 )
 # References to places in the notebook, and the words that replace them on a slide.
 REWORDINGS = (
@@ -45,30 +46,27 @@ REWORDINGS = (
     (re.compile(rf"\b([Tt]he (?:{PARTS})) below(?=[.,:]| is )"), r"\1"),
     (re.compile(r"(`|\bphases) below(?= (?!the |an? |its? )[a-z])"), r"\1"),
 )
-# The lines that drive the notebook, as opposed to the cluster.
+# The Python that stands for a command, and that command. The rest of the Python stays off slides.
+COMMAND = re.compile(
+    r"""%kubectl (?P<magic>.+)|\.(?P<method>kubectl|apply|faults\.\w+)\(f?"""
+    r"""(?P<quote>"{3}|["'])(?P<argument>.+?)(?P=quote)"""
+)
+PROGRAMS = {"apply": "kubectl apply -f"}
+# Code that defines a file, a class or a manifest, which later slides are likely to discuss.
+DEFINITION = re.compile(r"^(?:%%writefile |class |cat .*<<)|\bapiVersion\b", re.M)
+# The lines that drive the notebook, which are left out of such code.
 NOTEBOOK_LINE = re.compile(
-    r"^(?:import |from \S+ import |%load_ext |\w+ = experiment\((?!.*Cluster)"
+    r"^(?:import |from \S+ import |%load_ext |\w+ = experiment\("
     r"|(?:learn\.)?(?:challenge|check|predict|recall|report|show_manifest)\(|views\.)"
     r"(?:.*[^(,\n])?$\n?",
     re.M,
-)
-# Code that defines a file, a class or a manifest, which later slides are likely to discuss.
-DEFINITION = re.compile(r"^(?:%%writefile |class |cat .*<<)|\bapiVersion\b", re.M)
-EXPERIMENT = re.compile(
-    r'^\w+ = experiment\("(?P<name>[^"]+)"(?:, start="(?P<start>[^"]+)"\))?', re.M
 )
 # The characters of prose that fit on a slide of their own, and above a figure or a listing.
 MAX_PROSE_LENGTH = 620
 MAX_CAPTION_LENGTH = 280
 MAX_CAPTIONED_LINES = 14
-
-
-class Slide(NamedTuple):
-    """A slide's title as text, its body as HTML, and its speaker notes as Markdown."""
-
-    title: str
-    body: str
-    notes: str = ""
+# The characters of prose and code that fit beside a question.
+MAX_SETUP_LENGTH = 480
 
 
 class Outline:
@@ -87,32 +85,43 @@ class Outline:
         self.question_end = 0
         # Whether a cell has drawn a chart since the last question.
         self.has_chart = False
-        self.last_experiment = ""
         self.exercises: list[str] = []
+        self.tags: frozenset[str] = frozenset()
+        # The blocks that set up the next experiment, and the experiment that awaits its conclusion.
+        self.setup: list[str] = []
+        self.unconcluded: Answer | None = None
 
-    def add_cell(self, cell: Cell) -> None:
+    def add_cell(self, cell: Cell, next_source: str = "") -> None:
         if "no-slide" in cell.tags | cell.section_tags or "solution" in cell.tags:
             return
         if cell.is_code:
             if not is_exercise(cell):
                 self._add_code(cell)
             return
-        is_folded = "explanation" in cell.tags or cell.source.startswith("<details")
         text = re.sub(r"(?s)<summary>.*?</summary>|</?details>|<!--.*?-->", "", cell.source)
-        for block in BLOCK.findall(text):
+        blocks = BLOCK.findall(text)
+        if self.unconcluded and blocks and BOLD.match(blocks[0]):
+            self._conclude(self.unconcluded, blocks.pop(0))
+        self.unconcluded = None
+        if EXPERIMENT_CELL.match(next_source) and not is_exercise(cell):
+            self._take_setup(blocks)
+        if "explanation" in cell.tags or cell.source.startswith("<details"):
+            # Like a section, an explanation opens with its first paragraph.
+            self.is_heading_shown = False
+        is_task = next_source.startswith("challenge(")
+        for block in blocks:
             heading = HEADING.fullmatch(block)
             if heading and len(heading[1]) > 2 and is_exercise(cell):
                 self.exercises.append(f"- {heading[2]}")
             elif heading:
                 self.end_section()
                 self.heading, self.is_heading_shown = heading[2].replace("`", ""), False
+                self.tags = cell.section_tags | ({"exercises"} if is_task else set())
             elif image := IMAGE.fullmatch(block.strip()):
                 path = self.folder / unquote(image[2])
                 url = to_data_url(path.read_bytes(), mimetypes.guess_type(path)[0] or "")
                 self._add_slide(markup.render_image(url, image[1]))
-            elif is_folded and self.slides:
-                self._append_notes([block])
-            elif is_exercise(cell):
+            elif is_exercise(cell) or (is_task and self.slides):
                 self.notes.append(block)
             else:
                 self._add_block(block)
@@ -138,11 +147,7 @@ class Outline:
             self._add_paragraph(block)
 
     def _add_paragraph(self, paragraph: str) -> None:
-        text = " ".join(paragraph.split())
-        for pattern, replacement in REWORDINGS:
-            text = pattern.sub(replacement, text)
-        sentences = [one for one in SENTENCE_END.split(text) if one]
-        sentences = list(takewhile(lambda sentence: not INSTRUCTION.search(sentence), sentences))
+        sentences = _split_sentences(paragraph)
         is_introduction = bool(sentences) and sentences[-1].endswith((":", "："))
         self.caption = sentences.pop() if is_introduction else ""
         terms = [at for at, sentence in enumerate(sentences) if BOLD.search(sentence)]
@@ -155,18 +160,52 @@ class Outline:
         self.sentences += sentences
         self.notes.append(paragraph)
 
+    def _take_setup(self, blocks: list[str]) -> None:
+        """Move the last paragraphs and listings of a cell to the slide of the next question."""
+        while blocks and PARAGRAPH_OR_CODE.match(blocks[-1]):
+            if len("".join([blocks[-1], *self.setup])) > MAX_SETUP_LENGTH:
+                break
+            self.setup.insert(0, blocks.pop())
+
+    def _add_experiment(self, answer: Answer, commands: str) -> None:
+        """Add the question, the story and the answer."""
+        self._add_prose_slide()
+        shown = (b if b.startswith("```") else " ".join(_split_sentences(b)) for b in self.setup)
+        self.notes += self.setup
+        self._append(self.heading, markup.render_vote(answer["question"], shown, commands))
+        self._append(self.heading, markup.render_frames(answer["story"]))
+        self._append(self.heading, markup.render_conclusion(answer, answer["reason"]), answer)
+        self.unconcluded = answer
+
+    def _conclude(self, answer: Answer, paragraph: str) -> None:
+        """Put the lesson's own conclusion in the place of the answer's reason."""
+        body = markup.render_conclusion(answer, " ".join(_split_sentences(paragraph)))
+        self.slides[-1] = self.slides[-1]._replace(body=body)
+        self._append_notes([answer["reason"]])
+
     def _add_code(self, cell: Cell) -> None:
-        code = _remove_notebook_lines(cell.source).strip("\n")
-        if experiment := EXPERIMENT.search(cell.source):
-            # Without this line, the code would seem to continue from the previous slide. A question
-            # describes its own starting point.
-            if experiment["start"] not in (None, self.last_experiment) and not self.question_end:
-                code = f"{experiment[0]}\n{code}"
-            self.last_experiment = experiment["name"]
+        experiment = EXPERIMENT_CELL.match(cell.source)
+        answers = [output["experiment"] for output in cell.outputs if "experiment" in output]
+        if experiment and answers:
+            self._add_experiment(answers[0], experiment[2])
+        else:
+            for block in self.setup:
+                self._add_block(block)
+            self._add_results(cell)
+        self.caption, self.setup = "", []
+
+    def _add_results(self, cell: Cell) -> None:
+        code = _select_code(cell).strip("\n")
         text = "".join(output.get("text", "") for output in cell.outputs).strip("\n")
-        has_picture = any("image" in output or "frames" in output for output in cell.outputs)
-        # A class needs to see what an experiment does, but not how it is set up or plotted.
-        is_code_shown = text or DEFINITION.search(code) or (self.question_end and not has_picture)
+        has_story = any("frames" in output for output in cell.outputs)
+        if "%load_ext kubelab" in cell.source:
+            code = text = ""
+        # A class needs to see what an experiment does, but not how it is set up. A story's first
+        # chapter says what was done.
+        is_needed = text or any("rows" in one for one in cell.outputs) or "show-code" in cell.tags
+        is_code_shown = (
+            is_needed or DEFINITION.search(code) or (self.question_end and not has_story)
+        )
         pages = markup.render_listing(code, "code") if is_code_shown else []
         results = markup.render_listing(text, "output")
         if (
@@ -179,7 +218,6 @@ class Outline:
             self._add_slide(page)
         for output in cell.outputs:
             self._add_output(output)
-        self.caption = ""
 
     def _add_output(self, output: Output) -> None:
         if "frames" in output:
@@ -210,13 +248,11 @@ class Outline:
         body += f'<p class="reason">{escape(answer["reason"] or answer["evidence"])}</p>'
         if answer["story"] and not self.has_chart:
             # The story comes before the experiment's printed results, which give away its ending.
-            story = Slide(self.heading, markup.render_frames(answer["story"]))
+            story = Slide(self.heading, markup.render_frames(answer["story"]), "", self.heading)
             self.slides.insert(self.question_end or len(self.slides), story)
         self.caption, self.question_end = "", 0
-        self._add_slide(body, self._format_title("answer", question))
-        pairs = zip(question["options"], answer["feedback"], strict=True)
-        feedback = (f"- *{option}*: {text}" for option, text in pairs if text)
-        self._append_notes([answer["evidence"], "\n".join(feedback)])
+        self._add_prose_slide()
+        self._append(self._format_title("answer", question), body, answer)
 
     def _format_title(self, label: str, question: Question) -> str:
         return f"{self.labels[label]} ({question['id'].rpartition('/')[2]})"
@@ -239,8 +275,13 @@ class Outline:
         self.caption = ""
         self._append(title or self.heading, body)
 
-    def _append(self, title: str, body: str) -> None:
-        self.slides.append(Slide(title, body, "\n\n".join(self.notes)))
+    def _append(self, title: str, body: str, answer: Answer | None = None) -> None:
+        if answer:
+            pairs = zip(answer["question"]["options"], answer["feedback"], strict=True)
+            feedback = (f"- *{option}*: {text}" for option, text in pairs if text)
+            self.notes += [answer["evidence"], "\n".join(feedback)]
+        notes = "\n\n".join(self.notes)
+        self.slides.append(Slide(title, body, notes, self.heading, self.tags, answer))
         self.notes, self.is_heading_shown = [], True
 
     def _append_notes(self, notes: list[str]) -> None:
@@ -249,11 +290,29 @@ class Outline:
             self.slides[-1] = last._replace(notes="\n\n".join([last.notes, *notes]))
 
 
-def _remove_notebook_lines(source: str) -> str:
-    # An import in one of these cells belongs to a file that the cell writes.
-    if source.startswith("%%terminal"):
-        return source.partition("\n")[2]
-    return source if source.startswith("%%writefile") else NOTEBOOK_LINE.sub("", source)
+def _split_sentences(paragraph: str) -> list[str]:
+    """Return a paragraph's sentences as a slide has them, up to the first about the notebook."""
+    text = " ".join(paragraph.split())
+    for pattern, replacement in REWORDINGS:
+        text = pattern.sub(replacement, text)
+    sentences = filter(None, SENTENCE_END.split(text))
+    return list(takewhile(lambda sentence: not INSTRUCTION.search(sentence), sentences))
+
+
+def _select_code(cell: Cell) -> str:
+    """Return what a slide shows of a cell: a file, a definition, or else only its commands."""
+    if cell.source.startswith(("%%terminal", "%%experiment")):
+        return cell.source.partition("\n")[2]
+    if cell.source.startswith("%%") or "show-code" in cell.tags:
+        return cell.source
+    if DEFINITION.search(cell.source):
+        return NOTEBOOK_LINE.sub("", cell.source)
+    return "\n".join(map(_format_command, COMMAND.finditer(cell.source)))
+
+
+def _format_command(call: re.Match[str]) -> str:
+    method = (call["method"] or "kubectl").removeprefix("faults.")
+    return f"{PROGRAMS.get(method, method)} {call['magic'] or call['argument']}"
 
 
 def _has_room_for_caption(body: str) -> bool:

@@ -5,12 +5,12 @@ from __future__ import annotations
 from typing import TYPE_CHECKING
 
 from kubelab.cluster.cluster import Cluster
-from kubelab.learn import page, session
+from kubelab.learn import notebook_cells, page, session
 from kubelab.learn.catalog import PredictionQuestion
 from kubelab.learn.causes import SEEN
 from kubelab.learn.challenge_widget import Challenge
 from kubelab.learn.decks import frames
-from kubelab.learn.decks.records import MIME_TYPE, Answer, Frame, Output, Question
+from kubelab.learn.decks.records import EXPERIMENT_CELL, MIME_TYPE, Answer, Frame, Output, Question
 from kubelab.learn.manifest_display import ManifestListing
 from kubelab.learn.rendering import Note, Renderable, Verdict
 from kubelab.sim.tables import Tabular
@@ -42,6 +42,12 @@ class Recorder:
             self.last_events += [one.trace[-1] for one in clusters if len(one.trace)]
 
     def on_view(self, view: View) -> None:
+        if cell := EXPERIMENT_CELL.match(notebook_cells.get_running_source()):
+            try:
+                self._publish({"experiment": frames.record_experiment(view, cell[1].strip())})
+                return
+            except ValueError as error:
+                self._publish({"warning": str(error)})
         recorded = frames.record_view(view)
         story = [frame["what"] for frame in recorded]
         # A lesson may show a story's outcome after the learner has stepped through it.

@@ -2,9 +2,12 @@
 
 from __future__ import annotations
 
+import re
 from typing import NamedTuple, TypedDict
 
 MIME_TYPE = "application/vnd.kubelab.slide+json"
+# Matches the ID and the commands of an experiment's cell.
+EXPERIMENT_CELL = re.compile(r"\s*%%experiment\b[ \t]*([^\n]*)\n?(.*)", re.S)
 
 
 class Frame(TypedDict):
@@ -46,11 +49,13 @@ class Output(TypedDict, total=False):
     frames: list[Frame]
     question: Question
     answer: Answer
+    experiment: Answer
     rows: list[list[str]]
     text: str
     markdown: str
     image: str
     error: str
+    warning: str
 
 
 class Cell(NamedTuple):
@@ -61,3 +66,17 @@ class Cell(NamedTuple):
     tags: frozenset[str]
     section_tags: frozenset[str]
     outputs: tuple[Output, ...] = ()
+
+
+class Slide(NamedTuple):
+    """A slide's title as text, its body as HTML, and its speaker notes as Markdown.
+
+    The other fields are for the plan: the heading and tags of its section, and what it answers.
+    """
+
+    title: str
+    body: str
+    notes: str = ""
+    section: str = ""
+    tags: frozenset[str] = frozenset()
+    answer: Answer | None = None

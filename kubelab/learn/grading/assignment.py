@@ -5,6 +5,7 @@ from __future__ import annotations
 import math
 import os
 import re
+import sys
 from pathlib import Path
 from typing import Literal, NamedTuple
 
@@ -13,12 +14,13 @@ from kubelab.learn import catalog, diy, lab
 from kubelab.learn.grading.lessons import import_lesson
 from kubelab.learn.packs import course, packs, source
 from kubelab.learn.packs.items import QUESTION
+from kubelab.learn.packs.lesson_choice import choose_lesson
 from kubelab.learn.packs.lesson_file import read_lesson_file
 from kubelab.learn.packs.source import PackError
 
 LAB_PREFIX = "build"
 TROUBLESHOOTING_LESSON = "21"
-EXAMPLES = "such as 07, 07.2, 'incident 3', cka/refused or build/scheduler"
+EXAMPLES = "such as scheduler, 07, 07.2, 'incident 3', cka/refused or build/scheduler"
 
 
 class GradingError(Exception):
@@ -148,7 +150,9 @@ def _resolve(name: str, folder: Path) -> list[GradedItem]:
             return items
     except PackError as error:
         raise GradingError(f"{name}: {error}") from None
-    if lesson := re.fullmatch(r"(?:.*/)?(\d+)-[^/]*\.ipynb", name):
+    if lesson_id := course.find_lesson_id(Path(name).name):
+        name = lesson_id
+    elif lesson := re.fullmatch(r"(?:.*/)?(\d+)-[^/]*\.ipynb", name):
         if Path(name).parent.name == LAB_PREFIX:
             return _resolve_labs("")[int(lesson[1]) - 1 : int(lesson[1])] or _resolve_labs("")
         name = lesson[1]
@@ -159,7 +163,12 @@ def _resolve(name: str, folder: Path) -> list[GradedItem]:
             raise GradingError(f"there is no {name}; choose from 1 to {max(lab.INCIDENTS)}")
         return [_make_incident_item(number)]
     prefix, _, lab_name = name.partition("/")
-    if prefix == LAB_PREFIX or name in [one.name for one in diy.LABS]:
+    is_lab = name in [one.name for one in diy.LABS]
+    if items := _resolve_core_lesson(name, folder):
+        if is_lab:
+            _notify(f"{name} means the core lesson. For the lab, write `{LAB_PREFIX}/{name}`.")
+        return items
+    if prefix == LAB_PREFIX or is_lab:
         return _resolve_labs(lab_name if prefix == LAB_PREFIX else name)
     try:
         if re.fullmatch(r"\d+(\.\w+)?", name):
@@ -190,6 +199,18 @@ def _resolve_lesson(path: Path) -> list[GradedItem] | None:
     return [one for one in items if one.id == f"{lesson.id}/{path.name}"] or None
 
 
+def _resolve_core_lesson(name: str, folder: Path) -> list[GradedItem] | None:
+    """Return the task of a core lesson, unless a teacher's pack in `folder` has the same name."""
+    lesson = name.partition("/")[0]
+    if lesson not in course.CORE_LESSONS or any(map(packs.is_item, (folder / lesson).glob("*"))):
+        return None
+    return _resolve_lesson(course.CORE_FOLDER / name)
+
+
+def _notify(notice: str) -> None:
+    sys.stderr.write(notice and f"{notice}\n")
+
+
 def _make_incident_item(number: int) -> GradedItem:
     return GradedItem(f"incident {number}", "incident", str(number))
 
@@ -209,7 +230,9 @@ def _resolve_exercises(name: str) -> list[GradedItem]:
             raise GradingError(f"{name} is a prediction, and predictions are not graded")
         exercises: tuple[catalog.Exercise, ...] = (exercise,)
     else:
-        exercises = catalog.load_unit(name if name == "0" else name.zfill(2)).exercises
+        lesson = choose_lesson(name)
+        _notify(lesson.notice)
+        exercises = catalog.load_unit(lesson.id).exercises
     return [
         GradedItem(one.id, "exercise", one.id, one.points, one.takes == "manifest")
         for one in exercises

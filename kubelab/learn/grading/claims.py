@@ -20,6 +20,7 @@ from kubelab.learn.grading.notebooks import OPENS_TASK, parse_cells
 from kubelab.learn.grading.results import Mark, flag_item
 from kubelab.learn.grading.submissions import Files
 from kubelab.learn.grading.tasks import AssignedTasks
+from kubelab.learn.lessons.handout import remove_solutions
 from kubelab.learn.packs import attempts, lesson_file, progress
 
 VERDICT = re.compile(r"^([^\n✓]+) ✓  ([^\n✓]*)$", re.M)
@@ -65,12 +66,18 @@ def _is_explained_by_teacher(claim: Claim, item: GradedItem, files: Files) -> bo
         return True
     originals = {path.name: path for path in _list_check_files(item)}
     return any(
-        _read_text(path).split() != _read_text(original).split()
+        _read_text(path).split() not in _list_versions(original, item)
         for name, path in files.items()
         if (original := originals.get(PurePosixPath(name).name))
         # A student's answer can be a manifest that is named after its task.
         and not re.search("(?m)^apiVersion", _read_text(path))
     )
+
+
+def _list_versions(original: Path, item: GradedItem) -> list[list[str]]:
+    """Return the words of a teacher's file, and of the copy of a task that students are given."""
+    text = _read_text(original)
+    return [text.split(), (remove_solutions(text) if item.kind == "task" else text).split()]
 
 
 def _list_check_files(item: GradedItem) -> list[Path]:

@@ -17,7 +17,7 @@ from kubelab.learn.grading.assignment import GradedItem, is_mentioned
 from kubelab.learn.grading.results import Mark, Outcome, flag_item
 from kubelab.learn.grading.roster import fold_name
 from kubelab.learn.grading.submissions import Files
-from kubelab.learn.packs import attempts, packs, progress
+from kubelab.learn.packs import attempts, course, packs, progress
 from kubelab.learn.packs.attempts import Attempt
 from kubelab.sim.storage import NewerVersionError
 
@@ -214,12 +214,17 @@ def _is_other_lesson(name: str, text: str, items: Sequence[GradedItem]) -> bool:
     """Recognize a complete notebook of the course that has nothing to do with this assignment."""
     file = PurePosixPath(name).name
     # Most lessons contain some word of a challenge's ID, such as 07 or pending.
-    candidates = [item for item in items if item.id in text or not item.id[0].isdecimal()]
+    candidates = [item for item in items if item.id in text or not _is_in_course(item)]
+    shipped = (*COURSE.rglob("*.ipynb"), *map(PurePosixPath, _list_course_fingerprints()))
     return (
-        any(lesson.name == file for lesson in COURSE.rglob("*.ipynb"))
+        any(lesson.name == file for lesson in shipped)
         and '"nbformat"' in text
         and not any(is_mentioned(item, text) for item in candidates)
     )
+
+
+def _is_in_course(item: GradedItem) -> bool:
+    return item.id[0].isdecimal() or Path(item.location).is_relative_to(course.CORE_FOLDER)
 
 
 def _choose_manifests(

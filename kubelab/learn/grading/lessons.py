@@ -19,7 +19,7 @@ from pathlib import Path, PurePosixPath
 from kubelab.learn.catalog import Exercise, Unit
 from kubelab.learn.course_files import fingerprint
 from kubelab.learn.lessons.loading import load_lesson
-from kubelab.learn.packs import lesson_file
+from kubelab.learn.packs import course, lesson_file
 
 
 @contextmanager
@@ -42,7 +42,11 @@ def list_lesson_folders(locations: Iterable[str]) -> list[Path]:
     """Return the teacher's own lessons among the locations of some items."""
     folders = dict.fromkeys(Path(one).parent for one in locations if os.path.isabs(one))
     lessons = filter(None, map(lesson_file.read_lesson_file, folders))
-    return [lesson.folder for lesson in lessons if not lesson.id.isdecimal()]
+    return [
+        lesson.folder
+        for lesson in lessons
+        if not lesson.id.isdecimal() and lesson.folder.parent != course.CORE_FOLDER
+    ]
 
 
 def list_lesson_files(*folders: Path) -> dict[str, Path]:

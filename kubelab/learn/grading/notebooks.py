@@ -16,6 +16,7 @@ from pathlib import Path
 from typing import NamedTuple
 
 from kubelab.learn import diy, practice_widget, student
+from kubelab.learn.decks.records import EXPERIMENT_CELL
 from kubelab.learn.diy.catalog import find_lab
 from kubelab.learn.diy.tester import submit_class
 from kubelab.learn.experiments import REPLACES_CLUSTER
@@ -152,6 +153,9 @@ class CodeGrader:
             self.job.flag("its magics need IPython; run `pip install ipython`", self.mentioned)
         run_cell = make_cell_runner(self.namespace)
         for number, cell in enumerate(self.cells, 1):
+            # An experiment is not graded, and no other cell depends on it.
+            if EXPERIMENT_CELL.match(cell.source):
+                continue
             for work in list(self.view_work.values()):
                 is_current = _uses_current_cluster(work.item, self.cells[number - 1 :])
                 self._repeat(work, self.namespace.get("c") if is_current else None)

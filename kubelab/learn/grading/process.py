@@ -176,3 +176,5 @@ def _copy_course(directory: Path) -> None:
     if COURSE.is_dir():
         unneeded = shutil.ignore_patterns(".*", "*.ipynb", "*.json", "figures")
         shutil.copytree(COURSE, directory, ignore=unneeded)
+        # A lesson in more/ finds its manifests in the parent folder.
+        shutil.copytree(COURSE / "manifests", directory.parent / "manifests", dirs_exist_ok=True)

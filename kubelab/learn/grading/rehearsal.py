@@ -19,7 +19,8 @@ from kubelab.learn import catalog, session
 from kubelab.learn.catalog import Exercise, PredictionQuestion
 from kubelab.learn.causes import SEEN
 from kubelab.learn.decks.execution import read_cells
-from kubelab.learn.decks.records import Cell
+from kubelab.learn.decks.frames import record_experiment
+from kubelab.learn.decks.records import EXPERIMENT_CELL, Cell
 from kubelab.learn.grading.checks import describe_exception
 from kubelab.learn.grading.limits import TimeLimitExceeded, limit_time
 from kubelab.learn.grading.notebooks import make_cell_runner
@@ -34,6 +35,7 @@ from kubelab.learn.packs.lesson_file import LessonFile
 from kubelab.learn.packs.rendering import Note, Renderable, Verdict
 from kubelab.learn.packs.selftest import SelfTestResult
 from kubelab.learn.packs.stage import Stage
+from kubelab.learn.whatif.cell import open_cell
 
 MAX_CELL_SECONDS = 300
 CALL = re.compile(r"""(?m)^[^#\n]*\b(predict|check|hint|challenge)\(\s*["']([^"']+)["']""")
@@ -120,7 +122,9 @@ class Rehearsal:
             problems = self.problems[self.notebook.name]
             problems += [f"cell {number}: {text}" for text in self._iter_cell_problems(cell)]
             self.is_solving = "solution" in cell.tags
-            if cell.is_code and not self.is_solving:
+            if cell.is_code and (experiment := EXPERIMENT_CELL.match(cell.source)):
+                self._run_experiment(number, experiment[1].strip(), experiment[2])
+            elif cell.is_code and not self.is_solving:
                 call = CHECK_CALL.search(cell.source) or call
                 subject = "" if "raises-exception" in cell.tags else self.notebook.name
                 with self._report_errors(subject, f"cell {number}"):
@@ -134,6 +138,14 @@ class Rehearsal:
                         run_cell(solution.code)
                         run_cell(f"from kubelab.learn import check\ncheck({call[1]!r}, {answer})")
                 call = None
+
+    def _run_experiment(self, number: int, id: str, commands: str) -> None:
+        self.calls.add(("opened", id))
+        with self._report_errors(self.notebook.name, f"cell {number}"):
+            try:
+                record_experiment(open_cell(id, commands), id)
+            except (ValueError, packs.NotFoundError) as error:
+                self.problems[self.notebook.name].append(f"cell {number}: {error}")
 
     def _iter_cell_problems(self, cell: Cell) -> Iterator[str]:
         if not cell.is_code:
@@ -222,6 +234,8 @@ class Rehearsal:
             return result
         if has_file and id in self.exercises:
             result.problems.append(f'the notebook never opens it with challenge("{id}")')
+        elif has_file and not {("checked", id), ("predict", id)} & self.calls:
+            result.problems.append(f"the notebook has no cell that begins with %%experiment {id}")
         elif ("checked", id) not in self.calls:
             result.problems.append(f'the notebook never reaches check("{id}", …)')
         elif id in self.questions and ("predict", id) not in self.calls:

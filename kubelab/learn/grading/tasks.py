@@ -39,7 +39,7 @@ class AssignedTasks:
             candidates = [self.packs[parent]]
         elif last in self.packs and not path.endswith((".yaml", ".yml")):
             return self.packs[last], ""
-        elif parent in (*installed, *course.list_lesson_folders()) or path in installed:
+        elif parent in (*installed, *course.NOTEBOOK_FILES) or path in installed:
             return None
         else:
             # Downloading or uploading a pack often renames its folder.

@@ -28,6 +28,7 @@ EXERCISE_FIELDS = (
     *("text", "takes", "parameters", "check", "cases", "hints", "points"),
     *("form", "methods"),
 )
+DEFAULT_MINUTES = 45
 Judge = Callable[[object, int], object]
 
 
@@ -59,7 +60,7 @@ class _LessonParser:
         return Unit(
             self.lesson.id,
             self.lesson.title,
-            fields.get_int("minutes", 45, most=600),
+            fields.get_int("minutes", DEFAULT_MINUTES, most=600),
             tuple(questions["false"]),
             tuple(exercises),
             statements=_get_texts(fields, "statements"),

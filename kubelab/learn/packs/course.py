@@ -73,6 +73,11 @@ def list_lesson_folders() -> dict[str, Path]:
     return {folder.name[2:].partition("_")[0]: folder for folder in folders}
 
 
+def find_lesson_id(file_name: str) -> str:
+    """Return the ID of the lesson whose notebook has a name, or an empty string."""
+    return next((key for key, file in NOTEBOOK_FILES.items() if Path(file).name == file_name), "")
+
+
 def get_notebook_title(number: str) -> str:
     """Return what a learner should look for, such as `more/services-and-endpoints.ipynb`."""
     return NOTEBOOK_FILES.get(number, f"notebook {number}")

@@ -1,0 +1,86 @@
+"""A teacher's one-page plan for a lesson, which shares the lesson's minutes among its slides."""
+
+from __future__ import annotations
+
+from html import escape
+from itertools import groupby
+
+from kubelab.learn.decks import markup
+from kubelab.learn.decks.records import Answer, Slide
+from kubelab.learn.packs.items import Item
+
+# How much longer than an ordinary slide a vote and a section of tasks take.
+VOTE_WEIGHT, TASK_WEIGHT = 1, 6
+PAGE = """<!doctype html>
+<html lang="en"><head><meta charset="utf-8"><title>{title}</title>
+<style>
+body {{ max-width: 50em; margin: 1em auto; font: 11pt/1.3 system-ui, sans-serif; }}
+h1 {{ font-size: 1.4em; }}
+h2 {{ margin: 0.8em 0 0.3em; font-size: 1.1em; }}
+p, ul, pre {{ margin: 0.2em 0; white-space: normal; }}
+pre {{ white-space: pre-wrap; overflow-wrap: anywhere; }}
+table {{ width: 100%; border-collapse: collapse; }}
+th, td {{ padding: 0.2em 0.5em 0.2em 0; border-top: 1px solid #8c959f; text-align: start;
+  vertical-align: top; }}
+td:nth-child(-n + 2) {{ white-space: nowrap; }}
+@page {{ margin: 12mm; }}
+@media print {{ body {{ max-width: none; margin: 0; font-size: 8.5pt; }} }}
+</style></head><body>
+<h1>{title}: a plan for {minutes} minutes</h1>
+{goal}
+<h2>Sections and votes</h2>
+<table><tr><th>Minutes</th><th>Slides</th><th>Section</th><th>Vote</th></tr>
+{rows}
+</table>
+{tasks}
+</body></html>
+"""
+
+
+def render_plan(slides: list[Slide], minutes: int, tasks: list[Item]) -> str:
+    """Return the plan as an HTML page."""
+    rows, passed, number = [], 0, 0
+    scale = minutes / sum(map(_weigh, slides))
+    for section, group in groupby(slides, lambda slide: slide.section):
+        own = list(group)
+        start, passed = passed, passed + sum(map(_weigh, own))
+        first, number = number + 1, number + len(own)
+        cells = (
+            _format_range(round(start * scale), round(passed * scale)),
+            _format_range(first, number),
+            escape(section),
+            "".join(_render_vote(slide.answer) for slide in own if slide.answer),
+        )
+        rows.append(f"<tr><td>{'</td><td>'.join(cells)}</td></tr>")
+    takeaways = "".join(slide.body for slide in slides if "takeaways" in slide.tags)
+    return PAGE.format(
+        title=escape(slides[0].title),
+        minutes=minutes,
+        goal=takeaways and f"<h2>Goal</h2>{takeaways}",
+        rows="\n".join(rows),
+        tasks="\n".join(
+            f"<h2>Task: {escape(task.title)}</h2>{markup.render_markdown(task.text)}"
+            f"<pre>{escape(task.solution.text)}</pre>"
+            for task in tasks
+        ),
+    )
+
+
+def _weigh(slide: Slide) -> int:
+    return 1 + VOTE_WEIGHT * bool(slide.answer) + TASK_WEIGHT * ("exercises" in slide.tags)
+
+
+def _format_range(first: int, last: int) -> str:
+    return str(first) if first == last else f"{first}–{last}"
+
+
+def _render_vote(answer: Answer) -> str:
+    """Render a question with its answer, and with its first wrong option as the likely mistake."""
+    question, correct = answer["question"], answer["correct"]
+    lines = [markup.render_code_spans(question["text"])]
+    if correct is not None:
+        lines.append(f"<b>Answer: {markup.render_option(question, correct)}</b>")
+    mistake = 1 if correct == 0 else 0
+    reply = markup.render_code_spans(answer["feedback"][mistake])
+    lines.append(f"Likely mistake: {markup.render_option(question, mistake)} <i>{reply}</i>")
+    return f"<p>{'<br>'.join(lines)}</p>"

@@ -1,0 +1,118 @@
+"""Copy a lesson's notebook with the files that it needs, and leave out what students must not get.
+
+A file is copied only if the notebook or another copied file names it. That keeps out a teacher's
+grades and hand-ins, and a manifest that only a solution uses.
+"""
+
+from __future__ import annotations
+
+import json
+import re
+from collections.abc import Iterator, Mapping
+from pathlib import Path
+from urllib.parse import unquote
+
+import yaml
+
+from kubelab.api.manifests import decode_text
+from kubelab.learn.decks.execution import read_cells
+from kubelab.learn.packs import lesson_file, packs
+from kubelab.sim import storage
+
+# The lessons in more/ reach the course's files through their parent folder.
+PARENT_FOLDER = re.compile(r"(?<![\w./])\.\./(?=(?:manifests|figures)/)")
+COURSE_LINK = re.compile(r"(?<!!)\[([^\[\]]*)\]\([\w./-]+\.(?:ipynb|md)(?:#[^)]*)?\)")
+SOLUTION_FIELDS = ("solution", "alternatives", "cheats")
+TEACHER_FILE = re.compile(r"\.ipynb$|^(?:slides|plan)\.html$|^kubelab-progress|__pycache__")
+
+
+def read_lesson(notebook: Path, *, keep_solutions: bool = False) -> dict[str, bytes]:
+    """Return a notebook without its outputs, and its files, by name. Raises ValueError."""
+    # This reports a file that is not a notebook.
+    read_cells(notebook)
+    text, folder = decode_text(notebook.read_bytes()), notebook.parent
+    files, is_own = {}, lesson_file.read_lesson_file(folder) is not None
+    if is_own:
+        files = _read_items(folder)
+    else:
+        folder = folder / ".." if PARENT_FOLDER.search(text) else folder
+        text = COURSE_LINK.sub(r"\1", PARENT_FOLDER.sub("", text))
+    book = json.loads(text)
+    book.get("metadata", {}).pop("widgets", None)
+    cells, sources = [], {"code": "", "markdown": "", "raw": ""}
+    for cell in book["cells"]:
+        if keep_solutions or "solution" not in cell.get("metadata", {}).get("tags", ()):
+            is_code = cell["cell_type"] == "code"
+            cells.append(cell | {"outputs": [], "execution_count": None} if is_code else cell)
+            sources[cell["cell_type"]] += "".join(cell["source"]) + "\n"
+    _add_named_files(files, folder, sources["code"], unquote(sources["markdown"]))
+    text = json.dumps(book | {"cells": cells}, indent=1, ensure_ascii=False) + "\n"
+    return files | {notebook.name: text.encode()}
+
+
+def _read_items(folder: Path) -> dict[str, bytes]:
+    """Return a lesson's settings, its questions, and its tasks without their solutions."""
+    pack = packs.read_pack(folder)
+    paths = [*folder.glob(lesson_file.NAME), *folder.glob(packs.HEAD)]
+    files = {path.name: path.read_bytes() for path in paths}
+    for name, path in pack.files.items():
+        files[path.name] = remove_solutions(decode_text(path.read_bytes())).encode()
+        for given in packs.load_item(pack, name).files:
+            files |= _read_files(folder, folder / given)
+    return files
+
+
+def remove_solutions(item: str) -> str:
+    """Return the YAML of an item without its solutions, and without comments that may have one."""
+    try:
+        tree = next(yaml.compose_all(item, yaml.SafeLoader))
+    except yaml.YAMLError as error:
+        raise ValueError(f"cannot remove the solutions from invalid YAML: {error}") from None
+    tree.value = [(key, value) for key, value in tree.value if key.value not in SOLUTION_FIELDS]
+    return str(yaml.serialize(tree, allow_unicode=True, width=1000))
+
+
+def _add_named_files(files: dict[str, bytes], folder: Path, code: str, prose: str) -> None:
+    """Add the files that a notebook names, then those that these name, and so on."""
+    count = -1
+    while count < len(files):
+        count = len(files)
+        texts = [decode_text(v) for k, v in files.items() if k.endswith((".py", ".yaml", ".yml"))]
+        for path in _iter_named(folder, "", "\n".join([code, *texts]), prose):
+            files.update(_read_files(folder, path) | files)
+
+
+def _iter_named(folder: Path, prefix: str, code: str, prose: str) -> Iterator[Path]:
+    for path in sorted(folder.glob("[!.]*")):
+        name = rf"(?<![\w-]){re.escape(prefix + path.name)}"
+        module = rf"(?m)^\s*(?:import|from) .*\b{re.escape(path.stem)}\b|: {re.escape(path.stem)}\."
+        # At the top, a folder's name alone may be an ordinary word, such as `grades`.
+        whole = rf"{name}/?(?![\w./-])" if prefix else rf"""{name}(?:/(?![\w.-])|["'])"""
+        if path.is_file():
+            is_imported = path.suffix == ".py" and re.search(module, code)
+            if is_imported or re.search(rf"{name}(?![\w-])", code + prose):
+                yield path
+        elif re.search(whole, code):
+            yield path
+        elif re.search(f"{name}/", code + prose):
+            yield from _iter_named(path, f"{prefix}{path.name}/", code, prose)
+
+
+def _read_files(folder: Path, path: Path) -> dict[str, bytes]:
+    """Read a file, or every file of a folder such as a Helm chart."""
+    paths = {one.relative_to(folder).as_posix(): one for one in (path, *path.rglob("[!.]*"))}
+    return {
+        name: one.read_bytes()
+        for name, one in sorted(paths.items())
+        if one.is_file() and not TEACHER_FILE.search(name)
+    }
+
+
+def write_folder(folder: Path, files: Mapping[str, bytes | str]) -> list[str]:
+    """Write files to a new or empty folder, and return their names. Raises ValueError, OSError."""
+    if folder.exists() and (folder.is_file() or any(folder.glob("[!.]*"))):
+        raise ValueError(f"{folder} already exists and is not empty; choose a new folder")
+    for name, content in files.items():
+        (folder / name).parent.mkdir(parents=True, exist_ok=True)
+        storage.write_file(folder / name, content)
+    return sorted(files)

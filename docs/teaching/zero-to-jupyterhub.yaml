@@ -3,7 +3,7 @@ singleuser:
   image:
     name: REGISTRY/kubelab # see rooms.md for how to build it
     tag: "1"
-  defaultUrl: /lab/tree/notebooks/00-tour.ipynb
+  defaultUrl: /lab/tree/notebooks/0-start.ipynb
   cpu:
     guarantee: 0.05
     limit: 1

@@ -60,7 +60,7 @@ def render_plan(slides: list[Slide], minutes: int, tasks: list[Item]) -> str:
         rows="\n".join(rows),
         tasks="\n".join(
             f"<h2>Task: {escape(task.title)}</h2>{markup.render_markdown(task.text)}"
-            f"<pre>{escape(task.solution.text)}</pre>"
+            f"<pre><b>Solution:</b> {escape(task.solution.text)}</pre>"
             for task in tasks
         ),
     )

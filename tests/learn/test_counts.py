@@ -8,7 +8,7 @@ from collections import Counter
 
 import pytest
 
-from kubelab.learn import catalog, guide
+from kubelab.learn import catalog
 from kubelab.learn.tables.loading import load_table
 from tests.support.tidy import ROOT
 
@@ -61,12 +61,6 @@ def test_lesson_with_further_reading_has_the_standard_ending_and_feedback(number
         assert moment.reason, moment.id
         correct = [option.key for option in moment.options if not option.feedback]
         assert len(correct) == 1, f"{moment.id}: every wrong option needs feedback"
-
-
-def test_readme_lists_every_lesson():
-    page = (ROOT / "notebooks/README.md").read_text("utf-8")
-    remedy = "run python -m kubelab.learn guide notebooks docs/teaching --keep"
-    assert guide.render_lesson_list(page, ROOT / "notebooks") == page, remedy
 
 
 def test_course_has_the_expected_number_of_questions_and_exercises():

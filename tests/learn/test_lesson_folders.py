@@ -12,11 +12,13 @@ import pytest
 
 from kubelab import Cluster, learn
 from kubelab.learn import catalog, teaching
+from kubelab.learn.decks.frames import record_experiment
 from kubelab.learn.grading.assignment import GradingError, load_assignment
 from kubelab.learn.lessons import scaffold
 from kubelab.learn.lessons.loading import load_lesson
 from kubelab.learn.packs import attempts, course, lesson_file, packs
 from kubelab.learn.session import QuestionModel
+from kubelab.learn.whatif.cell import open_cell
 from tests.project.public_api.declared import find_names_in_code, join_cells, read_declared_names
 from tests.support.tidy import ROOT
 
@@ -224,7 +226,7 @@ def describe_items(unit):
     return questions, [(one.asks, one.hints) for one in unit.exercises]
 
 
-@pytest.mark.parametrize("number", course.NUMBERED_LESSONS)
+@pytest.mark.parametrize("number", course.NOTEBOOK_FILES)
 def test_a_copy_of_a_built_in_lesson_has_its_own_ids_code_and_files(tmp_path, number):
     folder = tmp_path / "mine"
     scaffold.create_lesson(folder, number)
@@ -236,6 +238,8 @@ def test_a_copy_of_a_built_in_lesson_has_its_own_ids_code_and_files(tmp_path, nu
     text = join_cells((folder / "mine.ipynb").read_text("utf-8"))
     questions, exercises = packs.list_ids(lesson_file.read_lesson_file(folder))
     used = re.findall(r'(?:predict|check|hint|challenge)\("(?!incident)(.+?)"', text)
+    used += re.findall(r"%%experiment (\S+)", text)
+    assert "../" not in "".join(re.findall(r"\S*(?:manifests|figures)/", text))
     assert set(used) == {*questions, *exercises}
     # An experiment is found by the ID of its question or exercise.
     assert not re.search(rf"(?:experiment|start)\W+{number}\.\w\b", text)
@@ -251,7 +255,7 @@ def test_a_copy_of_a_built_in_lesson_has_its_own_ids_code_and_files(tmp_path, nu
 
 @pytest.mark.parametrize("number", ["", "99", "sandbox.ipynb", "../07"])
 def test_an_unknown_lesson_cannot_be_copied(tmp_path, number):
-    with pytest.raises(ValueError, match=r"there is no lesson .*; choose one of 0, 00, 01"):
+    with pytest.raises(LookupError, match=r"there is no lesson .*; choose one of tour, "):
         scaffold.create_lesson(tmp_path / "mine", number)
     assert not (tmp_path / "mine").exists()
 
@@ -262,6 +266,9 @@ def test_the_examples_in_the_manual_work(lesson):
     for name, text in re.findall(r"```\w+\n# (\S+)\n(.*?)```", page, re.S):
         files[name] += text
         Path(name).write_text(files[name], "utf-8")
+    Path("cordon.yaml").write_text(re.search(r"```yaml\n(kind: Question.*?)```", page, re.S)[1])
+    commands = re.search(r"%%experiment quotas/cordon\n(.*?)```", page, re.S)[1]
+    assert record_experiment(open_cell("page/cordon", commands), "page/cordon")["correct"] == 1
     c = start_cluster("create deployment web --image=nginx")
     learn.predict("page/owner", "a")
     assert "Pourquoi pas a : A Deployment owns" in learn.check("page/owner", c).said
@@ -293,7 +300,12 @@ def test_lesson_test_passes_a_new_lesson_and_finds_mistakes(lesson):
     edit("lesson.yaml", "  submit:", "  sumbit:")
     result = run_lesson_test()
     assert result.returncode == 1
-    for problem in ("solution fails", "has not finished", "mean 'Été/three-pods'", "mean `submit`"):
+    for problem in (
+        "solution fails",
+        "cell 4: the cell differs",
+        "mean 'Été/three-pods'",
+        "mean `submit`",
+    ):
         assert problem in result.stdout
 
 

@@ -5,18 +5,12 @@ from __future__ import annotations
 import pytest
 
 from kubelab.cluster import Cluster
-from kubelab.learn import catalog, causes, guide, session
+from kubelab.learn import catalog, causes, session
 from kubelab.learn.tables.loading import load_table
 from tests.learn.case import SEEDS
-from tests.project.test_docs import ASKED, VOTE, sheets
-from tests.support.tidy import ROOT
 
+CURRENT = [one for unit in catalog.load_units() for one in unit.moments]
 MOMENTS = [one for unit in catalog.load_units() for one in (*unit.moments, *unit.former)]
-
-# The answer letters listed in the teacher's guide.
-GUIDED = guide.parse_letters((ROOT / "docs/teaching" / guide.PAGE).read_text("utf-8"))
-# Answers cached by question and seed, so that each scenario runs only once.
-ANSWERS: dict[tuple[str, int], str] = {}
 
 
 @pytest.fixture(autouse=True)
@@ -40,12 +34,9 @@ def test_the_answer_is_read_from_the_trace(moment, untouched):
         c = moment.stage(seed)
         key = moment.answer(c)
         assert key in [option.key for option in moment.options], (seed, key)
-        ANSWERS[moment.id, seed] = key
-        if seed in guide.SEEDS and moment.id in GUIDED:
-            letters = GUIDED[moment.id].split(", ")
-            assert moment.get_option_label(key) == letters[seed % len(letters)], (
-                "the teacher's guide is old"
-            )
+        # The teacher's answer key lists the first option without feedback.
+        if moment in CURRENT:
+            assert key == next(option.key for option in moment.options if not option.feedback)
         option = moment.get_option(key)
         assert not option.misconception + option.feedback, f"{key} came true, and is called wrong"
         told = moment.tells(c)
@@ -58,16 +49,6 @@ def test_the_answer_is_read_from_the_trace(moment, untouched):
             continue
         assert true[0] in shown and 2 <= len(shown) <= 4
         assert not set(true[1:]) & set(shown)
-
-
-@pytest.mark.slow
-def test_teaching_sheet_distractor_is_a_wrong_option():
-    for sheet in sheets().values():
-        for question, letter in ASKED.findall("".join(VOTE.findall(sheet))):
-            moment = catalog.find_by_id(question)
-            assert letter in [moment.get_option_label(option.key) for option in moment.options]
-            key = ANSWERS.get((question, 0)) or moment.answer(moment.stage(0))
-            assert moment.get_option_label(key) != letter, question
 
 
 @pytest.mark.parametrize("moment", MOMENTS, ids=lambda one: one.id)

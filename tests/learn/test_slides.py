@@ -4,16 +4,20 @@ from __future__ import annotations
 
 import json
 import re
+from html import escape
 
 import pytest
 
 from kubelab import views
 from kubelab.control_plane.etcd import EtcdCluster
-from kubelab.learn import guide, predict, slides
+from kubelab.learn import catalog, predict, slides
 from kubelab.learn.__main__ import main
-from kubelab.learn.decks import execution, frames, markup
+from kubelab.learn.decks import execution, frames, markup, plan
 from kubelab.learn.decks.outline import Outline
 from kubelab.learn.decks.records import Cell
+from kubelab.learn.lessons.loading import load_lesson
+from kubelab.learn.packs import course
+from kubelab.learn.packs.lesson_choice import choose_lesson
 from tests.support.tidy import ROOT
 
 NOTEBOOKS = ROOT / "notebooks"
@@ -43,17 +47,36 @@ def test_lesson_has_its_sections_figures_experiments_and_answers(notebook, capsy
     assert not capsys.readouterr().err
     titles = [slide.title for slide in deck]
     prose = "\n".join(cell.source for cell in cells if not cell.is_code)
-    assert set(re.findall(r"(?m)^## (.*)", prose.replace("`", ""))) <= set(titles)
+    headings = re.findall(r"(?m)^## (?!Optional: from Python)(.*)", prose.replace("`", ""))
+    assert set(headings) <= set(titles)
     figures = [one for one in deck if "<img" in one.body and "<figure>" not in one.body]
-    assert len(figures) >= prose.count("](figures/")
-    letters = guide.parse_letters((ROOT / "docs/teaching/answers.md").read_text("utf-8"))
+    assert len(figures) >= len(re.findall(r"!\[.*\]\((?:\.\./)?figures/", prose))
+    assert not re.search(r"%load_ext|\bc\.settle\(", "".join(slide.body for slide in deck))
     code = "\n".join(cell.source for cell in cells if cell.is_code)
     for question in re.findall(r'predict\("([\d.a-z]+)"\)', code):
         asked, answered = (titles.index(f"{word} ({question})") for word in ("Predict", "Answer"))
         assert "✓" not in deck[asked].body
         assert any(re.search("<img|<pre|<table", one.body) for one in deck[asked:answered])
         options = re.findall(r"<li.*?</li>", deck[answered].body)
-        assert "✓" in options[int(letters[question][0]) - 1]
+        expected = [not one.feedback for one in catalog.find_by_id(question).displayed_options]
+        assert ["✓" in option for option in options] == expected
+    if notebook.parent == NOTEBOOKS:
+        check_core_deck(deck, re.findall(r"%%experiment (\S+)\n(.*)", code))
+
+
+def check_core_deck(deck, experiments):
+    assert len(deck) <= 3 * len(experiments) + 8
+    answers = {one.answer["question"]["id"]: at for at, one in enumerate(deck) if one.answer}
+    assert list(answers) == [name for name, _ in experiments]
+    for name, command in experiments:
+        question, story, conclusion = deck[answers[name] - 2 : answers[name] + 1]
+        assert escape(command) in question.body and "✓" not in question.body
+        assert story.body.count("<figure>") >= 2
+        assert "✓" in conclusion.body and '"conclusion"><p><strong>' in conclusion.body
+    page = plan.render_plan(deck, 30, [])
+    assert "<h2>Goal" in page and page.count("Likely mistake") == len(experiments)
+    times = [cell.split("–") for cell in re.findall(r"<tr><td>(.*?)<", page)]
+    assert [time[0] for time in times] + ["30"] == ["0"] + [time[-1] for time in times]
 
 
 @pytest.mark.native
@@ -69,6 +92,7 @@ def test_own_lesson_steps_through_its_story_without_changing_the_cluster(tmp_pat
         ("code", f"{create}\nviews.architecture(c)"),
         ("code", "1 / 0"),
         ("code", "print('moved by', len(c.trace) - size)"),
+        ("markdown", "<details><summary>Pourquoi</summary>\n\nLe kubelet agit.", "explanation"),
         ("markdown", "## Devoirs\n\n### Deux pods", "exercises"),
         ("code", "print('secret')"),
         ("markdown", "secret", "solution"),
@@ -80,21 +104,21 @@ def test_own_lesson_steps_through_its_story_without_changing_the_cluster(tmp_pat
     (story,) = filter(None, map(list_captions, deck))
     assert re.search("You create.*ReplicaSet.*scheduler assigns.*Ready", " ".join(story))
     assert "moved by 0" in str(deck) and "Deux pods" in str(deck) and "secret" not in str(deck)
+    assert any("Le kubelet agit." in slide.body for slide in deck)
     assert "own.ipynb, cell 5: ZeroDivisionError" in capsys.readouterr().err
     assert list(tmp_path.iterdir()) == [lesson]
 
 
-def test_each_week_fits_into_its_lecture():
-    notes = (ROOT / "docs/teaching/notebooks.md").read_text("utf-8")
-    minutes = {}
-    for number, plan in re.findall(r"(?s)\n## (\d+) .*?\*\*Plan\*\*:(.*?)\n- ", notes):
-        items = re.findall(r"(?s)(\w.*?)\((\d+)\)", plan)
-        minutes[number] = sum(int(n) for what, n in items if not re.match("(the )?exercise", what))
-    syllabus = (ROOT / "docs/teaching/syllabus.md").read_text("utf-8").replace("Primer", "0")
-    weeks = re.findall(r"(?m)^\| \d+ \| [^|]+ \| ([\d, ]+) \|", syllabus)
+def read_lectures():
+    syllabus = (ROOT / "docs/teaching/syllabus.md").read_text("utf-8")
+    weeks = re.findall(r"(?m)^\| \d+ \| [^|]+ \| ([\w, -]+) \| `", syllabus)
     assert len(weeks) == 12
-    for week in weeks:
-        assert 45 <= sum(minutes[number] for number in week.split(", ")) <= 90, week
+    return [[choose_lesson(name) for name in week.split(", ")] for week in weeks]
+
+
+def test_each_week_fits_into_its_lecture():
+    for week in read_lectures():
+        assert 45 <= sum(load_lesson(lesson.folder).minutes for lesson in week) <= 90, week
 
 
 def test_deck_is_self_contained_and_keeps_text_as_text(tmp_path):
@@ -154,11 +178,11 @@ def test_view_that_is_rewound_to_the_first_election_shows_its_steps():
     assert re.search("pre-votes.*is elected.*leads term", " ".join(captions))
 
 
-def outline_code(*cells):
+def outline_code(*cells, tags=()):
     """Return the HTML for code cells that are given as a source and any outputs."""
     outline = Outline(NOTEBOOKS, slides.DEFAULT_LABELS)
     for source, *outputs in cells:
-        outline.add_cell(Cell(True, source, frozenset(), frozenset(), tuple(outputs)))
+        outline.add_cell(Cell(True, source, frozenset(tags), frozenset(), tuple(outputs)))
     return "".join(slide.body for slide in outline.slides)
 
 
@@ -176,11 +200,15 @@ def test_a_silent_cell_is_shown_if_it_defines_a_file_class_or_manifest(source):
     assert "SUBJECT" in html and "settle" not in html
 
 
-def test_a_return_to_an_earlier_cluster_is_shown():
-    steps = ("web", "empty"), ("no hook", "web"), ("with hook", "web")
-    cells = [(f'c = experiment("{a}", start="{b}")\nprint(1)', {"text": "1"}) for a, b in steps]
-    html = outline_code(*cells)
-    assert "with hook" in html and "no hook" not in html
+def test_python_is_shown_as_its_commands_unless_the_cell_is_tagged():
+    source = (
+        'c = experiment("a", start="b")\nc.faults.stop("etcd-1")\nc.apply("web.yaml")\n'
+        "c.kubectl('get pods')\n%kubectl get nodes\nprint(len(c.trace))"
+    )
+    listings = re.findall(r"(?s)<pre.*?>(.*?)</pre>", outline_code((source, {"text": "12"})))
+    commands = "stop etcd-1\nkubectl apply -f web.yaml\nkubectl get pods\nkubectl get nodes"
+    assert listings == [commands, "12"]
+    assert "len(c.trace)" in outline_code((source,), tags={"show-code"})
 
 
 def test_an_experiment_with_a_chart_is_not_also_shown_on_the_map():
@@ -202,12 +230,13 @@ def test_the_command_takes_several_lessons(tmp_path, capsys):
 
 
 def test_a_lecture_comes_after_the_lectures_that_it_builds_on():
-    syllabus = (ROOT / "docs/teaching/syllabus.md").read_text("utf-8")
-    order = ", ".join(re.findall(r"(?m)^\| \d+ \| [^|]+ \| ([\d, ]+) \|", syllabus)).split(", ")
-    for at, number in enumerate(order):
-        cells = execution.read_cells(next(NOTEBOOKS.glob(f"{number}-*.ipynb")))
+    order = [lesson.id for week in read_lectures() for lesson in week]
+    assert [name for name in order if name in course.CORE_LESSONS] == list(course.CORE_LESSONS)
+    for at, name in enumerate(order):
+        cells = execution.read_cells(NOTEBOOKS / course.NOTEBOOK_FILES[name])
         objectives = "".join(cell.source for cell in cells if "objectives" in cell.tags)
-        assert not set(re.findall(r"\((\d+)-", objectives)) & set(order[at:]), number
+        earlier = map(course.find_lesson_id, re.findall(r"([\w-]+\.ipynb)\)", objectives))
+        assert not set(earlier) & set(order[at:]), name
 
 
 def test_a_class_is_shown_before_the_chart_that_uses_it():

@@ -10,15 +10,18 @@ import pytest
 
 from kubelab.learn import guide
 from kubelab.learn.__main__ import main
+from kubelab.learn.packs import course
 from tests.support.tidy import ROOT
 
 GUIDE = ROOT / "docs/teaching"
-NOTEBOOK = str(next((ROOT / "notebooks").glob("17-*.ipynb")))
+NOTEBOOK = str(ROOT / "notebooks/more/node-failure.ipynb")
 
 
 def test_answer_table_has_a_column_per_seed(capsys):
-    assert main(["answers", "07", "--seeds", "1"]) == 0
-    rows = capsys.readouterr().out.splitlines()
+    assert main(["answers", "7", "--seeds", "1"]) == 0
+    output = capsys.readouterr()
+    assert "7 means lesson 07" in output.err and "write `kube-proxy`" in output.err
+    rows = output.out.splitlines()
     assert rows[0].startswith("07 ") and "seed 0" in rows[1] and len(rows) >= 5
     assert any((row.startswith("07.a") and "fits" in row) or "3 free" in row for row in rows)
 
@@ -38,18 +41,27 @@ def test_assignment_has_graded_cells_and_no_solutions(tmp_path):
     # Folded explanations stay. Solutions appear only between the markers that nbgrader strips.
     text = "\n".join("".join(cell["source"]) for cell in cells)
     text = re.sub(r"BEGIN SOLUTION.*?END SOLUTION", "", text, flags=re.S)
-    assert "<summary>Solution" not in text and "tolerationSeconds: 30" not in text
+    assert "<summary>Solution" not in text and "../figures" not in text
+    assert "tolerationSeconds: 30" not in text
     assert not any("solution" in cell["metadata"].get("tags", ()) for cell in cells)
 
 
 def test_guide_matches_the_notebooks():
     remedy = "after a change of notebooks: python -m kubelab.learn guide notebooks docs/teaching"
     page = (GUIDE / guide.PAGE).read_text("utf-8")
-    right = guide.parse_letters(page)
-    assert guide.render_answers(page, ROOT / "notebooks", right) == page, remedy
-    for other in GUIDE.glob("*.md"):
-        text = other.read_text("utf-8")
-        assert guide.update_references(text, ROOT / "notebooks", right) == text, remedy
+    assert guide.render_answers(page) == page, remedy
+
+
+def test_each_lesson_in_more_has_teaching_notes():
+    parts = (GUIDE / "notebooks.md").read_text("utf-8").split("\n## ")[1:]
+    headings = [tuple(part.split()[:2]) for part in parts]
+    assert headings == list(course.NUMBERED_LESSONS.items())
+    for part in parts:
+        assert re.findall(r"(?m)^- \*\*(.+?)\*\*: ", part) == [
+            "Common mistake",
+            "Board",
+            "Variation",
+        ]
 
 
 def test_the_first_lesson_lasts_50_minutes():
@@ -57,10 +69,11 @@ def test_the_first_lesson_lasts_50_minutes():
     plan = re.findall(r"^\| (\d+)–(\d+) \|.*\| (.+) \|$", text, re.M)
     assert plan[0][0] == "0" and plan[-1][1] == "50"
     assert all(one[1] == other[0] for one, other in pairwise(plan))
-    assert all(f"**{begin}–{end} {title}" in text for begin, end, title in plan)
 
 
-@pytest.mark.parametrize("args", [["answers", "77"], ["assignment", "none.ipynb", "x.ipynb"]])
+@pytest.mark.parametrize(
+    "args", [["answers", "77"], ["answers", "dns"], ["assignment", "none.ipynb", "x.ipynb"]]
+)
 def test_unknown_name_prints_an_error_and_exits_with_1(args, capsys):
     assert main(args) == 1
     assert capsys.readouterr().err.startswith("error: ")

@@ -1,4 +1,4 @@
-"""Documentation links are valid, and each notebook has a teaching sheet."""
+"""Documentation links are valid."""
 
 from __future__ import annotations
 
@@ -11,7 +11,6 @@ from urllib.parse import unquote
 import pytest
 import yaml
 
-from kubelab.learn import catalog
 from tests.support.make_outputs import list_notebooks
 from tests.support.tidy import ROOT
 
@@ -26,9 +25,6 @@ TEXTS = [
 LINK = re.compile(r"\]\(([^)\s]+)\)")
 # Matches the notebook that a JupyterHub or Binder link opens.
 OPENS = re.compile(r"lab/tree/(?:kubelab/)?(notebooks/[\w-]+\.ipynb)")
-PARTS = ("Goal", "Plan", "Vote", "Common mistake", "Board", "Variation")
-VOTE = re.compile(r"^- \*\*Vote\*\*: (.+)\.$", re.M)
-ASKED = re.compile(r"(\d\d\.[a-h]) \(([1-8])\)")
 
 
 @cache
@@ -45,13 +41,6 @@ def source_of(number: str, start: str) -> str:
     path = next(path for path in NOTEBOOKS if path.name.startswith(number))
     cells = json.loads(path.read_text("utf-8"))["cells"]
     return next("".join(c["source"]) for c in cells if "".join(c["source"]).startswith(start))
-
-
-def sheets() -> dict[str, str]:
-    """Return the teaching sheets, keyed by notebook number."""
-    text = written(ROOT / "docs/teaching/notebooks.md")
-    parts = re.split(r"^## ", text, flags=re.M)[1:]
-    return {part[:2]: part for part in parts}
 
 
 @pytest.mark.parametrize("path", [*TEXTS, *NOTEBOOKS], ids=lambda path: path.name)
@@ -71,20 +60,10 @@ def test_lab_links_point_to_existing_notebooks(path):
         assert (ROOT / name).is_file(), name
 
 
-def test_jupyterhub_values_are_valid_and_open_the_tour():
+def test_jupyterhub_values_are_valid_and_open_the_start_page():
     values = yaml.safe_load(written(ROOT / "docs/teaching/zero-to-jupyterhub.yaml"))
     assert set(values) <= {"hub", "singleuser", "cull", "prePuller", "scheduling", "proxy"}
     user = values["singleuser"]
-    assert OPENS.findall(user["defaultUrl"]) == ["notebooks/00-tour.ipynb"]
+    assert OPENS.findall(user["defaultUrl"]) == ["notebooks/0-start.ipynb"]
     assert set(user["image"]) == {"name", "tag"} and isinstance(user["image"]["tag"], str)
     assert user["memory"]["guarantee"] == "300M"
-
-
-def test_each_teaching_sheet_is_complete_and_matches_its_notebook():
-    for number, sheet in sheets().items():
-        (path,) = (ROOT / "notebooks").glob(f"{number.strip()}-*.ipynb")
-        assert all(f"- **{part}**: " in sheet for part in PARTS), number
-        if number not in catalog.list_numbers() or not catalog.load_unit(number).moments:
-            continue
-        for question, _ in ASKED.findall("".join(VOTE.findall(sheet))):
-            assert question[:2] == number and f'predict("{question}")' in written(path)

@@ -20,7 +20,7 @@ from kubelab.learn.packs import lesson_file, packs
 from kubelab.sim import storage
 
 # The lessons in more/ reach the course's files through their parent folder.
-PARENT_FOLDER = re.compile(r"(?<![\w./])\.\./(?=(?:manifests|figures)/)")
+PARENT_FOLDER = re.compile(r"(?<![\w./])\.\./(?=(?:manifests|figures)\b)")
 COURSE_LINK = re.compile(r"(?<!!)\[([^\[\]]*)\]\([\w./-]+\.(?:ipynb|md)(?:#[^)]*)?\)")
 SOLUTION_FIELDS = ("solution", "alternatives", "cheats")
 TEACHER_FILE = re.compile(r"\.ipynb$|^(?:slides|plan)\.html$|^kubelab-progress|__pycache__")
@@ -92,7 +92,7 @@ def _iter_named(folder: Path, prefix: str, code: str, prose: str) -> Iterator[Pa
             is_imported = path.suffix == ".py" and re.search(module, code)
             if is_imported or re.search(rf"{name}(?![\w-])", code + prose):
                 yield path
-        elif re.search(whole, code):
+        elif re.search(whole, code + prose if prefix else code):
             yield path
         elif re.search(f"{name}/", code + prose):
             yield from _iter_named(path, f"{prefix}{path.name}/", code, prose)

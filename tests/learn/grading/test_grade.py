@@ -17,7 +17,7 @@ from tests.support.tidy import ROOT
 
 pytestmark = [pytest.mark.native, pytest.mark.xdist_group("grading")]
 
-LESSON = json.loads((ROOT / "notebooks/07-scheduler-filtering.ipynb").read_text("utf-8"))
+LESSON = json.loads((ROOT / "notebooks/more/scheduler-filtering.ipynb").read_text("utf-8"))
 SETUP = "from kubelab import Cluster, views\nfrom kubelab.learn import check, experiment, incident"
 SOURCES = ["".join(cell["source"]) for cell in LESSON["cells"]]
 STUCK_POD = next(source for source in SOURCES if 'experiment("07.1"' in source)
@@ -227,7 +227,7 @@ def test_manifest_is_applied_to_a_task_of_your_own_pack(tmp_path):
 
 @pytest.mark.slow
 def test_incident_earns_points_for_the_repair_and_the_cause(tmp_path):
-    lesson = json.loads((ROOT / "notebooks/21-troubleshooting.ipynb").read_text("utf-8"))
+    lesson = json.loads((ROOT / "notebooks/more/troubleshooting.ipynb").read_text("utf-8"))
     start = "broken = incident(1)\nc = broken.cluster"
     files = {
         "cause.py": f"{SETUP}\n{start}\ncheck('incident 1', broken.causes[0])",

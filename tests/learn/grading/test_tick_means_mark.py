@@ -342,7 +342,7 @@ def test_the_teachers_own_files_explain_a_lower_mark(tmp_path):
 
 
 def test_the_shipped_output_of_a_challenge_is_not_an_attempt(tmp_path):
-    cells = json.loads((ROOT / "notebooks/07-scheduler-filtering.ipynb").read_text("utf-8"))[
+    cells = json.loads((ROOT / "notebooks/more/scheduler-filtering.ipynb").read_text("utf-8"))[
         "cells"
     ]
     first = next(cell for cell in cells if cell["cell_type"] == "code")

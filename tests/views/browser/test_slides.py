@@ -21,10 +21,10 @@ PLACE = """() => {
 
 
 def test_the_clicker_reaches_every_chapter_in_both_directions(browser, tmp_path):
-    slides.write_decks(ROOT / "notebooks/07-scheduler-filtering.ipynb", tmp_path)
+    slides.write_decks(ROOT / "notebooks/5-scheduler.ipynb", tmp_path)
     with browser.new_context(viewport={"width": 1280, "height": 720}, offline=True) as context:
         page = context.new_page()
-        page.goto((tmp_path / "07-scheduler-filtering.html").as_uri())
+        page.goto((tmp_path / "5-scheduler.html").as_uri())
         count = page.locator("figure, section:not(:has(figure))").count()
         places = {"PageDown": [], "PageUp": []}
         for key, visited in places.items():

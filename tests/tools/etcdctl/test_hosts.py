@@ -149,6 +149,14 @@ def test_controllers_relist_after_a_restore_with_a_bumped_revision():
     assert c.kubectl("get pods").count("Running") == 2
 
 
+def test_time_passes_while_an_added_member_has_never_started():
+    c = Cluster(nodes=1, etcd=3, dns=False)
+    c.settle()
+    assert "added" in run(c, "etcdctl member add etcd-4 --peer-urls=http://etcd-4:2380")
+    c.run(30)
+    assert "OK" in run(c, "etcdctl put /demo/color red")
+
+
 def test_a_default_cluster_grows_and_replaces_its_first_member():
     c = Cluster(nodes=1, dns=False)
     c.settle()

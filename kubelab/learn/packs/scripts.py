@@ -3,8 +3,8 @@
 A script consists of `kubectl` lines in shell syntax, including quotes, line continuations,
 here-documents and `$(kubectl …)`. It can also use `etcdctl`, `helm`, `ssh NODE 'COMMAND'`,
 `skip 5m` and `settle` to advance time, `answer WORD`, and the fault commands in `VERBS`. A command
-that follows `!` must fail. Other shell syntax (`|`, `>`, `;`) is rejected, so that a script behaves
-the same when it is pasted into a real shell.
+that follows `!` must fail. `etcdctl watch` may end in `&`. Other shell syntax (`|`, `>`, `;`) is
+rejected, so that a script behaves the same when it is pasted into a real shell.
 """
 
 from __future__ import annotations
@@ -158,7 +158,8 @@ def validate_step(step: ScriptCommand) -> str:
     if len(re.findall(r"\$\(\s*kubectl", step.rest + step.stdin)) > MAX_SUBSTITUTIONS:
         return f"a command is limited to {MAX_SUBSTITUTIONS} uses of `$(kubectl …)`"
     if step.word == "etcdctl":
-        step = replace(step, rest=_NEW_LEASE.sub("", step.rest))
+        rest = step.rest.removesuffix("&") if step.rest.startswith("watch ") else step.rest
+        step = replace(step, rest=_NEW_LEASE.sub("", rest))
         if "$(" in step.rest:
             return "etcdctl accepts only `--lease=$(etcdctl lease grant 8 | cut -d' ' -f2)`, last"
     spans = find_substitutions(step.rest)

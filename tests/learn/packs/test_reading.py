@@ -84,6 +84,11 @@ def test_line_endings_and_boms_are_accepted(write, change):
             "refused.yaml:10: `|` is shell syntax: pipes are not supported",
         ),
         (
+            "kubectl get pods",
+            "etcdctl put a b &",
+            "refused.yaml:10: `&` is shell syntax: write one command per line",
+        ),
+        (
             "- that: $app runs",
             "- that: $app runs\n  says: 3",
             "refused.yaml:9: `says` is an option of `kubectl` and cannot be used with `wait`",

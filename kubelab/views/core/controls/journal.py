@@ -439,6 +439,9 @@ def run_command(
     if session is None:
         return _run_without_terminal(cluster, command)
     output = session.run(command, pause=0)
+    if output.status and command == etcdctl_lines.STOP_WATCHES:
+        # A watch that a pack's script has left open is not one of the terminal's processes.
+        return _run_without_terminal(cluster, command)
     return str(output), output.status
 
 

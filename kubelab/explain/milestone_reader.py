@@ -54,6 +54,8 @@ SIDE_EFFECTS = (
 )  # fmt: skip
 # The prefix of the decisions in which a kubelet kills a container.
 KILL = "kill-"
+# A kubelet's decision to stop a pod. No write tells of it if a new list simply lacks the pod.
+VANISHED = "terminate-pod"
 ALWAYS_PULLS = "The node has the image, but imagePullPolicy Always asks the registry again"
 RESERVED = ", counting the room reserved for higher-priority pods"
 OWN_CONTROLLERS = ("operator/", "outside/")
@@ -70,6 +72,7 @@ ANNOUNCEMENTS = {
         why="A leader that cannot renew its Lease must stop working",
     ),
     "signal-after-hook": Transition("Signal", "{actor} tell{v} {who} to stop"),
+    VANISHED: Transition("Stopped", "{actor} stop{v} {who}"),
     "add-nodes": Transition("Scale-up", "{actor} {note}"),
     KILL: Transition("Killed", "{actor} kill{v} the container in {who}"),
 }
@@ -428,6 +431,8 @@ def _announce(decision: Decision, event: Event) -> Transition | None:
     row = ANNOUNCEMENTS.get(KILL if decision.reason.startswith(KILL) else decision.reason)
     # The requests that follow a decision repeat its record.
     if row is None or decision.event != event.id:
+        return None
+    if decision.reason == VANISHED and event.detail.get("method") != "GET":
         return None
     _, action, why = describe_decision(decision)
     return row._replace(note=action if "{note}" in row.text else "", why=row.why or why)

@@ -167,4 +167,4 @@ class QuestionExperiment:
             return True
         chapters, index = by_chapter.locate(view)
         is_ending = cursor.shows == STATE and [one.kind for one in chapters[index:]] == [ENDING]
-        return is_ending and get_story(view.cluster, cursor.event).is_latest
+        return is_ending and not view.searched and get_story(view.cluster, cursor.event).is_latest

@@ -1,7 +1,10 @@
 kind: Question
 title: What if I roll out a new version?
 ask: web has 3 pods, and you change its image. How many pods are Ready at the worst moment?
-start: {apply: [web.yaml]}
+start:
+  do: |
+    kubectl create deployment web --image=nginx:1.27 --replicas=3
+    settle
 then: |
   kubectl set image deployment web nginx=nginx:1.28
   skip 1m

@@ -12,13 +12,13 @@ then: |
   stop $leader
   skip 5s
 options:
-- say: A new leader is elected, and writes go on.
+- say: Yes, through a new leader.
   when: {etcdctl: put /demo/color blue, says: OK}
   because: A follower that hears no heartbeat for 1 to 2 seconds asks for votes, and two of three are a majority.
-- say: Reads work, but writes fail.
+- say: No, only reads still work.
   when: {etcdctl: put /demo/color blue, fails: true}
   because: Any member can become the leader. Writes pause only until the election is over.
-- say: The data is lost with the leader.
+- say: No, the data is lost with the leader.
   when: {etcdctl: get /demo/color --print-value-only, lacks: red}
   because: A write is confirmed only when a majority has stored it, so a surviving member has every one.
-try: Start the old leader in the Members menu. Does it take its role back?
+try: Stop a second member under ⋯ › Members, and press Write.

@@ -19,4 +19,4 @@ options:
 - say: The write times out, uncommitted.
   when: {result: 3, fails: true}
   because: One of three members is no majority, so it commits nothing, and soon stops being the leader.
-try: Start a member again in the Members menu. Is blue committed after all?
+try: Start a member again under ⋯ › Members. Is blue committed after all?

@@ -2,7 +2,7 @@ kind: Task
 title: Get the trainer onto the GPU node
 minutes: 5
 text: |
-  Only `node-3` has a GPU, but the pod of the Deployment `trainer` runs elsewhere.
+  Only `node-3` has a GPU and the label `hardware=gpu`, but the pod of the Deployment `trainer` runs elsewhere.
   Make the scheduler put it on `node-3`, and never on another node. Do not change the nodes.
 start:
   with: {dns: false}

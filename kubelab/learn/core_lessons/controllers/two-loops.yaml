@@ -1,0 +1,21 @@
+kind: Question
+title: What if I scale a Deployment's ReplicaSet?
+ask: The Deployment web wants 3 pods, and you scale its ReplicaSet to 1. How many pods are there in the end?
+start:
+  do: |
+    kubectl create deployment web --image=nginx:1.27 --replicas=3
+    settle
+then: |
+  kubectl scale replicaset -l app=web --replicas=1
+  skip 40s
+options:
+- say: 1, because the latest change wins.
+  when: {kubectl: get pods -o name, count: 1}
+  because: Your write succeeds, but another loop is watching the ReplicaSet, and its goal has not changed.
+- say: 4, because a ReplicaSet is added.
+  when: {kubectl: get replicasets -o name, count: 2}
+  because: A Deployment gets another ReplicaSet only when its pod template changes.
+- say: 3, because your change is undone.
+  when: {kubectl: get pods -o name, count: 3}
+  because: The Deployment controller sees a ReplicaSet that differs from the Deployment, and scales it back.
+try: Type `kubectl scale deployment web --replicas=1`. Does that change last?

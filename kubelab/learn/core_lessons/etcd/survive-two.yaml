@@ -1,0 +1,49 @@
+kind: Task
+title: Make etcd survive two failures
+minutes: 5
+text: |
+  Your team gave etcd a fourth member, and believes that it can now survive any two further failures.
+  Make that true, with as few members as possible.
+allow: [etcdctl]
+start:
+  nodes: 1
+  with: {etcd: 3, dns: false}
+  do: |
+    etcdctl member add etcd-4 --peer-urls=http://etcd-4:2380
+    start etcd-4
+    skip 3s
+    stop etcd-2
+    skip 5s
+checks:
+- that: a write succeeds after the leader and another member have stopped
+  after: |
+    stop $follower1
+    stop $leader
+    skip 10s
+  etcdctl: put /demo/color blue
+  says: OK
+- that: etcd has no more members than it needs
+  etcdctl: member list
+  lacks: (?s)(started.*){6}
+hints:
+- Look at Members on the etcd tab. How many are running, and how many would a quorum need after two more have stopped?
+- Under ⋯ › Members, choose Start etcd-2. etcd refuses to grow until it has been healthy for 5 seconds, so press End, and then choose Add a member.
+solution: |
+  start etcd-2
+  skip 5s
+  etcdctl member add etcd-5 --peer-urls=http://etcd-5:2380
+  start etcd-5
+cheats:
+- start etcd-2
+- |
+  start etcd-2
+  skip 5s
+  etcdctl member add etcd-5 --peer-urls=http://etcd-5:2380
+- |
+  start etcd-2
+  skip 5s
+  etcdctl member add etcd-5 --peer-urls=http://etcd-5:2380
+  start etcd-5
+  skip 6s
+  etcdctl member add etcd-6 --peer-urls=http://etcd-6:2380
+  start etcd-6

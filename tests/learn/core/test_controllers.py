@@ -1,0 +1,90 @@
+"""What the lesson on the controllers says about its pictures."""
+
+from kubelab import learn
+from tests.learn.core.lesson import run_cell, tell
+from tests.views.test_controls import Page
+
+
+def finish(name):
+    page = run_cell(f"controllers/{name}")
+    return page, " ".join(tell(page))
+
+
+def list_pods(page):
+    return [pod["metadata"] for pod in page.live.view.cluster.list("pods", "default")]
+
+
+def follow_suggestion(page):
+    """Type the command that the verdict suggests, and return the pods that exist afterward."""
+    page.ask("type", kind="feed", text=page.head["experiment"]["suggestion"].split("`")[1])
+    page.live.view.cluster.run(40)
+    return list_pods(page)
+
+
+def test_deleted_pods_are_replaced_until_the_goal_changes():
+    page = run_cell("controllers/delete-all")
+    old = {pod["name"] for pod in list_pods(page)}
+    assert "The ReplicaSet controller creates 3 new pods" in " ".join(tell(page))
+    assert len({pod["name"] for pod in list_pods(page)} - old) == 3
+    assert follow_suggestion(page) == []
+
+
+def test_two_loops_react_to_one_change():
+    page, story = finish("two-loops")
+    assert "The Deployment controller scales ReplicaSet" in story
+    assert story.index("controller deletes 2 pods") < story.index("controller creates 2 new pods")
+    assert len(follow_suggestion(page)) == 1
+
+
+def test_the_map_names_the_loop_that_is_acting():
+    page = run_cell("controllers/two-loops")
+    for controller in ("Deployment controller", "ReplicaSet controller"):
+        while not page.head["sentence"]["what"].startswith(f"The {controller}"):
+            assert "answer" not in page.head["experiment"]
+            page.ask("step")
+        assert f">{controller}<" in page.live.view.picture().svg()
+
+
+def test_relabeled_pods_are_released_and_replaced():
+    page, story = finish("lost-label")
+    assert "releases 2 pods" in story and "wants 2 and has 0" in story
+    assert sorted(len(pod.get("ownerReferences", ())) for pod in list_pods(page)) == [0, 0, 1, 1]
+    assert len(follow_suggestion(page)) == 2
+
+
+def test_the_garbage_collector_follows_owners():
+    page = run_cell("controllers/delete-owner")
+    [replica_set] = page.live.view.cluster.list("replicasets", "default")
+    assert set(replica_set["spec"]["selector"]["matchLabels"]) == {"app", "pod-template-hash"}
+    story = " ".join(tell(page))
+    assert story.index("collector deletes ReplicaSet") < story.index("collector deletes 2 pods")
+    assert [pod["name"] for pod in list_pods(page)] == ["my-pod"]
+    assert follow_suggestion(page) == []
+
+
+def test_a_rollout_waits_for_each_new_pod_and_keeps_the_old_replica_set():
+    page, story = finish("rolling-update")
+    assert "maxUnavailable is 0, maxSurge is 1" in story
+    assert story.index("1 new pod of web Ready") < story.index("deletes 1 old pod")
+
+    def list_sizes():
+        replica_sets = page.live.view.cluster.list("replicasets", "default")
+        return [one["spec"]["replicas"] for one in replica_sets]
+
+    sizes = list_sizes()
+    follow_suggestion(page)
+    assert sorted(sizes) == [0, 3] and list_sizes() == sizes[::-1]
+
+
+def test_the_controllers_catch_up_when_they_return():
+    page, story = finish("stopped")
+    assert "No controller has acted" in story and len(list_pods(page)) == 3
+    assert len(follow_suggestion(page)) == 5
+
+
+def test_the_task_is_solved_by_undoing_the_rollout():
+    task = learn.challenge("controllers/stuck-rollout", resume=False)
+    page = Page(task.view)
+    page.select("Pod", f"default/{task.cluster.list('pods')[0]['metadata']['name']}")
+    assert page.use("selected-owner") == page.use("selected-rollback") == ""
+    assert task.check().good, task.results

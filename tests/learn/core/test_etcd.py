@@ -1,0 +1,97 @@
+"""What the lesson on etcd says about its pictures."""
+
+from kubelab import learn
+from tests.learn.core.lesson import run_cell, tell
+from tests.views.test_controls import Page
+
+
+def finish(name):
+    page = run_cell(f"etcd/{name}")
+    return page, " ".join(tell(page))
+
+
+def press_end(page):
+    page.ask("finish")
+    while page.head["searching"]:
+        page.ask("finish")
+    return page.head["sentence"]["text"]
+
+
+def describe(page):
+    view = page.live.view
+    return view.kind.words(view.frame).alt
+
+
+def list_members(page, role):
+    return [one["name"] for one in page.live.view.frame["members"] if one["role"] == role]
+
+
+def test_deleting_the_key_deletes_the_pod():
+    page, story = finish("delete-key")
+    assert "You delete Pod my-pod. This wakes the kubelet on node-1" in story
+    cluster = page.live.view.cluster
+    cluster.run(5)
+    assert cluster.list("pods") == []
+    assert any(event.verb == "stop_container" for event in cluster.trace)
+
+
+def test_the_slider_reads_a_deleted_key_at_earlier_revisions():
+    page, _ = finish("history")
+    deleted = page.live.view.frame["revision"]
+    for revision, color in ((deleted - 1, "green"), (deleted - 3, "red")):
+        assert page.use("read", str(revision)) == ""
+        assert f"value: {color}" in page.live.view.picture().svg()
+
+
+def test_a_paused_watch_receives_what_it_has_missed():
+    page, story = finish("watch")
+    assert "You update /demo/color. This wakes your watch." in story
+    assert page.use("pause") == page.use("put", {"value": "gold"}) == ""
+    assert "Behind: Your watch" in describe(page)
+    assert page.use("resume") == ""
+    assert page.head["console"]["output"].endswith("gold")
+    assert "Behind" not in describe(page)
+
+
+def test_three_members_survive_one_failure_but_not_two():
+    page, story = finish("leader-dies")
+    assert "requests pre-votes" in story and "is elected as the etcd leader" in story
+    assert "other writes" in page.live.view.picture().svg()
+    [follower] = list_members(page, "follower")
+    assert page.use(f"stop-{follower}") == ""
+    page.use("put")
+    assert "times out" in page.head["sentence"]["text"]
+
+
+def test_the_minority_commits_nothing_and_its_write_is_discarded():
+    page, story = finish("five-members")
+    assert "steps down as leader" in story and "Your write times out" in story
+    assert (len(list_members(page, "leader")), len(list_members(page, "follower"))) == (1, 2)
+    assert page.live.view.picture().svg().count(">color=blue<") == 2
+    assert "renewals" in page.live.view.picture().svg()
+    assert page.use("heal") == ""
+    press_end(page)
+    assert len(list_members(page, "follower")) == 4
+    assert "was overwritten" in describe(page)
+
+
+def test_the_app_works_without_etcd():
+    page, story = finish("down")
+    assert "lose their leader Leases" in story
+    ending = press_end(page)
+    assert "nothing can be changed" in ending and "All requests to the app succeed" in ending
+
+
+def test_the_story_of_a_restore_tells_which_pods_are_lost():
+    story = " ".join(tell(Page(learn.what_if("etcd/restore", tabs=False))))
+    assert "The kubelets on node-1 and node-2 stop 2 pods." in story
+
+
+def test_the_task_needs_five_running_members():
+    task = learn.challenge("etcd/survive-two", tab="raft", resume=False)
+    page = Page(task.view)
+    assert page.use("start-etcd-2") == ""
+    press_end(page)
+    assert not task.check().good
+    assert page.use("add-member") == ""
+    assert task.check().good, task.results

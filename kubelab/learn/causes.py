@@ -129,7 +129,7 @@ def check_cause(moment: PredictionQuestion, event: Any) -> Verdict:
     message = f"Event {number}: {description} {describe_effects(cluster, number)}"
     if catalog.get_hint_delay(moment.id) < 2:
         message += f" {describe_relation(cluster, number, causes)}"
-    hint = "c.why(event) lists what led to an event"
+    hint = "choose the event without which the result would not have happened"
     return Verdict(moment.id, "failed", message, wanted="the cause", hint=hint)
 
 

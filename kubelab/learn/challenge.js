@@ -10,7 +10,10 @@ function renderParagraph(text) {
 function render({ model, el, signal }) {
   const { id, title, text, labels, answer } = model.get("whole");
   const field = element("input", { type: "text", size: 12 });
-  const send = (what) => model.send({ do: what, answer: field.value });
+  const send = (what) => {
+    showCard(true);
+    model.send({ do: what, answer: field.value });
+  };
   field.addEventListener("keydown", (event) => {
     if (event.key === "Enter" && !isNotebookKey(event)) send("check");
   });
@@ -19,36 +22,50 @@ function render({ model, el, signal }) {
   );
   check.className = "klq-main";
   const messages = element("div", { "aria-live": "polite" });
+  // As in Markdown, a single line break continues the paragraph unless a list item follows.
+  const task = renderParagraph(text.replace(/(\S)\n(?![\s*-]|\d+\. )/g, "$1 "));
+  const close = element("button", { class: "klq-close", "aria-label": "Hide the task" }, "×");
+  const card = element("div", { class: "klq-card" }, close, task, messages);
+  const toggle = element("button", { class: "klq-title", dir: "auto" }, title);
   const root = element(
     "div",
-    { class: "klq", tabindex: "-1", "data-challenge": id },
+    { class: "klq klq-challenge", tabindex: "-1", "data-challenge": id },
     element(
       "div",
-      { class: "klq-sure", style: "margin: 0; gap: 0 4px" },
-      element("b", { style: "flex: 1 1 200px", dir: "auto" }, title),
+      { class: "klq-sure" },
+      toggle,
       answer === null ? null : element("label", {}, labels.your_answer, field),
       check,
       hint,
       again,
     ),
-    // As in Markdown, a single line break continues the paragraph unless a list item follows.
-    renderParagraph(text.replace(/(\S)\n(?![\s*-]|\d+\. )/g, "$1 ")),
-    messages,
+    card,
   );
   keepKeys(root);
   el.append(root);
-  // On a laptop, the task pushes the controls of a selected object below the window's edge.
-  const revealControls = (event) => {
-    const bench = event.target.closest?.(".kl-drawing")?.closest(".kl");
-    if (bench && root.closest(".jp-OutputArea")?.contains(bench))
-      setTimeout(() => bench.querySelector(".kl-console")?.scrollIntoView({ block: "nearest" }));
+  const showCard = (isShown) => {
+    card.hidden = !isShown;
+    toggle.ariaExpanded = String(isShown);
   };
-  document.addEventListener("pointerup", revealControls, { capture: true, signal });
+  showCard(true);
+  toggle.addEventListener("click", () => showCard(card.hidden));
+  close.addEventListener("click", () => {
+    showCard(false);
+    toggle.focus();
+  });
+  // In a low window, the card lies over the workbench's headline, and makes way when that is used.
+  const makeWay = ({ target }) => {
+    const isInBench = root.closest(".jp-OutputArea")?.contains(target.closest?.(".kl"));
+    if (isInBench && getComputedStyle(card).position === "absolute") showCard(false);
+  };
+  for (const type of ["pointerdown", "keydown"])
+    document.addEventListener(type, makeWay, { capture: true, signal });
   let submitted = null;
   const draw = () => {
     const state = model.get("whole");
     if (state.answer !== submitted) field.value = submitted = state.answer;
     hint.disabled = !state.has_more_hints;
+    if (state.alert) showCard(true);
     const parts = [state.hints.join("\n"), state.results.join("\n"), state.alert];
     messages.replaceChildren(...parts.filter(Boolean).map(renderParagraph));
   };

@@ -64,7 +64,7 @@ DEFAULT_LABELS = {
     "your_answer": "your answer",
     "restored": "Your work from last time was restored.",
     "restored_partly": "Your commands from last time were restored, but no changes from Python.",
-    "in_fork": "The workbench shows a what-if. Only the original cluster is checked.",
+    "in_fork": "You are looking at a preview or a copy, which is not checked. Apply or close it.",
     "rewound": "The cluster was rewound to a moment before the challenge. Press Start over.",
     "too_long": "There are too many actions to save. Press Start over.",
 }

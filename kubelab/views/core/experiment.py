@@ -5,6 +5,7 @@ from __future__ import annotations
 from typing import TYPE_CHECKING, Any, Protocol
 
 from kubelab.views.core import header, headline
+from kubelab.views.core.controls.journal import get_journal
 from kubelab.views.core.kind import BY_CHAPTER
 from kubelab.views.core.words import Words
 
@@ -37,6 +38,7 @@ def get_open_experiment(view: View) -> Experiment | None:
 def add_experiment(head: dict[str, Any], view: View, words: Words) -> None:
     """Add a question or its verdict to a header. A question replaces the headline."""
     if view.desk.experiment is None:
+        _hide_cause(head, view)
         return
     state = head["experiment"] = view.desk.experiment.describe(view)
     if "options" in state and not head["preview"]:
@@ -55,3 +57,11 @@ def add_experiment(head: dict[str, Any], view: View, words: Words) -> None:
         # In a view that goes write by write, the last step is the answer.
         step = head["sentence"] = header.describe_step(view, words)
         head["headline"] = headline.color_sentence(step["what"], step["why"])
+
+
+def _hide_cause(head: dict[str, Any], view: View) -> None:
+    """Open a task with its symptom alone, because finding the cause is the learner's job."""
+    journal = get_journal(view.cluster)
+    if journal.is_task and view.is_present and not (journal.done or view.desk.selection):
+        head["sentence"] = {**head["sentence"], "why": "", "text": head["sentence"]["what"]}
+        head["headline"] = [head["headline"][0], []]

@@ -19,6 +19,7 @@ from kubelab.views.core import by_chapter
 from kubelab.views.core.arguments import require_one_of
 from kubelab.views.core.controls import additions
 from kubelab.views.core.controls.control import Control, Value
+from kubelab.views.core.controls.journal import get_journal
 from kubelab.views.core.cursor import Cursor
 from kubelab.views.core.desk import get_desk, lock_of
 from kubelab.views.core.kind import BY_CHAPTER
@@ -164,7 +165,7 @@ class Workbench(View):
             "kind": KIND.name,
             "tab": self.tab,
             "tabs": list_tabs(self.tab, self.home),
-            "questions": questions.list_groups(),
+            "questions": None if get_journal(self.cluster).is_task else questions.list_groups(),
             "starts": self._shows_start(self.innermost),
         }
 

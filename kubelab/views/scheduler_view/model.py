@@ -28,6 +28,7 @@ from kubelab.sim.plurals import get_natural_sort_key
 from kubelab.sim.reasons import get_reason
 from kubelab.sim.templates import format_subject
 from kubelab.views.core.arguments import find_similar_pods
+from kubelab.views.core.controls.journal import get_journal
 from kubelab.views.core.cursor import Cursor
 from kubelab.views.core.desk import get_desk
 from kubelab.views.core.evidence import Fact, compute
@@ -505,6 +506,9 @@ def _describe_outcome(
             record.remedies = needs.find_nearest_fits(rejections)
             record.fix = needs.find_smallest_change(cluster, record.event)
         result["misses_near"], result["fix"] = record.remedies, record.fix
+        if get_journal(cluster).is_task:
+            # The suggestion would solve the task, or break its rules.
+            result["fix"] = None
         # The scheduler records a remedy only for the filters that ran on the node.
         facts = {node: record.cite("rejected", node, "miss") for node, _ in record.remedies}
         result["remedies"] = {

@@ -28,7 +28,7 @@ checks:
   kubectl: get nodes -l disk=ssd -o jsonpath={.items[*].metadata.name}
   says: node-2 node-3
 hints:
-- The scheduler stops at the first filter that rejects a node, so look again after each fix. Its smallest change ignores that node-3 is reserved.
+- The scheduler stops at the first filter that rejects a node, so look again after each fix.
 - On the Map tab, click node-2 and press Uncordon. Then open Taints, and remove the maintenance taint.
 solution: |
   kubectl uncordon node-2

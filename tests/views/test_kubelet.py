@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from typing import Any
 
 import pytest
@@ -104,7 +105,8 @@ def test_the_status_rung_stops_at_reports_only(cluster: Any) -> None:
 def test_a_pod_that_nobody_knows_says_so(cluster: Any) -> None:
     view = views.kubelet(cluster, "nobody")
     assert "There is no pod default/nobody" in view.told
-    assert "Apply it unless a controller will create it" in view.picture().svg()
+    lines = re.findall(">([^<]+)<", view.picture().svg())
+    assert "Apply it unless a controller will create it" in " ".join(lines)
 
 
 def test_the_same_pod_can_be_seen_under_another_runtime(cluster: Any) -> None:

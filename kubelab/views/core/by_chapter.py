@@ -46,7 +46,8 @@ def _tell(view: Navigation, story: Story) -> list[Chapter]:
     if view.kind.answer and chapters and (last := chapters[-1]).kind == ENDING:
         title = view.kind.answer(cluster, view.options)
         if title and title != last.title:
-            is_news = (last.label == STUCK or story.waves) and not last.title.startswith(title)
+            is_repeated = last.title.startswith(title) or title.startswith(last.title)
+            is_news = (last.label == STUCK or story.waves) and not is_repeated
             why = f"{last.title}." if is_news else ""
             return [*chapters[:-1], last._replace(title=title, why=why)]
     return chapters

@@ -79,6 +79,6 @@ def _open_request(cluster: ClusterLike, kind: str, name: str) -> View:
     clients = list_clients(cluster.moment().list("Pod"))
     apps = (key for key in clients if not key.startswith("kube-system/"))
     running = (key for key in (name, "default/client", *apps) if key in clients)
-    view = views.traffic(cluster, next(running, "client"))
+    view = views.traffic(cluster, next(running, "client"), by=BY_CHAPTER)
     service = find_object(cluster.moment(), kind, name) if kind == "Service" else None
     return view.change(url=get_service_url(service)) if service else view

@@ -45,8 +45,6 @@ def explain_missing_pod(data: Frame) -> str:
 def draw(data: Frame, width: float) -> Picture:
     if not data["pod"]:
         return diagram.draw_empty_picture("There are no pods yet. Add an app first.", width)
-    if not data["exists"] and not data["node"]:
-        return diagram.draw_empty_picture(explain_missing_pod(data), width)
     if _is_kubelet_stopped(data):
         # The last step's messages date from before the kubelet stopped.
         data = data | {"sends": [], "reports": []}

@@ -195,11 +195,12 @@ def _describe_life(
     now_ns = get_time_ns(cluster.trace, cursor)
     life = _replay_lifecycle(cluster, pod, numbers, cursor.event, now_ns)
     obj = find_object(moment, "Pod", pod)
+    absence = ["stopped", "Deleted"] if life["node"] else ["waiting", "No such pod"]
     data = {
         "pod": pod,
         "exists": obj is not None,
         "alike": find_similar_pods(moment, pod),
-        "stored": list(get_pod_state(obj)) if obj else ["stopped", "Deleted"],
+        "stored": list(get_pod_state(obj)) if obj else absence,
         **life,
         "sends": [],
         "was": None,

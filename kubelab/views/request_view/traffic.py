@@ -216,6 +216,7 @@ def build_frame(cluster: ClusterLike, cursor: Cursor, options: dict[str, Any]) -
         packets, lookup, result = _split_events(cluster, root, cursor.focus)
     lookup_label = _read_lookup(data, lookup)
     path = urlsplit(data["url"]).path or "/"
+    protocol = str(root.detail.get("protocol", "TCP")) if root else options["protocol"]
     scene = build_scene(
         cluster,
         moment,
@@ -226,7 +227,7 @@ def build_frame(cluster: ClusterLike, cursor: Cursor, options: dict[str, Any]) -
         port=parse_host_port(data["url"])[1],
         focus=shown,
         part=cursor.part,
-        request=f"GET {path}" if "://" in data["url"] else "packet",
+        request=f"GET {path}" if "://" in data["url"] else protocol,
     )
     scene["client"] = scene["client"] or get(pod, "status", "podIP", default="")
     scene["lookup"] = lookup_label

@@ -90,7 +90,7 @@ def describe_controls(view: View, frame: dict[str, Any], picture: Picture) -> di
     }
     return {
         "controls": rows,
-        "console": console if has_commands or owner.has_acted else None,
+        "console": console if has_commands or owner.has_acted or owner.desk.experiment else None,
         "preview": bool(preview),
     }
 

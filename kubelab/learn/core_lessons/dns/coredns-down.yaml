@@ -15,10 +15,10 @@ options:
 - say: All requests work, since web is healthy.
   when: {curl: "http://web/", from: app=web}
   because: A client must turn the name into an address first, and only CoreDNS knows the names of Services.
-- say: Requests work by IP address, not by name.
+- say: Only those to an IP address work.
   when: {curl: "http://10.96.0.80/", from: app=web}
   because: Names need CoreDNS, but the ClusterIP needs only the rules that kube-proxy has written on each node.
-- say: No request works, not even by IP address.
+- say: None work, not even by IP address.
   when: {curl: "http://10.96.0.80/", from: app=web, gives: refused}
   because: CoreDNS only answers lookups. No request to a Service passes through it.
 try: Type `kubectl exec deploy/web -- curl -sI 10.96.0.80` to use the ClusterIP.

@@ -17,7 +17,7 @@ options:
 - say: The short name finds the Service.
   when: {result: 1, matches: api.default.svc}
   because: A short name is completed with the pod's own namespace, so the client asks for api.shop.svc.cluster.local.
-- say: The short name is not found (NXDOMAIN).
+- say: The short name is not found.
   when: {kubectl: exec -n shop client -- nslookup api, matches: NXDOMAIN}
   because: None of the pod's search domains contains default, so every name that it tries is unknown.
 - say: The namespace blocks the query.

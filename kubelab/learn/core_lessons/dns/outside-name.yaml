@@ -8,10 +8,10 @@ start:
   apply: [client.yaml]
 then: kubectl exec client -- nslookup www.example.com
 options:
-- say: The pod asks for the name as it is first.
+- say: The name as it is written.
   when: {kubectl: exec client -- cat /etc/resolv.conf, lacks: "ndots:[3-9]"}
   because: A pod has ndots:5, so a name with fewer than five dots is tried with each search domain first.
-- say: The pod tries the cluster's domains first.
+- say: The name with a search domain added.
   when: {kubectl: exec client -- cat /etc/resolv.conf, matches: "search default.svc.cluster.local .*ndots:[3-9]"}
   because: The name has fewer dots than ndots:5, so the search domains come first, and each of them costs a query.
-try: Add a final dot to the name. How many queries does it take?
+try: Drag ndots down to 2. How many queries does the lookup take now?

@@ -4,7 +4,7 @@ ask: The pod web-1 starts to fail its readiness probe. What does Kubernetes do w
 start:
   apply: [web.yaml]
   do: |
-    kubectl create service clusterip web --tcp=80
+    kubectl create service clusterip web --tcp=80:8080
     settle
     load http://web/ 20
     skip 3s
@@ -17,7 +17,7 @@ options:
   because: That is what a failed liveness probe does. Readiness decides only whether a pod gets traffic.
 - say: The pod is replaced.
   when: {kubectl: exec web-1 -- ls /tmp/unready, fails: true}
-  because: An unready pod still counts as a replica, so no controller replaces it.
+  because: Nothing replaces a pod for being unready. Even in a Deployment, it still counts as a replica.
 - say: The pod runs on, but gets no requests.
   when: {kubectl: "get endpointslices -l kubernetes.io/service-name=web -o jsonpath={..ready}", matches: "false"}
   because: Its endpoint is marked as not ready, and kube-proxy removes it from every node's rules. The pod keeps running.

@@ -1,6 +1,6 @@
 kind: Question
 title: What if the targetPort is wrong?
-ask: The pods of web listen on port 80, and you set its Service's targetPort to 8080. What do clients get?
+ask: You set the targetPort of web to 8080. Its pods listen on port 80. What do clients get?
 start:
   do: |
     kubectl create deployment web --image=nginx:1.27 --replicas=3
@@ -12,7 +12,7 @@ then: |
   kubectl patch service web -p '{"spec":{"ports":[{"port":80,"targetPort":8080}]}}'
   skip 10s
 options:
-- say: The pods are Ready, but refuse connections.
+- say: The pods refuse every connection.
   when: {curl: "http://web/", from: app=web, gives: refused}
   because: The rules send each connection to port 8080, where nothing listens. Nothing checks a targetPort against the pods.
 - say: Clients still reach the pods on port 80.

@@ -19,4 +19,4 @@ options:
 - say: The kubelet deletes the pod.
   when: {kubectl: get pod web, fails: not found}
   because: Probes act on containers. The pod stays, with its node and its IP address.
-try: Type `kubectl exec web -- ls /tmp`. Why does the new container pass its probe?
+try: Type `kubectl exec web -- ls /tmp`. Is the file still there?

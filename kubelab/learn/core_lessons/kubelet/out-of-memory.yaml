@@ -10,7 +10,7 @@ then: |
   kubectl exec cache -- touch /tmp/grow
   skip 5s
 options:
-- say: The pod borrows the node's spare memory.
+- say: It borrows the node's spare memory.
   when: {kubectl: get pod cache, matches: "Running +0 "}
   because: A container may exceed its request, but the kernel enforces its limit, however much is free.
 - say: The container is killed and restarted.

@@ -1,0 +1,29 @@
+kind: Task
+title: Send fewer queries
+text: |
+  The app `client` looks up two names all day: `www.example.com` and `api.shop`. Together, they take six queries.
+  Find the value of ndots with which they take the fewest, and apply it to the app.
+start:
+  nodes: 2
+  do: |
+    kubectl create namespace shop
+    kubectl create service clusterip api -n shop --tcp=80
+    kubectl create deployment client --image=kubelab/http:1
+    settle
+checks:
+- that: www.example.com takes one query
+  kubectl: exec deployment/client -- cat /etc/resolv.conf
+  matches: 'ndots:[0-2]\b'
+- that: api.shop takes no more than two
+  kubectl: exec deployment/client -- cat /etc/resolv.conf
+  matches: '(?s)search default\.svc\.cluster\.local svc\.cluster\.local.*ndots:([2-9]|1\d)'
+hints:
+- Enter each name after "looks up", and drag ndots. A name is tried as written first if it has at least ndots dots.
+- That helps www.example.com, but it wastes a query on api.shop. Drag ndots to 2, and press Apply.
+solution: |
+  kubectl patch deployment client -p '{"spec": {"template": {"spec": {"dnsConfig": {"options": [{"name": "ndots", "value": "2"}]}}}}}'
+cheats:
+- |
+  kubectl patch deployment client -p '{"spec": {"template": {"spec": {"dnsConfig": {"options": [{"name": "ndots", "value": "1"}]}}}}}'
+- |
+  kubectl patch deployment client -p '{"spec": {"template": {"spec": {"dnsConfig": {"options": [{"name": "ndots", "value": "3"}]}}}}}'

@@ -1,0 +1,24 @@
+kind: Question
+title: What if I look up a Service?
+ask: The Service web has three pods. What does the client get when it looks up web?
+view: dns
+subject: {pod: client, name: web}
+start:
+  nodes: 2
+  apply: [client.yaml]
+  do: |
+    kubectl create deployment web --image=nginx:1.27 --replicas=3
+    kubectl expose deployment web --port=80 --cluster-ip=10.110.22.14
+    settle
+then: kubectl exec client -- nslookup web
+options:
+- say: The ClusterIP of the Service.
+  when: {kubectl: exec client -- dig +search +short web, says: 10.110.22.14}
+  because: The name stands for the ClusterIP. The node's rules choose a pod later, when the client connects.
+- say: The address of one of the pods.
+  when: {kubectl: exec client -- dig +search +short web, matches: '^10\.244\.\S+\s*$'}
+  because: CoreDNS does not choose a pod. Clients remember answers, and a pod's address would soon be out of date.
+- say: The addresses of all three pods.
+  when: {kubectl: exec client -- dig +search +short web, count: 3}
+  because: The Service hides its pods behind one address, which stays the same when they are replaced.
+try: Press Send a request, to see the rules choose a pod.

@@ -1,0 +1,25 @@
+kind: Question
+title: What if a pod crashes unobserved?
+ask: The kubelet stops, and then the container of the pod web is killed. What does kubectl get pods show?
+view: node
+subject: {pod: web}
+start:
+  nodes: 1
+  do: |
+    kubectl run web --image=nginx:1.27
+    settle
+then: |
+  stop kubelet/node-1
+  kill_container web web
+  kubectl get pods
+options:
+- say: Running, as if nothing had happened.
+  when: {result: 3, matches: "Running +0 "}
+  because: kubectl shows the kubelet's last report. Without the kubelet, nothing reports the crash or repairs it.
+- say: Error, because the container is dead.
+  when: {result: 3, matches: Error}
+  because: The container is dead, but only the kubelet would report that. kubectl asks the API server, not the node.
+- say: Running, after one restart.
+  when: {result: 3, matches: "Running +1 "}
+  because: The runtime does not restart a pod's containers by itself. It waits for the kubelet to ask.
+try: Type `start kubelet/node-1`, and press End. What does the kubelet find?

@@ -1,0 +1,39 @@
+kind: Task
+title: Get a stuck pod running
+text: |
+  The pod `shop` should run `nginx:1.27`, with the password `tulip` in the file `/etc/shop/password`. It has a node, but it does not start.
+  Find out what the kubelet is waiting for, and get the pod Ready without replacing it.
+start:
+  nodes: 1
+  do: |
+    kubectl apply -f shop.yaml
+    skip 2s
+checks:
+- that: the pod is Ready
+  wait: pod/shop condition=Ready
+  within: 360
+- that: it runs nginx:1.27
+  kubectl: get pod shop -o jsonpath={.spec.containers[0].image}
+  says: nginx:1.27
+- that: the file contains the password
+  after: skip 6m
+  kubectl: exec shop -- cat /etc/shop/password
+  says: tulip
+- that: it is the same pod
+  same: pod/shop {.metadata.uid}
+hints:
+- The kubelet works through the rows in order, so one problem can hide another. After each fix, press End and read the red row.
+- Type `kubectl create secret generic login --from-literal=password=tulip`. Then look closely at the image's tag.
+- Type `kubectl set image pod/shop app=nginx:1.27`. The image is one of the few fields of a pod that you can change.
+solution: |
+  kubectl create secret generic login --from-literal=password=tulip
+  kubectl set image pod/shop app=nginx:1.27
+cheats:
+- kubectl create secret generic login --from-literal=password=tulip
+- |
+  kubectl create secret generic login
+  kubectl set image pod/shop app=nginx:1.27
+- |
+  kubectl create secret generic login --from-literal=password=tulip
+  kubectl delete pod shop
+  kubectl run shop --image=nginx:1.27

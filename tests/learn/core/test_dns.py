@@ -1,0 +1,84 @@
+"""What the lesson on DNS says about its pictures."""
+
+from kubelab import learn
+from tests.learn.core.lesson import read_cells, run_cell, tell
+from tests.learn.core.playing import (
+    assert_in_order,
+    follow_suggestion,
+    press_end,
+    read_output,
+    type_command,
+)
+from tests.views.test_controls import Page
+
+
+def test_a_short_name_is_completed_and_resolves_to_the_cluster_ip():
+    page = run_cell("dns/service-name")
+    assert_in_order(tell(page), "web.default.svc.cluster.local", "ClusterIP of Service web")
+    assert all(word in page.live.view.picture().svg() for word in ("DNAT", "TTL"))
+    assert page.use("request") == ""
+    assert "The response comes from pod web-" in page.head["sentence"]["text"]
+    resolv_conf = type_command(page, "kubectl exec client -- cat /etc/resolv.conf")
+    assert any(resolv_conf in cell["source"] for cell in read_cells("dns"))
+
+
+def test_another_namespace_must_be_named():
+    page = run_cell("dns/other-namespace")
+    assert page.use("details") == ""
+    assert "shop.svc.cluster.local" in page.live.view.picture().svg()
+    assert sum("returns NXDOMAIN" in line for line in tell(page)) == 4
+    assert page.use("remedy") == ""
+    assert page.head["sentence"]["what"].startswith("api.default resolves to")
+
+
+def test_ndots_or_a_final_dot_saves_three_queries():
+    page = run_cell("dns/outside-name")
+    assert tell(page)[-1].endswith("took 4 queries.")
+    assert page.use("name", "www.example.com.") == ""
+    assert page.head["sentence"]["text"].endswith("took 1 query.")
+    assert page.use("name", "www.example.com") == page.use("ndots", "2") == ""
+    assert page.head["sentence"]["what"].endswith("would resolve after 1 query.")
+
+
+def test_a_headless_service_follows_its_pods():
+    page = run_cell("dns/headless")
+    tell(page)
+    assert read_output(page).count("Address: 10.244.") == 3
+    assert follow_suggestion(page).count("Address: 10.244.") == 2
+
+
+def test_a_pod_has_a_name_only_below_its_service():
+    page = run_cell("dns/pod-name")
+    address = page.live.view.cluster.get("pod", "web-1")["status"]["podIP"]
+    assert f"answers {address} for web-1.peers.default.svc.cluster.local" in " ".join(tell(page))
+    assert page.use("name", "web-1") == ""
+    assert page.head["sentence"]["what"].startswith("web-1 is not found")
+
+
+def test_coredns_is_replaced_like_any_other_pod():
+    page = run_cell("dns/ordinary-pod")
+    assert "CoreDNS" in page.live.view.picture().svg()
+    assert_in_order(tell(page), "The ReplicaSet controller", "The scheduler", "The kubelets")
+    output = follow_suggestion(page)
+    assert "10.96.0.10#53" in output and "web.default.svc.cluster.local" in output
+
+
+def test_without_coredns_only_addresses_work():
+    page = run_cell("dns/coredns-down")
+    tell(page)
+    assert press_end(page).startswith("Every request fails, because no name can be resolved")
+    assert "200 OK" in follow_suggestion(page)
+
+
+def test_the_task_is_solved_by_the_slider_at_the_value_with_the_fewest_queries():
+    task = learn.challenge("dns/fewer-queries", tab="dns", resume=False)
+    page, totals = Page(task.view), dict.fromkeys("1352", 0)
+    for name in ("www.example.com", "api.shop"):
+        assert page.use("name", name) == ""
+        for ndots in totals:
+            assert page.use("ndots", ndots) == ""
+            totals[ndots] += int(page.head["sentence"]["what"].split()[-2])
+    assert totals == {"1": 4, "2": 3, "3": 6, "5": 6}
+    assert page.use("apply") == ""
+    task.check()
+    assert task.results[-1] == "Solved."

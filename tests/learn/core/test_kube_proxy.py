@@ -1,0 +1,78 @@
+"""What the lesson on kube-proxy says about its pictures."""
+
+from kubelab import learn
+from tests.learn.core.lesson import run_cell, tell
+from tests.learn.core.playing import (
+    assert_in_order,
+    follow_suggestion,
+    press_end,
+    read_output,
+    type_command,
+)
+from tests.views.test_controls import Page
+
+
+def test_the_pod_sees_the_client_and_the_rules_choose_at_random():
+    page = run_cell("kube-proxy/request")
+    assert tell(page)[0].startswith("The rules on node-1 send the request to pod web-")
+    assert read_output(page).startswith(page.live.view.frame["client"] + ":")
+    assert page.use("hundred") == ""
+    counts = [row["count"] for row in page.live.view.frame["endpoints"]]
+    assert sum(counts) == 101 and min(counts) > 20 and max(counts) - min(counts) > 1
+
+
+def test_the_news_of_a_failed_probe_reaches_the_rules():
+    page = run_cell("kube-proxy/not-ready")
+    assert_in_order(tell(page), "The kubelet", "The EndpointSlice controller", "kube-proxy updates")
+    assert "2 endpoints" in page.live.view.picture().svg()
+    follow_suggestion(page)
+    press_end(page)
+    assert "3 endpoints" in page.live.view.picture().svg()
+
+
+def test_a_wrong_port_fails_with_three_ready_endpoints():
+    page = run_cell("kube-proxy/wrong-port")
+    tell(page)
+    assert_in_order([press_end(page)], "3 ready endpoints", "100% of the requests fail")
+    assert "8080" in follow_suggestion(page)
+
+
+def test_a_udp_port_forwards_udp_but_not_tcp():
+    page = run_cell("kube-proxy/udp")
+    assert_in_order(tell(page), "The rules on node-1", "port 8081", "gets a reply")
+    assert ">UDP<" in page.live.view.picture().svg()
+    assert page.use("hundred") == ""
+    assert "times out, because Service web has no port 7/TCP" in page.head["sentence"]["what"]
+
+
+def test_only_a_new_container_has_the_variables_of_a_new_service():
+    page = run_cell("kube-proxy/variables")
+    tell(page)
+    page.select("Pod", "default/client")
+    assert page.use("selected-env") == ""
+    assert "WEB_SERVICE_HOST=10.96.0.80" in read_output(page)
+    assert "WEB_SERVICE_PORT=80" in read_output(page) and "SHOP" not in read_output(page)
+    assert page.use("selected-kill") == ""
+    press_end(page)
+    assert "SHOP_SERVICE_HOST" in type_command(page, "kubectl exec client -- env")
+
+
+def test_the_rules_outlive_kube_proxy_until_the_pods_change():
+    page = run_cell("kube-proxy/stopped")
+    assert "gets HTTP 200" in tell(page)[-1]
+    follow_suggestion(page)
+    assert page.use("hundred") == ""
+    assert "the rules on node-1 are out of date" in page.head["sentence"]["what"]
+
+
+def test_the_task_needs_a_service_and_then_a_new_pod():
+    task = learn.challenge("kube-proxy/connect", resume=False)
+    page = Page(task.view)
+    type_command(page, task.item.hints[1].split("`")[1])
+    task.check()
+    assert [line[0] for line in task.results] == list("✓✗✓✓")
+    [pod] = task.cluster.list("Pod", "default", "app=shop")
+    page.select("Pod", f"default/{pod['metadata']['name']}")
+    assert page.use("selected-delete") == ""
+    task.check()
+    assert task.results[-1] == "Solved."

@@ -1,0 +1,89 @@
+"""What the lesson on the kubelet says about its pictures."""
+
+from kubelab import learn
+from tests.learn.core.lesson import run_cell, tell
+from tests.learn.core.playing import (
+    assert_in_order,
+    follow_suggestion,
+    press_end,
+    read_output,
+    type_command,
+)
+from tests.views.test_controls import Page
+
+
+def read_rows(page):
+    return {task["title"]: task["text"] for task in page.live.view.frame["tasks"]}
+
+
+def test_a_pod_gets_its_secret_one_sandbox_and_two_containers():
+    page = run_cell("kubelet/start")
+    assert "Sandbox" in page.live.view.picture().svg()
+    tell(page)
+    rows = read_rows(page)
+    assert list(rows)[:4] == ["Admission", "Volumes", "Sandbox", "Image"]
+    assert rows["Volumes"] == "mounted Secret db and the service account token"
+    assert rows["Sandbox"].startswith("gave the pod the IP address")
+    assert rows["Start"] == "web and cache: running"
+    assert "status: Ready" in page.live.view.picture().svg()
+    assert page.use("calls") == ""
+    calls = [call["title"] for call in page.live.view.frame["calls"]]
+    assert calls == ["RunPodSandbox", *["PullImage", "CreateContainer", "StartContainer"] * 2]
+    assert type_command(page, "kubectl exec app -c web -- cat /etc/db/password").strip() == "tulip"
+
+
+def test_a_pod_waits_for_its_secret_without_a_sandbox():
+    page = run_cell("kubelet/no-secret")
+    assert tell(page)[-1].count("cannot mount") == 1
+    assert page.live.view.frame["stored"][1] == "ContainerCreating"
+    assert 'secret "db" not found' in read_rows(page)["Volumes"]
+    assert read_rows(page)["Sandbox"] == ""
+    follow_suggestion(page)
+    assert press_end(page).startswith("Pod app is Ready")
+
+
+def test_only_the_first_restart_is_immediate():
+    page = run_cell("kubelet/crash")
+    sandbox = read_rows(page)["Sandbox"]
+    assert "CrashLoopBackOff" not in " ".join(tell(page))
+    assert read_rows(page)["Restart"] == "1 restart of web, after exit code 137"
+    assert read_rows(page)["Sandbox"] == sandbox
+    follow_suggestion(page)
+    page.ask("step")
+    page.ask("step")
+    assert "CrashLoopBackOff" in page.head["sentence"]["what"]
+
+
+def test_the_kernel_enforces_the_memory_limit():
+    page = run_cell("kubelet/out-of-memory")
+    assert_in_order(tell(page), "OOMKilled", "The kernel killed it", "restarts the container")
+    assert "OOMKilled" in follow_suggestion(page)
+
+
+def test_three_failed_probes_restart_the_container_without_its_file():
+    page = run_cell("kubelet/liveness")
+    assert_in_order(tell(page), "failed 3 times in a row", "restarts the container")
+    assert "stuck" not in follow_suggestion(page)
+    press_end(page)
+    assert read_rows(page)["Probes"] == "liveness passes"
+
+
+def test_the_status_is_stale_until_the_kubelet_returns():
+    page = run_cell("kubelet/stale-status")
+    assert_in_order(tell(page), "marks node-1 NotReady", "50 s ago", "pod web as not Ready")
+    assert "Running" in read_output(page)
+    assert read_rows(page)["Start"] == "not running"
+    assert "as last reported" in page.live.view.picture().svg()
+    follow_suggestion(page)
+    assert press_end(page).startswith("The kubelet has restarted the container")
+
+
+def test_the_task_shows_its_second_problem_only_after_the_first():
+    task = learn.challenge("kubelet/stuck", tab="node", resume=False)
+    page = Page(task.view)
+    assert "1.277" not in task.view.picture().svg()
+    type_command(page, task.item.hints[1].split("`")[1])
+    assert "nginx:1.277 cannot be pulled" in press_end(page)
+    type_command(page, task.item.hints[2].split("`")[1])
+    task.check()
+    assert task.results[-1] == "Solved."

@@ -73,7 +73,7 @@ def test_the_status_is_stale_until_the_kubelet_returns():
     assert_in_order(tell(page), "marks node-1 NotReady", "50 s ago", "pod web as not Ready")
     assert "Running" in read_output(page)
     assert read_rows(page)["Start"] == "not running"
-    assert "as last reported" in page.live.view.picture().svg()
+    assert page.live.view.frame["outage"].endswith("but the API says Running.")
     follow_suggestion(page)
     assert press_end(page).startswith("The kubelet has restarted the container")
 

@@ -7,12 +7,14 @@ import os
 import re
 import subprocess
 import sys
+import urllib.request
 import zipfile
 from pathlib import Path
 
 import pytest
 
 from tests.support.tidy import ROOT
+from tests.views.browser.lab import Lab
 
 README = (ROOT / "README.md").read_text("utf-8")
 ARCHITECTURE = "".join(
@@ -103,6 +105,32 @@ def test_a_binder_terminal_starts_where_work_is_saved(tmp_path, opened_in, expec
     )
     assert (tmp_path / expected / "mine.yaml").exists()
     assert b"their own cluster" in terminal.stdout and b"%kubectl" in terminal.stdout
+
+
+@pytest.mark.slow
+@pytest.mark.native
+def test_binder_redirects_an_old_link_unless_the_student_has_that_file(tmp_path):
+    pytest.importorskip("jupyterlab")
+
+    class BinderLab(Lab):
+        def build_launcher(self):
+            command, env = super().build_launcher()
+            return command, env | {"JUPYTER_CONFIG_PATH": str(ROOT / "binder")}
+
+        def _browse(self):
+            """No browser is needed."""
+
+    def follow(path):
+        with urllib.request.urlopen(f"{lab.url}/{path}?token={lab.token}", timeout=60) as page:
+            return page.url.removeprefix(lab.url).removesuffix(f"?token={lab.token}")
+
+    (tmp_path / "notebooks").mkdir()
+    with BinderLab(tmp_path, "") as lab:
+        assert follow("") == "/lab/tree/notebooks/0-start.ipynb"
+        for old in ("lab/tree/notebooks/05-raft", "doc/tree/notebooks/05-how-many-must-agree"):
+            assert follow(f"{old}.ipynb") == "/lab/tree/notebooks/more/raft.ipynb"
+        (tmp_path / "notebooks/05-raft.ipynb").touch()
+        assert follow("lab/tree/notebooks/05-raft.ipynb") == "/lab/tree/notebooks/05-raft.ipynb"
 
 
 @pytest.mark.slow

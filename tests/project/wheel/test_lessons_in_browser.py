@@ -146,5 +146,6 @@ def test_the_mark_the_pictures_and_the_progress_are_there_on_the_second_day(user
             text = page.inner_text(".jp-Notebook")
             assert "Error displaying widget" not in text and "Loading widget" not in text
         for lesson, (*_, answer) in pictures.items():
-            code = f"from kubelab import learn; print(learn.predict('{NUMBERS[lesson]}.a').guess['key'])"
+            question = f"learn.predict('{NUMBERS[lesson]}.a')"
+            code = f"from kubelab import learn; print({question}.guess['key'])"
             assert page.evaluate(RUN_CODE, code) == f"{answer}\n"

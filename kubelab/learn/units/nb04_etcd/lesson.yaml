@@ -141,8 +141,8 @@ exercises:
     parameters: [etcd, key]
     check: exercises.check_history
     hints:
-    - range returns the state at one revision; which call returns changes?
-    - watch from revision 1, run for a second, and read .responses; a DELETE has no value
+    - look at each event's type; a DELETE has an empty kv.value, but its pair needs None
+    - the value is event.kv.value if event.type is 'PUT', and otherwise None
     - >-
       [(e.kv.mod_revision, e.kv.value if e.type == 'PUT' else None) for r in watch.responses for e
       in r.events]

@@ -137,7 +137,6 @@ exercises:
     parameters: [c, name]
     check: exercises.check_namespace_deletion
     hints:
-    - what is the namespace waiting for? Read the conditions in kubectl get namespace NAME -o yaml
     - >-
       some of its objects have a finalizer (a marker that blocks deletion until cleanup is done),
       and the program that should remove it is gone

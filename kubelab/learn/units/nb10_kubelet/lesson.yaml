@@ -189,7 +189,6 @@ exercises:
     parameters: [c, password]
     check: exercises.check_rotation
     hints:
-    - find the Secret with c.list("Secret", "default", "app=reader")
     - you only need to change the Secret, because kubelets update mounted files automatically
     - "a merge patch with stringData: {password: …} keeps the other keys"
     form: open

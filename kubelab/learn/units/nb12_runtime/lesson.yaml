@@ -115,7 +115,6 @@ exercises:
     parameters: [c]
     check: exercises.check_runtime_name
     hints:
-    - run kubectl get nodes -o wide. Which column shows the runtime?
     - a node reports it in status.nodeInfo.containerRuntimeVersion, such as docker://29.1.0
     - get a node with c.list("Node")[0], and return the text before ://
     form: half

@@ -159,7 +159,6 @@ exercises:
     parameters: [c, pod]
     check: exercises.check_story
     hints:
-    - c.why("pod/NAME") returns the chain of events that led to the pod's last change
     - each event has an actor; keep it if you have not seen it before
     - list(dict.fromkeys(…)) removes duplicates and preserves the order
     form: half

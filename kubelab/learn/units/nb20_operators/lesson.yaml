@@ -137,7 +137,6 @@ exercises:
     takes: value
     check: exercises.check_quota_controller
     hints:
-    - you do not need a new kind; use kinds = ("Namespace", "ResourceQuota")
     - a Namespace's key is its name, and the quota's key is NAME/room
     - >-
       make the namespace the quota's owner, so that you are notified of changes to the quota.

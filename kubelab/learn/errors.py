@@ -14,8 +14,6 @@ from types import TracebackType
 from typing import Any
 
 from kubelab.control_plane.etcd.records import EtcdError
-from kubelab.learn.experiments import find_needed_cell
-from kubelab.learn.notebook_cells import find_definition
 
 PACKAGE_DIR = str(Path(__file__).parents[1])
 # The exceptions that kubelab raises for invalid arguments.
@@ -54,8 +52,6 @@ def explain_error(error: BaseException, trace: TracebackType | None) -> str:
         before = "an argument has the wrong type: " if type(error) is TypeError else ""
         return f"In {line}: {before}{error}."
     if isinstance(error, NameError) and not isinstance(error, UnboundLocalError):
-        if cell := find_definition(str(error.name)):
-            return f"In {line}: {error.name!r} is not defined yet. Next: run {cell.describe()}."
         return (
             f"In {line}: {error.name!r} is not defined yet. Next: run the cells above this "
             "one (Run > Run All Above Selected Cell), or check the spelling."
@@ -79,9 +75,6 @@ def install_exception_handler(shell: Any) -> None:
     ) -> None:
         message = explain_error(error, trace)
         is_misused_magic = type(error).__name__ == "UsageError"
-        if not message and not is_misused_magic and find_needed_cell():
-            # The warning above the cell's output has already named the cause.
-            message = f"On the current cluster, this cell fails with {kind.__name__}: {error}"
         if message:
             # IPython calls this method to get the lines to display.
             error._render_traceback_ = [message].copy

@@ -7,9 +7,11 @@ nothing that the learner does in between affects either.
 
 from __future__ import annotations
 
+import json
 import re
 import sys
 from dataclasses import dataclass
+from functools import lru_cache
 from html import escape
 from pathlib import Path
 from typing import TYPE_CHECKING
@@ -17,7 +19,6 @@ from weakref import WeakSet
 
 from kubelab.cluster.cluster import Cluster
 from kubelab.control_plane.etcd.cluster import EtcdCluster
-from kubelab.learn import notebook_cells
 from kubelab.learn.packs.labels import load_labels
 from kubelab.learn.packs.rendering import Renderable
 
@@ -25,11 +26,9 @@ if TYPE_CHECKING:
     from IPython.core.interactiveshell import ExecutionInfo, ExecutionResult, InteractiveShell
 
 CALL = re.compile(r"""(?:\bexperiment\(\s*|--experiment[ =])["']?((?<=["'])[^"']+|[^\s"',]+)""")
-REPLACES_CLUSTER = re.compile(r"^c = |\bexperiment\(|--experiment\b", re.M)
-USES_CLUSTER = re.compile(
-    r"^(%%?(kubectl|terminal|step|run_for)|(?!def |check\(|\s|#).*\bc[.,)])", re.M
-)
 RUNS_REAL_KUBECTL = re.compile(r"^\s*! *kubectl\b", re.M)
+MAX_NOTEBOOKS = 100
+MAX_FILE_BYTES = 20_000_000
 
 
 class SkippedCellError(LookupError):
@@ -77,7 +76,7 @@ def experiment(name: str, start: str | Cluster | EtcdCluster) -> Cluster | EtcdC
         The copy.
 
     Raises:
-        LookupError: The earlier experiment has not been run. The message says where its cell is.
+        LookupError: The earlier experiment has not been run.
         TypeError: `name` is not a string, or `start` is neither a name nor a cluster.
         ValueError: The experiment starts from itself, or the cluster uses a real etcd.
 
@@ -98,7 +97,7 @@ def experiment(name: str, start: str | Cluster | EtcdCluster) -> Cluster | EtcdC
     origin = ""
     if isinstance(start, str):
         if (earlier := _experiments.get(start)) is None:
-            todo = _describe_skipped(start) or f'run the cell with `experiment("{start}", …)`'
+            todo = load_labels(Path())["run_above"]
             raise SkippedCellError(f"the experiment “{start}” has not been run yet. Next: {todo}")
         origin, start = start, earlier.result or earlier.cluster
     cluster = start.fork()
@@ -128,8 +127,12 @@ def find_experiment(id: str) -> Experiment | None:
 
     Raises SkippedCellError, with the next step as its message, if it has not been run.
     """
-    if id not in _experiments and (todo := _describe_skipped(id)):
-        raise SkippedCellError(todo)
+    if id not in _experiments and _get_shell():
+        # A kernel does not know its notebook, but that must have an experiment that has begun.
+        for path in sorted(Path.cwd().glob("*.ipynb"))[:MAX_NOTEBOOKS]:
+            names = _read_experiment_names(path)
+            if id in names and not names.isdisjoint(_experiments):
+                raise SkippedCellError(load_labels(Path())["run_above"])
     return _experiments.get(id)
 
 
@@ -137,14 +140,17 @@ def _split_name(name: str) -> list[str]:
     return [name, *(part.strip() for part in name.split(","))]
 
 
-def _describe_skipped(name: str) -> str:
-    cell = notebook_cells.find_cell(
-        lambda source: any(name in _split_name(one) for one in CALL.findall(source))
-    )
-    if cell and cell.heading:
-        line = cell.source.splitlines()[0]
-        return load_labels(Path()).fill("run_cell", heading=cell.heading, line=line)
-    return f"run {cell.describe()}" if cell else ""
+@lru_cache(maxsize=MAX_NOTEBOOKS)
+def _read_experiment_names(notebook: Path) -> frozenset[str]:
+    """Return the names of a notebook's experiments, or none if the file cannot be read."""
+    try:
+        if not notebook.is_file() or notebook.stat().st_size > MAX_FILE_BYTES:
+            return frozenset()
+        cells = json.loads(notebook.read_bytes())["cells"]
+        code = "\n".join("".join(cell["source"]) for cell in cells if cell["cell_type"] == "code")
+    except (OSError, ValueError, LookupError, TypeError, RecursionError):
+        return frozenset()
+    return frozenset(name for call in CALL.findall(code) for name in _split_name(call))
 
 
 def _get_shell() -> InteractiveShell | None:
@@ -152,38 +158,12 @@ def _get_shell() -> InteractiveShell | None:
 
 
 def follow_cells(shell: InteractiveShell) -> None:
-    """Keep track of the cells that a shell runs, starting with the current one."""
-    if shell.history_manager is not None:
-        notebook_cells.record_running_cell(shell.history_manager.input_hist_raw[-1])
+    """Keep track of the cells that a shell runs."""
     shell.events.register("pre_run_cell", _on_cell_started)
     shell.events.register("post_run_cell", _on_cell_ended)
 
 
-def find_needed_cell() -> notebook_cells.Cell | None:
-    """Return the cell whose experiment the running cell continues, unless that is current."""
-    source, shell = notebook_cells.get_running_source(), _get_shell()
-    current = shell.user_ns.get("c") if shell else None
-    if not is_provided(current) or REPLACES_CLUSTER.search(source):
-        return None
-    if not USES_CLUSTER.search(source):
-        return None
-    above = notebook_cells.find_cells_above(REPLACES_CLUSTER.search)
-    for cell in above:
-        if not (names := CALL.findall(cell.source)):
-            return None
-        begun = _experiments.get(names[-1])
-        if begun and (begun.cluster is current or isinstance(begun.cluster, EtcdCluster)):
-            return None
-    return above[0] if above else None
-
-
 def _on_cell_started(info: ExecutionInfo) -> None:
-    notebook_cells.record_running_cell(info.raw_cell or "", getattr(info, "cell_id", None) or "")
-    if cell := find_needed_cell():
-        sys.stderr.write(
-            "The current cluster is not the one that this cell was written for. "
-            f"Next: run {cell.describe()}, and then this one.\n"
-        )
     shell = _get_shell()
     current = shell.user_ns.get("c") if shell else None
     if (

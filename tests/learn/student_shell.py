@@ -5,13 +5,12 @@ from __future__ import annotations
 import builtins
 import io
 import sys
-from collections import deque
 from contextlib import contextmanager, redirect_stderr, redirect_stdout
 from typing import NamedTuple
 
 import pytest
 
-from kubelab.learn import causes, experiments, notebook_cells, session
+from kubelab.learn import causes, experiments, session
 from kubelab.learn.progress import get_progress_store
 from kubelab.views.core.view import View
 
@@ -45,7 +44,6 @@ def open_shell(folder):
         patch.setenv("KUBELAB_STILL", "1")
         patch.setenv("MPLBACKEND", "agg")
         patch.setattr(experiments, "_experiments", {})
-        patch.setattr(notebook_cells, "_recent", deque(maxlen=20))
         patch.setattr(session, "_is_projected", {})
         # The shell replaces all of these.
         patch.setitem(sys.modules, "__main__", sys.modules["__main__"])

@@ -1,4 +1,4 @@
-"""Experiments can be repeated in any order, and a skipped cell is named."""
+"""Experiments can be repeated in any order, and a skipped one is never replaced by another."""
 
 from __future__ import annotations
 
@@ -17,12 +17,10 @@ CELLS = {
     "Départ": "from kubelab import Cluster\nfrom kubelab.learn import *\n"
     'c = experiment("empty", Cluster(nodes=3, dns=False))\nc.settle()',
     "Spread": f'c = experiment("08.a", start="empty")\n{CREATE}\nreplicas = 6',
-    "Look": "%kubectl get deployments",
-    "Pick": 'c.list("Pod", "default")[0]',
     "Scale": 'c = experiment("scaled", start="08.a")\n%kubectl scale deploy web --replicas=1',
     "Cordon": f'c = experiment("08.d", start="empty")\n%kubectl cordon node-3\n{CREATE}',
 }
-SPREAD = 'run the cell under “Spread” that begins with `c = experiment("08.a", start="empty")`'
+RUN_ABOVE = "(Run > Run All Above Selected Cell)"
 
 
 @pytest.fixture
@@ -39,25 +37,19 @@ def shell(tmp_path):
         yield shell
 
 
-def test_whatever_depends_on_a_skipped_cell_names_it(shell):
-    for source in (CELLS["Look"], CELLS["Pick"], CELLS["Scale"], "replicas", 'check("08.a", c)'):
+def test_whatever_depends_on_a_skipped_cell_says_to_run_all_above(shell):
+    sources = (CELLS["Scale"], "replicas", 'check("08.a", c)')
+    for source in sources:
         text = shell.run(source).text
-        assert SPREAD in text and "Traceback" not in text, source
-    assert "Next" not in shell.run("%kubectl get nodes").text
+        assert text.count(RUN_ABOVE) == 1 and "Traceback" not in text, source
     shell.run(CELLS["Spread"])
-    assert shell.run(CELLS["Look"]).text.startswith("NAME")
+    assert not any(RUN_ABOVE in shell.run(source).text for source in sources)
 
 
-def test_an_edited_cell_names_the_experiment_that_it_was_written_for(shell):
-    def run_edited(id):
-        edited = "c.settle()"
-        return shell.run(f"get_ipython().run_cell({edited!r}, cell_id={id!r});").text
-
-    shell.run(CELLS["Spread"])
-    assert SPREAD not in run_edited("code-Look")
-    shell.run(CELLS["Cordon"])
-    assert SPREAD in run_edited("code-Look")
-    assert SPREAD not in run_edited("added-by-the-learner")
+def test_the_experiments_of_another_notebook_are_not_required(shell, tmp_path):
+    cell = {"cell_type": "code", "source": 'c = experiment("08.c", Cluster())'}
+    (tmp_path / "other.ipynb").write_text(json.dumps({"cells": [cell]}))
+    assert RUN_ABOVE not in shell.run('check("08.c", c)').text
 
 
 def test_a_question_is_checked_against_its_own_experiment(shell):
@@ -85,7 +77,7 @@ def test_a_projected_question_is_answered_in_large_type(shell):
 
 def test_a_cell_that_fails_leaves_no_starting_point(shell):
     shell.run(CELLS["Spread"] + "\n1 / 0")
-    assert SPREAD in shell.run(CELLS["Scale"]).text
+    assert RUN_ABOVE in shell.run(CELLS["Scale"]).text
 
 
 def test_kubectl_says_once_that_it_ignores_a_newer_cluster(shell):

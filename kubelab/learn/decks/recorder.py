@@ -5,7 +5,7 @@ from __future__ import annotations
 from typing import TYPE_CHECKING
 
 from kubelab.cluster.cluster import Cluster
-from kubelab.learn import notebook_cells, page, session
+from kubelab.learn import page, session
 from kubelab.learn.catalog import PredictionQuestion
 from kubelab.learn.causes import SEEN
 from kubelab.learn.challenge_widget import Challenge
@@ -18,7 +18,7 @@ from kubelab.sim.trace import Event
 from kubelab.views.core.view import View
 
 if TYPE_CHECKING:
-    from IPython.core.interactiveshell import InteractiveShell
+    from IPython.core.interactiveshell import ExecutionInfo, InteractiveShell
 
 # With fewer chapters, a story has nothing between the action and its ending.
 MIN_STORY_FRAMES = 3
@@ -30,11 +30,15 @@ class Recorder:
 
     def __init__(self, shell: InteractiveShell) -> None:
         self.shell = shell
+        self.source = ""
         self.questions: dict[str, PredictionQuestion] = {}
         # Where each cluster stood after each cell that was not part of an open experiment.
         self.last_events: list[Event] = []
         self.has_shown_view = False
         self.last_story: list[str] = []
+
+    def on_cell_started(self, info: ExecutionInfo) -> None:
+        self.source = (info.raw_cell or "").strip()
 
     def on_cell_finished(self, _: object) -> None:
         if not self.questions:
@@ -42,7 +46,7 @@ class Recorder:
             self.last_events += [one.trace[-1] for one in clusters if len(one.trace)]
 
     def on_view(self, view: View) -> None:
-        if cell := EXPERIMENT_CELL.match(notebook_cells.get_running_source()):
+        if cell := EXPERIMENT_CELL.match(self.source):
             try:
                 self._publish({"experiment": frames.record_experiment(view, cell[1].strip())})
                 return
@@ -126,5 +130,6 @@ def load_ipython_extension(shell: InteractiveShell) -> None:
     formatter.for_type(View, recorder.on_view)
     formatter.for_type(Renderable, recorder.on_course_object)
     formatter.for_type(Tabular, recorder.on_table)
+    shell.events.register("pre_run_cell", recorder.on_cell_started)
     shell.events.register("post_run_cell", recorder.on_cell_finished)
     shell.config.InlineBackend.figure_formats = {"svg"}

@@ -30,7 +30,7 @@ from kubelab.learn.lessons.scaffold import ALL_LABELS
 from kubelab.learn.lessons.solutions import CHECK_CALL, Solution
 from kubelab.learn.packs import attempts, lesson_file, packs, progress, scripts, selftest
 from kubelab.learn.packs.hooks import grading_hook
-from kubelab.learn.packs.labels import PLACEHOLDER
+from kubelab.learn.packs.labels import PLACEHOLDER, RETIRED_LABELS
 from kubelab.learn.packs.lesson_file import LessonFile
 from kubelab.learn.packs.rendering import Note, Renderable, Verdict
 from kubelab.learn.packs.selftest import SelfTestResult
@@ -84,6 +84,8 @@ class Rehearsal:
                 if unreadable:
                     yield f"{path.name}:{len((before + unreadable).splitlines())}: {NOT_UTF8}"
         for key, text in self.lesson.labels.items():
+            if key in RETIRED_LABELS:
+                continue
             if key not in ALL_LABELS:
                 yield f"`{key}` is not a label{scripts.suggest(key, list(ALL_LABELS))}"
             elif not {*PLACEHOLDER.findall(text)} <= {*PLACEHOLDER.findall(ALL_LABELS[key])}:

@@ -34,7 +34,7 @@ DEFAULT_LABELS = {
     "not_run": "Its experiment has not been run yet.",
     "next": "next",
     "run_experiment": "run the cells below the question first",
-    "run_cell": "run the cell under “{heading}” that begins with `{line}`",
+    "run_above": "run the cells above this one (Run > Run All Above Selected Cell)",
     "current_cluster": "c and %kubectl now use the cluster “{name}”.",
     "current_copy": "c and %kubectl now use the cluster “{name}”, a fresh copy of “{start}”.",
     "correct": "That is correct.",
@@ -68,6 +68,8 @@ DEFAULT_LABELS = {
     "rewound": "The cluster was rewound to a moment before the challenge. Press Start over.",
     "too_long": "There are too many actions to save. Press Start over.",
 }
+# Lessons that were written for earlier releases still list these, but nothing shows them.
+RETIRED_LABELS = ("run_cell",)
 
 
 class Labels(dict[str, str]):

@@ -1,4 +1,4 @@
-"""Every core lesson has a challenge, which its last hint solves with nothing but clicks."""
+"""The last hint of each challenge in more/ solves it with nothing but clicks."""
 
 from __future__ import annotations
 
@@ -7,7 +7,7 @@ import re
 
 import pytest
 
-from kubelab.learn import catalog, challenge
+from kubelab.learn import challenge
 from kubelab.views.core.controls import dispatch
 from tests.support.make_outputs import find_notebook
 
@@ -107,7 +107,7 @@ def perform(task, clicks):
             view.select(click[0], next(name for name in names if name.startswith(click[1])))
 
 
-@pytest.mark.parametrize("number", [one for one in catalog.CORE_PATH if one != "04"])
+@pytest.mark.parametrize("number", CLICKS)
 def test_a_challenge_is_solved_by_clicking(number):
     task = open_challenge(number)
     perform(task, CLICKS[number])

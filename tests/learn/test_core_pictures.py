@@ -1,4 +1,4 @@
-"""What a core lesson says about a picture is true of the frame that a student reaches.
+"""What a lesson in more/ says about a picture is true of the frame that a student reaches.
 
 Each test quotes the lesson, so it also fails if that sentence changes.
 """
@@ -11,6 +11,7 @@ import re
 
 import pytest
 
+from kubelab.views.core.controls import dispatch
 from tests.learn.student_shell import open_shell
 from tests.support.make_outputs import FOLDER, find_notebook
 
@@ -87,17 +88,7 @@ def read_bars(figure):
 @pytest.mark.parametrize(
     ("lesson", "quotation", "chapters", "words"),
     [
-        ("0", "the map says **Done**", ["Scheduled", "Image pull", "Done"], ["hello"]),
-        ("00", "until the story ends", ["Evicted", "Settled"], ["Terminating", "wants 3, has 3"]),
-        ("01", DONE, ["Pods created", "Pods removed", "Done"], ["wants 3, has 3"]),
-        (
-            "02",
-            "until the request ends",
-            ["Rules", "Response"],
-            ["matches the Service's IP", "200"],
-        ),
-        ("04", DONE, ["Pods created", "Scheduled", "Done"], ["Watched by", "readyReplicas"]),
-        ("07", "until the pod is bound", ["Filter", "Score", "Bind"], ["86", "60", "free room"]),
+        ("00", "until it says **Done**", ["Scheduled", "Ready", "Done"], ["wants 3, has 3"]),
         ("07", "what the filters make of", ["Filter", "No node"], ["Insufficient cpu"]),
         ("07", "which nodes pass the filters", ["Filter"], ["gpu"]),
         (
@@ -106,10 +97,7 @@ def read_bars(figure):
             ["Image pull", "Ready"],
             ["3 Sandbox", "6 Start", "mounted Secret db"],
         ),
-        ("13", DONE, ["Endpoints", "Pods created", "Done"], ["EndpointSlice", "ReplicaSet"]),
-        ("15", "receives its answer", ["Result"], ["10.96.0.10", "DNAT", "kubernetes", "TTL"]),
         ("16", DONE, ["ReplicaSet created", "Done"], ["4 of 4", "0 of 0"]),
-        ("24", "first new pods are **Ready**", ["Scaled up", "Ready"], ["wants 4, has 4"]),
         (PROJECTED, DONE, ["Ready", "Done"], ["wants 1, has 1"]),
         (PROJECTED, "follow the scheduler's decision", ["No node"], ["Insufficient cpu"]),
     ],
@@ -123,17 +111,6 @@ def test_stepping_leads_where_the_text_says(reach, lesson, quotation, chapters, 
     if chapters[-1] == "Done":
         pods = [piece for piece in view.picture().pieces if piece.key.startswith("pod/")]
         assert {piece.state for piece in pods} <= {"ready"}
-
-
-def test_the_tour_begins_with_an_action_and_its_table_lists_the_chapters(reach):
-    assert len(read_cells("00")[0][1].split()) < 40
-    view = reach("00", "**Step** until it says **Done**")
-    table = re.findall(r"^\| (\w.*?) \|", read_prose("00"), re.M)[1:]
-    assert step_until(view, "Done") == [*table, "Done"]
-    assert "wants 3, has 3" in read_picture(view) and "ContainerCreating" not in read_picture(view)
-    pod = next(p.name for p in view.picture().pieces if p.kind == "Pod" and "/web" in p.name)
-    view.select("Pod", pod).use("selected-delete")
-    assert "Pods created" in step_until(view, "Done")
 
 
 def test_the_errors_stop_five_minutes_before_the_third_replica_returns(reach):
@@ -160,9 +137,13 @@ def test_a_picture_has_the_labels_that_the_text_names(reach, lesson, quotation, 
     assert re.search(pattern, picture), picture
 
 
-def test_only_one_large_pod_fits(reach):
-    assert "Only one pod with 2 CPUs fits" in read_prose("07")
-    assert read_bars(reach("07", "twelve pods of each size")) == {"pods": [10, 4, 3, 1, 0]}
+def test_only_one_node_has_room_for_two_cpus(reach):
+    assert "At 2 CPUs, only one node has room" in read_prose("07")
+    view = reach("07", "what the filters make of").now()
+    controls = dispatch.iter_controls(dispatch.list_controls(view))
+    view.use(next(one.name for one in controls if one.label == "CPU"), 2000)
+    picture = read_picture(view)
+    assert picture.count("has 1.9 CPU free, needs 2") == 2 and "fits and is chosen" in picture
 
 
 def test_ndots_trades_one_name_against_another(reach):

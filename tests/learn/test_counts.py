@@ -9,11 +9,12 @@ from collections import Counter
 import pytest
 
 from kubelab.learn import catalog
+from kubelab.learn.packs import course
 from kubelab.learn.tables.loading import load_table
-from tests.support.tidy import ROOT
+from tests.support.make_outputs import list_notebooks
 
 UNITS = catalog.load_units()
-NOTEBOOKS = {p.name.partition("-")[0]: p for p in sorted((ROOT / "notebooks").glob("[0-9]*.ipynb"))}
+NOTEBOOKS = {n: course.NOTEBOOKS / course.NOTEBOOK_FILES[n] for n in course.NUMBERED_LESSONS}
 CLOSING_HEADINGS = ["Key takeaways", "On a real cluster", "Further reading"]
 
 
@@ -67,6 +68,25 @@ def test_course_has_the_expected_number_of_questions_and_exercises():
     assert len(NOTEBOOKS) >= 24
     assert sum(len(unit.moments) for unit in UNITS) >= 60
     assert sum(len(unit.exercises) for unit in UNITS) >= 58
+
+
+@pytest.mark.parametrize("number", NOTEBOOKS)
+def test_lesson_names_its_number_once_above_its_first_section(number):
+    introduction = source(number).partition("\n## ")[0]
+    assert len(re.findall(rf"[Ll]esson {number}\b", introduction)) == 1
+
+
+def test_course_has_fewer_words_than_release_c517777():
+    """Count `len(source.split())` over the cells of every notebook below `notebooks/`.
+
+    By that method, c517777 has 81,586 words of Markdown and 10,448 of code.
+    """
+    words = Counter()
+    for path in list_notebooks():
+        for cell in json.loads(path.read_text("utf-8"))["cells"]:
+            words[cell["cell_type"]] += len("".join(cell["source"]).split())
+    assert 0 < words["markdown"] < 81_586
+    assert words.total() < 81_586 + 10_448
 
 
 @pytest.mark.parametrize("size", [3, 4])

@@ -15,6 +15,7 @@ from kubelab import ApiError, Cluster, KubectlError
 from kubelab.learn import catalog, experiments, lab, predict
 from kubelab.learn.challenge_widget import Challenge
 from kubelab.learn.lessons.solutions import CHECK_CALL, Solution
+from kubelab.learn.packs import course
 from kubelab.views.core.view import View
 from tests.learn.hint_commands import run_hints
 from tests.learn.student_shell import open_shell
@@ -22,7 +23,10 @@ from tests.support.make_outputs import FOLDER, PREDICT
 
 pytestmark = [pytest.mark.slow, pytest.mark.native]
 
-LESSONS = sorted([*FOLDER.glob("[0-9]*.ipynb"), *FOLDER.glob("teaching/*.ipynb")])
+LESSONS = {
+    f"{number}-{topic}": FOLDER / course.NOTEBOOK_FILES[number]
+    for number, topic in course.NUMBERED_LESSONS.items()
+} | {path.stem: path for path in sorted(FOLDER.glob("teaching/*.ipynb"))}
 CHECK = re.compile(r'^check\("(\d+\.[a-z])", \w+\)', re.M)
 COMPLAINT = re.compile(r"^(?:error|Error from server|%%terminal).*", re.M)
 
@@ -122,9 +126,9 @@ class Student:
                         self.run(one, is_correct=False)
 
 
-@pytest.mark.parametrize("path", LESSONS, ids=lambda path: path.stem)
-def test_lesson_can_be_repeated_and_played_with(path):
-    sources, calls = [], {}
+@pytest.mark.parametrize("name", LESSONS)
+def test_lesson_can_be_repeated_and_played_with(name):
+    path, sources, calls = LESSONS[name], [], {}
     with open_shell(path.parent) as shell:
         student = Student(shell)
         for cell in json.loads(path.read_text("utf-8"))["cells"]:
@@ -146,7 +150,7 @@ def test_lesson_can_be_repeated_and_played_with(path):
         student.redo_questions(sources)
     if student.problems:
         pytest.fail("\n".join(student.problems), pytrace=False)
-    number = path.name.partition("-")[0]
+    number = name.partition("-")[0]
     if number in catalog.list_numbers():
         assert set(calls) >= {one.id for one in catalog.load_unit(number).exercises}
     assert student.solved == set(calls)

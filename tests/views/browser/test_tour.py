@@ -1,4 +1,4 @@
-"""Open the tour, run it from top to bottom and step through it, as a new user would."""
+"""Open the Python tour, run it from top to bottom and step through it, as a new user would."""
 
 from __future__ import annotations
 
@@ -23,7 +23,7 @@ def lab(lab: Lab) -> Lab:
 @pytest.fixture(scope="module")
 def page(lab: Lab) -> Any:
     """The tour before it has run. The tests in this module share the page and run in order."""
-    return lab.open("00-tour.ipynb", run=False)
+    return lab.open("more/python-tour.ipynb", run=False)
 
 
 @pytest.fixture(scope="module")

@@ -105,7 +105,6 @@ questions:
     cause: questions.find_minority_write_cause
 
   d:
-    retired: true
     ask: >-
       To be safer, you add a fourth member to a cluster of three. How many members can now fail
       without stopping writes?

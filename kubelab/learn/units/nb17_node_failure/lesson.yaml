@@ -9,7 +9,6 @@ misconceptions: [M02, M31, M32, M33]
 
 questions:
   a:
-    retired: true
     ask: A node that runs one of three web pods loses power. When does it become NotReady?
     options:
       once:

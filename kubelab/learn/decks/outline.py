@@ -34,7 +34,7 @@ PARTS = "chart|code|diagram|figure|list|manifest|output|rule|table"
 INSTRUCTION = re.compile(
     r"\*\*(Back|Check|Delete|End|Hint|Play|Replay|Step|Submit|Undo|Zoom in|\?)\*\*"
     r"|\*\*(⋯|Step size|Keys and terms)\*\*"
-    r"|\b(?:[Rr]un (?:the|a) cell|the (?:next|exercise) cell|Click|by clicking|[Dd]rag the)\b"
+    r"|\b(?:[Rr]un (?:the|a) cell|the (?:next|exercise) cell|Click|by clicking|[Dd]rag)\b"
     r"|\b(?:To follow along|the controls around|(?:[Ii]n|of) the picture)\b"
 )
 # References to places in the notebook, and the words that replace them on a slide.
@@ -51,6 +51,8 @@ COMMAND = re.compile(
     r"""%kubectl (?P<magic>.+)|\.(?P<method>kubectl|apply|faults\.\w+)\(f?"""
     r"""(?P<quote>"{3}|["'])(?P<argument>.+?)(?P=quote)"""
 )
+# Without this line, the output would seem to come from the commands.
+PRINTED_NOTE = "# and Python that prints what it finds"
 PROGRAMS = {"apply": "kubectl apply -f"}
 # Code that defines a file, a class or a manifest, which later slides are likely to discuss.
 DEFINITION = re.compile(r"^(?:%%writefile |class |cat .*<<)|\bapiVersion\b", re.M)
@@ -307,7 +309,8 @@ def _select_code(cell: Cell) -> str:
         return cell.source
     if DEFINITION.search(cell.source):
         return NOTEBOOK_LINE.sub("", cell.source)
-    return "\n".join(map(_format_command, COMMAND.finditer(cell.source)))
+    commands = "\n".join(map(_format_command, COMMAND.finditer(cell.source)))
+    return f"{commands}\n{PRINTED_NOTE}" if commands and "print(" in cell.source else commands
 
 
 def _format_command(call: re.Match[str]) -> str:

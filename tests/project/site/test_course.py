@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from typing import Any
 
 import pytest
@@ -41,7 +42,8 @@ CELL_STATE = """() => {
 }"""
 # Matches a live view, but not a stored image.
 VIEW = ".jp-OutputArea-output .kl[data-focus]"
-GUESS = "from kubelab.learn import predict, report; predict('00.b', 'b'); print(report().plain())"
+REPORT = "from kubelab.learn import report; print(report('core').plain())"
+GUESS = f"from kubelab.learn import predict; predict('00.b', 'b'); {REPORT}"
 
 
 @pytest.fixture(scope="module", autouse=True)
@@ -50,14 +52,15 @@ def course(site, fetched):
         fetched(built, site / "some/where", "course")
 
 
-def run_first_cell(page):
-    """Run the first code cell and wait for its view. If none appears, report how far it got."""
+def run_first_cells(page, count=1):
+    """Run the first code cells and wait for a view. If none appears, report how far it got."""
     from playwright.sync_api import TimeoutError as BrowserTimeout
 
     problems = []
     page.on("console", lambda line: line.type == "error" and problems.append(line.text))
-    page.click(".jp-Notebook .jp-CodeCell .cm-content")
-    page.keyboard.press("Control+Enter")
+    for index in range(count):
+        page.locator(".jp-Notebook .jp-CodeCell .cm-content").nth(index).click()
+        page.keyboard.press("Control+Enter")
     try:
         page.wait_for_selector(VIEW)
     except BrowserTimeout:
@@ -82,7 +85,7 @@ def test_the_site_links_to_a_working_sandbox(visit):
     address = front.get_by_role("link", name="Sandbox", exact=True).get_attribute("href")
     page.goto(visitor.served + address, wait_until="commit")
     page.wait_for_function(READY, arg="sandbox.ipynb", polling=POLL_MS)
-    run_first_cell(page)
+    run_first_cells(page)
     Bench(page.locator(VIEW)).wait().use("add-node")
     assert "node-4" in page.evaluate(ASK, "print(c.machines)")
 
@@ -96,11 +99,12 @@ def test_a_notebook_runs_and_keeps_what_was_done(visit: Any, site: Any) -> None:
         )
     visitor = visit(reduced_motion="reduce")
     page = visitor.page
-    page.goto(visitor.served + "course/lab/index.html?path=00-tour.ipynb", wait_until="commit")
-    page.wait_for_function(READY, arg="00-tour.ipynb", polling=POLL_MS)
+    page.goto(visitor.served + "course/lab/index.html?path=1-tour.ipynb", wait_until="commit")
+    page.wait_for_function(READY, arg="1-tour.ipynb", polling=POLL_MS)
     assert page.get_by_role("link", name="kubelab home").evaluate("a => a.href") == visitor.served
     page.click("#kubelab-home", trial=True)
-    run_first_cell(page)
+    run_first_cells(page, 2)
+    Bench(page.locator(VIEW)).wait().press("Each node runs 1 pod.")
     before = page.get_attribute(VIEW, "data-focus")
     page.click(f'{VIEW} [aria-label="Step"]')
     page.wait_for_function(f"document.querySelector('{VIEW}').dataset.focus !== {before!r}")
@@ -108,16 +112,14 @@ def test_a_notebook_runs_and_keeps_what_was_done(visit: Any, site: Any) -> None:
     save_by_keyboard(page)
     visitor.context.set_offline(True)
     page.reload(wait_until="commit")
-    page.wait_for_function(READY, arg="00-tour.ipynb", polling=POLL_MS)
-    assert "1 of 2" in page.evaluate(
-        ASK, "from kubelab.learn import report; print(report().plain())"
-    )
+    page.wait_for_function(READY, arg="1-tour.ipynb", polling=POLL_MS)
+    assert "1 of 2" in page.evaluate(ASK, REPORT)
     page.wait_for_selector(".jp-OutputArea-output img[alt]")
     assert page.locator("text=Loading widget").count() == 0
 
 
 def test_a_lesson_with_a_graph_and_a_challenge_runs_to_its_end(visit):
-    visitor, name = visit(reduced_motion="reduce"), "13-services-and-endpoints.ipynb"
+    visitor, name = visit(reduced_motion="reduce"), "more/services-and-endpoints.ipynb"
     page = visitor.page
     page.goto(f"{visitor.served}course/lab/index.html?path={name}", wait_until="commit")
     page.wait_for_function(READY, arg=name, polling=POLL_MS)
@@ -142,8 +144,8 @@ def test_work_moves_to_another_browser(visit: Any) -> None:
     def show_buttons(code: str) -> Any:
         visitor = visit(reduced_motion="reduce")
         page = visitor.page
-        page.goto(visitor.served + "course/lab/index.html?path=00-tour.ipynb", wait_until="commit")
-        page.wait_for_function(READY, arg="00-tour.ipynb", polling=POLL_MS)
+        page.goto(visitor.served + "course/lab/index.html?path=0-start.ipynb", wait_until="commit")
+        page.wait_for_function(READY, arg="0-start.ipynb", polling=POLL_MS)
         cell = page.locator(".jp-Notebook .jp-CodeCell .cm-content").first
         cell.click()
         cell.fill(f"from kubelab import learn; import pathlib; {code}; learn.save_work()")
@@ -155,14 +157,14 @@ def test_work_moves_to_another_browser(visit: Any) -> None:
     with page.expect_download() as download:
         page.get_by_role("button", name="Save my work").click()
     work = work_file.read_work(download.value.path().read_bytes(), "the download")
-    assert set(work.files) == {"00-tour.ipynb", "README.md"}
+    assert set(work.files) == {"0-start.ipynb", "README.md"}
     page = show_buttons("pass")
-    page.set_input_files("[data-work] input", download.value.path())
+    page.set_input_files("[data-work] input[type=file]", download.value.path())
     page.locator("[data-work]", has_text="Restored 2 files").wait_for()
     restored = page.evaluate(ASK, f"print({notes}.read_text(), learn.report().entries)")
     assert restored.strip() == "mine {'01.1': {'hints': 2}}"
     assert page.evaluate(ASK, "print(bool(learn.restore_work()))").strip() == "True"
-    assert "write_text('mine')" in page.evaluate(OPEN, "00-tour.restored.ipynb")
+    assert "write_text('mine')" in page.evaluate(OPEN, "0-start.restored.ipynb")
 
 
 def test_an_old_address_opens_the_renamed_lesson(visit: Any) -> None:
@@ -171,8 +173,9 @@ def test_an_old_address_opens_the_renamed_lesson(visit: Any) -> None:
     page = visitor.page
     address = "course/lab/index.html?path=07-which-nodes-can-take-it.ipynb"
     page.goto(visitor.served + address, wait_until="commit")
-    page.wait_for_url("**path=07-scheduler-filtering.ipynb", wait_until="commit")
-    page.wait_for_function(READY, arg="07-scheduler-filtering.ipynb", polling=POLL_MS)
+    page.wait_for_url(re.compile("path=more%2Fscheduler-filtering.ipynb"), wait_until="commit")
+    page.wait_for_function(READY, arg="more/scheduler-filtering.ipynb", polling=POLL_MS)
     page.wait_for_function("document.querySelector('.jp-MarkdownOutput img')?.naturalWidth > 0")
-    old_cell = '%load_ext kubelab\nprint(open("fill.yaml").read())'
+    # An old copy is at the top of the course.
+    old_cell = '%cd ..\n%load_ext kubelab\nprint(open("fill.yaml").read())'
     assert "kind: DaemonSet" in page.evaluate(ASK, old_cell)

@@ -1,4 +1,4 @@
-"""Open the Python tour, run it from top to bottom and step through it, as a new user would."""
+"""Go from the start page through the tour to a graded hand-in, as a new student would."""
 
 from __future__ import annotations
 
@@ -7,10 +7,17 @@ from typing import Any
 
 import pytest
 
+from kubelab.cli.main import main
+from tests.learn.grading.hand_ins import read_grades
 from tests.support.tidy import ROOT
-from tests.views.browser.lab import Lab
+from tests.views.browser.bench import Bench
+from tests.views.browser.lab import POLL_MS, READY, Lab
 
 pytestmark = [pytest.mark.browser, pytest.mark.slow]
+
+IS_OPEN = "path => jupyterapp.shell.currentWidget?.context?.path === path"
+OPEN = "path => { jupyterapp.commands.execute('docmanager:open', {path}); }"
+BUTTONS = "[data-work] >> visible=true"
 
 
 @pytest.fixture(scope="module")
@@ -22,84 +29,90 @@ def lab(lab: Lab) -> Lab:
 
 @pytest.fixture(scope="module")
 def page(lab: Lab) -> Any:
-    """The tour before it has run. The tests in this module share the page and run in order."""
-    return lab.open("more/python-tour.ipynb", run=False)
-
-
-@pytest.fixture(scope="module")
-def tour(lab: Lab, page: Any) -> Any:
-    """The tour after all of its cells have run."""
-    lab.run_all(page)
+    """The start page before it has run. The tests in this module share it and run in order."""
+    page = lab.open("0-start.ipynb", run=False)
+    page.set_viewport_size({"width": 1280, "height": 720})
     return page
 
 
-def test_stored_outputs_read_without_a_kernel(page: Any) -> None:
+@pytest.fixture(scope="module")
+def unrun_tour(page: Any) -> Any:
+    page.get_by_role("link", name="A tour of Kubernetes").click()
+    page.wait_for_function(IS_OPEN, arg="1-tour.ipynb", polling=POLL_MS)
+    page.wait_for_function(READY, polling=POLL_MS)
+    return page
+
+
+@pytest.fixture(scope="module")
+def tour(lab: Lab, unrun_tour: Any) -> Any:
+    """The tour after all of its cells have run."""
+    lab.run_all(unrun_tour)
+    return unrun_tour
+
+
+def test_the_path_the_progress_and_the_buttons_fit_on_the_first_screen(page: Any) -> None:
+    page.click(".jp-CodeCell .cm-content")
+    page.keyboard.press("Shift+Enter")
+    page.get_by_role("button", name="Restore my work").wait_for()
+    assert "Tasks solved: 0 of 9" in page.locator(BUTTONS).inner_text()
+    pane, title, buttons = (
+        page.locator(one).first.bounding_box() for one in (".jp-Notebook", ".jp-Cell h1", BUTTONS)
+    )
+    assert pane["y"] <= title["y"]
+    assert buttons["y"] + buttons["height"] <= pane["y"] + pane["height"]
+
+
+def test_stored_outputs_read_without_a_kernel(unrun_tour: Any) -> None:
     """Before the notebook runs, every picture appears as an image with alt text."""
-    images = page.locator(".jp-OutputArea-output img[alt]")
+    images = unrun_tour.locator(".jp-OutputArea-output img[alt]")
     images.first.wait_for()
     assert images.count() >= 2
     assert all(image.get_attribute("alt") for image in images.all())
-    assert page.locator(".kl").count() == 0
+    assert unrun_tour.locator(".kl").count() == 0
+    figure = unrun_tour.locator(".jp-MarkdownOutput img").first.element_handle()
+    unrun_tour.wait_for_function("image => image.naturalWidth > 0", arg=figure)
 
 
-def test_the_first_picture_stands_on_the_first_screen(tour: Any) -> None:
-    """The picture begins on the first screen of a window that is 720 pixels high."""
-    tour.evaluate("""() => {
-      const pane = jupyterapp.shell.currentWidget.content.node;
-      (pane.querySelector('.jp-WindowedPanel-outer') || pane).scrollTop = 0;
-    }""")
-    box = tour.locator(".kl").first.locator(".kl-drawing").bounding_box()
-    assert box is not None and 0 < box["y"] < 530
-
-
-def test_the_tour_runs_and_its_first_picture_steps(lab: Lab, tour: Any) -> None:
-    """Step shows a later event with its narration and messages."""
-    views = tour.locator(".kl")
-    assert views.count() >= 3
-    first = views.first
-    before = int(first.get_attribute("data-event"))
-    lab.press(tour, first, "Step")
-    assert int(first.get_attribute("data-event")) > before
-    assert first.locator(".kl-sentence").inner_text().count(".") >= 1
-    assert first.locator("g[data-kind=message]").count() >= 1
-    assert lab.failures(tour) == []
-
-
-def test_four_steps_and_four_backs(lab: Lab, tour: Any) -> None:
-    """Pressing Back as many times as Step restores exactly the same drawing and event."""
+def test_an_experiment_goes_from_a_prediction_to_a_verdict(lab: Lab, tour: Any) -> None:
+    """Step shows a later event, and Back restores exactly the same drawing and event."""
     view = tour.locator(".kl").first
-    # Step once first, because the initial picture still has messages in flight.
+    Bench(view).press("Each node runs 1 pod.")
     lab.press(tour, view, "Step")
     drawn = "svg => svg.innerHTML.replace(/ tabindex=\"-?\\d\"/g, '')"
-    before = view.locator("svg").evaluate(drawn)
-    at = view.get_attribute("data-event")
-    lab.press(tour, view, "Step", 4)
-    size = view.get_attribute("data-event")
-    stops = view.get_attribute("data-stops")
-    lab.press(tour, view, "Back", 4)
-    assert view.get_attribute("data-stops") == stops
-    assert view.get_attribute("data-event") == at
+    picture = view.locator(".kl-drawing > svg")
+    before, at = picture.evaluate(drawn), int(view.get_attribute("data-event"))
+    lab.press(tour, view, "Step", 2)
+    assert int(view.get_attribute("data-event")) > at
+    assert view.locator(".kl-sentence").inner_text().count(".") >= 1
+    lab.press(tour, view, "Back", 2)
+    assert int(view.get_attribute("data-event")) == at
     assert view.get_attribute("data-mode") == "past"
-    assert view.locator("svg").evaluate(drawn) == before
-    lab.press(tour, view, "Now")
-    assert int(view.get_attribute("data-event")) >= int(size)
+    assert picture.evaluate(drawn) == before
+    Bench(view).finish()
+    view.get_by_role("group", name="Verdict").wait_for()
     assert lab.failures(tour) == []
 
 
-def test_the_scheduler_can_be_restarted_as_the_text_describes(lab: Lab, tour: Any) -> None:
-    """In the challenge, clicking the scheduler offers Start, which solves it."""
-    view = tour.locator(".kl[data-view]").last
-    view.locator("svg").get_by_text("Scheduler", exact=True).click(force=True)
-    lab.idle(tour)
-    lab.press(tour, view, "Start")
+def test_the_task_is_solved_handed_in_and_graded(lab: Lab, tour: Any, tmp_path) -> None:
+    buttons = tour.locator(BUTTONS)
+    assert "Task not solved yet" in buttons.inner_text()
+    assert not buttons.get_by_role("button", name="Restore my work").count()
+    bench = Bench(tour.locator(".jp-Cell:has-text('challenge(') .kl[data-view]").last)
+    bench.root.locator('g[data-key*="node-2"][role=switch]').click()
+    bench.wait().finish().type("kubectl delete pods -l app=web").finish()
     tour.get_by_role("button", name="Check", exact=True).click()
-    tour.locator("text=✓ three pods of web are ready >> visible=true").first.wait_for()
+    tour.locator("text=✓ each node runs one pod of web >> visible=true").first.wait_for()
+
+    buttons.get_by_role("button", name="Hand in").click()
+    buttons.get_by_text("Task solved").wait_for()
+    buttons.get_by_label("Your name").fill(" Ada/Lovelace ")
+    with tour.expect_download() as download:
+        buttons.get_by_role("button", name="Download the hand-in").click()
+    download.value.save_as(tmp_path / "in" / download.value.suggested_filename)
+    assert main(["grade", "tour", str(tmp_path / "in"), "-o", str(tmp_path / "out")]) == 0
+    row = read_grades(tmp_path / "out")["Ada Lovelace"]
+    assert (row["tour/spread"], row["review"]) == ("1", "")
+
+    tour.evaluate(OPEN, "0-start.ipynb")
+    buttons.get_by_text("Tasks solved: 1 of 9").wait_for()
     assert lab.failures(tour) == []
-
-
-def test_figures_load_inside_folded_explanations(tour: Any) -> None:
-    figures = tour.locator(".jp-MarkdownOutput details img")
-    assert figures.count() == 1
-    for figure in figures.all():
-        figure.evaluate("image => { image.closest('details').open = true; }")
-        tour.wait_for_function("image => image.naturalWidth > 0", arg=figure.element_handle())

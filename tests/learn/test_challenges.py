@@ -9,6 +9,7 @@ from kubelab import learn, views
 from kubelab.learn.packs import attempts, course, packs, selftest
 from kubelab.learn.packs.progress import get_progress_store
 from kubelab.views.core.controls.control import Refused
+from tests.views.test_controls import Page
 
 TASK = """\
 kind: Task
@@ -146,3 +147,12 @@ def test_an_attempt_from_a_release_with_other_events_replays_by_time(task, extra
     session = attempts.replay(attempt, *packs.resolve_location("week/three"))
     assert session.check()
     assert session.stage.cluster.now == task.cluster.now
+
+
+def test_a_challenge_opens_with_its_symptom_and_suggests_no_change(task):
+    page = Page(learn.challenge("07/pending", tab="scheduler").view)
+    assert "Pending" in page.head["sentence"]["what"] and page.head["headline"][1] == []
+    assert not page.live.view.frame["fix"] and not page.head["questions"]
+    page.ask("type", kind="feed", text="kubectl uncordon node-2")
+    page.ask("finish")
+    assert "taint" in page.head["sentence"]["why"]

@@ -51,10 +51,11 @@ def start_long_command(link, cluster, **command):
 def test_ctrl_c_takes_a_typed_command_back(server, line):
     c, before = server.cluster, server.cluster.now
     with connect(get_url(server)) as link:
-        with c.lock:
-            # Both messages are waiting by the time that the command begins.
-            link.send(json.dumps(LONG | {"text": line}))
-            link.send(json.dumps(CTRL_C))
+        # One write delivers both messages before the command begins, for it may end by itself.
+        texts = map(json.dumps, [LONG | {"text": line}, CTRL_C])
+        frame = test_dashboard.websocket.ABNF
+        frames = (frame.create_frame(text, frame.OPCODE_TEXT).format() for text in texts)
+        link.sock.sendall(b"".join(frames))
         assert "you interrupted it" in read_reply(link)["alert"]
         assert (c.now - before).total_seconds() < 1 and "late" not in c.kubectl("get configmaps")
         assert "42" in type_line(link, "echo $((6*7))")

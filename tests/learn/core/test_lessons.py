@@ -1,0 +1,61 @@
+"""Every core lesson is short, has the same shape, and consists of independent cells."""
+
+import re
+import shutil
+
+import pytest
+
+from kubelab.learn.packs import packs, selftest
+from kubelab.learn.packs.course import CORE_LESSONS
+from kubelab.learn.packs.items import TASK
+from tests.learn.core.lesson import NOTEBOOKS, find_experiments, read_cells, tell
+from tests.learn.student_shell import open_shell
+from tests.learn.whatif.test_questions import QUESTIONS, load
+from tests.views.test_controls import Page
+
+MAX_WORDS = 1600
+MAX_HEADLINES = 16
+pytestmark = pytest.mark.parametrize("lesson", CORE_LESSONS)
+
+
+def list_code(lesson):
+    return [cell["source"] for cell in read_cells(lesson) if cell["cell_type"] == "code"]
+
+
+def test_a_lesson_is_short_and_needs_no_python(lesson):
+    assert sum(len(cell["source"].split()) for cell in read_cells(lesson)) <= MAX_WORDS
+    assert 5 <= len(find_experiments(lesson)) <= 8
+    first, *experiments, task, report, _optional = list_code(lesson)
+    assert "%load_ext kubelab" in first and report == "report()"
+    assert all(source.startswith("%%experiment ") for source in experiments)
+    assert re.fullmatch(rf'challenge\("{lesson}/[\w-]+"(, tab="\w+")?\)', task)
+
+
+def test_the_text_after_an_experiment_begins_with_its_conclusion(lesson):
+    cells = read_cells(lesson)
+    for cell, following in zip(cells, cells[1:], strict=False):
+        if cell["source"].startswith("%%experiment"):
+            assert following["source"].startswith("**"), cell["source"]
+
+
+def test_cells_run_in_any_order_and_twice_and_each_experiment_reaches_its_verdict(lesson, tmp_path):
+    shutil.copytree(NOTEBOOKS / "manifests", tmp_path / "manifests")
+    first, *others = list_code(lesson)
+    with open_shell(tmp_path) as shell:
+        assert shell.run(first).error is None
+        for source in reversed(others):
+            once, twice = shell.run(source), shell.run(source)
+            assert (once.error, twice.error) == (None, None), once.text + twice.text
+            assert once.text == twice.text
+            if source.startswith("%%experiment"):
+                question, page = source.split()[1], Page(twice.value)
+                assert "options" in page.head["experiment"], f"the cell differs from {question}"
+                assert len(tell(page)) <= MAX_HEADLINES
+                answer = load(question).lettered[QUESTIONS[question]].says
+                assert page.head["experiment"]["answer"] == answer
+
+
+def test_the_task_accepts_only_its_solutions(lesson):
+    pack = packs.load_pack(lesson)
+    (name,) = (name for name in pack.files if packs.load_item(pack, name).kind == TASK)
+    assert selftest.check_item(pack, name, seeds=1).problems == []

@@ -261,10 +261,11 @@ def _describe_components(story: Comparison) -> list[str]:
     if not story.problems.has_api or (action and outages.members[1:] and _concerns_etcd(action)):
         return [describe_etcd(story.cluster)]
     if started and action:
-        node, counts = action.detail.get("node"), describe_counts(story.problems)
+        # A command's node is only where it was typed.
+        node = action.target == "faults" and action.detail.get("node")
         return [
             f"{node} is running" if node else describe(started, "is running", "are running"),
-            counts,
+            describe_counts(story.problems),
         ]
     return []
 

@@ -42,6 +42,10 @@ def describe_stopped(names: list[str], outages: Outages) -> Fault:
     """Say that components are stopped, and whether the others can do without them."""
     world, subject = outages.cluster.world, Subject(COMPONENT, names[0])
     labels = join_names(name_component(name, world) for name in names)
+    if outages.unstarted.issuperset(names):
+        return Fault(
+            subject, "stopped", f"{labels} {'have' if names[1:] else 'has'} not started yet"
+        )
     text = f"{labels} {'are' if names[1:] else 'is'} stopped"
     roles = set(map(get_role, names))
     running = {get_role(one) for one in world.components if one not in outages.stopped}

@@ -23,7 +23,7 @@ from kubelab.explain.milestones import (
     is_action,
     read_object,
 )
-from kubelab.explain.outages import Outages
+from kubelab.explain.outages import Outages, list_unstarted_components
 from kubelab.explain.past import find_object, split_name
 from kubelab.explain.sentences import join_sentences, shorten_message
 from kubelab.explain.transitions import DROPPED, NETWORK, USER, Transition
@@ -136,6 +136,9 @@ class MilestoneReader:
             return []
         if self._is_boot(cluster.trace, event):
             return []
+        if hold.reason == "all nodes down" and list_unstarted_components(cluster, event.id):
+            # The nodes have not failed. They are waiting for the rest of the cluster.
+            return []
         what, _, why = re.sub(", because ", "\n", describe_hold(hold), count=1).partition("\n")
         why = join_sentences([why, fill_hold_text(row.rule, hold) * (not is_short_delay)])
         transition = Transition(row.label, "{notes}", what, HOLD + hold.reason, True, why)
@@ -195,6 +198,8 @@ class MilestoneReader:
         request = event.detail.get("request_event", 0)
         request = trace[request - 1] if request > trace.begins else event
         actor = decision.actor if decision and not author.startswith(OWN_CONTROLLERS) else author
+        # The API server's gateway only passes on the request of a program on a node or in a pod.
+        actor = "an API client" if actor.startswith("door/") else actor
         source = decision and (decision.subject.kind, split_name(decision.subject.key)[1])
         for key in write.get("keys") or [str(write.get("key"))]:
             if key.startswith(HEARTBEAT_KEYS) or _is_old_node_report(cluster, event, key):
@@ -207,6 +212,9 @@ class MilestoneReader:
                 old, new = (read_object(cluster, at, key) for at in (revision - 1, revision))
             except ValueError:
                 # A member that catches up applies revisions that the history has discarded.
+                continue
+            if _is_mirror_pod(new) and list_unstarted_components(cluster, event.id):
+                # While a cluster is being assembled, the static pod's own start is the news.
                 continue
             if obj := new or old:
                 subject = self._identify(cluster, revision, obj, is_new=old is None)
@@ -275,6 +283,10 @@ def _get_reason(decision: Decision | None, transition: Transition) -> str:
     if text.reason or transition.why or decision.reason.startswith("report-"):
         return text.reason
     return f"It {text.action}"
+
+
+def _is_mirror_pod(obj: Obj | None) -> bool:
+    return bool(get(obj, "metadata", "annotations", "kubernetes.io/config.mirror"))
 
 
 def _is_outdated(cluster: ClusterLike, revision: int, part: Obj) -> bool:

@@ -113,7 +113,7 @@ class Outline:
         milestones, pause = self._select(wave.milestones), wave.pause
         if milestones and pause and pause.wait and pause.wait.timer not in self.timers:
             is_news = any(one.step not in self._steps for one in milestones)
-            if is_news or pause.wait.timer is not UNNAMED:
+            if (is_news or pause.wait.timer is not UNNAMED) and not pause.wait.is_background:
                 self.timers.add(pause.wait.timer)
                 self._add_repeats()
                 self.chapters.append(pause)

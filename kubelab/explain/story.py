@@ -254,7 +254,7 @@ class Story:
         if awaited:
             wait = awaited[0]
             is_new = wait.until_ns >= patience and wait.timer not in self.outline.timers
-            return self._build_pause(trace, wait) if is_new else None
+            return self._build_pause(trace, wait) if is_new and not wait.is_background else None
         is_early = world.now < patience and idle.is_disturbed(world)
         is_early |= _has_recent_fault(cluster) or self._may_autoscale(cluster)
         if is_early or idle.has_work_before(world, world.now + waits.BRIEF_NS + 1):

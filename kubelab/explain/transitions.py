@@ -107,7 +107,7 @@ def iter_server_effects(old: Obj | None, new: Obj, mutations: Obj) -> Iterator[s
         if get(spec, "clusterIP") == "None":
             yield "It is headless, so it gets no ClusterIP, and DNS returns its pods' addresses"
         elif get(spec, "clusterIP"):
-            yield f"The API server reserves {join_names(names)} for it"
+            yield f"The API server reserves {join_names(names)} for Service {meta['name']}"
 
 
 def iter_transitions(kind: str, old: Obj | None, new: Obj | None) -> Iterator[Transition]:

@@ -24,6 +24,7 @@ MIN_WAIT_NS = 7 * SECOND
 BRIEF_NS = 2 * SECOND
 # A countdown stays this long after its end, while the resulting write is on its way.
 WRITE_NS = SECOND // 10
+PROBE_TIMERS, SYSTEM = ("probe delay", "liveness delay", "next probe"), "kube-system/"
 
 
 class Timer(NamedTuple):
@@ -56,6 +57,12 @@ class Wait(NamedTuple):
     until_ns: int
     cause: int = 0
     hold: Hold | None = None
+
+    @property
+    def is_background(self) -> bool:
+        """Whether this only waits for a routine probe of one of the cluster's own pods."""
+        hold = self.hold
+        return bool(hold and hold.reason in PROBE_TIMERS and hold.subject.key.startswith(SYSTEM))
 
     def describe(self, now_ns: int = 0) -> str:
         """Say who waits for what: for how long in all or, given a time, for how much longer."""

@@ -43,6 +43,7 @@ ROLE_NAMES = {
     "controller-manager": "the controller manager",
     "scheduler": "the scheduler",
     "kubelet": "the kubelet on",
+    "kubelet-login": "the kubelet on",
     "kubelets": "the group of kubelets",
     "runtime": "the container runtime on",
     "resolver": "the DNS resolver on",

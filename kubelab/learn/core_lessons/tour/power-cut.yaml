@@ -15,7 +15,7 @@ options:
 - say: The pod is replaced within a minute.
   when: {kubectl: "get deployment web -o jsonpath={.status.readyReplicas}", says: "3"}
   because: It takes nearly a minute just to mark the node NotReady. Its pods then get 300 seconds in case it returns.
-- say: The pod is replaced after about 6 minutes.
+- say: The pod is replaced after 6 minutes.
   when: {after: skip 4m, wait: "deployment/web jsonpath={.status.readyReplicas}=3", within: 90}
   because: The node is marked NotReady after about 50 seconds, and its pods tolerate that for 300 more.
 - say: The pod waits until node-1 comes back.

@@ -1,0 +1,33 @@
+kind: Task
+title: The command succeeded, but nothing happened
+text: |
+  You scaled `web` to 4 replicas, and kubectl reported success, but it still has 2 pods. Get it to 4.
+  Do not change or delete any of the cluster's policies. No other app is still needed.
+start:
+  nodes: 2
+  do: |
+    kubectl create deployment demo --image=httpd:2.4 --replicas=2
+    kubectl create deployment web --image=nginx:1.27 --replicas=2
+    kubectl create quota budget --hard=pods=4
+    settle
+    kubectl scale deployment web --replicas=4
+    skip 3s
+checks:
+- that: web has 4 Ready pods
+  wait: deployment/web jsonpath={.status.readyReplicas}=4
+  # The ReplicaSet controller's retries slow down to one in 1,000 seconds.
+  within: 1100
+- that: no policy was changed
+  same: resourcequota/budget
+hints:
+- Your request was accepted. Whose request comes next? Type `kubectl describe replicaset -l app=web`, and read its events.
+- Admission counts all pods in the namespace. Type `kubectl get pods` to see what else is using the quota.
+- Type `kubectl delete deployment demo`, and press End.
+solution: kubectl delete deployment demo
+alternatives:
+- kubectl scale deployment demo --replicas=0
+cheats:
+- kubectl delete quota budget
+- |
+  kubectl patch quota budget -p '{"spec": {"hard": {"pods": "6"}}}'
+- kubectl scale deployment demo --replicas=1

@@ -1,0 +1,21 @@
+kind: Question
+title: What if I delete all of an app's pods?
+ask: The Deployment web has 3 pods, and you delete all of them. What happens next?
+start:
+  do: |
+    kubectl create deployment web --image=nginx:1.27 --replicas=3
+    settle
+then: |
+  kubectl delete pods -l app=web
+  skip 40s
+options:
+- say: The app stays down until you redeploy it.
+  when: {kubectl: get pods -o name, count: 0}
+  because: You deleted the pods, but the Deployment still asks for 3.
+- say: The same 3 pods are restarted.
+  when: {kubectl: "get pods -o jsonpath={..restartCount}", matches: "1"}
+  because: A container can be restarted, but a deleted pod is gone for good.
+- say: 3 new pods take their place.
+  when: {kubectl: get events --field-selector=reason=SuccessfulCreate -o name, count: 6}
+  because: The ReplicaSet controller wants 3 pods and counts none. It doesn't care why they are missing.
+try: Type `kubectl delete deployment web`, and press End.

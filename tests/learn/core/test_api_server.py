@@ -1,0 +1,74 @@
+"""What the lesson on the API server says about its pictures."""
+
+from kubelab import learn
+from tests.learn.core.lesson import run_cell, tell
+from tests.learn.core.playing import (
+    assert_in_order,
+    follow_suggestion,
+    press_end,
+    read_output,
+    type_command,
+)
+from tests.views.test_controls import Page
+
+
+def test_a_pod_is_created_although_its_image_does_not_exist():
+    page = run_cell("api-server/accepted")
+    assert_in_order(tell(page), "You create pod hello", "fails to pull", "ImagePullBackOff")
+    assert read_output(page).strip() == "pod/hello created"
+    assert_in_order([follow_suggestion(page).replace("\n", " ")], "spec:", "status:", "waiting:")
+
+
+def test_a_forbidden_request_ends_at_authorization():
+    page = run_cell("api-server/forbidden")
+    page.ask("guess", value="a")
+    page.ask("step")
+    svg = page.live.view.picture().svg()
+    assert all(text in svg for text in ("403 Forbidden", "authentication", "authorization"))
+    assert "admission" not in svg
+    assert press_end(page).startswith("Nothing changed")
+    assert "[get list watch]" in follow_suggestion(page)
+
+
+def test_admission_refuses_the_controllers_requests():
+    page = run_cell("api-server/quota")
+    refusal = "refuses a request from the ReplicaSet controller"
+    assert_in_order(tell(page), "creates 1 new pod", refusal, "tries again", "4 of 6 pods")
+    assert "exceeded quota: budget" in follow_suggestion(page).partition("Events:")[2]
+
+
+def test_three_watches_get_a_pod_its_node_within_a_second():
+    page = run_cell("api-server/watch")
+    view = page.live.view
+    start = view.cluster.world.now
+    page.ask("guess", value="a")
+    for actor in ("Deployment controller", "ReplicaSet controller", "scheduler"):
+        page.ask("step")
+        assert page.head["sentence"]["what"].startswith(f"The {actor}")
+        assert "1 watch" in view.picture().svg()
+    assert view.cluster.trace[view.cursor.event - 1].ns - start < 1e9
+
+
+def test_any_api_server_can_take_over():
+    page = run_cell("api-server/replicas")
+    phrases = "You stop API server 1", "creates ReplicaSet", "running with 2 Ready pods"
+    assert_in_order(tell(page), *phrases)
+    writes = [one for one in page.live.view.cluster.trace if one.verb == "request"]
+    servers = [one.target for one in writes if one.detail.get("stores", "").endswith("default/web")]
+    assert servers[0] == "apiserver-1" != servers[-1]
+    assert follow_suggestion(page).count("Running") == 2
+
+
+def test_apps_outlive_the_api_server():
+    page = run_cell("api-server/off")
+    assert_in_order(tell(page), "lose their leader Leases", "All requests to the app succeed")
+    assert "refused" in follow_suggestion(page)
+
+
+def test_the_task_is_solved_by_making_room_in_the_quota():
+    task = learn.challenge("api-server/no-room", resume=False)
+    page = Page(task.view)
+    assert "exceeded quota" in type_command(page, "kubectl describe replicaset -l app=web")
+    type_command(page, "kubectl delete deployment demo")
+    press_end(page)
+    assert task.check().good, task.results

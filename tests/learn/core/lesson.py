@@ -43,7 +43,7 @@ def tell(page, choice="a"):
     for _ in range(MAX_STEPS):
         if not page.head["searching"]:
             headlines.append(page.head["sentence"]["text"])
-        if "answer" in page.head["experiment"]:
-            return headlines
+            if "answer" in page.head["experiment"]:
+                return headlines
         page.ask("step")
     raise AssertionError(f"there is no verdict after {MAX_STEPS} steps: {headlines}")

@@ -67,7 +67,7 @@ def _fork_start(item: Item, seed: int) -> Stage:
     files = [read_files(name, item) for name in item.start.apply]
     key = repr((seed, item.start, files, read_script_files(item.start.script, item)))
     # The most recently used start comes last.
-    _starts[key] = _starts.pop(key, None) or Stage(item, seed)
+    _starts[key] = _starts.pop(key) if key in _starts else Stage(item, seed)
     if len(_starts) > MAX_CACHED_STARTS:
         del _starts[next(iter(_starts))]
     stage = copy(_starts[key])

@@ -37,7 +37,7 @@ def read_files(path: str, item: Item) -> dict[str, str]:
 
 def read_script_files(script: Script, item: Item) -> dict[str, str]:
     """Return the text of every file that a script names, by path."""
-    texts = {}
+    texts: dict[str, str] = {}
     for step in script.steps:
         for flag, word in pairwise(_split_words(step.shown)):
             if flag in FILE_FLAGS:

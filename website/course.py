@@ -19,7 +19,7 @@ import zipfile
 from pathlib import Path
 from typing import Any
 
-from kubelab.learn.course_files import list_old_addresses
+from kubelab.learn.course_copy import list_old_addresses
 from kubelab.learn.work_file import WEBSITE_FILE_TIME
 from website import downloads, memory
 

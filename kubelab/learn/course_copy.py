@@ -16,12 +16,14 @@ from pathlib import Path
 from kubelab._compat.course import build_forwarding_notebook
 from kubelab._compat.manual import add_forwarding_notes
 from kubelab.learn import course_files
-from kubelab.learn.packs.course import NOTEBOOKS
+from kubelab.learn.packs.course import NOTEBOOK_FILES, NOTEBOOKS
 from kubelab.sim import storage
 
 # Replaced files are kept here, because the originals in a clone may have held a learner's work.
 BACKUP_FOLDER = ".kubelab-replaced"
 MAX_LISTED_FILES = 5
+# The old lessons had two digits, except for the primer.
+NUMBERED_NOTEBOOK = re.compile(r"(\d\d|0(?=-primer))-[\w-]+\.ipynb")
 MANIFEST_PATH = re.compile(r"(?<![\w/])(\.\./)?(manifests/[\w.-]+)")
 
 
@@ -96,7 +98,7 @@ def update_copy(folder: Path, course: Mapping[str, bytes]) -> Changes:
         recorded = course_files.read_record(folder)
         unedited = course_files.find_unedited(folder, course)
         own_texts = _read_own_texts(folder, unedited)
-        addresses = course_files.list_old_addresses()
+        addresses = list_old_addresses()
         own = {old for old in addresses.keys() - unedited if os.path.lexists(folder / old)}
         changes.moved = {
             old: addresses[old] for old in sorted(own) if old in recorded or not recorded
@@ -127,11 +129,17 @@ def update_copy(folder: Path, course: Mapping[str, bytes]) -> Changes:
     return changes
 
 
+def list_old_addresses() -> dict[str, str]:
+    """Return the current path of each lesson, by the file names that it had in earlier releases."""
+    numbered = filter(None, map(NUMBERED_NOTEBOOK.fullmatch, course_files.list_fingerprints({})))
+    return {match[0]: NOTEBOOK_FILES[match[1]] for match in numbered}
+
+
 def list_forwarding_notebooks(folder: Path) -> list[str]:
     """Return the notebooks that only lead from a lesson's old name to its current one."""
     return [
         old
-        for old, new in course_files.list_old_addresses().items()
+        for old, new in list_old_addresses().items()
         if course_files.fingerprint_copy(folder, old)
         == course_files.fingerprint(old, build_forwarding_notebook(new))
     ]

@@ -16,7 +16,6 @@ from contextlib import suppress
 from fnmatch import fnmatch
 from pathlib import Path
 
-from kubelab.learn.packs.course import NOTEBOOK_FILES
 from kubelab.sim import storage
 
 PACKAGE = Path(__file__).resolve().parents[1]
@@ -30,8 +29,6 @@ LOCAL_FILES = (".*", "__pycache__", "kubelab-progress*", "my-kubernetes")
 ANSWER_KEY = "docs/teaching/answers.md"
 # The cell metadata that Jupyter changes while a notebook is only being read.
 DISPLAY_METADATA = ("collapsed", "scrolled", "trusted", "jp-MarkdownHeadingCollapsed")
-# Core lessons begin with one digit from 1 to 9, or are the start page.
-NUMBERED_NOTEBOOK = re.compile(r"(\d\d|0(?=-primer))-[\w-]+\.ipynb")
 RELATIVE_LINK = re.compile(r"\[([^\[\]]*)\]\(([\w./-]+)(#[\w.-]*)?\)")
 
 
@@ -158,12 +155,6 @@ def list_fingerprints(course: Mapping[str, bytes]) -> dict[str, list[str]]:
     for name, data in course.items():
         known.setdefault(name, []).append(fingerprint(name, data))
     return known
-
-
-def list_old_addresses() -> dict[str, str]:
-    """Return the current path of each lesson, by the file names that it had in earlier releases."""
-    numbered = filter(None, map(NUMBERED_NOTEBOOK.fullmatch, list_fingerprints({})))
-    return {match[0]: NOTEBOOK_FILES[match[1]] for match in numbered}
 
 
 def find_unedited(folder: Path, course: Mapping[str, bytes] | None = None) -> set[str]:

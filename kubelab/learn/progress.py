@@ -210,7 +210,7 @@ def _find_open_lesson() -> str:
 
     Only a Jupyter server names the notebook. Elsewhere, the cells that have run identify it.
     """
-    shell = sys.modules["IPython"].get_ipython() if "IPython" in sys.modules else None
+    shell: Any = sys.modules["IPython"].get_ipython() if "IPython" in sys.modules else None
     # A teacher's lesson has its own report, even if it borrows from a core lesson.
     if getattr(shell, "kernel", None) is None or os.path.exists(lesson_file.NAME):
         return ""

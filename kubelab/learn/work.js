@@ -66,7 +66,10 @@ function render({ model, el }) {
   };
   // A report is usually drawn before the task is solved, so it is updated when it comes into sight.
   const refresh = () =>
-    request(model, { do: "refresh" }).then(({ state }) => state && drawHeading(state), console.warn);
+    request(model, { do: "refresh" }).then(
+      ({ state }) => state && drawHeading(state),
+      console.warn,
+    );
   const sight = new IntersectionObserver((seen) => seen.at(-1).isIntersecting && refresh());
   if (model.get("whole").html) {
     sight.observe(heading);
@@ -161,7 +164,9 @@ function render({ model, el }) {
     offers,
   );
   drawHeading(model.get("whole"));
-  el.append(element("div", { class: "klq", "data-work": true }, heading, controls, status, problem));
+  el.append(
+    element("div", { class: "klq", "data-work": true }, heading, controls, status, problem),
+  );
   keepKeys(el.lastChild);
 
   const context = model.widget_manager?.context;

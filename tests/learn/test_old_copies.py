@@ -8,8 +8,8 @@ import pytest
 
 from kubelab._compat.course import MANIFESTS, restore_manifests
 from kubelab.learn import work_file
-from kubelab.learn.course_copy import list_forwarding_notebooks, update_copy
-from kubelab.learn.course_files import list_old_addresses, read_course, write_record
+from kubelab.learn.course_copy import list_forwarding_notebooks, list_old_addresses, update_copy
+from kubelab.learn.course_files import read_course, write_record
 from kubelab.learn.packs.course import NUMBERED_LESSONS
 from tests.support.tidy import ROOT
 

@@ -119,7 +119,7 @@ def test_a_notebook_runs_and_keeps_what_was_done(visit: Any, site: Any) -> None:
 
 
 def test_a_lesson_with_a_graph_and_a_challenge_runs_to_its_end(visit):
-    visitor, name = visit(reduced_motion="reduce"), "more/services-and-endpoints.ipynb"
+    visitor, name = visit(reduced_motion="reduce"), "more/architecture.ipynb"
     page = visitor.page
     page.goto(f"{visitor.served}course/lab/index.html?path={name}", wait_until="commit")
     page.wait_for_function(READY, arg=name, polling=POLL_MS)
@@ -128,7 +128,7 @@ def test_a_lesson_with_a_graph_and_a_challenge_runs_to_its_end(visit):
     cells = page.evaluate("jupyterapp.shell.currentWidget.context.model.toJSON().cells")
     outputs = [output for cell in cells for output in cell.get("outputs", ())]
     assert not [one for one in outputs if one["output_type"] == "error"]
-    for text in ("Owners and selectors", "Make a prediction first", "Repair a Service"):
+    for text in ("Who talks to whom", "Make a prediction first", "Reproduce an outage"):
         assert text in str(outputs)
     solve = """
 from kubelab.learn import challenge

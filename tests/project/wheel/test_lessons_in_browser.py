@@ -17,7 +17,7 @@ pytestmark = [pytest.mark.browser, pytest.mark.slow]
 
 # The student stops early in the other lessons, which leaves those notebooks untrusted.
 FINISHED_LESSON = NOTEBOOK_FILES["04"]
-NUMBERS = {NOTEBOOK_FILES[number]: number for number in ("07", "04", "15")}
+NUMBERS = {NOTEBOOK_FILES[number]: number for number in ("07", "04", "16")}
 LESSONS = list(NUMBERS)
 OPEN = """async path => {
   jupyterapp.shell.currentWidget.dispose();
@@ -85,7 +85,7 @@ def work_through(lab, page, lesson):
     if lesson == FINISHED_LESSON:
         lab.run_all(page)
     else:
-        page.evaluate(RUN_THROUGH, f'predict("{NUMBERS[lesson]}.a")')
+        page.evaluate(RUN_THROUGH, ".replay()")
     question = page.locator(f'[data-question="{NUMBERS[lesson]}.a"]')
     option = question.get_by_role("radio").nth(1)
     option.check()

@@ -3,8 +3,8 @@
 import { listen, make } from "./dom.js";
 import { GLOSSARY } from "./glossary.js";
 
-// Underlining the primer's terms, such as "pod", would underline most of every sentence.
-const PRIMER = "more/primer";
+// Underlining the first terms, such as "pod", would underline most of every sentence.
+const FIRST_LESSONS = ["more/primer", "1-tour"];
 const MAX_TIP_TERMS = 3;
 const TIP_DELAY_MS = 400;
 
@@ -39,7 +39,7 @@ export function markTerms(text = "") {
   const parts = [];
   let at = 0;
   for (const { start, end, lesson } of findTerms(text)) {
-    if (lesson === PRIMER) continue;
+    if (FIRST_LESSONS.includes(lesson)) continue;
     parts.push(text.slice(at, start), make("dfn", { text: text.slice(start, end) }));
     at = end;
   }
@@ -84,7 +84,7 @@ export function createTermTip(root, areas) {
     const label = findLabel(event);
     const terms = findTerms(label?.textContent ?? "");
     if (!terms.length) return;
-    const advanced = terms.filter((term) => term.lesson !== PRIMER);
+    const advanced = terms.filter((term) => !FIRST_LESSONS.includes(term.lesson));
     tip.replaceChildren(...defineTerms(advanced.length ? advanced : terms).slice(0, MAX_TIP_TERMS));
     tip.hidden = false;
     const box = label.getBoundingClientRect();

@@ -2,12 +2,12 @@
 
     python -m website OUT [--part NAME ...]
 
-The parts are the front page (`front`), the playground (`play`), the manual and the recorded stories
-(`pages`), the manual's slides (`slides`, after `pages`), and the course in JupyterLite (`course`).
-All are built by default. The build downloads packages from npm and PyPI. The finished site contacts
-no other host and works under any URL path.
+The parts are the front page and the gallery (`front`), the playground's Python (`cluster`) and its
+page (`play`), the manual (`pages`), the manual's slides (`slides`, after `pages`), and the course
+in JupyterLite (`course`). All are built by default. The build downloads packages from npm and PyPI.
+The finished site contacts no other host and works under any URL path.
 
-After a change to `website/web`, rebuilding `play` is enough, which takes a few seconds.
+After a change to a script or a style, rebuilding `play` is enough, which takes a few seconds.
 """
 
 from __future__ import annotations
@@ -29,15 +29,13 @@ from kubelab.learn.packs.lesson_file import read_lesson_file
 from kubelab.learn.playground import practice
 from kubelab.views.core import page
 from kubelab.views.terminal_view import view as terminal_view
-from website import course, downloads, frame, later, manual, memory, reference, stories
+from website import course, downloads, frame, gallery, later, manual, memory, reference
 from website import front as front_page
 
 HERE = Path(__file__).resolve().parent
 ROOT = HERE.parent
 # The modules of this package that run in the browser.
-WORKER_MODULES = ("__init__", "later", "shop")
-# Each page has its own snapshot, so that it loads only what it needs.
-SNAPSHOTS = {"begin_front.py": "cluster.zst", "begin_playground.py": "playground.zst"}
+WORKER_MODULES = ("__init__", "later")
 # Only notebooks use the data files of these packages, apart from those of the playground's folders.
 COURSE_PACKAGES = ("kubelab/learn/", "kubelab/_compat/")
 PLAYGROUND_PACKAGES = (
@@ -49,12 +47,6 @@ PLAYGROUND_PACKAGES = (
 FONT = "@fontsource/m-plus-1-code/files/m-plus-1-code-latin-400-normal.woff2"
 
 
-def write(path: Path, text: str) -> None:
-    """Write a text file, creating its parent folders."""
-    path.parent.mkdir(parents=True, exist_ok=True)
-    path.write_text(text, "utf-8")
-
-
 def write_assets(site: Path) -> None:
     """Write the scripts and the stylesheet that all pages share."""
     for source in (HERE / "web").glob("*.*"):
@@ -64,13 +56,13 @@ def write_assets(site: Path) -> None:
             and not source.name.startswith("manual-")
         ):
             shutil.copy(source, site)
-    write(site / "view.mjs", page.load_player())
-    style = frame.colors() + page.load_stylesheet()
-    write(site / "site.css", style + (HERE / "web/site.css").read_text("utf-8"))
+    frame.write(site / "view.mjs", page.load_module())
+    for name, text in frame.build_shared_files().items():
+        frame.write(site / name, text)
 
 
 def cluster(site: Path, work: Path) -> None:
-    """Install Pyodide, and the memory snapshots of the front page and the playground."""
+    """Install Pyodide, and the memory snapshot of the playground."""
     memory.interpreter(site)
     libraries = work / "libraries"
     shutil.rmtree(libraries, ignore_errors=True)
@@ -87,13 +79,14 @@ def cluster(site: Path, work: Path) -> None:
     level = memory.LEVEL if os.environ.get("KUBELAB_SITE_DRAFT") else memory.BEST
     # Stripping docstrings makes the snapshot about 7% smaller.
     env = "PYTHONNODEBUGRANGES=1", "PYTHONOPTIMIZE=2", "KUBELAB_STILL=1"
-    for script, name in SNAPSHOTS.items():
-        memory.snapshot(site, libraries, script, lock, name, *env, level=level)
+    script = "begin_playground.py"
+    memory.snapshot(site, libraries, script, lock, "playground.zst", *env, level=level)
     files = [path for path in sorted(libraries.rglob("*")) if path.is_file()]
     write_archive(site / "libraries.zip", libraries, files)
     # The playground reads data files, such as practice tasks, without importing anything new.
     data = [path for path in files if is_playground_data(path.relative_to(libraries).as_posix())]
     write_archive(site / "data.zip", libraries, data)
+    write_service_worker(site)
 
 
 def is_playground_data(name: str) -> bool:
@@ -116,7 +109,6 @@ PRECACHED = (
     "tools.js",
     "*.woff2",
     "play/index.html",
-    "recording.json",
     "logo.svg",
     "pyodide/pyodide*",
 )
@@ -134,21 +126,22 @@ def write_service_worker(site: Path) -> None:
     names = ["./", *(path.relative_to(site).as_posix() for path in kept)]
     # Browsers request an index page by the name of its folder.
     names = [name.removesuffix("index.html") for name in names]
+    shared, query = frame.build_shared_files(), frame.compute_version_query()
+    names = [name + query if name in shared else name for name in names]
     text = (HERE / "web/sw.js").read_text("utf-8")
     text = text.replace("{{version}}", total.hexdigest()[:16])
-    write(site / "sw.js", text.replace('"{{files}}"', json.dumps(names)))
+    frame.write(site / "sw.js", text.replace('"{{files}}"', json.dumps(names)))
 
 
 def front(site: Path, work: Path) -> None:
-    """Build the front page, with its recorded views and its live cluster."""
+    """Build the front page and the gallery."""
     write_assets(site)
-    front_page.build(site)
-    cluster(site, work)
+    front_page.build(site, gallery.build(site))
     write_service_worker(site)
 
 
 def play(site: Path, work: Path) -> None:
-    """Build the playground. It uses the cluster and the scripts of the front page."""
+    """Build the playground's page."""
     write_assets(site)
     shutil.copy(terminal_view.HERE / "line_editor.js", site / "line_editor.mjs")
     shutil.copy(terminal_view.HERE / "line_editor.css", site)
@@ -164,17 +157,15 @@ def play(site: Path, work: Path) -> None:
     shutil.copy(tools / "node_modules" / FONT, site / "terminal.woff2")
     shutil.copy((tools / "node_modules" / FONT).parents[1] / "LICENSE", site / "terminal-font.txt")
     catalog = json.dumps(practice.build_catalog()).replace("<", "\\u003c")
-    body = (HERE / "web/play.html").read_text("utf-8").replace("{{catalog}}", catalog)
+    body = frame.fill_template("play.html", {"catalog": catalog})
     html = frame.page("Playground", body, root="../", layout="app", here="play/")
-    write(site / "play/index.html", html)
+    frame.write(site / "play/index.html", html)
     write_service_worker(site)
 
 
 def pages(site: Path, work: Path) -> None:
-    """Build the manual and the recorded stories."""
-    write_assets(site)
+    """Build the manual."""
     manual.build(site / "manual")
-    stories.build(site)
 
 
 def decks(site: Path, work: Path) -> None:
@@ -196,6 +187,7 @@ def lessons(site: Path, work: Path) -> None:
 
 PARTS: dict[str, Callable[[Path, Path], None]] = {
     "front": front,
+    "cluster": cluster,
     "play": play,
     "pages": pages,
     "slides": decks,

@@ -2,24 +2,27 @@
 
 from __future__ import annotations
 
-import json
 import os
 import re
+from functools import cache
 from html import escape
 from pathlib import Path
-from typing import Any
+from zlib import crc32
 
-from kubelab.views.core import export
-from kubelab.views.core.fonts import FAMILY
+from kubelab.learn.packs.course import START_PAGE
+from kubelab.views.core import images
+from kubelab.views.core.bundling import bundle_module
+from kubelab.views.core.fonts import FAMILY, measure_text
+from kubelab.views.core.page import load_stylesheet
 from kubelab.views.core.palette import DARK, LIGHT
-from kubelab.views.core.view import View
+from kubelab.views.core.picture import Picture
 
 NAVIGATION = {
+    "gallery/": "Gallery",
+    f"course/lab/index.html?path={START_PAGE}": "Course",
     "play/": "Playground",
     "play/#practice": "Practice",
-    "course/lab/index.html?path=00-tour.ipynb": "Course",
     "course/lab/index.html?path=sandbox.ipynb": "Sandbox",
-    "views/": "Views",
     "manual/": "Manual",
 }
 
@@ -53,28 +56,68 @@ def load_logo() -> str:
     return (HERE / "web/logo.svg").read_text("utf-8")
 
 
-def recorded(view: View, steps: int) -> str:
-    """Return a view's last steps as JSON for the player."""
-    return json.dumps(present(export.record_view(view, steps=steps)), separators=(",", ":"))
+def write(path: Path, text: str) -> None:
+    """Write a text file, creating its parent folders."""
+    path.parent.mkdir(parents=True, exist_ok=True)
+    path.write_text(text, "utf-8")
 
 
-def present(records: list[dict[str, Any]]) -> list[dict[str, Any]]:
-    """Make a recording show each of its steps as the present, not as history."""
-    for each in records:
-        for _, land in each["steps"]:
-            land["head"]["mode"] = "now"
-    return records
+def fill_template(name: str, values: dict[str, str]) -> str:
+    """Return a file of `web/` with each `{{NAME}}` in `values` replaced."""
+    text = (HERE / "web" / name).read_text("utf-8")
+    return re.sub(r"\{\{(\w+)\}\}", lambda match: values.get(match[1], match[0]), text)
 
 
-def page(title: str, body: str, *, root: str = "", layout: str = "text", here: str = "") -> str:
+@cache
+def build_shared_files() -> dict[str, str]:
+    """Return the style sheet of all pages and the script of the recordings, by file name."""
+    return {
+        "site.css": colors() + load_stylesheet() + (HERE / "web/site.css").read_text("utf-8"),
+        "gallery.mjs": bundle_module(HERE / "web/gallery.mjs"),
+    }
+
+
+def compute_version_query() -> str:
+    """Return a query for the shared files, so that a new page never gets old ones from a cache."""
+    return f"?{crc32(''.join(build_shared_files().values()).encode()):08x}"
+
+
+def draw_preview(title: str, picture: Picture) -> bytes:
+    """Draw the PNG image that chat programs and social networks show for a link."""
+    size = min(54, 54 * 980 / measure_text(title, 54, True))
+    scale = min(1100 / picture.width, 450 / picture.height)
+    svg = (
+        '<svg xmlns="http://www.w3.org/2000/svg" width="1200" height="630" '
+        f'font-family="{escape(FAMILY)}"><rect width="1200" height="630" fill="#fff"/>'
+        f'<rect y="618" width="1200" height="12" fill="{LIGHT["api"]}"/>'
+        f'<g transform="translate(50 38) scale(1.2)">{load_logo()}</g>'
+        f'<text x="148" y="95" font-size="{size}" font-weight="700" fill="{LIGHT["ink"]}">'
+        f'{escape(title)}</text><g transform="translate(50 144) scale({scale})">{picture.svg()}</g>'
+        "</svg>"
+    )
+    return images.rasterize(svg, 1)
+
+
+def page(
+    title: str,
+    body: str,
+    *,
+    root: str = "",
+    layout: str = "text",
+    here: str = "",
+    description: str = ABOUT,
+    preview: str = "preview.png",
+) -> str:
     """Return a complete HTML page.
 
     Args:
         title: The title of the page.
         body: The contents of its `<main>` element.
         root: The relative path from the page to the front page.
-        layout: `text` adds a heading, `front` does not, and `app` fills the window.
+        layout: `text` adds a heading, `front` and `question` do not, and `app` fills the window.
         here: The link in the navigation that leads to this page.
+        description: The text of a link's preview.
+        preview: The path of its image, from the front page.
     """
     links = "".join(
         f'<a href="{root}{to}"{" aria-current=page" if to == here else ""}>{name}</a>'
@@ -83,22 +126,24 @@ def page(title: str, body: str, *, root: str = "", layout: str = "text", here: s
     source = f'<a class="source" href="{escape(repository())}">Source</a>' if repository() else ""
     full_title = escape(f"kubelab: {title}" if layout == "front" else f"{title} · kubelab")
     heading = f"<h1>{escape(title)}</h1>" if layout == "text" else ""
-    body = body.replace("{{root}}", root)
+    version = compute_version_query()
+    body = body.replace("{{root}}", root).replace("{{version}}", version)
     script = (HERE / "web/theme.js").read_text("utf-8")
     # Most programs that show previews require an absolute URL.
     public = os.environ.get("KUBELAB_SITE_URL", "").rstrip("/")
-    preview = escape(f"{public}/preview.png" if public else f"{root}preview.png")
+    image = escape(f"{public}/{preview}" if public else f"{root}{preview}")
     return f"""\
 <!DOCTYPE html>
-<html lang="en" data-kubelab="recorded"><head><meta charset="utf-8">
+<html lang="en"><head><meta charset="utf-8">
 <title>{full_title}</title>
 <meta name="viewport" content="width=device-width, initial-scale=1">
-<meta name="description" content="{ABOUT}">
+<meta name="description" content="{escape(description)}">
 <meta property="og:type" content="website"><meta property="og:title" content="{full_title}">
-<meta property="og:description" content="{ABOUT}"><meta property="og:image" content="{preview}">
+<meta property="og:description" content="{escape(description)}">
+<meta property="og:image" content="{image}">
 <meta name="twitter:card" content="summary_large_image">
 <link rel="icon" href="{root}logo.svg"><link rel="apple-touch-icon" href="{root}icon.png">
-<link rel="stylesheet" href="{root}site.css">
+<link rel="stylesheet" href="{root}site.css{version}">
 <script>{script}</script></head>
 <body class="{layout}">
 <header><a class="home" href="{root or "./"}" aria-label="kubelab">

@@ -16,7 +16,7 @@ from website import downloads
 
 HERE = Path(__file__).resolve().parent
 PYODIDE = ("pyodide.mjs", "pyodide.asm.mjs", "pyodide.asm.wasm", "python_stdlib.zip")
-# Zstandard levels. The front page's snapshot uses the slower one, which is much smaller.
+# Zstandard levels. The playground's snapshot uses the slower one, which is much smaller.
 LEVEL, BEST, WINDOW = 9, 20, 26
 
 

@@ -28,8 +28,7 @@ async function registerServiceWorker() {
 }
 
 export class Cluster {
-  // `page` is "front" or "playground".
-  constructor(page) {
+  constructor() {
     this.asked = new Map();
     this.models = {};
     this.ready = new Promise((resolve, reject) => {
@@ -37,7 +36,6 @@ export class Cluster {
         const search = new URLSearchParams(location.search).has("plain") ? "?plain" : "";
         const worker = new Worker(new URL(`./worker.mjs${search}`, import.meta.url), {
           type: "module",
-          name: page,
         });
         worker.onerror = (event) =>
           reject(new Error(event.message || "the worker cannot be loaded"));
@@ -92,9 +90,8 @@ export class Cluster {
   }
 }
 
-// Render a live or recorded model in a new element. `onCommand` sees each command before it is
-// sent, and may change it.
-export function renderView(model, onCommand = () => {}) {
+// Render a model in a new element. `onCommand` sees each command before it is sent.
+export function renderView(model, onCommand) {
   const el = document.createElement("div"),
     ends = new AbortController(),
     send = model.send;

@@ -9,16 +9,13 @@ import { Packs } from "./packs.mjs";
 import { TaskPanel } from "./practice.mjs";
 
 // Start the cluster before the terminal's and the editor's libraries have been downloaded.
-const cluster = new Cluster("playground");
+const cluster = new Cluster();
 const [{ Console }, { Editor }] = await Promise.all([
   import("./console.mjs"),
   import("./editor.mjs"),
   document.fonts.load('12px "kubelab terminal"').catch(() => {}),
 ]);
 
-// A view stacks its panels below UNSTACKED_PX. Down to SCALED_PX, scale it instead.
-const UNSTACKED_PX = 720;
-const SCALED_PX = 560;
 const WELCOME = `Everything here is simulated in your browser.
 Try kubectl (or k), docker, minikube, vi and curl.
 Tab completes, and help lists the commands.
@@ -125,11 +122,8 @@ async function selectPane(name) {
   else if (name === "editor" && !editor.request) await editor.open();
 }
 
-const fitWidth = (width) => (width >= SCALED_PX ? Math.max(width, UNSTACKED_PX) : width);
-
 function onViewCommand(message) {
-  const { command, phase, width } = message;
-  if (width) message.width = fitWidth(width);
+  const { command, phase } = message;
   if (["here", "away", "fit"].includes(command)) return;
   const tab = view?.el.querySelector("[data-tab][aria-pressed=true]")?.dataset.tab;
   if (command === "control" && !RUNNING_TABS.includes(tab)) clock.set(false);
@@ -142,7 +136,7 @@ function onViewCommand(message) {
 
 async function openWorkbench() {
   try {
-    const model = await cluster.open({ name: firstTab, width: fitWidth(byId("view").clientWidth) });
+    const model = await cluster.open({ name: firstTab, width: byId("view").clientWidth });
     const next = renderView(model, onViewCommand);
     view?.close();
     view = next;
@@ -310,6 +304,11 @@ async function followFragment() {
   if (fragment === "practice") {
     history.replaceState(null, "", location.pathname + location.search);
     catalog.open();
+  } else if (fragment.startsWith("question=")) {
+    showPane("view");
+    const name = new URLSearchParams(fragment).get("question");
+    view.model.send({ command: "select", kind: "question", name });
+    view.el.scrollIntoView({ block: "nearest" });
   } else if (fragment)
     await decodeLink(fragment)
       .then(restore)
@@ -337,7 +336,7 @@ terminal.enqueue(async () => {
     await cluster.ready;
   } catch (error) {
     console.warn(error);
-    say("This browser cannot run the cluster, but the recordings under Views still work.");
+    say("This browser cannot run the cluster, but the recordings in the gallery still work.");
     return;
   }
   terminal.note(WELCOME);

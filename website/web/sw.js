@@ -4,13 +4,7 @@ importScripts("./keep.js");
 const { kept, alone } = keeper("kubelab", "{{version}}"),
   FILES = "{{files}}";
 // These are large, and not every visitor needs them, so they are cached on first use.
-const LATER = [
-  "cluster.zst",
-  "playground.zst",
-  "data.zip",
-  "libraries.zip",
-  "pyodide/python_stdlib.zip",
-];
+const LATER = ["playground.zst", "data.zip", "libraries.zip", "pyodide/python_stdlib.zip"];
 const known = new Set([...FILES, ...LATER].map((name) => new URL(name, location).href));
 const cacheAll = (names) =>
   Promise.all(names.map((name) => kept(new Request(name, { cache: "no-cache" }))));

@@ -5,28 +5,24 @@ import { bytes, plain, restored, unpacked } from "./start.mjs";
 // The snapshot contains the imported modules. The standard library is downloaded only on demand.
 const EMPTY = "data:application/zip;base64,UEsFBgAAAAAAAAAAAAAAAAAAAAAAAA==";
 
-const isPlayground = self.name === "playground";
-const SNAPSHOT = isPlayground ? "playground.zst" : "cluster.zst";
+const SNAPSHOT = "playground.zst";
 const PACKAGES = { extractDir: "/lib/python3.14/site-packages" };
 
-// The playground unpacks the data files just after its first picture. The front page downloads
-// them for its first control.
+// The data files are unpacked just after the first picture.
 let unpackData = null;
 const needsData = ({ what, with: values, content }) =>
   content?.command === "control" ||
   content?.kind === "question" ||
-  (isPlayground && what && what !== "open" && values.kind !== "resize");
+  (what && what !== "open" && values.kind !== "resize");
 
 async function quick() {
-  const data = isPlayground ? bytes("data.zip") : null;
+  const data = bytes("data.zip");
   const python = await restored(await unpacked(SNAPSHOT), { stdLibURL: EMPTY });
   const later = python.pyimport("website.later");
-  if (data) python.FS.writeFile("/tmp/data.zip", await data);
+  python.FS.writeFile("/tmp/data.zip", await data);
   unpackData = () => {
     // Without an address, all files have already been downloaded.
-    if (!later.home) return;
-    if (!data) python.FS.writeFile("/tmp/data.zip", later.download("data.zip").toJs());
-    later.unpack("/tmp/data.zip");
+    if (later.home) later.unpack("/tmp/data.zip");
   };
   later.home = new URL("./", import.meta.url).href;
   return python;
@@ -36,7 +32,7 @@ async function slow() {
   const env = { PYTHONOPTIMIZE: "2", KUBELAB_STILL: "1" };
   const [python, libraries] = await Promise.all([plain({ env }), bytes("libraries.zip")]);
   python.unpackArchive(libraries, "zip", PACKAGES);
-  python.pyimport(isPlayground ? "kubelab.learn.playground.session" : "website.shop").start();
+  python.pyimport("kubelab.learn.playground.session").start();
   return python;
 }
 
@@ -66,7 +62,7 @@ const answer = (message) => {
 try {
   const python = await loading;
   take = python.pyimport("kubelab.learn.playground.worker").take;
-  postMessage({ ready: [SNAPSHOT, ...(isPlayground ? ["data.zip"] : [])] });
+  postMessage({ ready: [SNAPSHOT, "data.zip"] });
   waiting.splice(0).forEach(answer);
 } catch (error) {
   postMessage({ failed: String(error.message ?? error) });

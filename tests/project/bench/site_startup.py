@@ -21,13 +21,17 @@ from collections import defaultdict
 from pathlib import Path
 
 MAX_RATIO = 1.25
-PAGES = {"front page": "", "playground": "play/"}
+# Each page's address, and the moments that are measured on it.
+PAGES = {
+    "front page": ("", ["first picture"]),
+    "playground": ("play/", ["first picture", "live cluster"]),
+}
 CHUNK_BYTES = 65_536
 # Record the first frame that has a picture, and the moment at which the cluster is live.
 OBSERVE = """
 window.times = {};
 new MutationObserver(() => {
-  if (!times.pending && document.querySelector('#view :is(img[src^="data:"], .kl-drawing svg g)')) {
+  if (!times.pending && document.querySelector('img[src^="data:"], .kl-drawing svg g')) {
     times.pending = true;
     requestAnimationFrame(() => { times["first picture"] = performance.now(); });
   }
@@ -100,15 +104,15 @@ def main() -> int:
     with sync_playwright() as playwright:
         browser = playwright.chromium.launch(executable_path=chromium, args=["--disable-gpu"])
         for number in range(options.rounds):
-            for name, path in PAGES.items():
+            for name, (path, moments) in PAGES.items():
                 for build in (0, 1) if number % 2 else (1, 0):
                     with browser.new_context() as context:
                         page = context.new_page()
                         page.add_init_script(OBSERVE)
                         page.goto(urls[build] + path, wait_until="commit")
-                        is_done = "window.times?.['live cluster'] && times['first picture']"
-                        page.wait_for_function(is_done, timeout=300_000, polling=200)
-                        for moment in ("first picture", "live cluster"):
+                        for moment in moments:
+                            is_done = f"window.times?.['{moment}']"
+                            page.wait_for_function(is_done, timeout=300_000, polling=200)
                             samples[name, moment][build].append(page.evaluate("times")[moment])
         browser.close()
     ratios = []

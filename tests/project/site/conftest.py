@@ -70,13 +70,13 @@ def built(folder: Path, *parts: str) -> None:
 
 @pytest.fixture(scope="package")
 def site(tmp_path_factory: pytest.TempPathFactory, node: str, npm: str, fetched: Any) -> Path:
-    """The server's root directory, with the front page and the playground under `BELOW`."""
+    """The server's root directory, with the gallery and the playground under `BELOW`."""
     pytest.importorskip("zstandard", reason="no zstandard: pip install zstandard")
     top = tmp_path_factory.mktemp("site")
     if existing := os.environ.get("KUBELAB_TEST_SITE"):
         shutil.copytree(existing, top / BELOW)
     else:
-        fetched(built, top / BELOW, "front", "play")
+        fetched(built, top / BELOW, "front", "cluster", "play")
     return top
 
 
@@ -119,7 +119,7 @@ class Visit:
         self.context.on("request", lambda request: self.asked.append(request.url))
         self.page.on("pageerror", lambda error: self.wrong.append(str(error)))
 
-    def live(self, path: str = "") -> Any:
+    def live(self, path: str) -> Any:
         """Open a page and wait until its cluster is running."""
         self.page.goto(self.served + path, wait_until="commit")
         self.page.wait_for_selector('html[data-kubelab="live"]')

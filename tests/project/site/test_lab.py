@@ -1,4 +1,4 @@
-"""The Python side of the front page and the playground, driven by messages as in the worker."""
+"""The Python side of the playground, driven by messages as in the worker."""
 
 from __future__ import annotations
 
@@ -18,7 +18,6 @@ from kubelab.learn.playground import practice, worker
 from kubelab.learn.playground import session as playground
 from kubelab.node.programs.pyapp import compiler
 from kubelab.views.dashboard_view.tabs import TABS
-from website import shop
 
 # The playground of release b8b38ae made these links in Chromium.
 OLD_LINKS = json.loads(Path(__file__).with_name("links_b8b38ae.json").read_text("utf-8"))
@@ -147,48 +146,6 @@ def worker_environment(monkeypatch, tmp_path):
 
 def decode(fragment):
     return json.loads(zlib.decompress(urlsafe_b64decode(fragment[1:] + "==="), -15))
-
-
-@functools.cache
-def open_shop():
-    return shop.open_shop(create_cluster().fork())
-
-
-@pytest.mark.parametrize(("node", "is_outage_long"), [("node-1", False), ("node-2", True)])
-def test_the_shop_fails_and_recovers(node, is_outage_long):
-    browser = Browser(shop.FrontPage(open_shop().fork()))
-    status = browser.ask("tick")
-    assert status["phase"]["name"] == "healthy"
-    assert not any(errors for _, _, errors in status["seconds"])
-    status = browser.ask("power", node=node, on=False)
-    # The errors in the last second of each phase, and the real time that the failure takes.
-    errors, countdown, seconds = {}, 0, 0
-    while status["phase"]["name"] != "recovered":
-        phase = status["phase"]
-        errors[phase["name"]] = status["seconds"][-1][2]
-        if phase["name"] == "eviction":
-            countdown = phase["left"]
-        seconds += 0.5
-        assert seconds < 30
-        status = browser.ask("tick", seconds=0.5)
-    assert list(errors)[:3] == ["detection", "eviction", "starting"]
-    assert errors["detection"] > 0
-    assert (errors["eviction"] > 0) == is_outage_long
-    assert countdown <= shop.EVICTION_SPEED * 0.5
-    assert status["seconds"][-1][1:] == [status["seconds"][-1][1], 0]
-    assert status["pods"][node] == []
-    assert sum(map(len, status["pods"].values())) == 6
-
-
-def test_the_commentary_notices_that_nothing_can_recover():
-    cluster = open_shop().fork()
-    cluster.faults.stop("controller-manager")
-    cluster.faults.stop_node("node-1")
-    cluster.run(70)
-    assert shop.find_phase(cluster)[::3] == ("stuck", 1)
-    cluster.faults.stop_node("node-2")
-    cluster.faults.stop_node("node-3")
-    assert shop.find_phase(cluster).name == "dark"
 
 
 def test_the_commands_of_the_official_pages_run():

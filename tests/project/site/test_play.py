@@ -7,6 +7,7 @@ import http.server
 import io
 import textwrap
 import threading
+import time
 import zipfile
 
 import pytest
@@ -108,9 +109,13 @@ def copy_link(page):
 def test_an_image_is_built_deployed_and_shown_without_a_server(visit):
     visitor = visit(viewport=LAPTOP, reduced_motion="reduce")
     page = visitor.live("play/")
-    page.wait_for_function("async () => await caches.match('../front.mjs')")
+    page.wait_for_function("async () => await caches.match('../play.css')")
     visitor.context.set_offline(True)
-    assert int(page.get_attribute("#terminal", "data-columns")) >= 100
+    page.set_viewport_size(LAPTOP | {"width": 1440})
+    page.wait_for_function("document.getElementById('terminal').dataset.columns >= 100")
+    page.set_viewport_size(LAPTOP)
+    page.wait_for_function("document.getElementById('terminal').dataset.columns < 100")
+    assert int(page.get_attribute("#terminal", "data-columns")) >= 80
     assert find_outside_window(page, f"#terminal, {VIEW}, .step, .bar > *") == []
     terminal, view = (page.locator(name).bounding_box() for name in ("#terminal", VIEW))
     assert terminal["x"] + terminal["width"] <= view["x"]
@@ -276,3 +281,27 @@ def test_a_pack_stays_in_the_browser(visit, site):
         page.press("[name=link]", "Enter")
         page.wait_for_selector("text=does not allow cross-origin requests (CORS)")
         server.shutdown()
+
+
+def test_the_second_visit_needs_no_network(visit):
+    """The service worker caches the files as they load, so nothing is downloaded twice."""
+    Files.sent.clear()
+    visitor = visit()
+    page = visitor.live("play/")
+    deadline = time.monotonic() + 60
+    is_cached = "async url => Boolean(await caches.match(url))"
+    for name in ("", "play/", "gallery.mjs"):
+        while not page.evaluate(is_cached, visitor.served + name):
+            assert time.monotonic() < deadline, f"{name} is not cached"
+            page.wait_for_timeout(100)
+    assert [name for name in Files.sent if name.endswith(".zst")] == ["playground.zst"]
+    assert Files.sent.count("pyodide.asm.wasm") == 1
+    # A query string is part of a module's address, because the module may read it.
+    url = f"{visitor.served}worker.mjs?plain"
+    assert page.evaluate("url => fetch(url).then(response => response.url)", url) == url
+    visitor.context.set_offline(True)
+    page.reload(wait_until="commit")
+    page.wait_for_selector('html[data-kubelab="live"]')
+    assert "Live" in page.inner_text("#state")
+    page.click("a.home")
+    page.wait_for_selector(".player .kl-option")

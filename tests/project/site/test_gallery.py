@@ -1,0 +1,137 @@
+"""The front page and the gallery: recorded questions that need no Python, and links to them."""
+
+from __future__ import annotations
+
+import gzip
+import re
+import struct
+from html import unescape
+from urllib.parse import urlsplit
+
+import pytest
+
+from kubelab.learn.packs import packs
+from kubelab.learn.packs.course import NOTEBOOKS
+from kubelab.learn.whatif.menu import GROUPS
+from tests.learn.whatif.test_questions import QUESTIONS
+from tests.project.site.conftest import BELOW, LAPTOP, find_outside_window
+
+pytestmark = [pytest.mark.browser, pytest.mark.native, pytest.mark.slow]
+
+VERDICT = ".shown [data-shows=verdict]:not([hidden])"
+SMALLEST_TEXT = """texts => Math.min(...texts.map(
+  text => parseFloat(getComputedStyle(text).fontSize) * text.getScreenCTM().a))"""
+
+
+def load(name):
+    return packs.load_item(*packs.resolve_location(name), 0)
+
+
+def predict(page, option):
+    """Choose an option, go to the end, and return the verdict."""
+    page.get_by_role("button", name=option.says, exact=True).click()
+    page.get_by_role("button", name="Skip to the end of the story").click()
+    return page.locator(VERDICT).inner_text()
+
+
+def test_the_front_page_plays_three_questions_on_its_first_screen(visit, site):
+    visitor = visit(viewport=LAPTOP, reduced_motion="reduce")
+    page = visitor.page
+    page.goto(visitor.served)
+    for link, view in zip(
+        page.locator(".leads a").all(), ("scheduler", "raft", "dns"), strict=True
+    ):
+        link.click()
+        page.wait_for_selector(f".shown .kl[data-view={view}]")
+        name = link.get_attribute("href").removeprefix("gallery/").rstrip("/")
+        assert "You were right" in predict(page, load(name).lettered[QUESTIONS[name]])
+        assert find_outside_window(page, ".shown, .further") == []
+    files = [site / urlsplit(url).path.strip("/") for url in visitor.asked]
+    contents = [(file / "index.html" if file.is_dir() else file).read_bytes() for file in files]
+    assert sum(len(gzip.compress(content, 6)) for content in contents) <= 200e3
+    page.set_viewport_size({"width": 360, "height": 640})
+    page.wait_for_function("document.documentElement.scrollWidth === 360")
+    page.evaluate("scrollTo(0, 0)")
+    assert find_outside_window(page, "body > header > *") == []
+
+    plain = visit(java_script_enabled=False).page
+    plain.goto(visitor.served)
+    assert plain.locator(".player img:visible").count() == 1
+
+
+def test_each_page_has_its_own_preview_and_no_broken_link(site):
+    top = site / BELOW
+    pages = [top / "index.html", *top.glob("gallery/**/index.html"), *top.glob("views/*.html")]
+    for path in pages:
+        markup = re.sub("<script.*?</script>", "", path.read_text("utf-8"), flags=re.S)
+        for link in re.findall(r'(?:href="|src="|url=|og:image" content=")([^"]+)', markup):
+            url = urlsplit(link)
+            if url.query.startswith("path="):
+                assert (NOTEBOOKS / url.query.removeprefix("path=")).exists(), link
+            elif not url.scheme and not url.path.endswith("manual/"):
+                assert (path.parent / url.path).exists(), f"{path}: {link}"
+    index = (top / "gallery/index.html").read_text("utf-8")
+    previews = [top / "preview.png"]
+    for name in (name for group in GROUPS.values() for name in group.questions):
+        assert f'href="{name}/"' in index
+        markup, item = (top / f"gallery/{name}/index.html").read_text("utf-8"), load(name)
+        tags = dict(re.findall(r'property="og:(\w+)" content="(.*?)"', markup))
+        assert unescape(tags["title"]) == f"{item.title} · kubelab"
+        assert unescape(tags["description"]).split() == item.text.split()
+        previews.append(top / "gallery" / name / tags["image"])
+    images = {path.read_bytes() for path in previews}
+    assert len(images) == len(previews)
+    assert {struct.unpack(">II", image[16:24]) for image in images} == {(1200, 630)}
+
+
+def test_a_question_steps_to_its_verdict_and_opens_live(visit):
+    name = "scheduler/too-big"
+    item, visitor = load(name), visit(viewport=LAPTOP, reduced_motion="reduce")
+    right = item.lettered[QUESTIONS[name]]
+    wrong = next(option for option in item.options if option is not right)
+    page = visitor.page
+    page.goto(f"{visitor.served}views/scheduler.html")
+    page.get_by_role("button", name=wrong.says).click()
+    assert page.url == f"{visitor.served}gallery/{name}/"
+    page.wait_for_selector(".kl-option", state="detached")
+    assert not page.is_visible(VERDICT) and not page.is_visible(".after")
+    for _ in range(10):
+        page.get_by_role("button", name="Step", exact=True).click()
+    verdict = page.inner_text(VERDICT)
+    assert f"The answer: {right.says}" in verdict and wrong.because in verdict
+    assert item.suggestion.replace("`", "") in page.inner_text(".after")
+
+    # Going back to the question forgets the prediction.
+    page.locator(".kl").press("Home")
+    page.wait_for_selector(".kl-option")
+    page.locator(".kl").press("End")
+    assert "You chose" not in page.inner_text(VERDICT)
+    assert not [url for url in visitor.asked if "pyodide" in url]
+
+    page.get_by_role("link", name="Try it live").click()
+    page.wait_for_selector('html[data-kubelab="live"]')
+    page.get_by_role("button", name=right.says).click()
+    page.wait_for_selector(".kl-option", state="detached")
+    assert page.eval_on_selector_all("#view .kl-drawing text", SMALLEST_TEXT) >= 12
+    assert find_outside_window(page, "#view .kl") == []
+
+
+@pytest.mark.parametrize("width", [900, 680, 360])
+def test_the_snippet_plays_in_a_page_of_another_origin(visit, site, width):
+    name = "etcd/leader-dies"
+    visitor = visit(viewport={"width": width, "height": 720}, reduced_motion="reduce")
+    page = visitor.page
+    page.goto(f"{visitor.served}gallery/{name}/")
+    page.click("#embed summary")
+    (site / "blog.html").write_text(
+        f"<!DOCTYPE html>{page.input_value('#embed textarea')}", "utf-8"
+    )
+    blog = f"http://localhost:{urlsplit(visitor.served).port}/blog.html"
+    visitor.allowed.append(blog)
+    page.goto(f"{blog}?{width}")
+    page.frame_locator("iframe").locator(".kl-option").first.wait_for()
+    embedded = page.frames[1]
+    assert find_outside_window(embedded, "h1, .kl-option") == []
+    assert "You were right" in predict(embedded, load(name).lettered[QUESTIONS[name]])
+    assert not embedded.is_visible("body > header")
+    assert embedded.get_attribute("figcaption a", "target") == "_blank"

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+import re
 from html import escape
 from pathlib import Path
 from typing import Any, NamedTuple
@@ -20,6 +21,8 @@ from website import frame
 WIDTHS = {0: 340, 600: 720, 800: 800}
 # A recording cannot press these controls. The others stay, because they show a value.
 BUTTONS = ("button", "form", "menu")
+# A command is one line, or several if it has a here-document.
+COMMAND = re.compile(r".*<<EOF\n(?:.*\n)*?EOF|.+")
 ABOUT = "Predict what a Kubernetes cluster will do, and then step through what really happens."
 # The pages that earlier releases had under views/, and the question that replaces each.
 OLD_PAGES = {
@@ -112,9 +115,10 @@ def render_player(recording: Recording) -> str:
     name, alt = recording.id, escape(recording.outcome.alt)
     parts = escape(recording.suggestion).split("`")
     suggestion = "".join(f"<code>{one}</code>" if at % 2 else one for at, one in enumerate(parts))
+    commands = "".join(f"<code>{escape(one)}</code>" for one in COMMAND.findall(recording.commands))
     return f"""\
 <figure class="player">
-<pre tabindex="0" aria-label="The commands">{escape(recording.commands)}</pre>
+<pre tabindex="0" aria-label="The commands">{commands}</pre>
 <div class="view"><noscript><p>{escape(recording.question)} Stepping needs JavaScript.</p>
 <img src="{{{{root}}}}gallery/{name}/light.svg" alt="{alt}"></noscript></div>
 <figcaption><span class="before">This is a recording of a simulated cluster.</span>

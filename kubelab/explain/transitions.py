@@ -94,7 +94,7 @@ def iter_server_effects(old: Obj | None, new: Obj, mutations: Obj) -> Iterator[s
     meta, spec = new["metadata"], new.get("spec")
     if old and is_terminating(new) and not is_terminating(old):
         if seconds := meta.get("deletionGracePeriodSeconds"):
-            yield f"The API server only marks it Terminating, with a grace period of {seconds} s"
+            yield f"A deleted pod is only marked Terminating, with a grace period of {seconds} s"
         elif names := meta.get("finalizers"):
             yield f"It stays Terminating while it has the finalizer {join_names(names)}"
         elif new["kind"] == "Pod":

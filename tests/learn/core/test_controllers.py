@@ -2,6 +2,7 @@
 
 from kubelab import learn
 from tests.learn.core.lesson import run_cell, tell
+from tests.learn.core.playing import follow_suggestion
 from tests.views.test_controls import Page
 
 
@@ -14,9 +15,9 @@ def list_pods(page):
     return [pod["metadata"] for pod in page.live.view.cluster.list("pods", "default")]
 
 
-def follow_suggestion(page):
+def try_suggestion(page):
     """Type the command that the verdict suggests, and return the pods that exist afterward."""
-    page.ask("type", kind="feed", text=page.head["experiment"]["suggestion"].split("`")[1])
+    follow_suggestion(page)
     page.live.view.cluster.run(40)
     return list_pods(page)
 
@@ -26,14 +27,14 @@ def test_deleted_pods_are_replaced_until_the_goal_changes():
     old = {pod["name"] for pod in list_pods(page)}
     assert "The ReplicaSet controller creates 3 new pods" in " ".join(tell(page))
     assert len({pod["name"] for pod in list_pods(page)} - old) == 3
-    assert follow_suggestion(page) == []
+    assert try_suggestion(page) == []
 
 
 def test_two_loops_react_to_one_change():
     page, story = finish("two-loops")
     assert "The Deployment controller scales ReplicaSet" in story
     assert story.index("controller deletes 2 pods") < story.index("controller creates 2 new pods")
-    assert len(follow_suggestion(page)) == 1
+    assert len(try_suggestion(page)) == 1
 
 
 def test_the_map_names_the_loop_that_is_acting():
@@ -49,7 +50,7 @@ def test_relabeled_pods_are_released_and_replaced():
     page, story = finish("lost-label")
     assert "releases 2 pods" in story and "wants 2 and has 0" in story
     assert sorted(len(pod.get("ownerReferences", ())) for pod in list_pods(page)) == [0, 0, 1, 1]
-    assert len(follow_suggestion(page)) == 2
+    assert len(try_suggestion(page)) == 2
 
 
 def test_the_garbage_collector_follows_owners():
@@ -59,7 +60,7 @@ def test_the_garbage_collector_follows_owners():
     story = " ".join(tell(page))
     assert story.index("collector deletes ReplicaSet") < story.index("collector deletes 2 pods")
     assert [pod["name"] for pod in list_pods(page)] == ["my-pod"]
-    assert follow_suggestion(page) == []
+    assert try_suggestion(page) == []
 
 
 def test_a_rollout_waits_for_each_new_pod_and_keeps_the_old_replica_set():
@@ -72,14 +73,14 @@ def test_a_rollout_waits_for_each_new_pod_and_keeps_the_old_replica_set():
         return [one["spec"]["replicas"] for one in replica_sets]
 
     sizes = list_sizes()
-    follow_suggestion(page)
+    try_suggestion(page)
     assert sorted(sizes) == [0, 3] and list_sizes() == sizes[::-1]
 
 
 def test_the_controllers_catch_up_when_they_return():
     page, story = finish("stopped")
     assert "No controller has acted" in story and len(list_pods(page)) == 3
-    assert len(follow_suggestion(page)) == 5
+    assert len(try_suggestion(page)) == 5
 
 
 def test_the_task_is_solved_by_undoing_the_rollout():

@@ -2,19 +2,13 @@
 
 from kubelab import learn
 from tests.learn.core.lesson import run_cell, tell
+from tests.learn.core.playing import press_end
 from tests.views.test_controls import Page
 
 
 def finish(name):
     page = run_cell(f"etcd/{name}")
     return page, " ".join(tell(page))
-
-
-def press_end(page):
-    page.ask("finish")
-    while page.head["searching"]:
-        page.ask("finish")
-    return page.head["sentence"]["text"]
 
 
 def describe(page):

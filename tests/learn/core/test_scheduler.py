@@ -2,6 +2,7 @@
 
 from kubelab import learn
 from tests.learn.core.lesson import run_cell, tell
+from tests.learn.core.playing import type_command
 from tests.views.test_controls import Page
 
 
@@ -13,11 +14,6 @@ def finish(name):
 def drag_cpu(page, cpus):
     assert page.use("cpu", str(round(cpus * 1000))) == ""
     return page.live.view.frame
-
-
-def type_command(page, command):
-    page.ask("type", kind="feed", text=command)
-    return page.head["console"]["output"]
 
 
 def test_a_request_must_fit_on_one_node():
@@ -64,8 +60,7 @@ def test_the_lowest_priority_is_preempted():
     story = " ".join(tell(page))
     assert "preempts low-pod on node-2" in story and "nominated for it" in story
     assert page.live.view.frame["priority"] == 1000
-    type_command(page, "kubectl events --for pod/low-pod")
-    assert "Preempted" in str(page.reply)
+    assert "Preempted" in type_command(page, "kubectl events --for pod/low-pod")
 
 
 def test_the_scheduler_binds_the_waiting_pods_when_it_returns():

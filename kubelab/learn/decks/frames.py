@@ -28,7 +28,8 @@ def record_experiment(view: View, id: str) -> Answer:
             f"the cell differs from `then` in {id}; it must have the same commands without the "
             "waits, and its files must have the same contents"
         )
-    story = [_capture(view)]
+    # The starting picture still has the label of the setup's last chapter.
+    story: list[Frame] = [{**_capture(view), "label": ""}]
     for _ in range(MAX_EXPERIMENT_STEPS):
         frame = _capture(view.step())
         if frame != story[-1] and not view.searched:

@@ -35,7 +35,8 @@ INSTRUCTION = re.compile(
     r"\*\*(Back|Check|Delete|End|Hint|Play|Replay|Step|Submit|Undo|Zoom in|\?)\*\*"
     r"|\*\*(⋯|Step size|Keys and terms)\*\*"
     r"|\b(?:[Rr]un (?:the|a) cell|the (?:next|exercise) cell|Click|by clicking|[Dd]rag)\b"
-    r"|\b(?:To follow along|the controls around|(?:[Ii]n|of) the picture)\b"
+    r"|\b(?:To follow along|the controls around|(?:[Ii]n|of) the picture|The picture|The captions)\b"
+    r"|\b[Pp]ress \*\*"
 )
 # References to places in the notebook, and the words that replace them on a slide.
 REWORDINGS = (

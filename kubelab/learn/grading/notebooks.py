@@ -19,7 +19,6 @@ from kubelab.learn import diy, practice_widget, student
 from kubelab.learn.decks.records import EXPERIMENT_CELL
 from kubelab.learn.diy.catalog import find_lab
 from kubelab.learn.diy.tester import submit_class
-from kubelab.learn.experiments import REPLACES_CLUSTER
 from kubelab.learn.grading import checks
 from kubelab.learn.grading.assignment import GradedItem, is_mentioned
 from kubelab.learn.grading.handins import POSSIBLE_ANSWER, is_named_after
@@ -36,6 +35,7 @@ from kubelab.learn.packs.stage import Stage
 
 WIDGET_MIME_TYPE = "application/vnd.jupyter.widget-view+json"
 OPENS_TASK = re.compile(r"""(?:practice|challenge)\(\s*["']?([^"',)]*)""")
+REPLACES_CLUSTER = re.compile(r"^c = |\bexperiment\(|--experiment\b", re.M)
 # Code that says which exercise, task or lab it is for.
 STATES_PURPOSE = re.compile(r"\b(?:check|practice|challenge)\(|\bdiy\b")
 

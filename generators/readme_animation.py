@@ -16,30 +16,30 @@ EXAMPLE = re.compile(r'```python\n([^`]*)\n(views\..*)\n```\n\n<img src="\w+/(\w
 
 
 def main(target: Path = TARGET) -> None:
-    """Record how a new Deployment becomes a running pod, and draw the examples next to it."""
+    """Record how a new Deployment becomes running pods, and draw the examples next to it."""
     cluster = Cluster(nodes=3)
     cluster.settle()
     cluster.run(1)
-    cluster.kubectl("create deployment web --image=nginx")
+    cluster.kubectl("create deployment web --image=nginx --replicas=3")
     cluster.settle()
-    views.save_animation(views.architecture(cluster), target, seconds=2.5)
-    draw_examples(ROOT / "README.md", target.parent, caption=False)
+    views.save_animation(views.architecture(cluster, by="chapter"), target, seconds=3)
+    draw_examples(ROOT / "README.md", target.parent)
 
 
 def draw_gallery() -> None:
     """Draw the pictures of the manual's gallery, whose first block sets up their cluster."""
     page = ROOT / "docs/views.md"
     setup = page.read_text("utf-8").partition("```python\n")[2].partition("```")[0]
-    draw_examples(page, ROOT / "docs/pictures", caption=True, setup=setup)
+    draw_examples(page, ROOT / "docs/pictures", setup=setup)
 
 
-def draw_examples(page: Path, folder: Path, *, caption: bool, setup: str = "") -> None:
+def draw_examples(page: Path, folder: Path, *, setup: str = "") -> None:
     """Run each example that is followed by an image, and save its view under that name."""
     namespace: dict[str, object] = {}
     exec(setup, namespace)
     for code, view, name in EXAMPLE.findall(page.read_text("utf-8")):
         exec(code, namespace)
-        views.save_frame(eval(view, namespace), folder / name, caption=caption)
+        views.save_frame(eval(view, namespace), folder / name)
 
 
 if __name__ == "__main__":

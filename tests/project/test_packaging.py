@@ -159,3 +159,9 @@ def test_the_architecture_lists_every_package():
     paths = [*ROOT.glob("kubelab/[a-z]*.py"), *ROOT.glob("kubelab/*/__init__.py")]
     packages = {path.parent.name if path.stem == "__init__" else path.stem for path in paths}
     assert set(re.findall(r"\w+", " ".join(rows))) == packages
+
+
+def test_the_readmes_figures_are_those_of_the_performance_page():
+    page = (ROOT / "docs/reference/performance.md").read_text("utf-8")
+    figure = re.compile(r"[\d.]+ (?:MB|s)\b")
+    assert set() < set(figure.findall(README)) <= set(figure.findall(page))

@@ -74,4 +74,4 @@ def test_invalid_arguments_write_nothing(cluster, tmp_path, name, options, messa
 def test_the_readme_animation_tells_the_whole_story(tmp_path):
     readme_animation.main(tmp_path / "readme.svg")
     for path in (tmp_path / "readme.svg", readme_animation.TARGET):
-        assert all(word in texts(path) for word in ("create deployment", "binding", "Running"))
+        assert all(word in texts(path) for word in ("create deployment", "bind", "3 Ready pods"))

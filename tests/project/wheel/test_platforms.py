@@ -76,7 +76,13 @@ class Environment:
         lesson = nbformat.read(ROOT / f"notebooks/{name}.ipynb", 4)
         if subfolder := name.rpartition("/")[0]:
             first_cell += f"%cd {subfolder}"
-        lesson.cells.insert(0, nbformat.v4.new_code_cell(first_cell.replace("git+URL", str(wheel))))
+        lesson.cells.insert(0, nbformat.v4.new_code_cell(first_cell))
+        self.run_notebook(lesson, wheel, folder)
+
+    def run_notebook(self, lesson, wheel, folder):
+        """Run a notebook, which installs the wheel instead of the repository."""
+        for cell in lesson.cells:
+            cell.source = re.sub(r"git\+\S+", lambda _: str(wheel), cell.source)
         text = self.run(self.python, "-c", EXECUTE, input=nbformat.writes(lesson), cwd=folder)
         cells = nbformat.reads(text, 4).cells
         outputs = [output for cell in cells for output in cell.get("outputs", [])]
@@ -101,6 +107,10 @@ def lowest(tmp_path_factory):
     requirements = ["-r", ROOT / "pyproject.toml", "--extra=lab", "--extra=apps"]
     environment.install("--resolution=lowest-direct", "--only-binary=:all:", *requirements)
     return environment
+
+
+def test_the_notebook_behind_the_colab_link_runs_as_it_is(colab, wheel, tmp_path):
+    colab.run_notebook(nbformat.read(ROOT / "colab/start.ipynb", 4), wheel, tmp_path)
 
 
 @pytest.mark.parametrize("name", LESSONS)

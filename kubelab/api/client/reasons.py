@@ -267,7 +267,7 @@ REASONS = {
         "publishes the endpoints of Service {key}, which selects {desired:pod} with an IP address",
     ),
     "update-endpoint-states": Reason(
-        "update 1", "updates the endpoints of Service {key}", "the state of its pods changed"
+        "update 1", "updates the endpoints of Service {key}", "its pods or its ports changed"
     ),
     "update-endpoints": Reason(
         "update 1",

@@ -1,5 +1,6 @@
 """Every core lesson is short, has the same shape, and consists of independent cells."""
 
+import itertools
 import re
 import shutil
 
@@ -33,7 +34,7 @@ def test_a_lesson_is_short_and_needs_no_python(lesson):
 
 def test_the_text_after_an_experiment_begins_with_its_conclusion(lesson):
     cells = read_cells(lesson)
-    for cell, following in zip(cells, cells[1:], strict=False):
+    for cell, following in itertools.pairwise(cells):
         if cell["source"].startswith("%%experiment"):
             assert following["source"].startswith("**"), cell["source"]
 

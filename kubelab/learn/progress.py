@@ -28,7 +28,7 @@ from kubelab.learn.packs.progress import FILE as FILE
 from kubelab.learn.packs.progress import ProgressStore as ProgressStore
 from kubelab.learn.packs.progress import get_progress_store as get_progress_store
 from kubelab.learn.packs.rendering import escape_csv_cell
-from kubelab.learn.rendering import Renderable, format_html_table, format_table
+from kubelab.learn.rendering import format_html_table, format_table
 
 EMPTY_MESSAGE = "No progress yet. predict(…) records your predictions, and check(…) your results."
 WHOLE_PATH = "core"
@@ -36,7 +36,7 @@ WHOLE_PATH = "core"
 LESSON_IN_CELL = re.compile(r"""^(?:%%experiment +|challenge\(["'])([\w-]+)/""", re.M)
 
 
-class ProgressReport(Renderable):
+class ProgressReport(work.WithButtons):
     """The learner's progress, and the misconceptions to review.
 
     If `lesson` is the ID of a core lesson, the report has only its task. If it is WHOLE_PATH, the
@@ -177,11 +177,7 @@ class ProgressReport(Renderable):
     def get_state(self) -> dict[str, object]:
         """Return what the widget shows, including what other notebooks have recorded since."""
         self.remark = get_progress_store().remark
-        can_restore = self.lesson not in course.CORE_LESSONS
-        return {"html": self.html(), "isNotice": False, "canRestore": can_restore}
-
-    def _repr_mimebundle_(self, **_: object) -> dict[str, str]:
-        return work.show_buttons(self)
+        return {"html": self.html(), "canRestore": self.lesson not in course.CORE_LESSONS}
 
     def csv(self) -> str:
         """Export all results as CSV, with one row for each question."""

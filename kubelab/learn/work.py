@@ -8,7 +8,6 @@ import platform
 import sys
 from collections.abc import Mapping, Sequence
 from pathlib import Path
-from typing import Protocol
 
 from kubelab.learn import page, student, work_file
 from kubelab.learn.packs import course
@@ -24,7 +23,25 @@ MAX_LISTED_FILES = 10
 _KNOWN_FILES: set[str] = set()
 
 
-class WorkReport(Renderable):
+class WithButtons(Renderable):
+    """A message or a progress report that is displayed above the buttons."""
+
+    is_notice = False
+
+    def get_state(self) -> dict[str, object]:
+        """Return what the widget shows above the buttons. Every reply carries it again."""
+        return {"text": self.plain(), "canRestore": True}
+
+    def _repr_mimebundle_(self, **_: object) -> dict[str, str]:
+        render = super()._repr_mimebundle_
+        if is_static() or (widget_class := page.load_widget_class("work.js")) is None:
+            return render()
+        widget = WorkConnection(widget_class, self).widget
+        page.register_widget(widget, f"work {self.plain()}", is_permanent=self.is_notice)
+        return Still(widget, render).show()
+
+
+class WorkReport(WithButtons):
     """A message above the buttons that save and restore. It is truthy if nothing went wrong."""
 
     def __init__(self, *lines: str, succeeded: bool = True, is_notice: bool = False) -> None:
@@ -36,34 +53,6 @@ class WorkReport(Renderable):
     def plain(self) -> str:
         """Return the message as text."""
         return escape_controls("\n".join(self.lines))
-
-    def _repr_mimebundle_(self, **_: object) -> dict[str, str]:
-        return show_buttons(self)
-
-    def get_state(self) -> dict[str, object]:
-        """Return what the widget shows above the buttons. Every reply carries it again."""
-        return {"text": self.plain(), "isNotice": self.is_notice, "canRestore": True}
-
-
-class WorkPage(Protocol):
-    """Something that is displayed with the buttons."""
-
-    def plain(self) -> str: ...
-    def html(self) -> str: ...
-    def get_state(self) -> dict[str, object]: ...
-
-
-def show_buttons(shown: WorkPage) -> dict[str, str]:
-    """Return the MIME bundle of a message or a progress report, with the buttons below it."""
-
-    def render() -> dict[str, str]:
-        return {"text/plain": escape_controls(shown.plain()), "text/html": shown.html()}
-
-    if is_static() or (widget_class := page.load_widget_class("work.js")) is None:
-        return render()
-    widget = WorkConnection(widget_class, shown).widget
-    page.register_widget(widget, f"work {shown.plain()}", is_permanent=widget.whole["isNotice"])
-    return Still(widget, render).show()
 
 
 def save_work(path: str | os.PathLike[str] = DEFAULT_NAME) -> WorkReport:
@@ -201,13 +190,14 @@ def _warn(report: WorkReport) -> WorkReport:
 class WorkConnection:
     """The kernel's side of `work.js` or `autosave.js`, which replies to each of its requests."""
 
-    def __init__(self, widget_class: type, shown: WorkPage) -> None:
+    def __init__(self, widget_class: type, shown: WithButtons) -> None:
         self.shown, self.upload = shown, bytearray()
         self.widget = widget_class()
         # Every launch on Binder has its own URL prefix and host name.
         launch = f"{os.environ.get('JUPYTERHUB_SERVICE_PREFIX', '')} {platform.node()}"
         self.widget.whole = {
             **shown.get_state(),
+            "isNotice": shown.is_notice,
             "fileName": DEFAULT_NAME,
             "maxBytes": work_file.MAX_BYTES,
             "launch": f"{launch} {course.find_work_folder().absolute()}",

@@ -12,6 +12,7 @@ from importlib import metadata
 import nbformat
 import pytest
 
+from kubelab._compat.course import build_forwarding_notebook
 from kubelab.cli import lab
 from kubelab.learn import course_files
 from kubelab.learn.course_copy import update_copy
@@ -20,6 +21,11 @@ from tests.support.tidy import ROOT
 pytestmark = pytest.mark.slow
 
 OLD_LESSON, LESSON = "04-where-it-remembers.ipynb", "more/etcd.ipynb"
+# That lesson links to these two.
+FORWARDING = {
+    "03-a-request.ipynb": build_forwarding_notebook("more/api-server.ipynb"),
+    "05-how-many-must-agree.ipynb": build_forwarding_notebook("more/raft.ipynb"),
+}
 # The system kills the process in the middle of the first file that exceeds the size.
 KILL_AT_SIZE = """
 import resource, signal, sys
@@ -104,7 +110,7 @@ def test_an_edited_lesson_keeps_its_name_and_its_manifest(folder, course):
     expected = {OLD_LESSON: mine, "fill.yaml": (folder / "fill.yaml").read_bytes()}
     assert f"{OLD_LESSON}. The lesson is now {LESSON}" in update_copy(folder, course).describe()[-1]
     update_copy(folder, course)
-    assert read_files(folder) == course | expected
+    assert read_files(folder) == course | expected | FORWARDING
 
 
 @pytest.mark.skipif(os.name != "posix", reason="replaces os.execv")
@@ -166,7 +172,7 @@ def test_an_upgrade_that_was_killed_is_completed(user, folder, course):
         killed = user.python(KILL_AT_SIZE.format(size) + code, check=False)
         assert killed.returncode == -signal.SIGXFSZ
     launch(user)
-    assert read_files(folder) == course | {OLD_LESSON: mine}
+    assert read_files(folder) == course | {OLD_LESSON: mine} | FORWARDING
 
 
 VIEW = "from kubelab import Cluster, views; view = views.etcd(Cluster(nodes=1))"

@@ -65,7 +65,7 @@ def test_lesson_has_its_sections_figures_experiments_and_answers(notebook, capsy
 
 
 def check_core_deck(deck, experiments):
-    assert len(deck) <= 3 * len(experiments) + 10
+    assert len(deck) <= 32
     answers = {one.answer["question"]["id"]: at for at, one in enumerate(deck) if one.answer}
     assert list(answers) == [name for name, _ in experiments]
     for name, command in experiments:

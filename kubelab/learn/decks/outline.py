@@ -35,7 +35,8 @@ INSTRUCTION = re.compile(
     r"\*\*(Back|Check|Delete|End|Hint|Play|Replay|Step|Submit|Undo|Zoom in|\?)\*\*"
     r"|\*\*(⋯|Step size|Keys and terms)\*\*"
     r"|\b(?:[Rr]un (?:the|a) cell|the (?:next|exercise) cell|Click|by clicking|[Dd]rag)\b"
-    r"|\b(?:To follow along|the controls around|(?:[Ii]n|of) the picture|The picture|The captions)\b"
+    r"|\b(?:To follow along|the controls around)\b"
+    r"|\b(?:(?:[Ii]n|of) the picture|The (?:picture|captions))\b"
     r"|\b[Pp]ress \*\*"
 )
 # References to places in the notebook, and the words that replace them on a slide.
@@ -69,7 +70,7 @@ MAX_PROSE_LENGTH = 620
 MAX_CAPTION_LENGTH = 280
 MAX_CAPTIONED_LINES = 14
 # The characters of prose and code that fit beside a question.
-MAX_SETUP_LENGTH = 480
+MAX_SETUP_LENGTH = 600
 
 
 class Outline:
@@ -151,10 +152,9 @@ class Outline:
 
     def _add_paragraph(self, paragraph: str) -> None:
         sentences = _split_sentences(paragraph)
-        is_introduction = bool(sentences) and sentences[-1].endswith((":", "："))
-        self.caption = sentences.pop() if is_introduction else ""
+        self.caption = _pop_introduction(sentences)
         terms = [at for at, sentence in enumerate(sentences) if BOLD.search(sentence)]
-        is_short = is_introduction and len(paragraph) <= MAX_CAPTION_LENGTH
+        is_short = self.caption and len(paragraph) <= MAX_CAPTION_LENGTH
         if (self.is_heading_shown or self.sentences) and not is_short:
             # Keep a definition with the sentences that lead up to it, and the two that follow.
             sentences = sentences[: terms[-1] + 3] if terms else []
@@ -182,7 +182,9 @@ class Outline:
 
     def _conclude(self, answer: Answer, paragraph: str) -> None:
         """Put the lesson's own conclusion in the place of the answer's reason."""
-        body = markup.render_conclusion(answer, " ".join(_split_sentences(paragraph)))
+        sentences = _split_sentences(paragraph)
+        self.caption = _pop_introduction(sentences)
+        body = markup.render_conclusion(answer, " ".join(sentences))
         self.slides[-1] = self.slides[-1]._replace(body=body)
         self._append_notes([answer["reason"]])
 
@@ -300,6 +302,11 @@ def _split_sentences(paragraph: str) -> list[str]:
         text = pattern.sub(replacement, text)
     sentences = filter(None, SENTENCE_END.split(text))
     return list(takewhile(lambda sentence: not INSTRUCTION.search(sentence), sentences))
+
+
+def _pop_introduction(sentences: list[str]) -> str:
+    """Remove and return a last sentence that introduces a list or a listing."""
+    return sentences.pop() if sentences and sentences[-1].endswith((":", "：")) else ""
 
 
 def _select_code(cell: Cell) -> str:

@@ -240,7 +240,7 @@ def test_incident_earns_points_for_the_repair_and_the_cause(tmp_path):
 @pytest.mark.parametrize(
     ("assignment", "files", "message"),
     [
-        ("99", {"a.py": "1"}, "there is no notebook '99'"),
+        ("99", {"a.py": "1"}, "there is no lesson '99'"),
         ("07.a", {"a.py": "1"}, "predictions are not graded"),
         ("build/nothing", {"a.py": "1"}, "there is no such lab"),
         ("missing.yaml", {"a.py": "1"}, "cannot read missing.yaml"),

@@ -22,15 +22,15 @@ BUTTONS = "[data-work] >> visible=true"
 
 @pytest.fixture(scope="module")
 def lab(lab: Lab) -> Lab:
-    """JupyterLab with a copy of the notebooks."""
-    shutil.copytree(ROOT / "notebooks", lab.folder, dirs_exist_ok=True)
+    """JupyterLab with a copy of the notebooks, whose progress other modules must not share."""
+    shutil.copytree(ROOT / "notebooks", lab.folder / "course")
     return lab
 
 
 @pytest.fixture(scope="module")
 def page(lab: Lab) -> Any:
     """The start page before it has run. The tests in this module share it and run in order."""
-    page = lab.open("0-start.ipynb", run=False)
+    page = lab.open("course/0-start.ipynb", run=False)
     page.set_viewport_size({"width": 1280, "height": 720})
     return page
 
@@ -38,7 +38,7 @@ def page(lab: Lab) -> Any:
 @pytest.fixture(scope="module")
 def unrun_tour(page: Any) -> Any:
     page.get_by_role("link", name="A tour of Kubernetes").click()
-    page.wait_for_function(IS_OPEN, arg="1-tour.ipynb", polling=POLL_MS)
+    page.wait_for_function(IS_OPEN, arg="course/1-tour.ipynb", polling=POLL_MS)
     page.wait_for_function(READY, polling=POLL_MS)
     return page
 
@@ -113,6 +113,6 @@ def test_the_task_is_solved_handed_in_and_graded(lab: Lab, tour: Any, tmp_path) 
     row = read_grades(tmp_path / "out")["Ada Lovelace"]
     assert (row["tour/spread"], row["review"]) == ("1", "")
 
-    tour.evaluate(OPEN, "0-start.ipynb")
+    tour.evaluate(OPEN, "course/0-start.ipynb")
     buttons.get_by_text("Tasks solved: 1 of 9").wait_for()
     assert lab.failures(tour) == []

@@ -98,7 +98,7 @@ GROUPS = {
             "api-server/forbidden": "What if a user lacks permission?",
             "api-server/invalid": "What if my manifest is invalid?",
             "api-server/conflict": "What if two people edit one object?",
-            "api-server/crash-while-off": "What if it is down and a pod crashes?",
+            "api-server/crash-while-off": "What if a pod crashes in an outage?",
             "api-server/quota": "What if a quota is used up?",
             "api-server/stored": "What if I create a Deployment?",
         },

@@ -1,5 +1,5 @@
 kind: Question
-title: What if it is down and a pod crashes?
+title: What if a pod crashes in an outage?
 ask: You stop the API server, and then the container of the pod web crashes. Does it come back?
 view: node
 subject: {pod: web}

@@ -63,15 +63,6 @@ class AppendOnlyLog(Generic[T]):
         assert len(items) == self.CHUNK
         self.chunks[number] = items
 
-    def free_chunks(self, size: int, instead: T) -> None:
-        """Free the full chunks within the first `size` items by replacing their items with a
-        placeholder.
-
-        Forks are not affected.
-        """
-        number = min(size // self.CHUNK, len(self.chunks))
-        self.chunks[:number] = [[instead] * self.CHUNK] * number
-
     def drop_chunks(self, chunks: int) -> None:
         """Remove the first chunks, which shifts the indexes of all remaining items."""
         del self.chunks[:chunks]

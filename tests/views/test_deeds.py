@@ -42,7 +42,7 @@ def test_deletion_and_application() -> None:
     manifest = "{apiVersion: v1, kind: ConfigMap, metadata: {name: made-here}}"
     actions.perform_action(view, "apply", text=manifest)
     assert cluster.get("ConfigMap", "made-here")
-    assert "You" in actions.get_story(view.mine())
+    assert "You" in str(view.mine().story())
 
 
 def test_rewind_here_takes_the_cluster_back() -> None:

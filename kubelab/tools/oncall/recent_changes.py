@@ -46,9 +46,6 @@ class RecentChanges(NamedTuple):
             for age, row in zip(ages, self.rows, strict=True)
         )
 
-    def _list_names(self) -> list[str]:
-        return [row.what for row in self.rows]
-
     def __repr__(self) -> str:
         return self.text()
 

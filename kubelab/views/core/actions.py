@@ -6,15 +6,12 @@ Views no longer offer them. See `controls/` instead.
 
 from __future__ import annotations
 
-from typing import Any
-
 from kubelab.api.clusterlike import ClusterLike
 from kubelab.explain.past import split_name
 from kubelab.views.core.arguments import Misuse
 from kubelab.views.core.view import View
 
 PAST = "The past cannot be changed, so this action ran in a fork of the cluster."
-ASK = "You are viewing the past. Press the button again to try this in a fork of the cluster."
 FAULTS = ("stop", "start", "stop_node", "start_node", "time_out")
 DELAY_SECONDS = 1.0
 
@@ -87,8 +84,3 @@ def list_peers(cluster: ClusterLike, name: str) -> list[str]:
         return [part for part in parts if part.startswith("etcd-")]
     heads = ("etcd-", "apiserver-", "controller-manager", "scheduler")
     return [*(part for part in parts if part.startswith(heads)), *cluster.machines]
-
-
-def get_story(view: Any) -> str:
-    """Return the current step's chain of causes as text that the user can copy."""
-    return str(view.story())

@@ -396,7 +396,7 @@ class Client(Component):
 
     @staticmethod
     def tell(event: Event) -> str:
-        return narration.tell(event)
+        return narration.describe_client_event(event)
 
     def hang_up(self) -> None:
         """Cancel all watches, as happens when a process exits."""

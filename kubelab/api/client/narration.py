@@ -91,16 +91,9 @@ OUTSIDE: Table = {
 VERBS = {"POST": "create", "PUT": "update", "PATCH": "patch", "DELETE": "delete", "GET": "get"}
 
 
-def tell(event: Event) -> str:
-    """Describe an event that an API client handled."""
-    return describe_client_event(event)
-
-
-def describe_client_event(event: Event, who: str = "") -> str:
-    """Describe a request, watch or leader election event, optionally with `who` as subject."""
-    sentence = from_table(
-        CLIENT, event, **derive_values(event.detail), **({"who": who} if who else {})
-    )
+def describe_client_event(event: Event) -> str:
+    """Describe a request, watch or leader election event."""
+    sentence = from_table(CLIENT, event, **derive_values(event.detail))
     return sentence or default_sentence(event)
 
 

@@ -33,14 +33,6 @@ class Sweep:
     descend: Callable[[View, str], View]
     inputs: Callable[[dict[str, Any], dict[str, Any]], list[Control]] | None = None
 
-    def draw(self, data: dict[str, Any], width: float) -> Picture:
-        """Draw the panels in rows."""
-        return draw(data, width)
-
-    def describe_outcomes(self, data: dict[str, Any]) -> Words:
-        """Describe the outcomes as text."""
-        return describe_sweep(data)
-
 
 def build_outcome(
     value: str, label: str, said: str, bars: list[dict[str, Any]], here: bool = False
@@ -53,7 +45,7 @@ def build_outcome(
     return {"value": value, "label": label, "said": said, "bars": bars, "here": here}
 
 
-def draw(data: dict[str, Any], width: float) -> Picture:
+def draw_sweep(data: dict[str, Any], width: float) -> Picture:
     """Draw a sweep. The sentence above the picture explains which parameter varies."""
     picture, outcomes = Picture(HEIGHT, width=width), data["outcomes"]
     if not outcomes:

@@ -34,6 +34,7 @@ from kubelab.views.core.navigation import Navigation
 from kubelab.views.core.nesting import Nesting
 from kubelab.views.core.picture import WIDTH, Picture, find_changed_keys, find_removed_labels
 from kubelab.views.core.quiz import NEXT_ACTOR_QUIZ, QuizSession
+from kubelab.views.core.sweep import describe_sweep, draw_sweep
 from kubelab.views.core.words import Words, mark_changed_cells, plural
 from kubelab.views.core.workload_colors import inherit_colors
 
@@ -465,9 +466,8 @@ class View(Navigation, Nesting, PublicApi):
         return self._render(self.frame)[0]
 
     def _render(self, frame: dict[str, Any]) -> tuple[Picture, Any]:
-        sweep = self.kind.sweep if self.by == SWEEP else None
-        if sweep is not None:
-            return sweep.draw(frame, self.width), sweep.describe_outcomes(frame)
+        if self.by == SWEEP and self.kind.sweep is not None:
+            return draw_sweep(frame, self.width), describe_sweep(frame)
         picture = self.kind.draw(frame, self.width)
         if not self._shows_messages():
             picture.pieces = [

@@ -36,10 +36,9 @@ class HoldReason(NamedTuple):
     is_retry: bool = False
 
 
-def _retry(sentence: str, rule: str = "", remedy: str = "") -> HoldReason:
-    rule = rule or "Repeated failures are retried slowly."
+def _retry(sentence: str, rule: str = "Repeated failures are retried slowly.") -> HoldReason:
     purpose = "before it tries again"
-    return HoldReason("Back-off", sentence, purpose, rule, remedy, recurs=True, is_retry=True)
+    return HoldReason("Back-off", sentence, purpose, rule, recurs=True, is_retry=True)
 
 
 def _timer(

@@ -90,12 +90,12 @@ def describe_hop(cluster: ClusterLike, event: int, name: str) -> dict[str, Any]:
     return out | {
         "title": chain,
         "rows": rows,
-        "kubectl": _get_command_for_rule(chain, rule),
+        "kubectl": _get_command_for_rule(chain),
         "event": get_last_rule_change(cluster, step.id, node) if chain != "conntrack" else step.id,
     }
 
 
-def _get_command_for_rule(chain: str, rule: str) -> str:
+def _get_command_for_rule(chain: str) -> str:
     """Return the command that shows a rule on its node."""
     if chain == "conntrack":
         return "conntrack -L"

@@ -61,7 +61,7 @@ def estimate_capacity(cluster: ClusterLike, kind: str, obj: Obj) -> DryRunResult
     if count:
         many = f"{'at least ' if why is None else ''}{format_count(count, 'more pod')}"
         lines = [f"There is room for {many} of {about}, on {format_count(len(nodes), 'node')}."]
-    reasons = summarize_rejections(scheduler, why) if why is not None else ()
+    reasons = summarize_rejections(why) if why is not None else ()
     if reasons:
         lines += ["The next pod would not fit:", *(f"  {reason}" for reason in reasons)]
     allowed, quota, resource = min([(count, "", ""), *_get_quota_headroom(cluster.moment(), pod)])

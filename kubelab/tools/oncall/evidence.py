@@ -142,8 +142,8 @@ def _run(cluster: ClusterLike, node: str, command: str) -> list[str]:
         return []
 
 
-def _quote(lines: list[str], source: str = "log") -> list[str]:
-    return [f"{source}: {_shorten(line)}" for line in lines[-MAX_LOG_LINES:]]
+def _quote(lines: list[str]) -> list[str]:
+    return [f"log: {_shorten(line)}" for line in lines[-MAX_LOG_LINES:]]
 
 
 def _shorten(text: str) -> str:

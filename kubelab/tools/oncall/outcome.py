@@ -358,7 +358,7 @@ def _get_pending_reasons(scheduler: Any, pod: Obj) -> tuple[str, ...]:
         return ("the scheduler has not tried to schedule it yet",)
     if decision.node is not None:
         return ("a node has just become available",)
-    return summarize_rejections(scheduler, decision)
+    return summarize_rejections(decision)
 
 
 def _blocking_budgets(twin: ClusterLike, remaining_pods: list[Obj]) -> Iterable[BlockedEviction]:

@@ -58,7 +58,7 @@ def diagnose_pending_pod(cluster: ClusterLike, scheduler: Any, pod: Obj, most: i
         advice = ("The scheduler retries automatically.",)
         return Answer(about, "Schedulable", headline, advice=advice, sure=LIKELY)
     headline = f"{name} has been Pending for {waited}.{_describe_requests(pod)}"
-    reasons = summarize_rejections(scheduler, decision)
+    reasons = summarize_rejections(decision)
     notes = (
         *_compare_with_scheduler(pod, decision),
         *_describe_autoscaler_decision(cluster, pod),
@@ -136,7 +136,7 @@ def _describe_autoscaler_decision(cluster: ClusterLike, pod: Obj) -> tuple[str, 
 # Reasons.
 
 
-def summarize_rejections(scheduler: Any, decision: Any) -> tuple[str, ...]:
+def summarize_rejections(decision: Any) -> tuple[str, ...]:
     """Return one line for each kind of rejection, most common first."""
     failures = decision.failures
     if not failures:

@@ -22,7 +22,7 @@ READS = ("GET", "")
 LANDS_NS = 60_000_000
 
 
-def is_stop(event: Event, by: str, options: dict[str, Any]) -> bool:
+def is_stop(event: Event, by: str) -> bool:
     """Check whether the view stops at an event.
 
     It always stops at decisions and user actions. With `by="message"`, it also stops at the
@@ -70,7 +70,7 @@ def make_stop_filter(
     reported: dict[str, Any] = {}
 
     def is_filtered_stop(event: Event) -> bool:
-        if not is_stop(event, by, options) or _is_for_stopped_kubelet(cluster, event):
+        if not is_stop(event, by) or _is_for_stopped_kubelet(cluster, event):
             return False
         if by != "message":
             status, pod = event.detail.get("status"), str(event.detail.get("pod"))

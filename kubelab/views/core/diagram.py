@@ -229,15 +229,11 @@ def draw_verdict(x: float, y: float, *, passed: bool, r: float = 8) -> str:
     return translate_markup(x, y, mark.replace("<path", '<path stroke-linecap="round"'))
 
 
-def draw_gate(w: float, name: str, *, passed: bool, caption: str = "") -> str:
-    """Draw a check that a request must pass, such as a NetworkPolicy.
-
-    The gate is 26 px high, or 40 px with a caption above the name.
-    """
-    h = 40 if caption else 26
+def draw_gate(w: float, name: str, *, passed: bool, caption: str) -> str:
+    """Draw a check that a request must pass, such as a NetworkPolicy, under its caption."""
+    h = 40
     markup = draw_card(0, 0, w, h, failed=not passed) + draw_verdict(15, h / 2, passed=passed, r=7)
-    if caption:
-        markup += draw_label(28, 16, caption, w - 36, size=12, fill="muted")
+    markup += draw_label(28, 16, caption, w - 36, size=12, fill="muted")
     return markup + draw_label(28, h - 8, name, w - 36, bold=True)
 
 

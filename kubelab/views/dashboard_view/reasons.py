@@ -47,9 +47,7 @@ def build_frame(cluster: ClusterLike, cursor: Cursor, options: dict[str, Any]) -
     """Return the most recent causes of the focused event, oldest first."""
     trace = cluster.trace
     way = (trace[number - 1] for number in reversed(trace.get_causal_chain(cursor.focus)))
-    chain = list(islice((event for event in way if is_stop(event, "decision", {})), MAX_EVENTS))[
-        ::-1
-    ]
+    chain = list(islice((event for event in way if is_stop(event, "decision")), MAX_EVENTS))[::-1]
     # A missed heartbeat has no cause in the trace, so add the fault that explains it.
     test = make_stop_filter(cluster, "decision", options)
     faults = [cluster.event(number) for number in list_faults_until(cluster, cursor.event)]

@@ -105,7 +105,7 @@ def make_stop_filter(
             return False
         if name and not _is_about(event, name):
             return False
-        return cluster_stop(event, by, options)
+        return cluster_stop(event, by)
 
     return is_stop
 
@@ -232,7 +232,7 @@ def _get_row(component: str) -> str:
 
 def _index_decision(event: Event) -> str:
     """Index all decisions under one key, so that finding them does not scan hours of heartbeats."""
-    return "all" if cluster_stop(event, "decision", {}) else ""
+    return "all" if cluster_stop(event, "decision") else ""
 
 
 def _count_between(shown: list[int], others: list[int]) -> dict[int, int]:

@@ -21,14 +21,13 @@ from kubelab.api.objects import Obj, controller_of, get, name_of, namespace_of
 from kubelab.api.podstatus import PodSummary, is_true
 from kubelab.sim import arguments, optional
 from kubelab.sim.kernel import SECOND
-from kubelab.sim.tables import Printer, Table, format_printable, to_dataframe
+from kubelab.sim.tables import Table, Tabular, format_printable
 from kubelab.views.architecture_view.pod_rows import get_pod_state
 from kubelab.views.capacity import get_node_allocations
 from kubelab.views.core.arguments import Misuse, require_cluster
 from kubelab.views.core.palette import LIGHT, WORKLOAD_TONES, build_theme_css, get_color_var
 
 if TYPE_CHECKING:
-    import pandas
     from matplotlib.axes import Axes
     from matplotlib.figure import Figure as MatplotlibFigure
 
@@ -64,7 +63,14 @@ GROUND = ("ink", "muted", "edge", "rule", "paper")
 OTHERS = tuple(WORKLOAD_TONES)
 
 
-class Series(NamedTuple):
+class _SeriesFields(NamedTuple):
+    title: str
+    unit: str
+    seconds: list[float]
+    lines: dict[str, list[float]]
+
+
+class Series(Tabular, _SeriesFields):
     """The numbers behind a chart.
 
     Attributes:
@@ -78,11 +84,6 @@ class Series(NamedTuple):
         3.0
     """
 
-    title: str
-    unit: str
-    seconds: list[float]
-    lines: dict[str, list[float]]
-
     def to_records(self) -> list[dict[str, object]]:
         """Return one dictionary per sample, with `seconds` and the value of each line."""
         return [
@@ -90,23 +91,10 @@ class Series(NamedTuple):
             for i, seconds in enumerate(self.seconds)
         ]
 
-    def to_pandas(self) -> pandas.DataFrame:
-        """Convert the rows of `to_records` to a DataFrame. This requires pandas."""
-        return to_dataframe(self.to_records())
-
     def _build_table(self) -> Table:
         rows = list(zip(self.seconds, *self.lines.values(), strict=True))
         changed = [row for i, row in enumerate(rows) if not i or row[1:] != rows[i - 1][1:]]
         return Table(("seconds", *self.lines), changed, (f"{self.title} (a row for each change)",))
-
-    def __repr__(self) -> str:
-        return self._build_table().text()
-
-    def _repr_pretty_(self, printer: Printer, cycle: bool) -> None:
-        printer.text(repr(self))
-
-    def _repr_html_(self) -> str:
-        return self._build_table().to_html()
 
 
 class WithFallback(dict[str, T]):

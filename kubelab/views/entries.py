@@ -9,10 +9,7 @@ Upstream: `etcdctl get KEY`, and `iptables-save`, `ipvsadm -Ln` or `nft list rul
 
 from __future__ import annotations
 
-import json
 from typing import Any
-
-import yaml
 
 from kubelab.api.clusterlike import ClusterLike
 from kubelab.api.objects import get
@@ -20,6 +17,7 @@ from kubelab.explain.index import index_of
 from kubelab.explain.past import read_key_at
 from kubelab.sim.kernel import Event
 from kubelab.views.core.authors import list_authors
+from kubelab.views.core.facts import format_yaml
 from kubelab.views.core.palette import get_label
 from kubelab.views.etcd_view.leases import describe_remaining_ttl
 from kubelab.views.request_view import rules
@@ -55,9 +53,7 @@ def describe_key(cluster: ClusterLike, event: int, name: str) -> dict[str, Any]:
 def _format_value(value: Any) -> str:
     if isinstance(value, bytes):
         return value.decode("utf-8", "replace")
-    plain = json.loads(json.dumps(value))
-    plain.get("metadata", {}).pop("managedFields", None)
-    return str(yaml.safe_dump(plain, sort_keys=False))
+    return format_yaml(value)
 
 
 def describe_hop(cluster: ClusterLike, event: int, name: str) -> dict[str, Any]:

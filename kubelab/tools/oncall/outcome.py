@@ -13,6 +13,7 @@ from kubelab.api import selectors
 from kubelab.api.clusterlike import ClusterLike
 from kubelab.api.objects import Obj, get, key_of, labels_of, name_of, namespace_of, uid_of
 from kubelab.api.podstatus import TERMINAL_PHASES, PodSummary, is_true
+from kubelab.control_plane.controllers.util.pods import is_terminating
 from kubelab.control_plane.scheduler.whatif.decide import is_running, preview_decision
 from kubelab.sim import time_skip
 from kubelab.sim.gc_pause import pause_gc
@@ -21,7 +22,7 @@ from kubelab.sim.plurals import join_names
 from kubelab.tools.kubectl.errors import KubectlError
 from kubelab.tools.oncall import coverage, unknowns
 from kubelab.tools.oncall.answer import NO_ANSWER, format_count, format_duration
-from kubelab.tools.oncall.replacements import ReplacementAnalyzer, UnreplacedPods, is_terminating
+from kubelab.tools.oncall.replacements import ReplacementAnalyzer, UnreplacedPods
 from kubelab.tools.oncall.waiting import summarize_rejections
 
 # The API server's message when a PodDisruptionBudget blocks an eviction.

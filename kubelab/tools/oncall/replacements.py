@@ -16,6 +16,7 @@ from kubelab.control_plane.controllers.nodelifecycle.condition_taints import UNR
 from kubelab.control_plane.controllers.nodelifecycle.taint_eviction import (
     get_min_toleration_seconds,
 )
+from kubelab.control_plane.controllers.util.pods import is_terminating
 from kubelab.sim.kernel import SECOND, parse_timestamp
 from kubelab.sim.plurals import join_names
 from kubelab.tools.oncall.answer import format_duration
@@ -220,11 +221,6 @@ class ReplacementAnalyzer:
         if kind == "StatefulSet":
             return "its StatefulSet waits until the pods before it are ready"
         return f"its {kind} has not created a replacement yet"
-
-
-def is_terminating(pod: Obj) -> bool:
-    """Check whether a pod is being deleted."""
-    return bool(pod["metadata"].get("deletionTimestamp"))
 
 
 def _is_complete(owner: Obj) -> bool:

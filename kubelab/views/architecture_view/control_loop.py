@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import TypedDict
 
-from kubelab.api.objects import Obj, get
+from kubelab.explain.inference import is_active
 from kubelab.explain.past import split_name
 from kubelab.views.architecture_view.pod_rows import get_pod_state
 from kubelab.views.architecture_view.store import (
@@ -65,11 +65,6 @@ def _name_subject(subject: Identity) -> str:
     return f"checks {name.strip('()')}" if name.startswith("(") else f"{kind} {name}"
 
 
-def _is_active(pod: Obj) -> bool:
-    is_over = get(pod, "status", "phase") in ("Succeeded", "Failed")
-    return not (is_over or pod["metadata"].get("deletionTimestamp"))
-
-
 def _describe_workload(
     tree: ObjectTree, identity: Identity, colors: WorkloadColors, moment: int
 ) -> Workload:
@@ -81,7 +76,7 @@ def _describe_workload(
         pods = [
             tree.objects[key]
             for key in keys
-            if key != tree.deleted and _is_active(tree.objects[key])
+            if key != tree.deleted and is_active(tree.objects[key])
         ]
         has = compute(
             "count", *(cite_object(pod, "metadata", "name", event=moment) for pod in pods)

@@ -143,7 +143,7 @@ def _read_impairments(world: World) -> list[Fault]:
     normal = Links()
     texts = [
         (a, f"the link between {a} and {b} has a latency of {ns / SECOND:g} s")
-        for (a, b), ns in getattr(world, "links", normal).overrides.items()
+        for (a, b), ns in world.links.overrides.items()
         if a < b and ns > normal.get_latency_ns(a, b)
     ]
     texts += [

@@ -8,18 +8,13 @@ from kubelab.api.objects import Obj, uid_of
 from kubelab.control_plane.controllers.narration import ACTORS
 from kubelab.control_plane.controllers.narrator import format_controller_subject
 from kubelab.explain.hold_reasons import HOLD_REASONS, HoldReason
-from kubelab.sim.hold_log import HoldChange, HoldLog
+from kubelab.sim.hold_log import HoldChange
 from kubelab.sim.kernel import SECOND
 from kubelab.sim.reasons import Hold, Subject
 from kubelab.sim.templates import fill_template, format_subject
 
 # The holds about a node that are recorded before it has registered.
 UNREGISTERED = ("provisioning",)
-
-
-def get_hold_log(cluster: ClusterLike) -> HoldLog:
-    """Return a cluster's holds. One that only mirrors a real cluster has none."""
-    return getattr(cluster.world, "holds", None) or HoldLog()
 
 
 def find_subject(moment: SnapshotLike, subject: Subject) -> Obj | None:
@@ -38,9 +33,7 @@ def list_holds(
 
     A holder may not know yet that its subject has been deleted. Such holds are left out.
     """
-    holds = [
-        one for one in get_hold_log(cluster).list_open(event) if subject in (None, one.subject)
-    ]
+    holds = [one for one in cluster.world.holds.list_open(event) if subject in (None, one.subject)]
     if not holds or "apiserver-1" not in cluster.world.components:
         return holds
     moment = cluster.at(event=len(cluster.trace) if event is None else event)
@@ -56,7 +49,7 @@ def _has_subject(moment: SnapshotLike, hold: Hold) -> bool:
 
 def list_hold_changes(cluster: ClusterLike, start: int, end: int | None = None) -> list[HoldChange]:
     """Return the changes to holds after the event `start` and up to `end`, oldest first."""
-    changes = get_hold_log(cluster).iter_changes_back(start)
+    changes = cluster.world.holds.iter_changes_back(start)
     return [change for change in changes if end is None or change.event <= end][::-1]
 
 

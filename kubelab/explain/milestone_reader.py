@@ -179,7 +179,7 @@ class MilestoneReader:
             kind, name, group = self._identify_pod(cluster, event, milestone.name)
             milestone = milestone._replace(kind=kind, name=name, group=group)
         # Opening a saved cluster is its first action, after which its components boot again.
-        if event.ns < self.boot_ends_ns and getattr(cluster.world, "is_reopened", False):
+        if event.ns < self.boot_ends_ns and cluster.world.is_reopened:
             return [milestone] if cluster.trace.get_causal_chain(event.id)[0] > 1 else []
         return [milestone]
 

@@ -33,7 +33,7 @@ def list_stopped_components(cluster: ClusterLike, event: int) -> set[str]:
         down |= set(detail.get("stopped") or ())
         down -= set(detail.get("started") or ())
     # A fault only asks. A start can fail or take time, and systemd and kubelets act on their own.
-    for name, events in getattr(cluster.world, "switches", {}).items():
+    for name, events in cluster.world.switches.items():
         count = bisect_right(events, event)
         if count % 2 and name.startswith(PERMANENT):
             down.add(name)
@@ -45,7 +45,7 @@ def list_stopped_components(cluster: ClusterLike, event: int) -> set[str]:
 def list_unstarted_components(cluster: ClusterLike, event: int) -> set[str]:
     """Return the components that have yet to start in a cluster that is being assembled."""
     unstarted = set()
-    for name, events in getattr(cluster.world, "switches", {}).items():
+    for name, events in cluster.world.switches.items():
         count = bisect_right(events, event)
         # Opening a saved cluster starts and stops some components before its first event.
         if count % 2 and events[0] < 0 and events[count - 1] <= 0:

@@ -24,7 +24,7 @@ from kubelab.api.status_conditions import get_condition
 from kubelab.explain import faults, inference, transitions
 from kubelab.explain.faults import COMPONENT, Fault
 from kubelab.explain.hold_reasons import HOLD_REASONS
-from kubelab.explain.holds import fill_hold_text, find_subject, get_hold_log, get_reason
+from kubelab.explain.holds import fill_hold_text, find_subject, get_reason
 from kubelab.explain.inference import Inference, Stored, get_subject, is_active, is_ready
 from kubelab.explain.milestones import is_well_formed
 from kubelab.explain.outages import Outages
@@ -201,7 +201,7 @@ class Problems:
         """The open holds by subject, including those that block nothing."""
         holds = defaultdict(list)
         is_present = self.event >= len(self.cluster.trace)
-        for hold in get_hold_log(self.cluster).list_open(None if is_present else self.event):
+        for hold in self.cluster.world.holds.list_open(None if is_present else self.event):
             holds[hold.subject].append(hold)
         return dict(holds)
 

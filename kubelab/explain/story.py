@@ -92,7 +92,7 @@ class Story:
     def read_until(self, cluster: ClusterLike, end: int) -> None:
         """Read the events up to `end` that are new."""
         trace = cluster.trace
-        if not (self.seen or self._action or getattr(cluster.world, "is_reopened", False)):
+        if not (self.seen or self._action or cluster.world.is_reopened):
             # Before the first action, a booting cluster does nothing that a chapter would tell.
             self.seen = min(find_event_at(trace, self.reader.boot_ends_ns - 1, 0), end)
             self.newest = trace[self.seen - 1] if self.seen else None

@@ -9,7 +9,6 @@ from kubelab.api.clusterlike import ClusterLike
 from kubelab.explain.hold_reasons import HOLD_REASONS, HoldReason
 from kubelab.explain.holds import (
     fill_hold_text,
-    get_hold_log,
     get_reason,
     name_holder,
 )
@@ -100,8 +99,7 @@ def _build_wait(hold: Hold, others: list[Hold], since_ns: int, until_ns: int) ->
 
 def list_pending_waits(world: World) -> list[Wait]:
     """Return the holds that have an end, earliest first."""
-    groups = world.holds.open.values() if hasattr(world, "holds") else ()
-    holds = [hold for group in groups for hold in group]
+    holds = [hold for group in world.holds.open.values() for hold in group]
     hooks = [hold for hold in holds if hold.reason == "hook"]
     waits = [
         _build_wait(hold, hooks, world.now, hold.until_ns)._replace(cause=hold.event)
@@ -125,7 +123,7 @@ def find_past_wait(cluster: ClusterLike, since_ns: int, ended_by: Event) -> Wait
     earliest_ns = since_ns + MIN_WAIT_NS // 2
     recent = takewhile(lambda one: one.ns >= earliest_ns, iter_causes(cluster.trace, ended_by))
     causes = list(recent)[::-1]
-    log, start_ns = get_hold_log(cluster), (causes[0] if causes else ended_by).ns - WRITE_NS
+    log, start_ns = cluster.world.holds, (causes[0] if causes else ended_by).ns - WRITE_NS
     later = takewhile(lambda one: one.ns >= start_ns, reversed(log.changes))
     changes = [one for one in later if one.event <= ended_by.id][::-1]
     holds = [*(one.before for one in changes if one.before), *log.list_open(ended_by.id)]

@@ -14,7 +14,9 @@ from kubelab.api.podresources import get_pod_requests
 from kubelab.control_plane.scheduler.decision import Decision, PluginScores
 from kubelab.control_plane.scheduler.framework.interface import Status
 from kubelab.control_plane.scheduler.narration import build_event_detail
+from kubelab.sim.hold_log import HoldLog
 from kubelab.sim.kernel import EPOCH_NS, SECOND, Event
+from kubelab.sim.links import Links
 from kubelab.sim.reasons import Origin
 from kubelab.sim.trace import Trace
 
@@ -95,6 +97,10 @@ class Parts:
         )
         self.seq = 0
         self.replacements = {}
+        self.holds = HoldLog()
+        self.links = Links()
+        self.switches = {}
+        self.is_reopened = False
 
     @property
     def now(self) -> int:

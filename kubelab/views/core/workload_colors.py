@@ -92,7 +92,7 @@ class WorkloadColors:
         if seen == len(trace):
             return
         start = max(seen, trace.begins, len(trace) - MAX_SCANNED_EVENTS)
-        if start > seen or (not seen and getattr(cluster.world, "is_reopened", False)):
+        if start > seen or (not seen and cluster.world.is_reopened):
             # These workloads may be older than the trace.
             moment = cluster.moment()
             stored = [kv for prefix in KEYS for kv in moment.keys(prefix)]

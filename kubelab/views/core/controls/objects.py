@@ -81,7 +81,7 @@ def is_stopped(cluster: ClusterLike, component: str) -> bool:
 
 def list_repairs(cluster: ClusterLike) -> list[Control]:
     """Return the button that heals the network, if it is partitioned."""
-    return [HEAL] if getattr(getattr(cluster.world, "links", None), "groups", None) else []
+    return [HEAL] if cluster.world.links.groups else []
 
 
 def _iter_component_controls(cluster: ClusterLike, name: str) -> Iterator[Control]:

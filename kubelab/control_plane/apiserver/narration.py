@@ -5,6 +5,7 @@ from __future__ import annotations
 from typing import Any
 
 from kubelab.sim.kernel import Event
+from kubelab.sim.plurals import pluralize
 from kubelab.sim.templates import Table, default_sentence, describe_component
 from kubelab.sim.templates import tell as from_table
 
@@ -240,8 +241,5 @@ def _describe_collection(detail: Any) -> str:
 
 def _pluralize_kind(kind: str) -> str:
     """Return the plural of a kind: NetworkPolicies, Ingresses, Endpoints."""
-    if kind.endswith("y"):
-        return f"{kind[:-1]}ies"
-    if kind.endswith(("ss", "us")):
-        return f"{kind}es"
-    return kind if kind.endswith("s") else f"{kind}s"
+    is_plural = kind.endswith("s") and not kind.endswith(("ss", "us"))
+    return kind if is_plural else pluralize(kind)

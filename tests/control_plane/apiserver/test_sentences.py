@@ -70,3 +70,16 @@ def test_forbidden_request_stops_at_authorization(c: Cluster) -> None:
     said = narration.describe_stages(last(c))
     assert said[0] == "Authentication: kubernetes-admin impersonates jane."
     assert said[-1].startswith('Rejected: pods is forbidden: User "jane" cannot list')
+
+
+@pytest.mark.parametrize(
+    ("kind", "plural"),
+    [
+        ("Gateway", "Gateways"),
+        ("NetworkPolicy", "NetworkPolicies"),
+        ("Ingress", "Ingresses"),
+        ("Endpoints", "Endpoints"),
+    ],
+)
+def test_a_list_names_its_kind_in_the_plural(kind, plural):
+    assert narration.describe_action({"verb": "list", "kind": kind}) == f"list all {plural}"

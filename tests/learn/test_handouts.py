@@ -77,9 +77,9 @@ def test_a_copy_of_your_own_lesson_has_only_what_students_need(capsys):
 @pytest.mark.parametrize(
     ("name", "first", "notice"),
     [
-        ("scheduler", "scheduler/gpu", "For the lab, write `build/scheduler`"),
+        ("etcd", "etcd/survive-two", ""),
         ("scheduler/gpu", "scheduler/gpu", ""),
-        ("course/5-scheduler.ipynb", "scheduler/gpu", "build/scheduler"),
+        ("course/5-scheduler.ipynb", "scheduler/gpu", ""),
         ("build/scheduler", "build/scheduler", ""),
         ("5", "05.1", "5 means lesson 05, more/raft.ipynb. For 5-scheduler.ipynb"),
         ("05-raft.ipynb", "05.1", ""),
@@ -93,6 +93,14 @@ def test_a_lesson_is_graded_by_its_name_or_its_old_number(name, first, notice, c
         assert load_assignment(argument).items[0].id == first
         error = capsys.readouterr().err
         assert notice in error and bool(error) == bool(notice)
+
+
+def test_a_stored_assignment_keeps_the_lab_that_is_named_like_a_core_lesson(capsys):
+    write_files(Path(), {"week.yaml": "items: [scheduler]"})
+    assert load_assignment("week.yaml").items[0].id == "build/scheduler"
+    assert "For the lesson, write 5-scheduler.ipynb" in capsys.readouterr().err
+    assert load_assignment("scheduler").items[0].id == "scheduler/gpu"
+    assert "For the lab, write `build/scheduler`" in capsys.readouterr().err
 
 
 def test_your_own_lesson_is_graded_in_place_of_a_core_lesson():

@@ -115,7 +115,7 @@ def _parse_entries(entries: list[object], file: Path) -> list[GradedItem]:
     for_group: dict[str, set[float]] = {}
     for entry in entries:
         name, points = _parse_entry(entry, file)
-        resolved = _resolve(name, file.parent)
+        resolved = _resolve(name, file.parent, is_stored=True)
         items += resolved
         if points is not None:
             stated = for_item if len(resolved) == 1 else for_group
@@ -143,8 +143,12 @@ def _parse_entry(entry: object, file: Path) -> tuple[str, float | None]:
     return name.strip(), points
 
 
-def _resolve(name: str, folder: Path) -> list[GradedItem]:
-    """Return the items that an ID stands for. Paths to packs are relative to `folder`."""
+def _resolve(name: str, folder: Path, *, is_stored: bool = False) -> list[GradedItem]:
+    """Return the items that an ID stands for. Paths to packs are relative to `folder`.
+
+    Three labs are named like core lessons. In a stored assignment, such a name means the lab.
+    """
+    is_lab = name in [one.name for one in diy.LABS]
     try:
         if (items := _resolve_lesson(folder / name) if name else None) is not None:
             return items
@@ -163,8 +167,9 @@ def _resolve(name: str, folder: Path) -> list[GradedItem]:
             raise GradingError(f"there is no {name}; choose from 1 to {max(lab.INCIDENTS)}")
         return [_make_incident_item(number)]
     prefix, _, lab_name = name.partition("/")
-    is_lab = name in [one.name for one in diy.LABS]
-    if items := _resolve_core_lesson(name, folder):
+    if is_lab and is_stored and name in course.CORE_LESSONS:
+        _notify(f"{name} means the lab here. For the lesson, write {course.NOTEBOOK_FILES[name]}.")
+    elif items := _resolve_core_lesson(name, folder):
         if is_lab:
             _notify(f"{name} means the core lesson. For the lab, write `{LAB_PREFIX}/{name}`.")
         return items

@@ -98,10 +98,6 @@ class Options:
         """Return the last of several options that override each other, or an empty string."""
         return next((name for name, _ in reversed(self.sequence) if name in names), "")
 
-    def is_off(self, name: str) -> bool:
-        """Check whether a Go flag was turned off, as in `--wait=false`."""
-        return name not in self and (name, "false") in self.sequence
-
 
 class Declaration(NamedTuple):
     """An option's names, the suffix that describes its value, and why it is refused."""

@@ -246,13 +246,6 @@ class FieldSelector(NamedTuple):
             for item in self.requirements
         )
 
-    def requires_exact_match(self, field: str) -> str | None:
-        """Return the exact value that the selector requires for a field, or None."""
-        for item in self.requirements:
-            if item.field == field and item.equal:
-                return item.value
-        return None
-
     def __str__(self) -> str:
         return ",".join(
             f"{item.field}{'=' if item.equal else '!='}{item.value}" for item in self.requirements

@@ -98,17 +98,6 @@ def attach_body(head: HttpRequest, body: bytes) -> HttpRequest:
     return head._replace(headers=tuple(headers), body=body.decode("utf-8", "surrogateescape"))
 
 
-def parse(data: bytes) -> tuple[HttpRequest, bytes] | None:
-    """Return the first request and the remaining bytes, or None if the request is incomplete."""
-    parser = RequestParser(data)
-    return None if parser.rest is None else (parser.build_request(), parser.rest)
-
-
-def wants_close(data: bytes) -> bool:
-    """Check whether the first request asks for the connection to close after the response."""
-    return RequestParser(data).wants_close
-
-
 def render_request(request: HttpRequest) -> bytes:
     """Serialize the only request of a connection."""
     body = request.body.encode("utf-8", "surrogateescape")

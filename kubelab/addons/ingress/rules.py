@@ -100,10 +100,6 @@ def build_routes(ingresses: Iterable[Obj], certified: dict[str, None]) -> tuple[
     return tuple(routes)
 
 
-def _get_creation_order(ingress: Obj) -> tuple[str, str]:
-    return get(ingress, "metadata", "creationTimestamp", default=""), key_of(ingress)
-
-
 def _build_ingress_routes(
     ingress: Obj, patterned: set[str], certified: dict[str, None]
 ) -> list[Route]:

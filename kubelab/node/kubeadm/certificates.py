@@ -21,7 +21,6 @@ from kubelab.node.kubeadm.manifests import KUBERNETES_DIR, PKI, ControlPlaneNode
 
 # The kubelet's client certificate, which it rotates before it expires.
 KUBELET_CLIENT_CERT = "/var/lib/kubelet/pki/kubelet-client-current.pem"
-SERVICE = "kubernetes.default.svc.cluster.local"
 CA_VALIDITY_DAYS, VALIDITY_DAYS, BACKDATE = 3650, 365, timedelta(minutes=5)
 
 

@@ -35,8 +35,6 @@ DIRECTORY = config.STATIC_POD_PATH
 HASH = "kubernetes.io/config.hash"
 MIRROR = "kubernetes.io/config.mirror"
 SEEN = "kubernetes.io/config.seen"
-# Exported by earlier releases. The kubelet reads manifests with any suffix.
-SUFFIXES = (".yaml", ".yml", ".json")
 RETRY_SECONDS = 10.0
 
 

@@ -20,7 +20,6 @@ from kubelab.network.addresses import is_address
 NAMESPACE, NAME, FILE = "kube-system", "kube-proxy", "config.conf"
 MODES = ("iptables", "ipvs", "nftables")
 SCHEDULERS = ("rr", "wrr", "lc", "wlc", "lblc", "lblcr", "sh", "dh", "sed", "nq", "mh")
-KIND = {"apiVersion": "kubeproxy.config.k8s.io/v1alpha1", "kind": "KubeProxyConfiguration"}
 HEALTHZ_ADDRESS, METRICS_ADDRESS = ("0.0.0.0", 10256), ("127.0.0.1", 10249)
 SIMULATED = (
     "mode",

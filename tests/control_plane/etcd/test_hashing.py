@@ -11,7 +11,7 @@ import pytest
 
 from kubelab.control_plane.etcd import EtcdCluster
 from kubelab.control_plane.etcd.arguments import build_method_request
-from kubelab.control_plane.etcd.external import Gateway
+from kubelab.control_plane.etcd.connection import Connection
 from kubelab.control_plane.etcd.hashing import crc32c
 from kubelab.control_plane.etcd.records import Failure
 from tests.control_plane.etcd.real import real_etcd
@@ -50,7 +50,7 @@ def test_random_histories_hash_as_in_a_real_etcd() -> None:
     if control is None:
         pytest.skip("no etcdctl here to ask with: apt-get install etcd-client")
     with real_etcd() as address:
-        real, etcd = Gateway(address), EtcdCluster()
+        real, etcd = Connection(address), EtcdCluster()
         command = [control, "--endpoints", address, "endpoint", "hashkv", "-w", "json"]
         environment = {**os.environ, "ETCDCTL_API": "3"}
         etcd.put(b"z", b"stays")

@@ -10,7 +10,7 @@ import pytest
 
 from kubelab.control_plane.etcd import EtcdCluster, records
 from kubelab.control_plane.etcd.arguments import build_method_request, build_request
-from kubelab.control_plane.etcd.external import Gateway
+from kubelab.control_plane.etcd.connection import Connection
 from kubelab.control_plane.etcd.gateway import from_json, to_json
 from kubelab.control_plane.etcd.records import Failure
 from tests.control_plane.etcd.real import real_etcd
@@ -79,7 +79,7 @@ def wanted(chance: Random, start: int) -> dict[str, Any]:
 
 def test_watch_responses_match_real_etcd() -> None:
     with real_etcd() as address:
-        real, etcd = Gateway(address), EtcdCluster()
+        real, etcd = Connection(address), EtcdCluster()
         revision, compacted = 1, -1
         for seed in range(SEEDS):
             chance = Random(10_000 + seed)

@@ -73,7 +73,6 @@ TOKEN_FILES = freeze(
     }
 )
 NO_OVERHEAD = "pod rejected: Pod Overhead set without corresponding RuntimeClass defined Overhead"
-HIGHEST_USER_PRIORITY = 1_000_000_000
 # How many times to retry when a namespace is missing from the cache.
 LAG_TRIES = 2
 

@@ -54,7 +54,6 @@ class QueuedPodInfo:
         "backoff_ns",
         "cause",
         "errors",
-        "failed_ns",
         "gate",
         "heard_by",
         "number",
@@ -68,7 +67,6 @@ class QueuedPodInfo:
     def __init__(self, pod: PodInfo, now: int) -> None:
         self.pod = pod
         self.since_ns = now
-        self.failed_ns = 0
         self.attempts = 0
         # Rejections by plugins and consecutive errors are counted separately for the backoff.
         self.refusals = 0
@@ -163,7 +161,7 @@ class SchedulingQueue:
         occurred.
         """
         queued.refused_by = refused_by
-        queued.since_ns = queued.failed_ns = now
+        queued.since_ns = now
         if refused_by:
             queued.refusals += 1
             queued.errors = 0

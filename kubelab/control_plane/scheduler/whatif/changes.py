@@ -38,7 +38,6 @@ RESERVED_LABEL_PREFIXES = (
     "node.kubernetes.io/",
     "beta.",
 )
-HOSTNAME = "kubernetes.io/hostname"
 # Only this many of the most common taints and node types are tried.
 MAX_VARIANTS = 12
 # The name suffix of a hypothetical node.

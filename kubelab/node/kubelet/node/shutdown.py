@@ -22,7 +22,6 @@ if TYPE_CHECKING:
 
 MESSAGE = "Pod was terminated in response to imminent node shutdown."
 REJECTION = ("NodeShutdown", "Pod was rejected as the node is shutting down.")
-NOT_READY = "node is shutting down"
 
 
 class ShutdownManager:

@@ -4,7 +4,8 @@ A call is a message to the component `runtime/<node>`, with the call's name as i
 two arguments are the caller and the call ID, and the response arrives as `cri_answered(call_id,
 Answer)`. Because the kubelet and the runtime share a machine, the PLEG's once-per-second relist
 reads `sandboxes` and `statuses(pod_uid)` directly. When a container exits on its own, the runtime
-sends `changed(pod_uid)` to the kubelet.
+sends `changed(pod_uid)` to the kubelet. The calls are defined in `runtime_service.py` and
+`image_service.py`.
 
 Upstream: k8s.io/cri-api/pkg/apis/runtime/v1 (RuntimeService, ImageService). Not simulated: log
 streaming, checkpoints and in-place resource updates.
@@ -12,7 +13,7 @@ streaming, checkpoints and in-place resource updates.
 
 from __future__ import annotations
 
-from typing import Any, NamedTuple, Protocol
+from typing import Any, NamedTuple
 
 from kubelab.network import hosts
 from kubelab.network.interfaces import HostPort
@@ -201,55 +202,3 @@ class CallResult(NamedTuple):
     ok: bool
     value: Any = None
     error: str = ""
-
-
-class RuntimeService(Protocol):
-    """The CRI calls. The runtime responds to each with `cri_answered(call_id, Answer)`."""
-
-    def run_pod_sandbox(self, caller: str, call_id: int, config: SandboxConfig) -> None:
-        """Create a sandbox and its network, and respond with the Sandbox."""
-
-    def stop_pod_sandbox(self, caller: str, call_id: int, sandbox_id: str) -> None:
-        """Stop everything in a sandbox and release its IP address. This call is idempotent."""
-
-    def remove_pod_sandbox(self, caller: str, call_id: int, sandbox_id: str) -> None:
-        """Remove a sandbox and its containers."""
-
-    def image_status(self, caller: str, call_id: int, image: str) -> None:
-        """Respond with the ImageStatus of an image, or None if it is not on the node."""
-
-    def pull_image(
-        self, caller: str, call_id: int, image: str, credentials: tuple[str, ...] = ()
-    ) -> None:
-        """Pull an image from its registry, and respond with its ImageStatus."""
-
-    def create_container(
-        self, caller: str, call_id: int, sandbox_id: str, config: ContainerConfig
-    ) -> None:
-        """Create a container in a sandbox, and respond with its ID."""
-
-    def start_container(self, caller: str, call_id: int, container_id: str) -> None:
-        """Start a container that has been created."""
-
-    def stop_container(
-        self, caller: str, call_id: int, container_id: str, timeout_seconds: float
-    ) -> None:
-        """Send the stop signal, kill the container after the timeout, and respond when it exits."""
-
-    def remove_container(self, caller: str, call_id: int, container_id: str) -> None:
-        """Remove a container, killing it first if it is running."""
-
-    def exec_sync(
-        self, caller: str, call_id: int, container_id: str, command: tuple[str, ...]
-    ) -> None:
-        """Run a command in a container, and respond with its ExecResult."""
-
-    def exec(
-        self,
-        caller: str,
-        call_id: int,
-        container_id: str,
-        command: tuple[str, ...],
-        stdin: str = "",
-    ) -> None:
-        """Run a user's command with the given input, and respond with its ExecResult."""

@@ -195,10 +195,9 @@ def read_only_cluster() -> ApiError:
     return new_status_error(405, message, "MethodNotAllowed", {})
 
 
-def not_acceptable(available: str = "") -> ApiError:
+def not_acceptable() -> ApiError:
     """Return a 406 error for a request that accepts none of the available media types."""
-    forms = available or f"{JSON_MEDIA}, {STREAM_MEDIA}"
-    message = f"406: Not Acceptable\n\nAvailable representations: {forms}"
+    message = f"406: Not Acceptable\n\nAvailable representations: {JSON_MEDIA}, {STREAM_MEDIA}"
     return new_status_error(406, message, "NotAcceptable", {})
 
 

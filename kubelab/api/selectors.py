@@ -310,10 +310,10 @@ def _unescape_value(value: str) -> str:
     return re.sub(r"\\(.)", r"\1", value)
 
 
-def check_fields(kind: Kind, selector: FieldSelector, extra: Iterable[str] = ()) -> None:
+def check_fields(kind: Kind, selector: FieldSelector) -> None:
     """Raise SelectorError if the selector uses a field that the kind does not support."""
     metadata = ("metadata.name", "metadata.namespace")
-    supported = (*metadata, *kind.field_labels, *extra)
+    supported = (*metadata, *kind.field_labels)
     for item in selector.requirements:
         if item.field in supported:
             continue

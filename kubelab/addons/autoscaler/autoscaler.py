@@ -31,6 +31,7 @@ from kubelab.api.objects import (
 )
 from kubelab.api.rest import MERGE_PATCH, Response
 from kubelab.api.status_conditions import is_ready
+from kubelab.api.yamltext import to_yaml
 from kubelab.control_plane.controllers.daemon.node_predicates import (
     node_should_run_daemon_pod,
     pin_to_node,
@@ -139,7 +140,7 @@ class ClusterAutoscaler(Scheduler):
         super().informed(informer)
         if self.running and not before:
             self.shown = status.build_initial_status(self.now)
-            self._write_status()
+            self.write_status()
 
     # The cloud provider.
 
@@ -550,11 +551,12 @@ class ClusterAutoscaler(Scheduler):
             return
         self.told = now
         self.shown = status.add_timestamps(now, self.shown, self.now)
-        self._write_status()
+        self.write_status()
 
-    def _write_status(self) -> None:
+    def write_status(self) -> None:
+        """Create or update the status ConfigMap. A timer calls this again if the write fails."""
         notes = {status.UPDATED: str(self.shown["time"])}
-        data = {"status": status.serialize_status(self.shown)}
+        data = {"status": to_yaml(self.shown)}
         meta = {"name": status.NAME, "namespace": status.NAMESPACE, "annotations": notes}
         body = {"apiVersion": "v1", "kind": "ConfigMap", "metadata": meta, "data": data}
         if self.map is None:
@@ -590,10 +592,6 @@ class ClusterAutoscaler(Scheduler):
         else:
             self.map, self.told = None, {}
             self.after(SCAN_SECONDS, "write_status", background=True)
-
-    def write_status(self) -> None:
-        """Retry after the status ConfigMap was deleted or could not be written."""
-        self._write_status()
 
 
 class UnschedulablePodHandlers(EventHandlers):

@@ -8,7 +8,6 @@ from __future__ import annotations
 from typing import Any, NamedTuple
 
 from kubelab.addons.autoscaler.node_groups import NodeGroup
-from kubelab.api.yamltext import to_yaml
 from kubelab.sim.kernel import format_timestamp, to_datetime
 
 NAME, NAMESPACE = "cluster-autoscaler-status", "kube-system"
@@ -107,8 +106,3 @@ def add_timestamps(now: dict[str, Any], before: dict[str, Any], now_ns: int) -> 
     rows = [all_dated(row, earlier.get(row["name"], {})) for row in now["nodeGroups"]]
     wide = all_dated(now["clusterWide"], before.get("clusterWide", {}))
     return {"time": _format_go_time(now_ns), **now, "clusterWide": wide, "nodeGroups": rows}
-
-
-def serialize_status(status: dict[str, Any]) -> str:
-    """Serialize the status for the ConfigMap."""
-    return to_yaml(status)

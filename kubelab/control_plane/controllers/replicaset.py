@@ -138,7 +138,7 @@ class ReplicaSetController(PodOwners, PodBatches):
     def calculate_status(self, owner: Obj, failure: Failure) -> Obj:
         """Calculate the status from the current pods."""
         counts = self.counts.get_counts(uid_of(owner))
-        uid, desired = uid_of(owner), owner["spec"].get("replicas", 1)
+        uid = uid_of(owner)
         template = set(get(owner, "spec", "template", "metadata", "labels", default={}).items())
         ready = self.counts.count(uid, READY)
         numbers = {
@@ -148,7 +148,7 @@ class ReplicaSetController(PodOwners, PodBatches):
                 if sort.state in (READY, UNREADY) and template.issubset(sort.labels)
             ),
             "readyReplicas": ready,
-            "availableReplicas": self._count_available(owner, ready, desired),
+            "availableReplicas": self._count_available(owner, ready),
         }
         status: dict[str, Any] = {"replicas": self.counts.count(uid, READY, UNREADY)}
         status |= {name: count for name, count in numbers.items() if count}
@@ -176,7 +176,7 @@ class ReplicaSetController(PodOwners, PodBatches):
         """Return the status field that counts terminating pods."""
         return {"terminatingReplicas": count}
 
-    def _count_available(self, owner: Obj, ready: int, desired: int) -> int:
+    def _count_available(self, owner: Obj, ready: int) -> int:
         """Count the pods that have been ready for minReadySeconds, and requeue for the next one."""
         wait = owner["spec"].get("minReadySeconds", 0)
         if not wait:

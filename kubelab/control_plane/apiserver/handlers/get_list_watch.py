@@ -393,7 +393,7 @@ def convert_for_watcher(server: APIServer, watcher: Watcher, obj: Any) -> Any:
         return response_forms.to_table_row(
             watcher.kind, obj, server.now, watcher.include, first=first
         )
-    return response_forms.transform_event_object(watcher.form, watcher.kind, obj)
+    return response_forms.transform_event_object(watcher.form, obj)
 
 
 def build_bookmark(watcher: Watcher, cache: WatchCache) -> Obj:

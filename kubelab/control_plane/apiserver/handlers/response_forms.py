@@ -189,7 +189,7 @@ def to_table_row(kind: Kind, obj: Obj, now: int, include: str, *, first: bool) -
     return result if first else Obj({**result, "columnDefinitions": None})
 
 
-def transform_event_object(form: str, kind: Kind, obj: Any) -> Any:
+def transform_event_object(form: str, obj: Any) -> Any:
     """Convert a watch event's object to the requested format."""
     if form == "PartialObjectMetadata":
         return _as_partial_object_metadata(obj)

@@ -40,6 +40,7 @@ from kubelab.control_plane.apiserver.handlers import (
 )
 from kubelab.control_plane.apiserver.handlers.pending import ConditionalWrite, PendingRequest
 from kubelab.control_plane.apiserver.registry import service_allocator, strategy
+from kubelab.control_plane.apiserver.schemas.validation import get_ratcheting_warnings
 from kubelab.control_plane.apiserver.storage import etcd_keys
 from kubelab.control_plane.apiserver.validation import (
     devices,
@@ -290,7 +291,7 @@ def plan_update(
     if kind.kind == "Service" and not route.subresource and not problems:
         new, problems, extra = _allocate_service(server, new, old)
     if isinstance(kind, CustomKind):
-        pending.warn(*warnings.get_ratcheting_warnings(kind, new, old))
+        pending.warn(*get_ratcheting_warnings(kind, new, old))
     if problems:
         raise errors.new_invalid(kind, route.name, problems)
     pending.record_stage("validation", "all changed fields are valid")

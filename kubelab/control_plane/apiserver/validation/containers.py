@@ -253,12 +253,10 @@ def _validate_volume_mounts(container: Any, volumes: Volumes, field: str) -> Err
         if where in device_paths:
             message = "must not already exist as a path in volumeDevices"
             yield invalid_value(f"{path}.mountPath", where, message)
-        yield from _validate_mount_options(mount, container, volumes, field, path)
+        yield from _validate_mount_options(mount, container, field, path)
 
 
-def _validate_mount_options(
-    mount: Any, container: Any, volumes: Volumes, field: str, path: str
-) -> Errors:
+def _validate_mount_options(mount: Any, container: Any, field: str, path: str) -> Errors:
     """Validate a mount's options. Like upstream, most errors use the path of the whole list."""
     sub_path, pattern = mount.get("subPath") or "", mount.get("subPathExpr") or ""
     yield from iter_invalid_errors(

@@ -223,7 +223,7 @@ def _build_internal_port(protocol: str, port: int) -> Obj:
     )
 
 
-def validate_load_balancer_status(old: Obj, new: Obj) -> Errors:
+def validate_load_balancer_status(new: Obj) -> Errors:
     """Validate the load balancer status of a Service or Ingress."""
     ingresses = (((new.get("status") or EMPTY).get("loadBalancer")) or EMPTY).get("ingress") or ()
     if ingresses and new.get("kind") == "Service" and new["spec"].get("type") != "LoadBalancer":

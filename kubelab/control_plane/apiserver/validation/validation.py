@@ -109,7 +109,7 @@ def _collect_update_errors(kind: Kind, old: Obj, new: Obj, subresource: str) -> 
     if subresource and (kind.group, kind.kind) == certificates.KIND:
         return errors + list(certificates.validate_csr_update(old, new, subresource))
     if subresource == "status" and kind.kind in ("Ingress", "Service"):
-        return errors + list(services.validate_load_balancer_status(old, new))
+        return errors + list(services.validate_load_balancer_status(new))
     if subresource == "status" and kind.kind == "ResourceClaim":
         return errors + list(devices.validate_resource_claim_status_update(old, new))
     if subresource == "status" and (kind.group, kind.kind) == ("batch", "Job"):

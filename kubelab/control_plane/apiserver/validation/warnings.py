@@ -9,9 +9,8 @@ from __future__ import annotations
 from collections.abc import Callable, Iterator
 from typing import Any
 
-from kubelab.api.kinds import CustomKind, Kind
+from kubelab.api.kinds import Kind
 from kubelab.api.podspecs import make_empty_check
-from kubelab.control_plane.apiserver.schemas import validation
 from kubelab.control_plane.apiserver.validation import formats, pod_warnings
 from kubelab.control_plane.apiserver.validation.pod_warnings import (
     warn_claim_spec,
@@ -66,11 +65,6 @@ def get_warnings(kind: Kind, obj: Obj, old: Obj | None = None) -> list[str]:
 
 
 _has_no_warnings = make_empty_check(lambda spec: pod_warnings.get_warnings_for_pod(Obj(spec=spec)))
-
-
-def get_ratcheting_warnings(kind: CustomKind, obj: Obj, old: Obj) -> list[str]:
-    """Return warnings for the CEL rules that a custom resource's unchanged fields violate."""
-    return validation.get_ratcheting_warnings(kind, obj, old)
 
 
 def _warn_name(kind: str, name: str) -> Iterator[str]:

@@ -105,7 +105,7 @@ def get_endpoint_fields(pod: Obj | None) -> tuple[Any, ...] | None:
     )
 
 
-def get_trigger_time(old: Obj | None, new: Obj | None) -> str:
+def get_trigger_time(new: Obj | None) -> str:
     """Return the time when a pod became ready, for the trigger time annotation."""
     if new is None or is_terminating(new):
         return ""
@@ -275,7 +275,7 @@ class PodFollower(Controller):
     def on_pod(self, old: Obj | None, new: Obj | None) -> None:
         """Queue the Services that a changed pod belongs to or used to belong to."""
         for key in self.matcher.on_pod_changed(old, new):
-            moment = get_trigger_time(old, new)
+            moment = get_trigger_time(new)
             if moment:
                 self.triggers.setdefault(key, moment)
             self.enqueue(key)

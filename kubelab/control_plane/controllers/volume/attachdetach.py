@@ -196,13 +196,13 @@ class AttachDetachController(Controller):
                 done = with_(attachment, ("status",), {"attached": True})
                 self.update_status(done, user=get_service_account_username(ATTACHER))
             else:
-                self._update_node_status(key, node, attachment, attached=True)
+                self._update_node_status(key, node, attached=True)
             return
         since = self.idle_ns.setdefault(idle, self.process.now)
         if self._can_detach(key, node, since):
             self.decide("detach-volume", node=node)
             self.idle_ns.pop(idle, None)
-            self._update_node_status(key, node, attachment, attached=False)
+            self._update_node_status(key, node, attached=False)
             self.delete(ATTACHMENT, "", name_of(attachment))
         else:
             self.decide("wait-for-unmount", node=node)
@@ -221,9 +221,7 @@ class AttachDetachController(Controller):
         healthy = is_ready(node)
         return not healthy and self.process.now - since >= MAX_WAIT_FOR_UNMOUNT_NS
 
-    def _update_node_status(
-        self, key: str, node_name: str, attachment: Obj, *, attached: bool
-    ) -> None:
+    def _update_node_status(self, key: str, node_name: str, *, attached: bool) -> None:
         """Add a volume to a node's status.volumesAttached, or remove it."""
         node, volume = self.nodes.get(node_name), self.volumes.get(key)
         unique = get_unique_name(volume) if volume is not None else ""

@@ -140,9 +140,7 @@ def _select_args(kind: type[Plugin], args: Obj) -> tuple[Obj, ...]:
     return (args,) if inspect.signature(kind).parameters else ()
 
 
-def get_default_points(
-    registry: Mapping[str, type[Plugin]] = REGISTRY,
-) -> dict[str, list[tuple[str, int]]]:
+def get_default_points() -> dict[str, list[tuple[str, int]]]:
     """Return the default profile's plugins by extension point."""
     return {
         point: [

@@ -25,7 +25,7 @@ from kubelab.api.objects import (
 from kubelab.api.podstatus import is_true
 from kubelab.api.selectors import selector_from_set
 from kubelab.api.status_conditions import get_condition
-from kubelab.control_plane.controllers.volume.util import explain_mismatches
+from kubelab.api.volumes import explain_mismatches
 from kubelab.explain import transitions
 from kubelab.explain.milestones import is_well_formed
 from kubelab.sim.kernel import SECOND, parse_timestamp

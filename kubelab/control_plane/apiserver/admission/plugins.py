@@ -13,7 +13,7 @@ from __future__ import annotations
 
 import base64
 import binascii
-from collections.abc import Callable, Iterable
+from collections.abc import Callable
 from typing import TYPE_CHECKING, Any
 
 from kubelab.api import errors
@@ -29,6 +29,7 @@ from kubelab.api.objects import (
     uid_of,
     with_,
 )
+from kubelab.api.volumes import get_default_class
 from kubelab.control_plane.apiserver.access import rbac
 from kubelab.control_plane.apiserver.access.rules import AccessAttributes
 from kubelab.control_plane.apiserver.admission import resourcequota
@@ -111,14 +112,6 @@ def run_validating_plugins(
 # Defaults.
 
 
-def _find_default_class(objects: Iterable[Obj], annotation: str) -> Obj | None:
-    """Return the newest object that is marked as the default, breaking ties by name."""
-    marked = [obj for obj in objects if annotations_of(obj).get(annotation) == "true"]
-    newest = max((o["metadata"]["creationTimestamp"] for o in marked), default="")
-    candidates = [obj for obj in marked if obj["metadata"]["creationTimestamp"] == newest]
-    return min(candidates, key=name_of, default=None)
-
-
 def _set_default_storage_class(server: APIServer, pending: PendingRequest, obj: Obj) -> Obj:
     """Set the default StorageClass on a claim. An empty class name counts as already set."""
     spec = obj.get("spec")
@@ -126,7 +119,7 @@ def _set_default_storage_class(server: APIServer, pending: PendingRequest, obj: 
     if not spec or spec.get("storageClassName") is not None or beta in annotations_of(obj):
         return obj
     classes = server.caches["/registry/storageclasses/"].list_objects()
-    default_class = _find_default_class(classes, "storageclass.kubernetes.io/is-default-class")
+    default_class = get_default_class(classes)
     if default_class is None:
         return obj
     pending.record_stage("DefaultStorageClass")
@@ -140,7 +133,7 @@ def _set_default_ingress_class(server: APIServer, pending: PendingRequest, obj: 
     if get(obj, "spec", "ingressClassName") is not None or old in annotations_of(obj):
         return obj
     classes = server.caches["/registry/ingressclasses/"].list_objects()
-    default_class = _find_default_class(classes, "ingressclass.kubernetes.io/is-default-class")
+    default_class = get_default_class(classes, "ingressclass.kubernetes.io/is-default-class")
     if default_class is None:
         return obj
     pending.record_stage("DefaultIngressClass")

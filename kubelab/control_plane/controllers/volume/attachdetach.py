@@ -15,13 +15,13 @@ from __future__ import annotations
 
 import hashlib
 
+from kubelab.api import volumes as rules
 from kubelab.api.client.client import get_service_account_username
 from kubelab.api.client.controller import Controller, subject_of
 from kubelab.api.objects import NOTHING, Obj, freeze, get, key_of, name_of, with_
 from kubelab.api.rest import Response
 from kubelab.api.status_conditions import is_ready
 from kubelab.control_plane.controllers.util.pods import is_terminal
-from kubelab.control_plane.controllers.volume import util as rules
 from kubelab.control_plane.controllers.volume.pod_claims import PODS_WITH_CLAIMS, PodClaims
 from kubelab.sim.kernel import SECOND
 from kubelab.sim.reasons import Subject
@@ -40,12 +40,6 @@ def get_attachment_name(volume: Obj, node: str) -> str:
     source = volume["spec"]["csi"]
     text = f"{source['volumeHandle']}{source['driver']}{node}"
     return f"csi-{hashlib.sha256(text.encode()).hexdigest()}"
-
-
-def get_unique_name(volume: Obj) -> str:
-    """Return a volume's name in a node's status, or "" if it is not a CSI volume."""
-    source = get(volume, "spec", "csi")
-    return f"kubernetes.io/csi/{source['driver']}^{source['volumeHandle']}" if source else ""
 
 
 class AttachDetachController(Controller):
@@ -213,7 +207,9 @@ class AttachDetachController(Controller):
         node, volume = self.nodes.get(node_name), self.volumes.get(key)
         if node is None or volume is None:
             return True
-        if get_unique_name(volume) not in get(node, "status", "volumesInUse", default=NOTHING):
+        if rules.get_unique_name(volume) not in get(
+            node, "status", "volumesInUse", default=NOTHING
+        ):
             return True
         taints = get(node, "spec", "taints", default=NOTHING)
         if any(taint["key"] == OUT_OF_SERVICE for taint in taints):
@@ -224,7 +220,7 @@ class AttachDetachController(Controller):
     def _update_node_status(self, key: str, node_name: str, *, attached: bool) -> None:
         """Add a volume to a node's status.volumesAttached, or remove it."""
         node, volume = self.nodes.get(node_name), self.volumes.get(key)
-        unique = get_unique_name(volume) if volume is not None else ""
+        unique = rules.get_unique_name(volume) if volume is not None else ""
         if node is None or not unique:
             return
         entries = get(node, "status", "volumesAttached", default=NOTHING)

@@ -12,13 +12,13 @@ controller manager here but records Events under its own name.
 from __future__ import annotations
 
 from kubelab.api import quantity
+from kubelab.api import volumes as rules
 from kubelab.api.client.controller import Controller
 from kubelab.api.client.events import EventRecorder
 from kubelab.api.objects import EMPTY, Obj, annotations_of, get, key_of, name_of, with_, without
 from kubelab.api.rest import Response
 from kubelab.control_plane.controllers.util import conditions
 from kubelab.control_plane.controllers.util.pods import is_terminating
-from kubelab.control_plane.controllers.volume import util as rules
 from kubelab.control_plane.controllers.volume.provisioner import PROVISIONER, SUPPORTED_PROVISIONERS
 
 EXTERNAL_EXPANDING_MESSAGE = "waiting for an external controller to expand this PVC"

@@ -17,6 +17,7 @@ from __future__ import annotations
 
 from typing import Any
 
+from kubelab.api import volumes as rules
 from kubelab.api.client.controller import Controller
 from kubelab.api.objects import (
     EMPTY,
@@ -32,10 +33,9 @@ from kubelab.api.objects import (
     without,
 )
 from kubelab.api.rest import Response
+from kubelab.api.volumes import CLAIM, CLASS, VOLUME
 from kubelab.control_plane.controllers.util.pods import is_terminating
-from kubelab.control_plane.controllers.volume import util as rules
 from kubelab.control_plane.controllers.volume.pod_claims import PODS_WITH_CLAIMS, PodClaims
-from kubelab.control_plane.controllers.volume.util import CLAIM, CLASS, VOLUME
 from kubelab.sim.reasons import Subject
 
 RESYNC_SECONDS = 15.0

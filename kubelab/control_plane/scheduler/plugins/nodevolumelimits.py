@@ -10,6 +10,7 @@ to CSI are not counted.
 from __future__ import annotations
 
 from kubelab.api.objects import Obj, get
+from kubelab.api.volumes import CLASS, get_storage_class_name
 from kubelab.control_plane.scheduler.backend import cluster_events
 from kubelab.control_plane.scheduler.backend.cache import NodeInfo
 from kubelab.control_plane.scheduler.backend.cluster_events import ClusterEvent
@@ -24,11 +25,10 @@ from kubelab.control_plane.scheduler.framework.interface import (
 )
 from kubelab.control_plane.scheduler.framework.pod_info import PodInfo
 from kubelab.control_plane.scheduler.plugins.volume_helpers import (
-    CLASS,
     PV,
     PVC,
-    get_class_name,
     get_pod_claim_refs,
+    uses_claim,
 )
 
 REASON = "node(s) exceed max volume count"
@@ -49,7 +49,7 @@ def get_csi_volumes(lister: Lister, pod: PodInfo) -> dict[str, str]:
                 volumes[f"{source['driver']}/{source['volumeHandle']}"] = source["driver"]
             continue
         # An unbound claim will get a volume from the provisioner of its class.
-        storage_class = lister.get(CLASS, get_class_name(claim))
+        storage_class = lister.get(CLASS, get_storage_class_name(claim))
         if storage_class is not None:
             driver = storage_class["provisioner"]
             volumes[f"{driver}/{ref.key}"] = driver
@@ -112,9 +112,7 @@ class NodeVolumeLimits(Plugin):
 
     def hint(self, handle: Handle, pod: PodInfo, event: ClusterEvent) -> bool:
         if event.resource == "PersistentVolumeClaim":
-            meta = event.new["metadata"]
-            key = f"{meta['namespace']}/{meta['name']}"
-            return any(ref.key == key for ref in get_pod_claim_refs(pod))
+            return uses_claim(pod, event.new)
         if event.resource == cluster_events.ASSIGNED_POD:
             return bool(get_pod_claim_refs(event.old))
         if event.resource == "CSINode" and event.old is not None:

@@ -9,9 +9,17 @@ from __future__ import annotations
 from collections.abc import Iterable
 from typing import NamedTuple
 
-from kubelab.api import quantity
 from kubelab.api.nodeaffinity import any_term_matches, parse_node_terms
-from kubelab.api.objects import EMPTY, Obj, get
+from kubelab.api.objects import EMPTY, Obj, get, key_of
+from kubelab.api.volumes import (
+    BIND_COMPLETED,
+    CLASS,
+    get_capacity_bytes,
+    get_requested_bytes,
+    get_storage_class_name,
+    has_access_modes,
+    is_volume_bound_to_claim,
+)
 from kubelab.control_plane.scheduler.backend.cache import NodeInfo
 from kubelab.control_plane.scheduler.framework.interface import Lister
 from kubelab.control_plane.scheduler.framework.pod_info import PodInfo
@@ -22,11 +30,6 @@ from kubelab.control_plane.scheduler.framework.selectors import (
 
 PVC = "v1/PersistentVolumeClaim"
 PV = "v1/PersistentVolume"
-CLASS = "storage.k8s.io/v1/StorageClass"
-BIND_COMPLETED = "pv.kubernetes.io/bind-completed"
-SELECTED_NODE = "volume.kubernetes.io/selected-node"
-BETA_CLASS = "volume.beta.kubernetes.io/storage-class"
-NO_PROVISIONER = "kubernetes.io/no-provisioner"
 READ_WRITE_ONCE_POD = "ReadWriteOncePod"
 
 
@@ -52,12 +55,6 @@ def get_pod_claim_refs(pod: PodInfo) -> list[ClaimRef]:
     return refs
 
 
-def get_class_name(obj: Obj) -> str:
-    """Return the storage class name of a claim or volume."""
-    old = get(obj, "metadata", "annotations", BETA_CLASS)
-    return str(old if old is not None else get(obj, "spec", "storageClassName", default=""))
-
-
 def is_bound(claim: Obj) -> bool:
     """Check whether a claim's binding has completed."""
     annotations = get(claim, "metadata", "annotations", default=EMPTY)
@@ -66,21 +63,9 @@ def is_bound(claim: Obj) -> bool:
 
 def is_delay_binding_mode(lister: Lister, claim: Obj) -> bool:
     """Check whether a claim's binding is delayed until a pod that uses it is scheduled."""
-    storage_class = lister.get(CLASS, get_class_name(claim))
+    storage_class = lister.get(CLASS, get_storage_class_name(claim))
     mode = (storage_class or EMPTY).get("volumeBindingMode")
     return mode == "WaitForFirstConsumer"
-
-
-def get_requested_bytes(claim: Obj) -> int:
-    """Return the storage that a claim requests, in bytes."""
-    return quantity.to_whole_units(
-        get(claim, "spec", "resources", "requests", "storage", default=0)
-    )
-
-
-def get_capacity_bytes(volume: Obj) -> int:
-    """Return the capacity of a volume, in bytes."""
-    return quantity.to_whole_units(get(volume, "spec", "capacity", "storage", default=0))
 
 
 def fits_node(volume: Obj, node: NodeInfo) -> bool:
@@ -122,10 +107,10 @@ def find_matching_volume(
         ):
             continue
         if (
-            claim_ref and not refers_to_claim(claim_ref, claim)
+            claim_ref and not is_volume_bound_to_claim(volume, claim)
         ) or not _has_same_mode_and_attributes(spec, claim_spec):
             continue
-        if get_class_name(volume) != get_class_name(claim):
+        if get_storage_class_name(volume) != get_storage_class_name(claim):
             continue
         if claim_ref:
             return volume if fits_node(volume, node) else None
@@ -133,20 +118,11 @@ def find_matching_volume(
             continue
         if selector is not None and not selector_matches(selector, meta.get("labels") or EMPTY):
             continue
-        if not all(
-            mode in spec.get("accessModes", ()) for mode in claim_spec.get("accessModes") or ()
-        ):
+        if not has_access_modes(volume, claim):
             continue
         if best is None or get_capacity_bytes(volume) < get_capacity_bytes(best):
             best = volume
     return best
-
-
-def refers_to_claim(reserved: Obj, claim: Obj) -> bool:
-    """Check whether a claimRef refers to a claim, including its UID if one is set."""
-    metadata = claim["metadata"]
-    same = all(reserved.get(field) == metadata[field] for field in ("name", "namespace"))
-    return same and reserved.get("uid") in (None, "", metadata.get("uid"))
 
 
 def _has_same_mode_and_attributes(spec: Obj, wanted: Obj) -> bool:
@@ -160,3 +136,8 @@ def is_owned_by_pod(claim: Obj, pod: PodInfo) -> bool:
     """Check whether an ephemeral volume's claim is controlled by this pod."""
     owners = get(claim, "metadata", "ownerReferences", default=())
     return any(owner.get("controller") and owner.get("uid") == pod.uid for owner in owners)
+
+
+def uses_claim(pod: PodInfo, claim: Obj) -> bool:
+    """Check whether one of a pod's volumes uses a claim."""
+    return any(ref.key == key_of(claim) for ref in get_pod_claim_refs(pod))

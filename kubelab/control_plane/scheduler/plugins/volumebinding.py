@@ -15,6 +15,13 @@ from typing import Any, NamedTuple
 
 from kubelab.api import quantity
 from kubelab.api.objects import EMPTY, Obj, freeze, get
+from kubelab.api.volumes import (
+    CLASS,
+    NO_PROVISIONER,
+    SELECTED_NODE,
+    get_requested_bytes,
+    get_storage_class_name,
+)
 from kubelab.control_plane.scheduler.backend import cluster_events
 from kubelab.control_plane.scheduler.backend.cache import NodeInfo
 from kubelab.control_plane.scheduler.backend.cluster_events import ClusterEvent
@@ -35,20 +42,16 @@ from kubelab.control_plane.scheduler.framework.selectors import (
     selector_matches,
 )
 from kubelab.control_plane.scheduler.plugins.volume_helpers import (
-    CLASS,
-    NO_PROVISIONER,
     PV,
     PVC,
-    SELECTED_NODE,
     find_matching_volume,
     fits_node,
-    get_class_name,
     get_pod_claim_refs,
-    get_requested_bytes,
     is_bound,
     is_delay_binding_mode,
     is_owned_by_pod,
     is_topology_allowed,
+    uses_claim,
 )
 
 REASON_IMMEDIATE = "pod has unbound immediate PersistentVolumeClaims"
@@ -250,9 +253,7 @@ class VolumeBinding(Plugin):
 
     def hint(self, handle: Handle, pod: PodInfo, event: ClusterEvent) -> bool:
         if event.resource == "PersistentVolumeClaim":
-            meta = event.new["metadata"]
-            key = f"{meta['namespace']}/{meta['name']}"
-            return any(ref.key == key for ref in get_pod_claim_refs(pod))
+            return uses_claim(pod, event.new)
         rule = UPDATE_HINTS.get(event.resource)
         return rule is None or event.old is None or rule(event.old, event.new)
 
@@ -297,7 +298,7 @@ def get_max_volume_bytes(capacity: Obj) -> int | None:
 
 def _check_volume_provisioning(lister: Lister, claim: Obj, node: NodeInfo) -> str:
     """Return why a claim cannot be provisioned on a node, or "" if it can."""
-    storage_class = lister.get(CLASS, get_class_name(claim))
+    storage_class = lister.get(CLASS, get_storage_class_name(claim))
     if storage_class is None:
         return REASON_BIND
     provisioner = storage_class.get("provisioner") or NO_PROVISIONER

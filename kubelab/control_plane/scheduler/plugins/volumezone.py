@@ -9,6 +9,7 @@ Upstream: pkg/scheduler/framework/plugins/volumezone.
 from __future__ import annotations
 
 from kubelab.api.objects import EMPTY, Obj, get
+from kubelab.api.volumes import CLASS, get_storage_class_name
 from kubelab.control_plane.scheduler.backend import cluster_events
 from kubelab.control_plane.scheduler.backend.cache import REGION_LABELS, ZONE_LABELS, NodeInfo
 from kubelab.control_plane.scheduler.backend.cluster_events import ClusterEvent
@@ -22,11 +23,10 @@ from kubelab.control_plane.scheduler.framework.interface import (
 )
 from kubelab.control_plane.scheduler.framework.pod_info import PodInfo
 from kubelab.control_plane.scheduler.plugins.volume_helpers import (
-    CLASS,
     PV,
     PVC,
-    get_class_name,
     get_pod_claim_refs,
+    uses_claim,
 )
 
 REASON = "node(s) had no available volume zone"
@@ -75,7 +75,7 @@ class VolumeZone(Plugin):
 
     @staticmethod
     def _check_unbound_claim(handle: Handle, claim: Obj) -> str:
-        name = get_class_name(claim)
+        name = get_storage_class_name(claim)
         if not name:
             return "PersistentVolumeClaim had no pv name and storageClass name"
         storage_class = handle.lister.get(CLASS, name)
@@ -105,9 +105,7 @@ class VolumeZone(Plugin):
         if event.resource == "StorageClass":
             return bool(event.new.get("volumeBindingMode") == "WaitForFirstConsumer")
         if event.resource == "PersistentVolumeClaim":
-            meta = event.new["metadata"]
-            key = f"{meta['namespace']}/{meta['name']}"
-            return any(ref.key == key for ref in get_pod_claim_refs(pod))
+            return uses_claim(pod, event.new)
         if event.resource == "PersistentVolume" and event.old is not None:
             return self._get_topologies(event.old) != self._get_topologies(event.new)
         return True

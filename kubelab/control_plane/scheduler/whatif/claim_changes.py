@@ -12,13 +12,12 @@ from functools import partial
 from typing import Any
 
 from kubelab.api.objects import Obj, annotations_of, freeze, get, name_of
+from kubelab.api.volumes import CLASS, get_storage_class_name
 from kubelab.control_plane.scheduler.framework.interface import Lister
 from kubelab.control_plane.scheduler.framework.pod_info import parse_pod
 from kubelab.control_plane.scheduler.plugins.volume_helpers import (
-    CLASS,
     PV,
     PVC,
-    get_class_name,
     get_pod_claim_refs,
     is_bound,
 )
@@ -49,7 +48,7 @@ def claim_changes(trial: Trial) -> Iterator[Change]:
             yield Change(description, CREATE, without, objects=(example_claim, *volume))
         elif not is_bound(claim):
             size = get(claim, "spec", "resources", "requests", "storage", default=EXAMPLE_SIZE)
-            storage_class = get_class_name(claim)
+            storage_class = get_storage_class_name(claim)
             description = (
                 f"create a {size} volume{f' of class {storage_class}' if storage_class else ''} "
                 "for the claim "
@@ -125,7 +124,7 @@ def _build_volume(claim: Obj) -> Obj:
             "spec": {
                 "capacity": {"storage": get(spec, "resources", "requests", "storage")},
                 "accessModes": spec["accessModes"],
-                "storageClassName": get_class_name(claim),
+                "storageClassName": get_storage_class_name(claim),
                 "claimRef": {"namespace": meta["namespace"], "name": meta["name"]},
                 "hostPath": {"path": f"/mnt/{name}"},
             },

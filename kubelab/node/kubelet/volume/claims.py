@@ -70,12 +70,6 @@ def get_bound_volume(ref: ObjectRef, pod: Obj, volume: Obj, cache: ObjectCache) 
     return persistent_volume
 
 
-def get_unique_name(persistent: Obj) -> str:
-    """Return a volume's unique name in the node's status, or "" if it needs no attaching."""
-    source = get(persistent, "spec", "csi")
-    return f"kubernetes.io/csi/{source['driver']}^{source['volumeHandle']}" if source else ""
-
-
 def get_volume_path(persistent: Obj) -> str:
     """Return the path of a volume's files on the node."""
     spec = persistent["spec"]

@@ -16,6 +16,7 @@ from typing import TYPE_CHECKING
 from kubelab.api.objects import Obj, get
 from kubelab.api.origins import get_stored_version
 from kubelab.api.rest import resolve_kind
+from kubelab.api.volumes import get_unique_name
 from kubelab.node.kubelet.node import node_status
 from kubelab.node.kubelet.object_cache import LONG_LIVED_NAMES, ObjectRef, get_resource_version
 from kubelab.node.kubelet.pod import downward_api
@@ -170,7 +171,7 @@ class VolumeManager:
             except claims.ClaimNotReadyError as error:
                 waits[name] = str(error)
                 continue
-            unique = claims.get_unique_name(persistent)
+            unique = get_unique_name(persistent)
             if unique:
                 worker.kubelet.node.mark_volume_in_use(unique, worker.uid)
             if unique and unique not in attached:

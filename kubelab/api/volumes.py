@@ -1,4 +1,4 @@
-"""Helpers for inspecting and matching claims, volumes and storage classes.
+"""Rules about claims, volumes and storage classes that several components share.
 
 Upstream: k8s.io/component-helpers/storage/volume and pkg/controller/volume/persistentvolume
 (index.go).
@@ -41,9 +41,9 @@ def get_storage_class_name(obj: Obj) -> str:
     return str(old if old is not None else get(obj, "spec", "storageClassName", default=""))
 
 
-def get_default_class(classes: Iterable[Obj]) -> Obj | None:
+def get_default_class(classes: Iterable[Obj], annotation: str = DEFAULT_CLASS) -> Obj | None:
     """Return the newest class that is marked as the default, or None."""
-    marked = [item for item in classes if annotations_of(item).get(DEFAULT_CLASS) == "true"]
+    marked = [item for item in classes if annotations_of(item).get(annotation) == "true"]
     marked.sort(key=name_of)
     return max(marked, key=lambda item: item["metadata"]["creationTimestamp"], default=None)
 
@@ -103,7 +103,7 @@ def check_volume_satisfies_claim(volume: Obj, claim: Obj) -> str:
         return "volumeAttributesClassName does not match"
     if _get_volume_mode(volume) != _get_volume_mode(claim):
         return "incompatible volumeMode"
-    if not _has_access_modes(volume, claim):
+    if not has_access_modes(volume, claim):
         return "incompatible accessMode"
     return ""
 
@@ -116,7 +116,8 @@ def _get_attributes_class(obj: Obj) -> str:
     return str(get(obj, "spec", "volumeAttributesClassName", default=""))
 
 
-def _has_access_modes(volume: Obj, claim: Obj) -> bool:
+def has_access_modes(volume: Obj, claim: Obj) -> bool:
+    """Check whether a volume offers every access mode that a claim requests."""
     offered = get(volume, "spec", "accessModes", default=NOTHING)
     return all(mode in offered for mode in get(claim, "spec", "accessModes", default=NOTHING))
 
@@ -149,7 +150,7 @@ def find_matching_volume(claim: Obj, volumes: Iterable[Obj], *, delayed: bool) -
             continue
         if get(claim, "spec", "selector") and not selector.matches(labels_of(volume)):
             continue
-        if _has_access_modes(volume, claim):
+        if has_access_modes(volume, claim):
             fitting.append(volume)
     return min(
         fitting,
@@ -192,7 +193,7 @@ def _explain_mismatch(volume: Obj, claim: Obj) -> str:
         return f"has the volumeMode {_get_volume_mode(volume)}"
     if _get_attributes_class(volume) != _get_attributes_class(claim):
         return "has another volumeAttributesClassName"
-    if not _has_access_modes(volume, claim):
+    if not has_access_modes(volume, claim):
         return f"offers only {', '.join(get(volume, 'spec', 'accessModes', default=NOTHING))}"
     if selector and not compile_selector(selector).matches(labels_of(volume)):
         return "does not match the claim's selector"
@@ -213,3 +214,9 @@ def build_deletion_error(volume: Obj) -> str:
 def is_recyclable(volume: Obj) -> bool:
     """Check whether a volume's type supports recycling."""
     return any(kind in volume["spec"] for kind in ("hostPath", "nfs"))
+
+
+def get_unique_name(volume: Obj) -> str:
+    """Return a volume's name in a node's status, or "" if it is not a CSI volume."""
+    source = get(volume, "spec", "csi")
+    return f"kubernetes.io/csi/{source['driver']}^{source['volumeHandle']}" if source else ""

@@ -26,6 +26,7 @@ from kubelab.control_plane.apiserver.validation.meta import (
     Errors,
     iter_invalid_errors,
     validate_label_selector,
+    validate_required_format,
 )
 from kubelab.sim.tree import EMPTY, Obj, get
 
@@ -266,12 +267,7 @@ def validate_policy_binding(obj: Obj) -> Errors:
     """Validate the binding of a validating or mutating policy."""
     spec = obj.get("spec") or EMPTY
     name = spec.get("policyName") or ""
-    if not name:
-        yield required("spec.policyName")
-    else:
-        yield from iter_invalid_errors(
-            "spec.policyName", name, formats.validate_dns1123_subdomain(name)
-        )
+    yield from validate_required_format("spec.policyName", name, formats.validate_dns1123_subdomain)
     reference = spec.get("paramRef")
     if reference is not None:
         yield from _validate_param_ref(reference, "spec.paramRef")

@@ -13,7 +13,7 @@ from typing import Any
 
 from kubelab.api.fielderrors import duplicate, invalid_value, not_allowed, required, unsupported
 from kubelab.control_plane.apiserver.validation import formats
-from kubelab.control_plane.apiserver.validation.meta import Errors
+from kubelab.control_plane.apiserver.validation.meta import Errors, validate_required_enum
 from kubelab.sim.tree import EMPTY, Obj
 
 KIND = ("certificates.k8s.io", "CertificateSigningRequest")
@@ -106,10 +106,7 @@ def _validate_conditions(obj: Obj) -> Errors:
         if not type_:
             yield required(f"{CONDITIONS}[{index}].type")
         allowed = ("True",) if type_ in FINAL else STATUSES
-        if not status:
-            yield required(f"{CONDITIONS}[{index}].status")
-        elif status not in allowed:
-            yield unsupported(f"{CONDITIONS}[{index}].status", status, allowed)
+        yield from validate_required_enum(f"{CONDITIONS}[{index}].status", status, allowed)
         if type_ in DECISIONS and any(other in types for other in DECISIONS if other != type_):
             text = "Approved and Denied conditions are mutually exclusive"
             yield invalid_value(CONDITIONS, type_, text)

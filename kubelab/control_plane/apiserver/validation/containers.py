@@ -20,7 +20,12 @@ from kubelab.api.fielderrors import (
 )
 from kubelab.control_plane.apiserver.validation import formats, security
 from kubelab.control_plane.apiserver.validation.environment import validate_env, validate_env_from
-from kubelab.control_plane.apiserver.validation.meta import Errors, iter_invalid_errors
+from kubelab.control_plane.apiserver.validation.meta import (
+    Errors,
+    iter_invalid_errors,
+    validate_required_enum,
+    validate_required_format,
+)
 from kubelab.control_plane.apiserver.validation.probes import PROBES, validate_probes_and_lifecycle
 from kubelab.control_plane.apiserver.validation.resources import validate_resource_requirements
 from kubelab.sim.tree import EMPTY
@@ -137,10 +142,7 @@ def _validate_restart_policy(container: Any, path: str) -> Errors:
 
 def _validate_container_common(container: Any, spec: Any, volumes: Volumes, path: str) -> Errors:
     name = container.get("name") or ""
-    if not name:
-        yield required(f"{path}.name")
-    else:
-        yield from iter_invalid_errors(f"{path}.name", name, formats.validate_dns1123_label(name))
+    yield from validate_required_format(f"{path}.name", name, formats.validate_dns1123_label)
     if not container.get("image"):
         yield required(f"{path}.image")
     policy = container.get("terminationMessagePolicy")
@@ -152,7 +154,9 @@ def _validate_container_common(container: Any, spec: Any, volumes: Volumes, path
     yield from validate_env_from(container.get("envFrom") or (), f"{path}.envFrom")
     yield from _validate_volume_mounts(container, volumes, f"{path}.volumeMounts")
     yield from _validate_volume_devices(container, volumes, f"{path}.volumeDevices")
-    yield from validate_pull_policy(container.get("imagePullPolicy"), f"{path}.imagePullPolicy")
+    yield from validate_required_enum(
+        f"{path}.imagePullPolicy", container.get("imagePullPolicy"), PULL_POLICIES
+    )
     claims = [claim.get("name") for claim in spec.get("resourceClaims") or ()]
     yield from validate_resource_requirements(
         container.get("resources") or EMPTY, f"{path}.resources", claims
@@ -162,14 +166,6 @@ def _validate_container_common(container: Any, spec: Any, volumes: Volumes, path
     )
     context = container.get("securityContext")
     yield from security.validate_security_context(context, spec, f"{path}.securityContext")
-
-
-def validate_pull_policy(policy: str | None, path: str) -> Errors:
-    """Validate an image pull policy."""
-    if not policy:
-        yield required(path)
-    elif policy not in PULL_POLICIES:
-        yield unsupported(path, policy, PULL_POLICIES)
 
 
 def _validate_resize_policy(policies: Sequence[Any], spec: Any, field: str) -> Errors:
@@ -183,10 +179,7 @@ def _validate_resize_policy(policies: Sequence[Any], spec: Any, field: str) -> E
             (name, ["cpu", "memory"]),
             (policy, ["NotRequired", "RestartContainer"]),
         ):
-            if not value:
-                yield required(field)
-            elif value not in allowed:
-                yield unsupported(field, value, allowed)
+            yield from validate_required_enum(field, value, allowed)
         if spec.get("restartPolicy") == "Never" and policy != "NotRequired":
             message = "must be 'NotRequired' when `restartPolicy` is 'Never'"
             yield invalid_value(field, policy, message)
@@ -203,12 +196,9 @@ def _validate_container_ports(ports: Sequence[Any], field: str) -> Errors:
             if not problems and name in names:
                 yield duplicate(f"{path}.name", name)
             names.append(name)
-        if not number:
-            yield required(f"{path}.containerPort")
-        else:
-            yield from iter_invalid_errors(
-                f"{path}.containerPort", number, formats.check_port_number(number)
-            )
+        yield from validate_required_format(
+            f"{path}.containerPort", number, formats.check_port_number
+        )
         host = port.get("hostPort") or 0
         if host:
             yield from iter_invalid_errors(

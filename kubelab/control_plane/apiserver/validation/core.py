@@ -15,13 +15,13 @@ from kubelab.api.fielderrors import (
     not_allowed,
     required,
     too_long,
-    unsupported,
 )
 from kubelab.control_plane.apiserver.validation import claims, formats, quotas, storage
 from kubelab.control_plane.apiserver.validation.meta import (
     Errors,
     iter_invalid_errors,
     validate_finalizer_name,
+    validate_required_enum,
 )
 from kubelab.control_plane.apiserver.validation.pods import validate_pod_template_spec
 from kubelab.control_plane.apiserver.validation.resources import validate_resource_quantity
@@ -150,10 +150,7 @@ def _validate_node_taints(obj: Obj) -> Errors:
         problems = formats.validate_label_value(value)
         if problems:
             yield invalid_value(f"{path}.value", value, ";".join(problems))
-        if not effect:
-            yield required(f"{path}.effect")
-        elif effect not in EFFECTS:
-            yield unsupported(f"{path}.effect", effect, EFFECTS)
+        yield from validate_required_enum(f"{path}.effect", effect, EFFECTS)
         if (key, effect) in seen:
             message = "taints must be unique by key and effect pair"
             internal = Obj({"Key": key, "Value": value, "Effect": effect, "TimeAdded": None})

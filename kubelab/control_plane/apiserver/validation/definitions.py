@@ -13,9 +13,13 @@ import re
 from collections.abc import Callable, Iterator
 from typing import Any
 
-from kubelab.api.fielderrors import FieldError, invalid_value, not_allowed, required, unsupported
+from kubelab.api.fielderrors import FieldError, invalid_value, not_allowed, required
 from kubelab.control_plane.apiserver.validation import admission, formats, internal_form, schemas
-from kubelab.control_plane.apiserver.validation.meta import Errors, iter_invalid_errors
+from kubelab.control_plane.apiserver.validation.meta import (
+    Errors,
+    iter_invalid_errors,
+    validate_required_enum,
+)
 from kubelab.sim.tree import EMPTY, Obj
 
 _LABEL = re.compile(r"[a-z]([-a-z0-9]*[a-z0-9])?")
@@ -90,13 +94,6 @@ def validate_crd_create(obj: Obj) -> Errors:
     yield from _validate_stored_versions(obj)
 
 
-def _validate_required_enum(field: str, value: Any, allowed: tuple[str, ...]) -> Errors:
-    if not value:
-        yield required(field)
-    elif value not in allowed:
-        yield unsupported(field, value, allowed)
-
-
 def _validate_crd_spec(spec: Any, group: str, names: Any) -> Errors:
     if not group:
         yield required("spec.group")
@@ -106,7 +103,7 @@ def _validate_crd_spec(spec: Any, group: str, names: Any) -> Errors:
         )
     elif "." not in group:
         yield invalid_value("spec.group", group, "should be a domain with at least one dot")
-    yield from _validate_required_enum("spec.scope", spec.get("scope"), ("Cluster", "Namespaced"))
+    yield from validate_required_enum("spec.scope", spec.get("scope"), ("Cluster", "Namespaced"))
     versions: Any = spec.get("versions") or ()
     for index, version in enumerate(versions):
         if (version.get("schema") or EMPTY).get("openAPIV3Schema") is None:
@@ -192,7 +189,7 @@ def _validate_deprecation_warning(version: Any, path: str) -> Errors:
 def _validate_conversion(conversion: Any) -> Errors:
     """Validate the conversion settings. Errors use the field paths of the legacy API."""
     path, hook = "spec.conversion", conversion.get("webhook")
-    yield from _validate_required_enum(
+    yield from validate_required_enum(
         f"{path}.strategy", conversion.get("strategy"), ("None", "Webhook")
     )
     if conversion.get("strategy") != "Webhook":

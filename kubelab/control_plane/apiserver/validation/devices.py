@@ -34,6 +34,7 @@ from kubelab.control_plane.apiserver.validation.meta import (
     validate_immutable_field,
     validate_labels,
     validate_non_negative,
+    validate_required_format,
 )
 from kubelab.control_plane.apiserver.validation.placement import validate_node_selector
 from kubelab.sim.tree import EMPTY, Obj, get
@@ -103,12 +104,9 @@ def _validate_selector(item: Any, field: str) -> Errors:
 def _validate_request_details(spec: Any, field: str) -> Errors:
     """Validate the class, selectors, count and tolerations of a request or subrequest."""
     name = spec.get("deviceClassName") or ""
-    if not name:
-        yield required(f"{field}.deviceClassName")
-    else:
-        yield from iter_invalid_errors(
-            f"{field}.deviceClassName", name, formats.validate_dns1123_subdomain(name)
-        )
+    yield from validate_required_format(
+        f"{field}.deviceClassName", name, formats.validate_dns1123_subdomain
+    )
     yield from _validate_list(
         spec.get("selectors") or (), f"{field}.selectors", MAX_LIST_ITEMS, _validate_selector
     )

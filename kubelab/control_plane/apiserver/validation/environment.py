@@ -15,7 +15,11 @@ from typing import Any
 from kubelab.api import quantity
 from kubelab.api.fielderrors import invalid_value, required, unsupported
 from kubelab.control_plane.apiserver.validation import formats
-from kubelab.control_plane.apiserver.validation.meta import Errors, iter_invalid_errors
+from kubelab.control_plane.apiserver.validation.meta import (
+    Errors,
+    iter_invalid_errors,
+    validate_required_format,
+)
 
 ENV_FIELDS = (
     "metadata.name",
@@ -66,10 +70,7 @@ def validate_env(held: Sequence[Any], field: str) -> Errors:
     for index, variable in enumerate(held):
         path = f"{field}[{index}]"
         name = variable.get("name") or ""
-        if not name:
-            yield required(f"{path}.name")
-        else:
-            yield from iter_invalid_errors(f"{path}.name", name, formats.check_env_var_name(name))
+        yield from validate_required_format(f"{path}.name", name, formats.check_env_var_name)
         source = variable.get("valueFrom")
         if source is not None:
             yield from _validate_env_var_value_from(
@@ -108,10 +109,7 @@ def _validate_key_selector(reference: Any, path: str) -> Errors:
     """Validate a reference to a key in a ConfigMap or Secret."""
     name, key = reference.get("name") or "", reference.get("key") or ""
     yield from iter_invalid_errors(f"{path}.name", name, formats.validate_dns1123_subdomain(name))
-    if not key:
-        yield required(f"{path}.key")
-    else:
-        yield from iter_invalid_errors(f"{path}.key", key, formats.validate_config_map_key(key))
+    yield from validate_required_format(f"{path}.key", key, formats.validate_config_map_key)
 
 
 def validate_object_field_selector(held: Any, offered: Sequence[str], path: str) -> Errors:
@@ -175,12 +173,9 @@ def validate_env_from(held: Sequence[Any], field: str) -> Errors:
         specified = [key for key in ("configMapRef", "secretRef") if source.get(key) is not None]
         for key in specified:
             name = source[key].get("name") or ""
-            if not name:
-                yield required(f"{path}.{key}.name")
-            else:
-                yield from iter_invalid_errors(
-                    f"{path}.{key}.name", name, formats.validate_dns1123_subdomain(name)
-                )
+            yield from validate_required_format(
+                f"{path}.{key}.name", name, formats.validate_dns1123_subdomain
+            )
         # Upstream reports these two errors on the list rather than on the item.
         if not specified:
             yield invalid_value(field, "", "must specify one of: `configMapRef` or `secretRef`")

@@ -25,6 +25,7 @@ from kubelab.control_plane.apiserver.validation.meta import (
     validate_immutable_field,
     validate_label_selector,
     validate_non_negative,
+    validate_required_enum,
 )
 from kubelab.control_plane.apiserver.validation.pods import validate_pod_template_spec
 from kubelab.sim.tree import EMPTY, Obj, get, merge_fields
@@ -201,18 +202,16 @@ def _validate_pod_failure_policy(spec: Any, field: str) -> Errors:
 def _validate_on_pod_condition(pattern: Any, path: str) -> Errors:
     kind, status = pattern.get("type") or "", pattern.get("status") or ""
     yield from iter_invalid_errors(f"{path}.type", kind, formats.validate_qualified_name(kind))
-    if not status:
-        yield required(f"{path}.status", 'valid values: ["False" "True" "Unknown"]')
-    elif status not in STATUSES:
-        yield unsupported(f"{path}.status", status, STATUSES)
+    yield from validate_required_enum(
+        f"{path}.status", status, STATUSES, 'valid values: ["False" "True" "Unknown"]'
+    )
 
 
 def _validate_on_exit_codes(requirement: Any, spec: Any, path: str) -> Errors:
     operator, values = requirement.get("operator") or "", requirement.get("values") or ()
-    if not operator:
-        yield required(f"{path}.operator", 'valid values: ["In" "NotIn"]')
-    elif operator not in ("In", "NotIn"):
-        yield unsupported(f"{path}.operator", operator, ["In", "NotIn"])
+    yield from validate_required_enum(
+        f"{path}.operator", operator, ["In", "NotIn"], 'valid values: ["In" "NotIn"]'
+    )
     pod, name = get(spec, "template", "spec", default=EMPTY), requirement.get("containerName")
     containers = (*(pod.get("containers") or ()), *(pod.get("initContainers") or ()))
     if name is not None and name not in [container.get("name") for container in containers]:

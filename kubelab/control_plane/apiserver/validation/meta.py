@@ -5,10 +5,17 @@ Upstream: k8s.io/apimachinery/pkg/api/validation/objectmeta.go and pkg/apis/meta
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Collection, Iterable, Iterator, Mapping, Sequence
 from typing import Any
 
-from kubelab.api.fielderrors import FieldError, invalid_value, not_allowed, required, too_long
+from kubelab.api.fielderrors import (
+    FieldError,
+    invalid_value,
+    not_allowed,
+    required,
+    too_long,
+    unsupported,
+)
 from kubelab.api.kinds import CustomKind, Kind
 from kubelab.control_plane.apiserver.validation import formats
 from kubelab.sim.tree import EMPTY, Obj, get, memoize_by_identity
@@ -38,6 +45,26 @@ def iter_invalid_errors(field: str, value: Any, messages: Iterable[str]) -> Erro
     """Yield an Invalid error for each message about a value."""
     for message in messages:
         yield invalid_value(field, value, message)
+
+
+def validate_required_enum(
+    field: str, value: Any, allowed: Collection[str], detail: str = ""
+) -> Errors:
+    """Require one of the allowed values. `detail` explains the error for a missing value."""
+    if not value:
+        yield required(field, detail)
+    elif value not in allowed:
+        yield unsupported(field, value, allowed)
+
+
+def validate_required_format(
+    field: str, value: Any, check: Callable[[Any], Iterable[str]]
+) -> Errors:
+    """Require a value in the format that `check` accepts."""
+    if not value:
+        yield required(field)
+    else:
+        yield from iter_invalid_errors(field, value, check(value))
 
 
 def sort_string_map(held: Mapping[str, str] | None) -> Obj | None:

@@ -26,6 +26,8 @@ from kubelab.control_plane.apiserver.validation.meta import (
     iter_invalid_errors,
     validate_immutable_field,
     validate_label_selector,
+    validate_required_enum,
+    validate_required_format,
 )
 from kubelab.sim.tree import EMPTY, Obj
 
@@ -82,10 +84,7 @@ def _validate_endpoint_port(port: Any, needs_name: bool, path: str) -> Errors:
 def validate_endpoint_slice(obj: Obj, old: Obj = EMPTY) -> Errors:
     """Validate an EndpointSlice. On update, an unchanged endpoint list is skipped."""
     kind = obj.get("addressType") or ""
-    if not kind:
-        yield required("addressType")
-    elif kind not in ADDRESS_TYPES:
-        yield unsupported("addressType", kind, ADDRESS_TYPES)
+    yield from validate_required_enum("addressType", kind, ADDRESS_TYPES)
     same = old and old.get("endpoints") == obj.get("endpoints")
     for index, endpoint in enumerate(() if same else obj.get("endpoints") or ()):
         addresses = endpoint.get("addresses") or ()
@@ -225,12 +224,9 @@ def _validate_ingress_backend(backend: Any, path: str) -> Errors:
 def _validate_service_backend(target: Any, path: str) -> Errors:
     """Validate the name and port of a Service backend."""
     name, port = target.get("name") or "", target.get("port") or EMPTY
-    if not name:
-        yield required(f"{path}.service.name")
-    else:
-        yield from iter_invalid_errors(
-            f"{path}.service.name", name, formats.validate_dns1123_label(name)
-        )
+    yield from validate_required_format(
+        f"{path}.service.name", name, formats.validate_dns1123_label
+    )
     if port.get("name") and port.get("number"):
         yield invalid_value(path, "", "cannot set both port name & port number")
     elif port.get("name"):
@@ -251,12 +247,9 @@ def _validate_typed_reference(reference: Any, path: str) -> Errors:
             f"{path}.apiGroup", group, formats.validate_dns1123_subdomain(group)
         )
     for key in ("kind", "name"):
-        if not reference.get(key):
-            yield required(f"{path}.{key}")
-        else:
-            yield from iter_invalid_errors(
-                f"{path}.{key}", reference[key], formats.check_path_segment(reference[key])
-            )
+        yield from validate_required_format(
+            f"{path}.{key}", reference.get(key), formats.check_path_segment
+        )
 
 
 def validate_ingress_class(obj: Obj) -> Errors:

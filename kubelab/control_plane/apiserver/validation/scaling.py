@@ -10,7 +10,11 @@ from typing import Any
 from kubelab.api import quantity
 from kubelab.api.fielderrors import invalid_value, not_allowed, required, unsupported
 from kubelab.control_plane.apiserver.validation import formats
-from kubelab.control_plane.apiserver.validation.meta import Errors, iter_invalid_errors
+from kubelab.control_plane.apiserver.validation.meta import (
+    Errors,
+    iter_invalid_errors,
+    validate_required_format,
+)
 from kubelab.control_plane.apiserver.validation.resources import validate_container_resource_name
 from kubelab.sim.tree import EMPTY, Obj
 
@@ -59,12 +63,9 @@ def validate_horizontal_pod_autoscaler(obj: Obj) -> Errors:
 def _validate_object_reference(reference: Any, path: str, *, grouped: bool = False) -> Errors:
     """Validate a CrossVersionObjectReference."""
     for key in ("kind", "name"):
-        if not reference.get(key):
-            yield required(f"{path}.{key}")
-        else:
-            yield from iter_invalid_errors(
-                f"{path}.{key}", reference[key], formats.check_path_segment(reference[key])
-            )
+        yield from validate_required_format(
+            f"{path}.{key}", reference.get(key), formats.check_path_segment
+        )
     version = reference.get("apiVersion") or ""
     if version.count("/") > 1:
         yield invalid_value(

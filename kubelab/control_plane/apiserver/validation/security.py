@@ -11,7 +11,11 @@ from typing import Any
 from kubelab.api.fielderrors import duplicate, invalid_value, not_allowed, required, unsupported
 from kubelab.api.kinds import Kind
 from kubelab.control_plane.apiserver.validation import formats
-from kubelab.control_plane.apiserver.validation.meta import Errors, iter_invalid_errors
+from kubelab.control_plane.apiserver.validation.meta import (
+    Errors,
+    iter_invalid_errors,
+    validate_required_enum,
+)
 from kubelab.sim.tree import EMPTY, Obj, get
 
 _CONTEXT_FIELDS = (
@@ -88,10 +92,9 @@ def _validate_seccomp_profile(profile: Any, path: str) -> Errors:
     if profile is None:
         return
     kind, local = profile.get("type") or "", profile.get("localhostProfile")
-    if not kind:
-        yield required(f"{path}.type", "type is required when seccompProfile is set")
-    elif kind not in _PROFILES:
-        yield unsupported(f"{path}.type", kind, _PROFILES)
+    yield from validate_required_enum(
+        f"{path}.type", kind, _PROFILES, "type is required when seccompProfile is set"
+    )
     path = f"{path}.localhostProfile"
     if kind != "Localhost":
         if local is not None:

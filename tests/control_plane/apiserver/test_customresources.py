@@ -7,7 +7,8 @@ from typing import Any
 import pytest
 
 from kubelab.api.objects import freeze, get
-from kubelab.control_plane.apiserver.crd import discovery, lifecycle
+from kubelab.api.status_conditions import get_condition, is_condition_true
+from kubelab.control_plane.apiserver.crd import lifecycle
 from kubelab.control_plane.apiserver.schemas import structural
 from tests.control_plane.apiserver.replay import Server
 
@@ -61,14 +62,14 @@ def test_conflicting_names_are_not_accepted(server: Server) -> None:
     send(server, "POST", CRDS, crd("widgets"))
     send(server, "POST", CRDS, crd("wizards"))
     late = send(server, "GET", f"{CRDS}/wizards.lab.example").body
-    accepted = discovery.find_condition(late, "NamesAccepted")
+    accepted = get_condition(late, "NamesAccepted")
     assert accepted["reason"] == "ShortNamesConflict"
     assert accepted["message"] == '"wi" is already in use'
-    assert discovery.find_condition(late, "Established")["reason"] == "NotAccepted"
+    assert get_condition(late, "Established")["reason"] == "NotAccepted"
     assert send(server, "GET", "/apis/lab.example/v1/wizards").status == 404
     send(server, "DELETE", f"{CRDS}/widgets.lab.example")
     late = send(server, "GET", f"{CRDS}/wizards.lab.example").body
-    assert discovery.is_condition_true(late, "Established")
+    assert is_condition_true(late, "Established")
 
 
 def test_crd_is_deleted_only_after_its_objects(server: Server) -> None:

@@ -16,22 +16,12 @@ import re
 from kubelab.api import kinds
 from kubelab.api.kinds import CustomKind
 from kubelab.api.objects import EMPTY, NOTHING, Obj, get, merge_fields, with_
+from kubelab.api.status_conditions import is_condition_true
 from kubelab.control_plane.apiserver.schemas import structural
 
 DEFINITIONS = "/registry/apiextensions.k8s.io/customresourcedefinitions/"
 VERBS = ("delete", "deletecollection", "get", "list", "patch", "create", "update", "watch")
 _VERSION = re.compile(r"v(\d+)(?:(alpha|beta)(\d+))?")
-
-
-def find_condition(definition: Obj, type_: str) -> Obj:
-    """Return a CRD's condition of the given type, or an empty object."""
-    conditions = get(definition, "status", "conditions", default=NOTHING) or NOTHING
-    return next((item for item in conditions if item.get("type") == type_), EMPTY)
-
-
-def is_condition_true(definition: Obj, type_: str) -> bool:
-    """Check whether a CRD's condition has the status True."""
-    return find_condition(definition, type_).get("status") == "True"
 
 
 def get_storage_prefix(definition: Obj) -> str:

@@ -26,6 +26,7 @@ from kubelab.api.objects import (
     with_,
 )
 from kubelab.api.rest import Request, build_url
+from kubelab.api.status_conditions import get_condition, is_condition_true
 from kubelab.control_plane.apiserver import bootstrap, default_objects
 from kubelab.control_plane.apiserver.crd import discovery
 from kubelab.control_plane.apiserver.crd.discovery import DEFINITIONS
@@ -113,7 +114,7 @@ def accept_names(definition: Obj, others: list[Obj], now: str) -> Obj:
     names = Obj({field: accepted[field] for field in order if accepted.get(field) is not None})
     definition = with_(definition, ("status", "acceptedNames"), names)
     definition = with_condition(definition, names_accepted, now)
-    if not discovery.is_condition_true(definition, "Established"):
+    if not is_condition_true(definition, "Established"):
         all_accepted = names_accepted["status"] == "True"
         established = {
             "type": "Established",
@@ -121,7 +122,7 @@ def accept_names(definition: Obj, others: list[Obj], now: str) -> Obj:
             "reason": "Installing" if all_accepted else "NotAccepted",
             "message": ESTABLISHED["message"] if all_accepted else "not all names are accepted",
         }
-        if all_accepted or not discovery.find_condition(definition, "Established"):
+        if all_accepted or not get_condition(definition, "Established"):
             definition = with_condition(definition, established, now)
     return definition
 
@@ -237,8 +238,8 @@ class CRDMixin(Component):
             if updated["status"] != definition["status"]:
                 self._write_status(updated)
                 return
-        accepted = discovery.is_condition_true(definition, "NamesAccepted")
-        if accepted and not discovery.is_condition_true(definition, "Established"):
+        accepted = is_condition_true(definition, "NamesAccepted")
+        if accepted and not is_condition_true(definition, "Established"):
             self._write_status(with_condition(definition, ESTABLISHED, now))
 
     def _finalize_crd(self, definition: Obj, now: str) -> None:
@@ -246,12 +247,12 @@ class CRDMixin(Component):
         if FINALIZER not in (get(definition, "metadata", "finalizers") or ()):
             return
         prefix = discovery.get_storage_prefix(definition)
-        if not discovery.is_condition_true(definition, "Established"):
+        if not is_condition_true(definition, "Established"):
             self._remove_finalizer(
                 definition, "NeverEstablished", "resource was never established", now
             )
             return
-        if discovery.find_condition(definition, "Terminating").get("reason") in (
+        if get_condition(definition, "Terminating").get("reason") in (
             None,
             "InstanceDeletionPending",
         ):

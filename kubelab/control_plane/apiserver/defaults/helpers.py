@@ -61,3 +61,8 @@ def map_items(obj: Any, key: str, change: Callable[[Any], Any]) -> Any:
     if all(updated is other for updated, other in zip(new, current, strict=True)):
         return obj
     return Obj({**obj, key: Arr(new)})
+
+
+def apply_to_spec(change: Callable[[Any], Any]) -> Callable[[Obj], Obj]:
+    """Return a function that changes an object's spec, if it has one."""
+    return lambda obj: map_field(obj, "spec", change)

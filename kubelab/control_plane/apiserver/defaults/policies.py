@@ -12,6 +12,7 @@ from typing import Any
 
 from kubelab.control_plane.apiserver.defaults.core import make_object_defaulter, make_spec_defaulter
 from kubelab.control_plane.apiserver.defaults.helpers import (
+    apply_to_spec,
     fill_unset,
     fill_zero,
     map_field,
@@ -197,10 +198,6 @@ def _set_defaults_resource_claim_template(spec: Any) -> Any:
     )
 
 
-def _apply_to_spec(change: Callable[[Any], Any]) -> Callable[[Obj], Obj]:
-    return lambda obj: map_field(obj, "spec", change)
-
-
 def _set_defaults_api_service(spec: Any) -> Any:
     return map_field(spec, "service", lambda value: fill_unset(value, PORT_443))
 
@@ -212,35 +209,35 @@ def _set_defaults_ingress_class(spec: Any) -> Any:
 _ADMISSION = "admissionregistration.k8s.io"
 _NETWORK = "networking.k8s.io"
 DEFAULTS: dict[tuple[str, str], Callable[[Obj], Obj]] = {
-    (_ADMISSION, "MutatingAdmissionPolicy"): _apply_to_spec(set_defaults_admission_policy),
-    (_ADMISSION, "MutatingAdmissionPolicyBinding"): _apply_to_spec(
+    (_ADMISSION, "MutatingAdmissionPolicy"): apply_to_spec(set_defaults_admission_policy),
+    (_ADMISSION, "MutatingAdmissionPolicyBinding"): apply_to_spec(
         lambda spec: map_field(spec, "matchResources", _set_defaults_match_resources)
     ),
     (_ADMISSION, "MutatingWebhookConfiguration"): make_webhook_defaulter(
         reinvocationPolicy="Never"
     ),
-    (_ADMISSION, "ValidatingAdmissionPolicy"): _apply_to_spec(set_defaults_admission_policy),
-    (_ADMISSION, "ValidatingAdmissionPolicyBinding"): _apply_to_spec(
+    (_ADMISSION, "ValidatingAdmissionPolicy"): apply_to_spec(set_defaults_admission_policy),
+    (_ADMISSION, "ValidatingAdmissionPolicyBinding"): apply_to_spec(
         lambda spec: map_field(spec, "matchResources", _set_defaults_match_resources)
     ),
     (_ADMISSION, "ValidatingWebhookConfiguration"): make_webhook_defaulter(),
     (_NETWORK, "Ingress"): set_defaults_ingress,
-    (_NETWORK, "IngressClass"): _apply_to_spec(_set_defaults_ingress_class),
-    (_NETWORK, "NetworkPolicy"): _apply_to_spec(set_defaults_network_policy),
+    (_NETWORK, "IngressClass"): apply_to_spec(_set_defaults_ingress_class),
+    (_NETWORK, "NetworkPolicy"): apply_to_spec(set_defaults_network_policy),
     (RBAC, "ClusterRole"): make_object_defaulter(rules=None),
     (RBAC, "ClusterRoleBinding"): set_defaults_role_binding,
     (RBAC, "Role"): make_object_defaulter(rules=None),
     (RBAC, "RoleBinding"): set_defaults_role_binding,
     ("apiextensions.k8s.io", "CustomResourceDefinition"): set_defaults_crd,
-    ("apiregistration.k8s.io", "APIService"): _apply_to_spec(_set_defaults_api_service),
+    ("apiregistration.k8s.io", "APIService"): apply_to_spec(_set_defaults_api_service),
     ("flowcontrol.apiserver.k8s.io", "FlowSchema"): make_spec_defaulter(matchingPrecedence=1000),
-    ("flowcontrol.apiserver.k8s.io", "PriorityLevelConfiguration"): _apply_to_spec(
+    ("flowcontrol.apiserver.k8s.io", "PriorityLevelConfiguration"): apply_to_spec(
         set_defaults_priority_level
     ),
     ("policy", "PodDisruptionBudget"): make_object_defaulter(spec={}),
     ("resource.k8s.io", "DeviceClass"): make_object_defaulter(spec={}),
-    ("resource.k8s.io", "ResourceClaim"): _apply_to_spec(set_defaults_resource_claim_spec),
-    ("resource.k8s.io", "ResourceClaimTemplate"): _apply_to_spec(
+    ("resource.k8s.io", "ResourceClaim"): apply_to_spec(set_defaults_resource_claim_spec),
+    ("resource.k8s.io", "ResourceClaimTemplate"): apply_to_spec(
         _set_defaults_resource_claim_template
     ),
     ("scheduling.k8s.io", "PriorityClass"): make_object_defaulter(

@@ -10,6 +10,7 @@ from typing import Any
 
 from kubelab.control_plane.apiserver.defaults import pods
 from kubelab.control_plane.apiserver.defaults.helpers import (
+    apply_to_spec,
     fill_unset,
     map_field,
     map_items,
@@ -217,16 +218,12 @@ def _set_defaults_scaling_rules(rules: Any, defaults: Any) -> Any:
     return fill_unset(rules, defaults)
 
 
-def _apply_to_spec(change: Callable[[Any], Any]) -> Callable[[Obj], Obj]:
-    return lambda obj: map_field(obj, "spec", change)
-
-
 DEFAULTS: dict[tuple[str, str], Callable[[Obj], Obj]] = {
-    ("apps", "DaemonSet"): _apply_to_spec(set_defaults_daemon_set),
-    ("apps", "Deployment"): _apply_to_spec(set_defaults_deployment),
-    ("apps", "ReplicaSet"): _apply_to_spec(set_defaults_replica_set),
-    ("apps", "StatefulSet"): _apply_to_spec(set_defaults_stateful_set),
-    ("autoscaling", "HorizontalPodAutoscaler"): _apply_to_spec(set_defaults_hpa),
-    ("batch", "CronJob"): _apply_to_spec(set_defaults_cron_job),
+    ("apps", "DaemonSet"): apply_to_spec(set_defaults_daemon_set),
+    ("apps", "Deployment"): apply_to_spec(set_defaults_deployment),
+    ("apps", "ReplicaSet"): apply_to_spec(set_defaults_replica_set),
+    ("apps", "StatefulSet"): apply_to_spec(set_defaults_stateful_set),
+    ("autoscaling", "HorizontalPodAutoscaler"): apply_to_spec(set_defaults_hpa),
+    ("batch", "CronJob"): apply_to_spec(set_defaults_cron_job),
     ("batch", "Job"): set_defaults_job,
 }

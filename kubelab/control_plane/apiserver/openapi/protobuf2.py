@@ -8,12 +8,16 @@ Upstream: github.com/google/gnostic-models/openapiv2, which stores extension val
 
 from __future__ import annotations
 
-import json
-from collections.abc import Callable, Mapping
+from collections.abc import Mapping
 from typing import Any
 
 from kubelab.api.protobuf import writing
 from kubelab.api.protobuf.writing import encode_bytes_field
+from kubelab.control_plane.apiserver.openapi.protobuf3 import (
+    encode_any,
+    encode_extensions,
+    encode_map,
+)
 
 # Protobuf field numbers.
 DOCUMENT = {"swagger": 1, "info": 2, "paths": 8, "definitions": 9}
@@ -45,18 +49,9 @@ def encode_document(swagger: Mapping[str, Any]) -> bytes:
             ),
             encode_bytes_field(DOCUMENT["paths"], paths),
             encode_bytes_field(
-                DOCUMENT["definitions"], _encode_map(swagger["definitions"], encode_schema)
+                DOCUMENT["definitions"], encode_map(swagger["definitions"], encode_schema)
             ),
         )
-    )
-
-
-def _encode_map(values: Mapping[str, Any], write: Callable[[Any], bytes]) -> bytes:
-    return b"".join(
-        encode_bytes_field(
-            1, encode_bytes_field(1, name) + encode_bytes_field(2, write(values[name]))
-        )
-        for name in values
     )
 
 
@@ -68,7 +63,7 @@ def encode_schema(value: Mapping[str, Any]) -> bytes:
         if name in value
     ]
     parts += [encode_bytes_field(REQUIRED, name) for name in value.get("required") or ()]
-    parts += [encode_bytes_field(ENUM, _encode_any(item)) for item in value.get("enum") or ()]
+    parts += [encode_bytes_field(ENUM, encode_any(item)) for item in value.get("enum") or ()]
     more = value.get("additionalProperties")
     if isinstance(more, bool):
         parts.append(encode_bytes_field(ADDITIONAL, encode_bool(2, more)))
@@ -81,25 +76,8 @@ def encode_schema(value: Mapping[str, Any]) -> bytes:
             encode_bytes_field(ITEMS, encode_bytes_field(1, encode_schema(value["items"])))
         )
     if value.get("properties"):
-        parts.append(
-            encode_bytes_field(PROPERTIES, _encode_map(value["properties"], encode_schema))
-        )
-    parts += _encode_extensions(value, EXTENSION)
-    return b"".join(parts)
-
-
-def _encode_any(value: Any) -> bytes:
-    return encode_bytes_field(2, json.dumps(value) + "\n")
-
-
-def _encode_extensions(value: Mapping[str, Any], number: int) -> list[bytes]:
-    return [
-        encode_bytes_field(
-            number, encode_bytes_field(1, name) + encode_bytes_field(2, _encode_any(value[name]))
-        )
-        for name in value
-        if name.startswith("x-")
-    ]
+        parts.append(encode_bytes_field(PROPERTIES, encode_map(value["properties"], encode_schema)))
+    return b"".join(parts) + encode_extensions(value, EXTENSION)
 
 
 def _encode_path_item(item: Mapping[str, Any]) -> bytes:
@@ -133,4 +111,4 @@ def _encode_operation(operation: Mapping[str, Any]) -> bytes:
         + encode_bytes_field(2, encode_bytes_field(1, encode_bytes_field(1, "OK"))),
     )
     parts.append(encode_bytes_field(9, responses))
-    return b"".join(parts + _encode_extensions(operation, 13))
+    return b"".join(parts) + encode_extensions(operation, 13)

@@ -42,18 +42,19 @@ def encode_document(whole: Mapping[str, Any]) -> bytes:
     info = encode_bytes_field(1, whole["info"]["title"]) + encode_bytes_field(
         6, whole["info"]["version"]
     )
-    schemas = _encode_map(whole["components"]["schemas"], _encode_schema_or_reference)
+    schemas = encode_map(whole["components"]["schemas"], _encode_schema_or_reference)
     return b"".join(
         (
             encode_bytes_field(1, whole["openapi"]),
             encode_bytes_field(2, info),
-            encode_bytes_field(4, _encode_map(whole["paths"], _encode_path_item)),
+            encode_bytes_field(4, encode_map(whole["paths"], _encode_path_item)),
             encode_bytes_field(5, encode_bytes_field(1, schemas)),
         )
     )
 
 
-def _encode_map(values: Mapping[str, Any], write: Writer, field_number: int = 1) -> bytes:
+def encode_map(values: Mapping[str, Any], write: Writer, field_number: int = 1) -> bytes:
+    """Encode a map as a list of name-value pairs."""
     return b"".join(
         encode_bytes_field(
             field_number, encode_bytes_field(1, name) + encode_bytes_field(2, write(value))
@@ -62,13 +63,15 @@ def _encode_map(values: Mapping[str, Any], write: Writer, field_number: int = 1)
     )
 
 
-def _encode_any(value: Any) -> bytes:
+def encode_any(value: Any) -> bytes:
+    """Encode a value of any type as text."""
     return encode_bytes_field(2, json.dumps(value) + "\n")
 
 
-def _encode_extensions(value: Mapping[str, Any], field_number: int) -> bytes:
-    return _encode_map(
-        {name: value[name] for name in value if name.startswith("x-")}, _encode_any, field_number
+def encode_extensions(value: Mapping[str, Any], field_number: int) -> bytes:
+    """Encode the fields whose names start with `x-`."""
+    return encode_map(
+        {name: value[name] for name in value if name.startswith("x-")}, encode_any, field_number
     )
 
 
@@ -100,7 +103,7 @@ def _encode_schema(value: Mapping[str, Any]) -> bytes:
         if name in value
     ]
     parts += [encode_bytes_field(23, name) for name in value.get("required") or ()]
-    parts += [encode_bytes_field(ENUM, _encode_any(item)) for item in value.get("enum") or ()]
+    parts += [encode_bytes_field(ENUM, encode_any(item)) for item in value.get("enum") or ()]
     for name, field_number in CHOICES.items():
         parts += [
             encode_bytes_field(field_number, _encode_schema_or_reference(item))
@@ -117,7 +120,7 @@ def _encode_schema(value: Mapping[str, Any]) -> bytes:
     if value.get("properties"):
         parts.append(
             encode_bytes_field(
-                PROPERTIES, _encode_map(value["properties"], _encode_schema_or_reference)
+                PROPERTIES, encode_map(value["properties"], _encode_schema_or_reference)
             )
         )
     more = value.get("additionalProperties")
@@ -136,7 +139,7 @@ def _encode_schema(value: Mapping[str, Any]) -> bytes:
         )
     elif isinstance(default, str):
         parts.append(encode_bytes_field(DEFAULT, encode_bytes_field(3, default)))
-    return b"".join(parts) + _encode_extensions(value, 36)
+    return b"".join(parts) + encode_extensions(value, 36)
 
 
 def _encode_path_item(item: Mapping[str, Any]) -> bytes:
@@ -180,8 +183,8 @@ def _encode_operation(operation: Mapping[str, Any]) -> bytes:
                 ),
             )
         )
-    parts.append(encode_bytes_field(8, _encode_map(operation["responses"], _encode_response, 2)))
-    return b"".join(parts) + _encode_extensions(operation, 13)
+    parts.append(encode_bytes_field(8, encode_map(operation["responses"], _encode_response, 2)))
+    return b"".join(parts) + encode_extensions(operation, 13)
 
 
 def _encode_response(response: Mapping[str, Any]) -> bytes:
@@ -191,7 +194,7 @@ def _encode_response(response: Mapping[str, Any]) -> bytes:
 
 
 def _encode_media_types(content: Mapping[str, Any]) -> bytes:
-    return _encode_map(
+    return encode_map(
         content,
         lambda media_type: encode_bytes_field(1, _encode_schema_or_reference(media_type["schema"])),
     )

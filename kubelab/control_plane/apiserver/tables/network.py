@@ -17,6 +17,7 @@ from kubelab.control_plane.apiserver.tables.cells import (
     format_list_with_more,
     format_selector,
 )
+from kubelab.network.addresses import join_host_port
 
 
 def _format_load_balancer_status(obj: Obj) -> str:
@@ -56,10 +57,6 @@ def _print_service(obj: Obj, now_ns: int) -> list[Any]:
     ]
 
 
-def _join_host_port(address: str, port: int) -> str:
-    return f"[{address}]:{port}" if ":" in address else f"{address}:{port}"
-
-
 def _iter_endpoint_addresses(obj: Obj) -> Iterator[str]:
     for subset in obj.get("subsets") or ():
         addresses = [address["ip"] for address in subset.get("addresses") or ()]
@@ -67,7 +64,7 @@ def _iter_endpoint_addresses(obj: Obj) -> Iterator[str]:
             yield from addresses
         for port in subset.get("ports") or ():
             for address in addresses:
-                yield _join_host_port(address, port["port"])
+                yield join_host_port(address, port["port"])
 
 
 def format_endpoints(obj: Obj) -> str:

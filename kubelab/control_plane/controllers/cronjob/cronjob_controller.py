@@ -19,8 +19,8 @@ from kubelab.api.client.controller import Controller
 from kubelab.api.client.informer import index_by_owner
 from kubelab.api.objects import Obj, freeze, get, key_of, name_of, namespace_of, uid_of, with_
 from kubelab.api.rest import Response
+from kubelab.api.status_conditions import is_condition_true
 from kubelab.control_plane.controllers.job.completion import is_finished
-from kubelab.control_plane.controllers.util import conditions
 from kubelab.control_plane.controllers.util.pods import is_terminating, new_controller_ref
 from kubelab.sim.kernel import SECOND, UNIX, format_timestamp, parse_timestamp, to_datetime
 from kubelab.sim.reasons import Subject
@@ -134,7 +134,7 @@ class CronJobController(Controller):
         jobs_by_uid = {uid_of(job): job for job in jobs}
         for uid, job in jobs_by_uid.items():
             if is_finished(job):
-                condition_type = "Complete" if conditions.is_true(job, "Complete") else "Failed"
+                condition_type = "Complete" if is_condition_true(job, "Complete") else "Failed"
                 if active.pop(uid, None) is not None:
                     text = f"Saw completed job: {name_of(job)}, condition: {condition_type}"
                     self.recorder.event(owner, "Normal", "SawCompletedJob", text)
@@ -263,7 +263,7 @@ class CronJobController(Controller):
         """Delete the finished Jobs beyond the history limits, and return whether there were any."""
         surplus: list[Obj] = []
         for type_, field, default in HISTORY:
-            ended = [job for job in jobs if conditions.is_true(job, type_)]
+            ended = [job for job in jobs if is_condition_true(job, type_)]
             ended.sort(key=lambda job: (get(job, "status", "startTime", default=""), name_of(job)))
             keep = owner["spec"].get(field, default)
             surplus += ended[: max(0, len(ended) - keep)]

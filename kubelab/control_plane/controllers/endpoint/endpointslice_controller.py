@@ -31,7 +31,7 @@ from kubelab.api.objects import (
     namespace_of,
     with_,
 )
-from kubelab.api.status_conditions import is_ready
+from kubelab.api.status_conditions import is_condition_true, is_ready
 from kubelab.control_plane.controllers.endpoint import topology_hints
 from kubelab.control_plane.controllers.endpoint.service_pods import (
     TRIGGER,
@@ -44,7 +44,6 @@ from kubelab.control_plane.controllers.endpoint.service_pods import (
     get_pod_ip_for_family,
     resolve_pod_ports,
 )
-from kubelab.control_plane.controllers.util import conditions
 from kubelab.control_plane.controllers.util.pods import is_terminating, new_controller_ref
 from kubelab.sim.reasons import Subject
 
@@ -354,7 +353,7 @@ class EndpointSliceController(PodFollower):
 
 def _get_zone_and_readiness(node: Obj) -> tuple[str | None, bool]:
     """Return the node properties that affect zone allocation: its zone and readiness."""
-    return labels_of(node).get(topology_hints.ZONE), conditions.is_true(node, "Ready")
+    return labels_of(node).get(topology_hints.ZONE), is_condition_true(node, "Ready")
 
 
 def reconcile_by_port_mapping(

@@ -17,7 +17,7 @@ from collections.abc import Iterable, Mapping, Sequence
 
 from kubelab.api import quantity
 from kubelab.api.objects import Obj, annotations_of, get, labels_of
-from kubelab.control_plane.controllers.util import conditions
+from kubelab.api.status_conditions import is_condition_true
 
 ZONE = "topology.kubernetes.io/zone"
 MODES = ("service.kubernetes.io/topology-aware-hints", "service.kubernetes.io/topology-mode")
@@ -52,7 +52,7 @@ def get_cpu_ratios_by_zone(nodes: Iterable[Obj]) -> dict[str, float]:
     cpus: dict[str, int] = {}
     for node in nodes:
         labels = labels_of(node)
-        if any(name in labels for name in CONTROL_PLANE) or not conditions.is_true(node, "Ready"):
+        if any(name in labels for name in CONTROL_PLANE) or not is_condition_true(node, "Ready"):
             continue
         cpu = quantity.milli_value(get(node, "status", "allocatable", "cpu", default="0"))
         if not labels.get(ZONE) or not cpu:

@@ -14,7 +14,7 @@ from collections.abc import Iterable, Sequence
 from typing import Any, NamedTuple
 
 from kubelab.api.objects import Obj, annotations_of, get, uid_of
-from kubelab.api.status_conditions import is_ready
+from kubelab.api.status_conditions import is_condition_true, is_ready
 from kubelab.control_plane.controllers.job.backoff_limit import (
     exceeds_backoff_limit,
     get_index_failure_count,
@@ -107,7 +107,7 @@ def new_job_condition(type_: str, reason: str, message: str, now: str) -> dict[s
 
 def is_finished(job: Obj) -> bool:
     """Check whether a Job is complete or has failed."""
-    return conditions.is_true(job, "Complete") or conditions.is_true(job, "Failed")
+    return is_condition_true(job, "Complete") or is_condition_true(job, "Failed")
 
 
 def is_indexed(job: Obj) -> bool:

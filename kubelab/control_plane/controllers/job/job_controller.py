@@ -33,7 +33,7 @@ from kubelab.api.objects import (
 )
 from kubelab.api.rest import MERGE_PATCH, Response
 from kubelab.api.selectors import compile_selector
-from kubelab.api.status_conditions import is_ready
+from kubelab.api.status_conditions import is_condition_true, is_ready
 from kubelab.control_plane.controllers.job.backoff_limit import has_backoff_limit_per_index
 from kubelab.control_plane.controllers.job.completion import (
     COMPLETED,
@@ -288,7 +288,7 @@ class JobController(PodBatches):
         status.setdefault("uncountedTerminatedPods", {})
         if not suspended:
             status.setdefault("startTime", self._now)
-        if not resumes or suspended == conditions.is_true(job, "Suspended"):
+        if not resumes or suspended == is_condition_true(job, "Suspended"):
             return
         reason, text = SUSPENDED if suspended else RESUMED
         new = {**new_job_condition("Suspended", reason, text, self._now), "status": str(suspended)}

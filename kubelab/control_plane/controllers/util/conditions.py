@@ -12,7 +12,6 @@ from collections.abc import Iterable, Sequence
 from typing import Any
 
 from kubelab.api.objects import NOTHING, Obj, get
-from kubelab.api.status_conditions import is_condition_true
 
 
 def find_condition(conditions: Iterable[Obj], type_: str) -> Obj | None:
@@ -26,11 +25,6 @@ def find_condition(conditions: Iterable[Obj], type_: str) -> Obj | None:
 def get_conditions(obj: Obj) -> Sequence[Obj]:
     """Return an object's conditions."""
     return get(obj, "status", "conditions", default=NOTHING)  # type: ignore[no-any-return]
-
-
-def is_true(obj: Obj, type_: str) -> bool:
-    """Check whether an object has a condition with the status True."""
-    return is_condition_true(obj, type_)
 
 
 def remove_condition(conditions: Iterable[Obj], type_: str) -> list[Obj]:

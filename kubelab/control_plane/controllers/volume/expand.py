@@ -17,6 +17,7 @@ from kubelab.api.client.controller import Controller
 from kubelab.api.client.events import EventRecorder
 from kubelab.api.objects import EMPTY, Obj, annotations_of, get, key_of, name_of, with_, without
 from kubelab.api.rest import Response
+from kubelab.api.status_conditions import is_condition_true
 from kubelab.control_plane.controllers.util import conditions
 from kubelab.control_plane.controllers.util.pods import is_terminating
 from kubelab.control_plane.controllers.volume.provisioner import PROVISIONER, SUPPORTED_PROVISIONERS
@@ -57,11 +58,11 @@ class VolumeExpandController(Controller):
             return
         requested = get(claim, "spec", "resources", "requests", "storage")
         self.note(desired=requested, current=get(claim, "status", "capacity", "storage"), act="—")
-        if not conditions.is_true(claim, "Resizing") and not self._is_supported_volume(volume):
+        if not is_condition_true(claim, "Resizing") and not self._is_supported_volume(volume):
             self.recorder.event(claim, "Normal", "ExternalExpanding", EXTERNAL_EXPANDING_MESSAGE)
             return
         if rules.get_capacity_bytes(volume) < rules.get_requested_bytes(claim):
-            if not conditions.is_true(claim, "Resizing"):
+            if not is_condition_true(claim, "Resizing"):
                 self.recorder.event(
                     claim, "Normal", "ExternalExpanding", EXTERNAL_EXPANDING_MESSAGE
                 )

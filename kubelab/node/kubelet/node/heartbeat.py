@@ -17,6 +17,7 @@ from typing import TYPE_CHECKING, Any
 from kubelab.api.client.events import EventRecorder
 from kubelab.api.objects import EMPTY, Obj, freeze, get, merge_fields
 from kubelab.api.origins import find_recovery_event, find_write_after
+from kubelab.api.podstatus import is_true
 from kubelab.api.rest import Response
 from kubelab.network import cni
 from kubelab.network.load_balancer import is_manual
@@ -296,8 +297,8 @@ class NodeReporter:
         self.returned = None
         before, was_ready, ready = (
             self.reported,
-            _is_condition_true(self.reported, "Ready"),
-            _is_condition_true(status, "Ready"),
+            is_true(self.reported, "Ready"),
+            is_true(status, "Ready"),
         )
         booted = get(before, "nodeInfo", "bootID")
         if booted not in (None, boot := get(status, "nodeInfo", "bootID")):
@@ -312,7 +313,7 @@ class NodeReporter:
             if _get_condition_status(status, condition) != (
                 _get_condition_status(before, condition) or "False"
             ):
-                self.record_status_change(some if _is_condition_true(status, condition) else none)
+                self.record_status_change(some if is_true(status, condition) else none)
         # Addresses are merged by type, which is not unique on a dual-stack node, so replace them.
         addresses = [*status["addresses"], {"$patch": "replace"}]
         # Clear empty fields every time, because the report that first cleared them may have been
@@ -473,10 +474,6 @@ def _get_condition_status(status: Obj, type_: str) -> str:
     """Return a condition's status (`True`, `False` or `Unknown`), or an empty string if absent."""
     rows = get(status, "conditions", default=())
     return next((str(row["status"]) for row in rows if row["type"] == type_), "")
-
-
-def _is_condition_true(status: Obj, type_: str) -> bool:
-    return _get_condition_status(status, type_) == "True"
 
 
 def get_last_run_time(then_ns: int, turn_ns: int, apart_ns: int) -> int:

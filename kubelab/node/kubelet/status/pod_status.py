@@ -15,6 +15,7 @@ from collections.abc import Sequence
 from typing import TYPE_CHECKING, Any
 
 from kubelab.api.objects import EMPTY, NOTHING, Arr, Obj, freeze, get, merge_fields, without
+from kubelab.api.podstatus import TERMINAL_PHASES
 from kubelab.api.qos import get_qos_class
 from kubelab.node.kubelet.pod import container_actions
 from kubelab.node.kubelet.static_pod_defaults import is_static
@@ -24,8 +25,6 @@ from kubelab.node.runtime.cri.api import ContainerStatus
 
 if TYPE_CHECKING:
     from kubelab.node.kubelet.pod.pod_worker import PodWorker
-
-TERMINAL_PHASES = ("Succeeded", "Failed")
 
 
 def generate_pod_status(worker: PodWorker) -> Obj:

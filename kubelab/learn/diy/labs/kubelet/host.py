@@ -11,6 +11,7 @@ from __future__ import annotations
 from typing import NamedTuple
 
 from kubelab.api.objects import Obj, freeze, name_of, with_
+from kubelab.api.podstatus import TERMINAL_PHASES
 from kubelab.learn.diy.hosting import FAILED, Host, Program
 from kubelab.learn.diy.objects import Manifest, describe_value
 from kubelab.node.kubelet import kubelet as built_in
@@ -19,7 +20,7 @@ from kubelab.node.kubelet.pod.pod_worker import PodWorker
 from kubelab.node.kubelet.prober.prober_manager import STARTUP, Key, Prober
 from kubelab.node.kubelet.prober.results import ProbeResult
 from kubelab.node.kubelet.prober.worker import Probe
-from kubelab.node.kubelet.status.pod_status import TERMINAL_PHASES, generate_pod_status
+from kubelab.node.kubelet.status.pod_status import generate_pod_status
 from kubelab.node.runtime.cri.api import EXITED, RUNNING, ContainerStatus
 from kubelab.sim.guard import get_host
 from kubelab.sim.kernel import SECOND

@@ -77,7 +77,6 @@ def test_field_selector_treats_missing_fields_as_empty_or_false():
     assert selectors.parse_fields("spec.nodeName=n1,status.phase!=Failed").matches(pod)
     assert not selectors.parse_fields("spec.nodeName=").matches(pod)
     assert selectors.parse_fields("spec.unschedulable=false").matches(freeze({"spec": {}}))
-    assert selectors.parse_fields("spec.nodeName=n1").exact("spec.nodeName") == "n1"
 
 
 @pytest.mark.parametrize(

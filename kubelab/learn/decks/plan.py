@@ -24,7 +24,7 @@ th, td {{ padding: 0.2em 0.5em 0.2em 0; border-top: 1px solid #8c959f; text-alig
   vertical-align: top; }}
 td:nth-child(-n + 2) {{ white-space: nowrap; }}
 @page {{ margin: 12mm; }}
-@media print {{ body {{ max-width: none; margin: 0; font-size: 8.5pt; }} }}
+@media print {{ body {{ max-width: none; margin: 0; font-size: 8.5pt; line-height: 1.15; }} }}
 </style></head><body>
 <h1>{title}: a plan for {minutes} minutes</h1>
 {goal}

@@ -183,8 +183,15 @@ def draw_system_pods(
     static = [pod for pod in pods if pod["hosts"] and "/" not in pod["hosts"]]
     names = {pod["workload"].replace("coredns", "CoreDNS") for pod in failed or pods}
     words = min(names) if len(names) == 1 else "kube-system"
-    count = compute("count", *(cite_name("Pod", pod["name"]) for pod in static))
-    words = f"{words} fails" if failed else f"{len(static)} static pods" if static[1:] else words
+    others = [pod for pod in pods if pod not in static]
+    counts = [
+        compute("count", *(cite_name("Pod", pod["name"]) for pod in group))
+        for group in (static, others)
+    ]
+    if failed:
+        words = f"{words} fails"
+    elif static[1:]:
+        words = f"{len(static)} static pods" + (f" +{len(others)}" if others else "")
     room = row.w - len(pods) * pitch - 4
     if measure_text(words, 12) <= room:
         ink = "deep-alarm" if failed else "muted"
@@ -193,4 +200,4 @@ def draw_system_pods(
         # The background hides the link of an endpoint that passes behind the caption.
         text = draw_rect(-w, -7, w, 14, fill=background)
         text += draw_text(0, 4, words, size=12, fill=ink, anchor="end")
-        picture.add(f"system/{node['name']}", row.x + room, row.cy, text, facts=(count,))
+        picture.add(f"system/{node['name']}", row.x + room, row.cy, text, facts=counts)

@@ -33,7 +33,7 @@ SUBJECT = re.compile(
     r"(?:The |An? )?(?:(?P<scheduler>scheduler)|(?P<api>API server)|(?P<etcd>etcd(?:-\d+)?)"
     r"|(?P<kubelet>kubelets?|containerd|(?:container )?runtime)|(?P<proxy>kube-proxy)"
     r"|(?P<dns>CoreDNS|resolver)|(?P<controllers>controller manager|garbage collector"
-    r"|(?:(?!You |Pod )[\w-]+ ){0,2}(?:controller|autoscaler)|HorizontalPodAutoscaler))(?= )"
+    r"|(?:(?!You |Pod |No )[\w-]+ ){0,2}(?:controller|autoscaler)|HorizontalPodAutoscaler))(?= )"
 )
 FAILURE = re.compile(
     r"Stuck\b|(?!No |None |You |If |When |Because )(?:(?!that |which |whose )[\w%/.-]+ ){1,6}?"

@@ -193,7 +193,7 @@ def _describe_guard(data: dict[str, Any]) -> tuple[str, bool | None]:
         lease = f"Its lease of {values[1]} s" if values[1:] else "Its lease"
         return f"{lease} {'ran out' if kind == 'expired' else 'was revoked'}", None
     if kind != "compare":
-        return "Nothing was compared first", None
+        return "", None
     compare, succeeded, expected, actual = values
     terms = COMPARISON.findall(compare)
     conditions = (f"{TARGETS.get(target, target)} {sign} {value}" for target, sign, value in terms)

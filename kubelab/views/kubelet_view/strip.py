@@ -21,6 +21,7 @@ CHOICE_WIDTH = 270
 COLUMN, GUTTER, TITLE_WIDTH = 196, 24, 150
 COLUMN_HEIGHT, LINE_HEIGHT, MAX_TICKS = 272, 17, 6
 RUNTIME_TASKS = ("sandbox, address", "pull", "create", "start")
+NOT_CREATED = "Not created yet"
 
 
 def is_restored(data: Frame) -> bool:
@@ -30,6 +31,8 @@ def is_restored(data: Frame) -> bool:
 
 def explain_missing_pod(data: Frame) -> str:
     """Explain why there is nothing to show for a pod, and what to do next."""
+    if NOT_CREATED in data["stored"]:
+        return f"Pod {data['pod']} does not exist yet."
     if not data["exists"]:
         remedy = "Apply it unless a controller will create it"
         return format_missing_pod(data["pod"], data["alike"], remedy)
@@ -140,8 +143,7 @@ def _draw_tasks(picture: Picture, data: Frame, left: float, top: float) -> None:
     """Draw a row for each task. A long result gets a second line, as long as there is room."""
     w, is_narrow, tasks = picture.width - left, picture.width < STACK_BELOW, data["tasks"]
     if not data["node"]:
-        text = explain_missing_pod(data).replace(f"od {data['pod']}", "od", 1)
-        text = text.replace("Pod is", "The pod is").replace("has pod", "has the pod")
+        text = explain_missing_pod(data)
         tasks = [tasks[0] | {"text": text, "facts": [constant(text)]}, *tasks[1:]]
     x = 34 if is_narrow else TITLE_WIDTH + 22
     is_busy = bool(_find_current_task(data))

@@ -29,6 +29,7 @@ from kubelab.views.architecture_view.pod_rows import get_pod_state
 from kubelab.views.core.arguments import find_similar_pods, parse_pod_name
 from kubelab.views.core.cursor import Cursor, get_time_ns
 from kubelab.views.core.decisions import is_decision
+from kubelab.views.core.desk import get_desk
 from kubelab.views.core.evidence import cite, cite_fields
 from kubelab.views.core.stand_ins import get_stand_in_name
 from kubelab.views.core.view import Kind, View
@@ -195,7 +196,9 @@ def _describe_life(
     now_ns = get_time_ns(cluster.trace, cursor)
     life = _replay_lifecycle(cluster, pod, numbers, cursor.event, now_ns)
     obj = find_object(moment, "Pod", pod)
-    absence = ["stopped", "Deleted"] if life["node"] else ["waiting", "No such pod"]
+    # A question's commands may be about to create the pod.
+    absent = strip.NOT_CREATED if get_desk(cluster).experiment else "No such pod"
+    absence = ["stopped", "Deleted"] if life["node"] else ["waiting", absent]
     data = {
         "pod": pod,
         "exists": obj is not None,

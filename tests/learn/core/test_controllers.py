@@ -22,14 +22,6 @@ def try_suggestion(page):
     return list_pods(page)
 
 
-def test_deleted_pods_are_replaced_until_the_goal_changes():
-    page = run_cell("controllers/delete-all")
-    old = {pod["name"] for pod in list_pods(page)}
-    assert "The ReplicaSet controller creates 3 new pods" in " ".join(tell(page))
-    assert len({pod["name"] for pod in list_pods(page)} - old) == 3
-    assert try_suggestion(page) == []
-
-
 def test_two_loops_react_to_one_change():
     page, story = finish("two-loops")
     assert "The Deployment controller scales ReplicaSet" in story

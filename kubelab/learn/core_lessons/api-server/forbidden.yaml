@@ -1,6 +1,6 @@
 kind: Question
 title: What if a user lacks permission?
-ask: The user ann may only view, and she tries to delete web. Which component stops her?
+ask: The user ann may only view, and she tries to delete web. What happens?
 start:
   do: |
     kubectl create deployment web --image=nginx:1.27 --replicas=3

@@ -9,6 +9,7 @@ from kubelab.learn.catalog import ELSE
 from kubelab.learn.rendering import join_names
 from kubelab.learn.units.nb02_components import questions
 from kubelab.learn.units.nb17_node_failure import questions as nb17
+from kubelab.learn.units.setups import build_settled
 
 # Each pod requests half a CPU.
 WEB = [worlds.build_deployment("web", 3, cpu="500m"), worlds.build_service("web")]
@@ -43,9 +44,7 @@ def explain_placement(c: Cluster) -> str:
 
 def stage_placement(seed: int) -> Cluster:
     """Create three web pods and then a client."""
-    c = worlds.build_cluster(3, seed)
-    c.apply(WEB)
-    c.settle()
+    c = build_settled(WEB, seed)
     c.apply(worlds.build_client_pod())
     c.settle()
     return c

@@ -7,6 +7,7 @@ from kubelab.cluster import Cluster
 from kubelab.learn import traces, worlds
 from kubelab.learn.catalog import ELSE
 from kubelab.learn.rendering import join_names
+from kubelab.learn.units.setups import build_settled
 
 START = [worlds.build_pod("solo", {"app": "solo"}), worlds.build_deployment("web", 1)]
 
@@ -16,10 +17,7 @@ START = [worlds.build_pod("solo", {"app": "solo"}), worlds.build_deployment("web
 
 def build_cluster(seed: int) -> Cluster:
     """Build the notebook's initial cluster, with a bare pod and a Deployment's pod."""
-    c = worlds.build_cluster(3, seed)
-    c.apply(START)
-    c.settle()
-    return c
+    return build_settled(START, seed)
 
 
 def pick_pod(c: Cluster, name: str = "web") -> str:
@@ -130,9 +128,7 @@ def explain_first_actor(c: Cluster) -> str:
 
 def stage_first_actor(seed: int) -> Cluster:
     """Delete one of three pods."""
-    c = worlds.build_cluster(3, seed)
-    c.apply(worlds.build_deployment("web", 3))
-    c.settle()
+    c = build_settled(worlds.build_deployment("web", 3), seed)
     c.delete("Pod", pick_pod(c))
     c.settle()
     return c
@@ -180,9 +176,7 @@ def find_catch_up_cause(c: Cluster) -> tuple[int, ...]:
 
 def stage_catch_up(seed: int) -> Cluster:
     """Scale from three to five while the controller manager is stopped."""
-    c = worlds.build_cluster(3, seed)
-    c.apply(worlds.build_deployment("web", 3))
-    c.settle()
+    c = build_settled(worlds.build_deployment("web", 3), seed)
     c.faults.stop("controller-manager")
     c.kubectl("scale deployment web --replicas=5")
     c.run(30)

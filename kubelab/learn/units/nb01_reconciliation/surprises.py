@@ -6,6 +6,7 @@ from kubelab.api.objects import get, name_of
 from kubelab.cluster import Cluster
 from kubelab.learn import traces, worlds
 from kubelab.learn.catalog import ELSE
+from kubelab.learn.units.setups import build_settled
 
 # A restarted controller manager has taken over within this time.
 TAKEOVER_SECONDS = 25
@@ -14,13 +15,6 @@ TAKEOVER_SECONDS = 25
 def _list_active_pods(c: Cluster, event: int) -> set[str]:
     pods = c.at(event=event).list("Pod", "default")
     return {name_of(pod) for pod in pods if not get(pod, "metadata", "deletionTimestamp")}
-
-
-def _build_five_pods(seed: int) -> Cluster:
-    c = worlds.build_cluster(3, seed)
-    c.apply(worlds.build_deployment("web", 5))
-    c.settle()
-    return c
 
 
 def count_after_restart(c: Cluster) -> tuple[int, int, int] | None:
@@ -47,7 +41,7 @@ def explain_missed_changes(c: Cluster) -> str:
 
 def stage_missed_changes(seed: int) -> Cluster:
     """Scale three times while the controller manager is stopped."""
-    c = _build_five_pods(seed)
+    c = build_settled(worlds.build_deployment("web", 5), seed)
     c.faults.stop("controller-manager")
     for replicas in (20, 1, 6):
         c.kubectl(f"scale deployment web --replicas={replicas}")
@@ -83,7 +77,7 @@ def explain_stray(c: Cluster) -> str:
 
 def stage_stray(seed: int) -> Cluster:
     """Create a bare pod with the labels of a ReplicaSet's pods."""
-    c = _build_five_pods(seed)
+    c = build_settled(worlds.build_deployment("web", 5), seed)
     c.apply(worlds.build_pod("stray", dict(c.list("Pod", "default")[0]["metadata"]["labels"])))
     c.run(10)
     return c

@@ -5,6 +5,7 @@ from __future__ import annotations
 from kubelab.cluster import Cluster
 from kubelab.learn import traces, worlds
 from kubelab.learn.catalog import ELSE
+from kubelab.learn.units.setups import SHOP, build_settled
 
 SERVICES = ("web", "new")
 
@@ -36,11 +37,7 @@ def explain_proxy_outage(c: Cluster) -> str:
 
 def stage_proxy_outage(seed: int) -> Cluster:
     """Stop every kube-proxy, and create a second Service."""
-    c = worlds.build_cluster(3, seed)
-    c.apply(
-        [worlds.build_deployment("web"), worlds.build_service("web"), worlds.build_client_pod()]
-    )
-    c.settle()
+    c = build_settled(SHOP, seed)
     for number in (1, 2, 3):
         c.faults.stop(f"kube-proxy/node-{number}")
     c.apply(worlds.build_service("new", selector={"app": "web"}))

@@ -10,20 +10,15 @@ from kubelab.learn import checks, traces, worlds
 from kubelab.learn.catalog import ELSE
 from kubelab.learn.rendering import join_names
 from kubelab.learn.units.board import board, is_responding, is_writable
+from kubelab.learn.units.setups import SHOP, build_settled
 from kubelab.learn.worlds import KubectlError, is_ready
 
 __all__ = ["board", "build_cluster"]
 
 
-SHOP = [worlds.build_deployment("web", 3), worlds.build_service("web"), worlds.build_client_pod()]
-
-
 def build_cluster(seed: int, **more: Any) -> Cluster:
     """Build a cluster with three web pods, their Service and a client."""
-    c = worlds.build_cluster(3, seed, **more)
-    c.apply(SHOP)
-    c.settle()
-    return c
+    return build_settled(SHOP, seed, **more)
 
 
 def list_outage_pods(c: Cluster) -> tuple[list[Any], list[Any]] | None:

@@ -9,6 +9,7 @@ from kubelab.cluster import Cluster
 from kubelab.learn import traces, worlds
 from kubelab.learn.catalog import ELSE
 from kubelab.learn.units.nb03_api_requests.exercises import MAPS, PODS
+from kubelab.learn.units.setups import build_settled
 
 BOARD = {
     "apiVersion": "v1",
@@ -265,7 +266,4 @@ def find_creation_cause(c: Cluster) -> tuple[int, ...]:
 
 def stage_creation(seed: int) -> Cluster:
     """Create a Deployment."""
-    c = worlds.build_cluster(2, seed)
-    c.apply(worlds.build_deployment("web", 3))
-    c.settle()
-    return c
+    return build_settled(worlds.build_deployment("web", 3), seed, nodes=2)

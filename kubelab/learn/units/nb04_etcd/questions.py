@@ -10,6 +10,7 @@ from kubelab.etcd import EtcdError
 from kubelab.learn import traces, worlds
 from kubelab.learn.catalog import ELSE
 from kubelab.learn.rendering import join_names
+from kubelab.learn.units.setups import build_settled
 
 NOTE = "/registry/configmaps/default/note"
 # The client requests that an etcd member serves. Raft's own messages are not included.
@@ -240,7 +241,4 @@ def explain_etcd_clients(c: Cluster) -> str:
 
 def stage_etcd_clients(seed: int) -> Cluster:
     """Create a Deployment with three replicas and wait until they run."""
-    c = worlds.build_cluster(2, seed, dns=False)
-    c.apply(worlds.build_deployment("web", 3))
-    c.settle()
-    return c
+    return build_settled(worlds.build_deployment("web", 3), seed, nodes=2, dns=False)

@@ -10,6 +10,7 @@ from kubelab.cluster import Cluster
 from kubelab.learn import traces, worlds
 from kubelab.learn.catalog import ELSE
 from kubelab.learn.units.nb06_controllers.exercises import make_replicaset
+from kubelab.learn.units.setups import build_settled
 from kubelab.sim.kernel import Event
 
 MANAGER = "controller-manager"
@@ -85,10 +86,7 @@ def find_pod_creation_cause(c: Cluster) -> tuple[int, ...]:
 
 def stage_ten_replicas(seed: int) -> Cluster:
     """Create a Deployment with ten replicas."""
-    c = worlds.build_cluster(3, seed)
-    c.apply(worlds.build_deployment("web", 10))
-    c.settle()
-    return c
+    return build_settled(worlds.build_deployment("web", 10), seed)
 
 
 # 06.b
@@ -143,9 +141,7 @@ def find_relabeling_cause(c: Cluster) -> tuple[int, ...]:
 
 def stage_label(seed: int) -> Cluster:
     """Remove the selector's label from one of three pods."""
-    c = worlds.build_cluster(3, seed)
-    c.apply(make_replicaset("front", 3))
-    c.settle()
+    c = build_settled(make_replicaset("front", 3), seed)
     pod = worlds.list_ready_pods(c, "app=front")[0]
     c.kubectl(f"label pod {name_of(pod)} app-")
     c.settle()
@@ -215,9 +211,7 @@ def find_collection_cause(c: Cluster) -> tuple[int, ...]:
 
 def stage_orphans(seed: int) -> Cluster:
     """Delete a ReplicaSet but keep its pods."""
-    c = worlds.build_cluster(3, seed)
-    c.apply(make_replicaset("front", 3))
-    c.settle()
+    c = build_settled(make_replicaset("front", 3), seed)
     c.kubectl("delete rs front --cascade=orphan")
     c.settle()
     return c
@@ -285,9 +279,7 @@ def find_election_cause(c: Cluster) -> tuple[int, ...]:
 
 def stage_lease_wait(seed: int) -> Cluster:
     """Crash the controller manager, restart it a second later, and scale up."""
-    c = worlds.build_cluster(3, seed)
-    c.apply(make_replicaset("front", 3))
-    c.settle()
+    c = build_settled(make_replicaset("front", 3), seed)
     c.faults.stop(MANAGER)
     c.run(1)
     c.faults.start(MANAGER)

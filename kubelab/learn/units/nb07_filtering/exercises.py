@@ -4,10 +4,10 @@ from __future__ import annotations
 
 from typing import Any
 
-from kubelab.api.errors import ApiError
 from kubelab.api.objects import get, name_of
 from kubelab.learn import checks, traces, worlds
 from kubelab.learn.checks import CannotGradeError, require
+from kubelab.learn.units.setups import apply_or_refuse
 
 # The answer that exercise 07.3 expects for each filter plugin.
 REASONS = {
@@ -58,13 +58,7 @@ def check_node_kinds(thing: Any, seed: int) -> str:
             "include exactly these three",
         )
     c = worlds.build_hidden_cluster(draw_mixed_nodes(seed), seed, dns=False)
-    try:
-        c.apply(objects)
-    except ApiError as error:
-        raise CannotGradeError(
-            f"the API server rejected the manifest: {checks.truncate_value(str(error))}",
-            "fix the manifest",
-        ) from error
+    apply_or_refuse(c, objects)
     for name in names:
         c.kubectl(f"scale deployment {name} --replicas=6")
     c.settle()

@@ -10,6 +10,7 @@ from kubelab.cluster import Cluster
 from kubelab.learn import traces, worlds
 from kubelab.learn.catalog import ELSE
 from kubelab.learn.rendering import join_names
+from kubelab.learn.units.setups import build_settled
 
 
 def make_filler(cpu: str = "2") -> dict[str, Any]:
@@ -27,10 +28,7 @@ GUEST = worlds.build_pod("guest", spec={"tolerations": [{"key": "gpu", "operator
 
 def build_cluster(seed: int) -> Cluster:
     """Build three nodes, each with half of its CPU requested."""
-    c = worlds.build_cluster(3, seed)
-    c.apply(make_filler())
-    c.settle()
-    return c
+    return build_settled(make_filler(), seed)
 
 
 # Each question looks at the last scheduling attempt for a pod.

@@ -4,12 +4,12 @@ from __future__ import annotations
 
 from typing import Any
 
-from kubelab.api.errors import ApiError
 from kubelab.api.objects import get, name_of
 from kubelab.cluster import Cluster
 from kubelab.learn import checks, worlds
 from kubelab.learn.checks import CannotGradeError, require
 from kubelab.learn.units.nb07_filtering.exercises import make_node
+from kubelab.learn.units.setups import apply_or_refuse
 
 HOST, ZONE = "kubernetes.io/hostname", "topology.kubernetes.io/zone"
 
@@ -43,13 +43,7 @@ def apply_and_scale(c: Cluster, objects: list[dict[str, Any]], **replicas: int) 
     """Apply objects, scale them and wait. Raise `CannotGradeError` if the API server rejects
     them.
     """
-    try:
-        c.apply(objects)
-    except ApiError as error:
-        raise CannotGradeError(
-            f"the API server rejected the manifest: {checks.truncate_value(str(error))}",
-            "fix the manifest",
-        ) from error
+    apply_or_refuse(c, objects)
     for name, count in replicas.items():
         c.kubectl(f"scale deployment {name} --replicas={count}")
     c.settle()

@@ -11,6 +11,7 @@ from kubelab.learn.catalog import ELSE
 from kubelab.learn.rendering import join_names, pluralize
 from kubelab.learn.units.nb07_filtering.questions import make_decision_finder
 from kubelab.learn.units.nb08_scoring.exercises import make_anti_affinity
+from kubelab.learn.units.setups import build_settled
 
 SOLO = worlds.build_deployment("solo", 4, spec=make_anti_affinity("solo"))
 TERM = {"matchExpressions": [{"key": "disk", "operator": "In", "values": ["ssd"]}]}
@@ -73,10 +74,7 @@ def find_spreading_cause(c: Cluster) -> tuple[int, ...]:
 
 def stage_spreading(seed: int) -> Cluster:
     """Create six replicas with no scheduling constraints."""
-    c = worlds.build_cluster(3, seed)
-    c.apply([worlds.build_deployment("web", 6), worlds.build_service("web")])
-    c.settle()
-    return c
+    return build_settled([worlds.build_deployment("web", 6), worlds.build_service("web")], seed)
 
 
 def answer_preference(c: Cluster) -> str | None:
@@ -172,10 +170,7 @@ def find_anti_affinity_cause(c: Cluster) -> tuple[int, ...]:
 
 def stage_anti_affinity(seed: int) -> Cluster:
     """Create four replicas with anti-affinity on three nodes."""
-    c = worlds.build_cluster(3, seed)
-    c.apply(SOLO)
-    c.settle()
-    return c
+    return build_settled(SOLO, seed)
 
 
 def find_uncordon(c: Cluster) -> tuple[int, int]:

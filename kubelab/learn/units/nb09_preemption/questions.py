@@ -11,6 +11,7 @@ from kubelab.learn.catalog import ELSE
 from kubelab.learn.rendering import join_names
 from kubelab.learn.units.nb07_filtering.exercises import make_node
 from kubelab.learn.units.nb07_filtering.questions import make_decision_finder
+from kubelab.learn.units.setups import build_settled
 from kubelab.sim.kernel import Event
 
 ZONE, HOST = "topology.kubernetes.io/zone", "kubernetes.io/hostname"
@@ -258,9 +259,7 @@ def find_preemption_cause(c: Cluster) -> tuple[int, ...]:
 
 def stage_urgent(seed: int) -> Cluster:
     """Fill both nodes, and then create a high-priority pod."""
-    c = worlds.build_cluster(2, seed, dns=False)
-    c.apply(FULL)
-    c.settle()
+    c = build_settled(FULL, seed, nodes=2, dns=False)
     c.apply(URGENT)
     c.settle()
     return c
@@ -320,9 +319,7 @@ def find_deadlines_cause(c: Cluster) -> tuple[int, ...]:
 
 def stage_late(seed: int) -> Cluster:
     """Let two 30 s deadlines pass in a full cluster."""
-    c = worlds.build_cluster(1, seed, dns=False)
-    c.apply(worlds.build_pod("tenant", cpu=3))
-    c.settle()
+    c = build_settled(worlds.build_pod("tenant", cpu=3), seed, nodes=1, dns=False)
     c.apply(LATE)
     c.run(60)
     return c

@@ -4,11 +4,11 @@ from __future__ import annotations
 
 from typing import Any
 
-from kubelab.api.errors import ApiError
 from kubelab.api.objects import get, name_of, uid_of
 from kubelab.cluster import Cluster
 from kubelab.learn import checks, traces, worlds
 from kubelab.learn.checks import CannotGradeError, CheckFailedError, require
+from kubelab.learn.units.setups import apply_or_refuse
 from kubelab.learn.worlds import KubectlError
 
 
@@ -119,13 +119,7 @@ def check_startup_order(thing: Any, seed: int) -> str:
         raise CannotGradeError("expected exactly one Pod", "write one manifest of kind Pod")
     for case in (seed * 2 + 1, seed * 2 + 2):
         c = worlds.build_hidden_cluster(2, case)
-        try:
-            c.apply({**pods[0], "metadata": {**pods[0].get("metadata", {}), "name": "shop"}})
-        except ApiError as error:
-            raise CannotGradeError(
-                f"the API server rejected the manifest: {checks.truncate_value(str(error))}",
-                "fix the manifest",
-            ) from error
+        apply_or_refuse(c, {**pods[0], "metadata": {**pods[0].get("metadata", {}), "name": "shop"}})
         c.run(20 + worlds.make_rng(case, "late").randbelow(120))
         main = _get_app_status(c)
         require(

@@ -4,27 +4,16 @@ from __future__ import annotations
 
 from typing import Any
 
-from kubelab.api.errors import ApiError
 from kubelab.api.objects import get, name_of
 from kubelab.cluster import Cluster
 from kubelab.learn import checks, worlds
 from kubelab.learn.checks import CannotGradeError, CheckFailedError, require
+from kubelab.learn.units.setups import apply_or_refuse
 
 
 def make_probe(path: str = "/healthz", **more: Any) -> dict[str, Any]:
     """Return an HTTP probe that runs every ten seconds."""
     return {"httpGet": {"path": path, "port": 8080}, "periodSeconds": 10, **more}
-
-
-def apply_or_refuse(c: Cluster, objects: list[Any]) -> None:
-    """Apply objects. Raise `CannotGradeError` if the API server rejects them."""
-    try:
-        c.apply(objects)
-    except ApiError as error:
-        raise CannotGradeError(
-            f"the API server rejected the manifest: {checks.truncate_value(str(error))}",
-            "fix the manifest",
-        ) from error
 
 
 def check_probes(thing: Any, seed: int) -> str:

@@ -4,24 +4,13 @@ from __future__ import annotations
 
 from typing import Any
 
-from kubelab.api.errors import ApiError
 from kubelab.api.objects import EMPTY, get, name_of
 from kubelab.cluster import Cluster
 from kubelab.learn import checks, traces, worlds
 from kubelab.learn.checks import CannotGradeError, RestrictedCluster, require
+from kubelab.learn.units.setups import apply_or_refuse
 
 RUNTIMES = ("containerd", "cri-o", "docker", "rkt")
-
-
-def apply_or_refuse(c: Cluster, objects: list[Any]) -> None:
-    """Apply objects. Raise `CannotGradeError` if the API server rejects them."""
-    try:
-        c.apply(objects)
-    except ApiError as error:
-        raise CannotGradeError(
-            f"the API server rejected the manifest: {checks.truncate_value(str(error))}",
-            "fix the manifest",
-        ) from error
 
 
 # 12.1

@@ -8,6 +8,7 @@ from kubelab.api.objects import get, name_of
 from kubelab.cluster import Cluster
 from kubelab.learn import checks, traces, worlds
 from kubelab.learn.catalog import ELSE
+from kubelab.learn.units.setups import build_settled
 from kubelab.sim.kernel import Event
 
 ASK = "while true; do wget -qO- http://localhost:8080/; sleep 5; done"
@@ -21,10 +22,7 @@ SANDBOX = "POD"
 
 def build_cluster(seed: int, runtime: str = "docker") -> Cluster:
     """Build a one-node cluster with the given runtime and a two-container pod."""
-    c = worlds.build_cluster(1, seed, dns=False, runtime=runtime)
-    c.apply(PAIR)
-    c.settle()
-    return c
+    return build_settled(PAIR, seed, nodes=1, dns=False, runtime=runtime)
 
 
 def list_cri_calls(c: Cluster, pod: str = "pair") -> list[Event]:

@@ -10,6 +10,7 @@ from kubelab.learn import traces, worlds
 from kubelab.learn.catalog import ELSE
 from kubelab.learn.rendering import join_names, pluralize
 from kubelab.learn.units.nb16_rollouts.exercises import is_rollout_complete
+from kubelab.learn.units.setups import build_settled
 from kubelab.sim.kernel import Event
 
 PORTS = [{"containerPort": 8080}]
@@ -31,10 +32,7 @@ SICK = [
 
 def build_cluster(seed: int) -> Cluster:
     """Build a cluster with three web pods, their Service and a client."""
-    c = worlds.build_cluster(3, seed)
-    c.apply(SHOP)
-    c.settle()
-    return c
+    return build_settled(SHOP, seed)
 
 
 def try_request(c: Cluster, service: str) -> str:

@@ -4,11 +4,11 @@ from __future__ import annotations
 
 from typing import Any
 
-from kubelab.api.errors import ApiError
 from kubelab.api.objects import get, name_of
 from kubelab.cluster import Cluster
 from kubelab.learn import checks, worlds
 from kubelab.learn.checks import CannotGradeError, require
+from kubelab.learn.units.setups import apply_or_refuse
 
 REFUSED = "refused"
 # The values of `draw()` that make a probabilistic rule skip a packet and match it.
@@ -152,7 +152,7 @@ def check_node_port(thing: Any, seed: int) -> str:
     objects = checks.require_manifest(thing)
     for nodes, case in ((3, seed * 2 + 1), (4 + seed % 2, seed * 2 + 2)):
         c = worlds.build_hidden_cluster(nodes, case)
-        _apply_or_refuse(c, objects)
+        apply_or_refuse(c, objects)
         c.run(20)
         port = _require_node_port(c)
         _check_each_node(c, port, f"on a cluster of {nodes} nodes")
@@ -166,16 +166,6 @@ def check_node_port(thing: Any, seed: int) -> str:
     return (
         "Every node in both test clusters responded, and the pods saw the client's own IP address."
     )
-
-
-def _apply_or_refuse(c: Cluster, objects: list[Any]) -> None:
-    try:
-        c.apply(objects)
-    except ApiError as error:
-        message = checks.truncate_value(str(error))
-        raise CannotGradeError(
-            f"the API server rejected the manifest: {message}", "fix the manifest"
-        ) from error
 
 
 def _require_node_port(c: Cluster) -> int:
@@ -221,7 +211,7 @@ def check_late_service(thing: Any, seed: int) -> str:
         )
     for case in (seed * 2 + 1, seed * 2 + 2):
         c = worlds.build_hidden_cluster(2, case)
-        _apply_or_refuse(c, [*objects, worlds.build_deployment("shop", 2)])
+        apply_or_refuse(c, [*objects, worlds.build_deployment("shop", 2)])
         c.run(15 + worlds.make_rng(case, "later").randbelow(30))
         pod = worlds.find_object(c, "Pod", "app")
         c.apply(worlds.build_service("shop"))

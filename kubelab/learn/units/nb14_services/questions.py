@@ -10,17 +10,13 @@ from kubelab.learn import traces, worlds
 from kubelab.learn.catalog import ELSE
 from kubelab.learn.rendering import join_names, pluralize
 from kubelab.learn.units.nb14_services.exercises import get_service_rules
+from kubelab.learn.units.setups import SHOP, build_settled
 from kubelab.sim.kernel import Event
-
-SHOP = [worlds.build_deployment("web", 3), worlds.build_service("web"), worlds.build_client_pod()]
 
 
 def build_cluster(seed: int) -> Cluster:
     """Build a cluster with three web pods, their Service and a client."""
-    c = worlds.build_cluster(3, seed)
-    c.apply(SHOP)
-    c.settle()
-    return c
+    return build_settled(SHOP, seed)
 
 
 def get_cluster_ip(c: Cluster, name: str = "web") -> str:

@@ -5,11 +5,11 @@ from __future__ import annotations
 from collections.abc import Iterable
 from typing import Any
 
-from kubelab.api.errors import ApiError
 from kubelab.api.objects import get, name_of
 from kubelab.cluster import Cluster
 from kubelab.learn import checks, worlds
 from kubelab.learn.checks import CannotGradeError, CheckFailedError, require
+from kubelab.learn.units.setups import apply_or_refuse
 
 # A node becomes NotReady after 50 s without heartbeats, and its endpoints then become unready.
 FAILOVER_SECONDS = 75
@@ -49,13 +49,7 @@ def check_dns_failover(thing: Any, seed: int) -> str:
 def build_with_manifest(manifest: Any, seed: int, extra: list[Any]) -> Any:
     """Apply a manifest to a new cluster. Raise `CannotGradeError` if the API server rejects it."""
     c = worlds.build_hidden_cluster(3, seed)
-    try:
-        c.apply([*extra, *manifest])
-    except ApiError as error:
-        raise CannotGradeError(
-            f"the API server rejected the manifest: {checks.truncate_value(str(error))}",
-            "fix the manifest",
-        ) from error
+    apply_or_refuse(c, [*extra, *manifest])
     c.run(60)
     return c
 

@@ -9,6 +9,7 @@ from kubelab.cluster import Cluster
 from kubelab.learn import traces, worlds
 from kubelab.learn.catalog import ELSE
 from kubelab.learn.rendering import join_names
+from kubelab.learn.units.setups import build_settled
 from kubelab.sim.kernel import Event
 
 HEADLESS = worlds.build_service("pods", selector={"app": "web"}, clusterIP="None")
@@ -27,10 +28,7 @@ SHOP = [
 
 def build_cluster(seed: int) -> Cluster:
     """Build web with a normal and a headless Service, and clients in default and in prod."""
-    c = worlds.build_cluster(3, seed)
-    c.apply(SHOP)
-    c.settle()
-    return c
+    return build_settled(SHOP, seed)
 
 
 # Each question looks for the last lookup of a name.

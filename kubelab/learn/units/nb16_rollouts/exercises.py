@@ -4,11 +4,11 @@ from __future__ import annotations
 
 from typing import Any, NamedTuple
 
-from kubelab.api.errors import ApiError
 from kubelab.api.objects import get, name_of
 from kubelab.cluster import Cluster
 from kubelab.learn import checks, traces, worlds
 from kubelab.learn.checks import CannotGradeError, CheckFailedError, require
+from kubelab.learn.units.setups import apply_or_refuse
 
 TIMEOUT_SECONDS = 150
 # etcd keeps at least this much history, so past states can be read without a replay.
@@ -69,15 +69,9 @@ def check_safe_rollout(thing: Any, seed: int) -> str:
     chance = worlds.make_rng(seed, "rollout")
     c = worlds.build_hidden_cluster(3, seed + 1)
     label = f"app={name}"
-    try:
-        c.apply(
-            [_with_env(app, START_DELAY=2), worlds.build_service(name), worlds.build_client_pod()]
-        )
-    except ApiError as error:
-        raise CannotGradeError(
-            f"the API server rejected the manifest: {checks.truncate_value(str(error))}",
-            "fix the manifest",
-        ) from error
+    apply_or_refuse(
+        c, [_with_env(app, START_DELAY=2), worlds.build_service(name), worlds.build_client_pod()]
+    )
     c.run(60)
     ready = len(worlds.list_ready_pods(c, label))
     require(

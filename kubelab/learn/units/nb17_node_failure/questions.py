@@ -9,17 +9,12 @@ from kubelab.cluster import Cluster
 from kubelab.learn import traces, worlds
 from kubelab.learn.catalog import ELSE
 from kubelab.learn.rendering import join_names
-
-SHOP = [worlds.build_deployment("web", 3), worlds.build_service("web"), worlds.build_client_pod()]
-NODES, PODS = "/registry/minions/", "/registry/pods/default/"
+from kubelab.learn.units.setups import SHOP, build_settled
 
 
 def build_cluster(seed: int) -> Cluster:
     """Build a three-node cluster with three web pods, their Service and a client."""
-    c = worlds.build_cluster(3, seed)
-    c.apply(SHOP)
-    c.settle()
-    return c
+    return build_settled(SHOP, seed)
 
 
 def victim(c: Cluster) -> str:

@@ -4,12 +4,12 @@ from __future__ import annotations
 
 from typing import Any
 
-from kubelab.api.errors import ApiError
 from kubelab.api.objects import get, name_of
 from kubelab.cluster import Cluster
 from kubelab.learn import checks, traces, worlds
 from kubelab.learn.checks import CannotGradeError, require
 from kubelab.learn.units.nb18_end_to_end.path import STEPS, list_steps, list_steps_by_pod
+from kubelab.learn.units.setups import apply_or_refuse
 from kubelab.sim.rng import Rng
 
 # How long the app in exercise 18.3 takes to start listening.
@@ -242,13 +242,7 @@ def _measure_first_response(objects: list[Any], seed: int) -> tuple[Cluster, flo
     spec = {**pod["spec"], "containers": [{**first, "image": "kubelab/http:1", "env": env}, *rest]}
     same = {**app, "spec": {**app["spec"], "template": {**pod, "spec": spec}}}
     others = [one for one in objects if one is not app]
-    try:
-        c.apply([*others, same])
-    except ApiError as error:
-        raise CannotGradeError(
-            f"the API server rejected the manifest: {checks.truncate_value(str(error))}",
-            "fix the manifest",
-        ) from error
+    apply_or_refuse(c, [*others, same])
     label = get(app, "spec", "selector", "matchLabels", "app", default="")
     require(label == "web", "the app label in the selector of web", label or "none", "web")
     return c, first_answer(c)

@@ -5,11 +5,11 @@ from __future__ import annotations
 import re
 from typing import Any
 
-from kubelab.api.errors import ApiError
 from kubelab.api.objects import get, name_of
 from kubelab.cluster import Cluster
 from kubelab.learn import checks, worlds
 from kubelab.learn.checks import CannotGradeError, require
+from kubelab.learn.units import setups
 
 HELPER = "system:serviceaccount:shop:helper"
 SHOP = "/api/v1/namespaces/shop"
@@ -40,13 +40,7 @@ def require_kinds(thing: Any, kinds: tuple[str, ...]) -> list[dict[str, Any]]:
 
 def apply_or_refuse(c: Cluster, objects: list[Any], namespace: str) -> None:
     """Apply objects to a namespace. Raise `CannotGradeError` if the API server rejects them."""
-    try:
-        c.apply(set_namespace(namespace, objects))
-    except ApiError as error:
-        raise CannotGradeError(
-            f"the API server rejected the manifest: {checks.truncate_value(str(error))}",
-            "fix the manifest",
-        ) from error
+    setups.apply_or_refuse(c, set_namespace(namespace, objects))
 
 
 # 19.1

@@ -4,11 +4,11 @@ from __future__ import annotations
 
 from typing import Any
 
-from kubelab.api.errors import ApiError
 from kubelab.api.objects import get
 from kubelab.cluster import Cluster
 from kubelab.learn import checks, worlds
 from kubelab.learn.checks import CannotGradeError, require
+from kubelab.learn.units.setups import apply_or_refuse
 
 URL = "http://web/"
 REQUEST_COST = {"kubelab.io/cpu-per-request": "20ms"}
@@ -55,13 +55,7 @@ def _start_cluster(thing: Any, kind: str, seed: int) -> Cluster:
             f"expected exactly one {kind}, named web", "remove any other objects from the manifest"
         )
     c = worlds.build_hidden_cluster(3, seed + 1)
-    try:
-        c.apply(objects)
-    except ApiError as error:
-        raise CannotGradeError(
-            f"the API server rejected the manifest: {checks.truncate_value(str(error))}",
-            "fix the manifest",
-        ) from error
+    apply_or_refuse(c, objects)
     c.apply(
         [worlds.build_service("web"), build_autoscaler() if kind == "Deployment" else build_web()]
     )

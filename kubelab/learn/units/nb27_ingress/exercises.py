@@ -5,11 +5,11 @@ from __future__ import annotations
 from typing import Any, NamedTuple
 
 from kubelab.addons.ingress import gateway
-from kubelab.api.errors import ApiError
 from kubelab.api.objects import get
 from kubelab.cluster import Cluster
 from kubelab.learn import checks, worlds
 from kubelab.learn.checks import CannotGradeError, require
+from kubelab.learn.units.setups import apply_or_refuse
 
 HOST = "shop.example.com"
 GATEWAY = {
@@ -116,13 +116,7 @@ def _apply_routes(thing: Any, seed: int) -> Cluster:
             "remove it, because the Gateway and the Services already exist",
         )
     c = _build_gateway_cluster(seed)
-    try:
-        c.apply(routes)
-    except ApiError as error:
-        raise CannotGradeError(
-            f"the API server rejected the manifest: {checks.truncate_value(str(error))}",
-            "fix the manifest",
-        ) from error
+    apply_or_refuse(c, routes)
     c.settle()
     return c
 

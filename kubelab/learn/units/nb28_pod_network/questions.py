@@ -9,6 +9,7 @@ from kubelab.cluster import Cluster
 from kubelab.learn import checks, traces, worlds
 from kubelab.learn.catalog import ELSE
 from kubelab.learn.rendering import pluralize
+from kubelab.learn.units.setups import build_settled
 
 PODS = [
     worlds.build_pod("client", spec={"nodeName": "node-1"}),
@@ -24,10 +25,7 @@ DETECTION_SECONDS = 90
 
 def build_cluster(seed: int) -> Cluster:
     """Build a cluster with the pod client on node-1 and the pod far on node-2."""
-    c = worlds.build_cluster(3, seed)
-    c.apply(PODS)
-    c.settle()
-    return c
+    return build_settled(PODS, seed)
 
 
 def _get_server_status(c: Cluster) -> Any:

@@ -19,7 +19,6 @@ from kubelab.cli import diagnose, lesson, local, output, shell, snapshot, ssh
 VERSION = sys.modules["kubelab"].__version__
 # How often to check whether a signal has arrived.
 POLL_SECONDS = 0.1
-EXIT_BROKEN_PIPE = output.EXIT_BROKEN_PIPE
 
 
 def main(argv: list[str] | None = None) -> int:

@@ -73,19 +73,15 @@ class CheckResult:
         return self.failed is None
 
 
-def run_checks(
-    runner: Runner, before: InitialState, patience: int = SETTLE_SECONDS
-) -> list[CheckResult]:
+def run_checks(runner: Runner, before: InitialState) -> list[CheckResult]:
     """Run all checks of the runner's item, without changing the runner's cluster."""
-    return list(iter_checks(runner, before, patience))
+    return list(iter_checks(runner, before))
 
 
-def iter_checks(
-    runner: Runner, before: InitialState, patience: int = SETTLE_SECONDS
-) -> Iterator[CheckResult]:
+def iter_checks(runner: Runner, before: InitialState) -> Iterator[CheckResult]:
     """Run the checks one at a time, so that the caller can stop at the first failure."""
     later = fork_cluster(runner.cluster)
-    later.run(patience)
+    later.run(SETTLE_SECONDS)
     for check in runner.item.checks:
         yield CheckResult(check, run_check(later, check, runner, before))
 

@@ -21,8 +21,6 @@ from kubelab.learn.packs.source import PackError
 from kubelab.learn.packs.stage import SetupError, Stage
 from kubelab.learn.packs.verdicts import fork_cluster, truncate_value
 
-# Acceptable waiting times for a learner.
-START_SECONDS, CHECK_SECONDS = 2.0, 1.0
 # The simulation speed while a pasted solution runs.
 FASTER = 20.0
 

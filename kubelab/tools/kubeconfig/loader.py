@@ -29,7 +29,6 @@ class Kubeconfig(NamedTuple):
 
     data: dict[str, Any]
     files: tuple[str, ...]
-    explicit: bool
     origins: dict[tuple[str, str], str]
 
     def get_entry(self, field: str, name: str) -> dict[str, Any] | None:
@@ -65,7 +64,7 @@ def get_loading_precedence(explicit: str = "") -> tuple[str, ...]:
 
 def load(explicit: str = "") -> Kubeconfig:
     """Load and merge the kubeconfig files. Raises ConfigError or OSError."""
-    return merge(get_loading_precedence(explicit))._replace(explicit=bool(explicit))
+    return merge(get_loading_precedence(explicit))
 
 
 def merge(files: Sequence[str]) -> Kubeconfig:
@@ -87,7 +86,7 @@ def merge_contents(files: Mapping[str, Mapping[str, Any]]) -> Kubeconfig:
                     lists[field].append(row)
     for field, rows in lists.items():
         data[field] = sorted(rows, key=lambda row: row["name"])
-    return Kubeconfig(data, tuple(files), False, origins)
+    return Kubeconfig(data, tuple(files), origins)
 
 
 def read(path: str) -> dict[str, Any]:

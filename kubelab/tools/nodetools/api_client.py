@@ -35,7 +35,6 @@ FILE_FIELDS = {
     "clusters": {"certificate-authority": "certificate-authority-data"},
     "users": {"client-certificate": "client-certificate-data", "client-key": "client-key-data"},
 }
-HOME = "http://localhost:8080"
 
 
 class NodeEnvironment:
@@ -77,7 +76,7 @@ def load_kubeconfig(machine: NodeEnvironment, explicit: str = "") -> Kubeconfig:
     if explicit and texts[explicit] is None:
         raise ConfigError(f"stat {explicit}: no such file or directory")
     files = {path: parse_kubeconfig(text or "{}", path) for path, text in texts.items()}
-    return loader.merge_contents(files)._replace(explicit=bool(explicit))
+    return loader.merge_contents(files)
 
 
 def parse_kubeconfig(text: str, path: str) -> Any:

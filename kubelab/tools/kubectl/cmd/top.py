@@ -16,7 +16,7 @@ from kubelab.tools.kubectl.printers import tabwriter
 from kubelab.tools.kubectl.session import Session, quote
 
 API = "/apis/metrics.k8s.io/v1beta1"
-PODS, NODES = ("pod", "pods", "po"), ("node", "nodes", "no")
+PODS = ("pod", "pods", "po")
 POD, NODE = kinds.get_by_qualified_name("v1/Pod"), kinds.get_by_qualified_name("v1/Node")
 MEBIBYTE = 1 << 20
 # A pod older than this should have metrics.

@@ -28,7 +28,6 @@ from kubelab.tools.kubectl.resources import (
 )
 from kubelab.tools.kubectl.session import Session, get_dry_run_suffix
 
-LAST = ("metadata", "annotations", patcher.LAST_APPLIED)
 CLIENT_SIDE = "kubectl-client-side-apply"
 MISSING = (
     "Warning: resource {} is missing the {} annotation which is required by kubectl apply. "

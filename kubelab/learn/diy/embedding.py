@@ -40,10 +40,6 @@ class EmbeddingHost(Host):
         self._log_output(guard)
         return result
 
-    def _log_output(self, guard: Guard) -> None:
-        if guard.printed:
-            self.note(log=(*self.world.detail.get("log", ()), *guard.printed))
-
     def fail_method(self, guard: Guard, method: str, problem: str) -> NoReturn:
         """Report and raise a Mistake that came to light only after a method had returned."""
         code = getattr(getattr(guard.program, method), "__code__", None)

@@ -91,8 +91,11 @@ class Host(Component):
             self._report(mistake)
             return FAILED
         finally:
-            if self.guard.printed:
-                self.note(log=(*self.world.detail.get("log", ()), *self.guard.printed))
+            self._log_output(self.guard)
+
+    def _log_output(self, guard: Guard) -> None:
+        if guard.printed:
+            self.note(log=(*self.world.detail.get("log", ()), *guard.printed))
 
     def _report(self, mistake: Mistake) -> None:
         self.note(mistake=str(mistake))

@@ -400,6 +400,13 @@ class PracticeSession:
             return TextOutput(f"✓ {what} is the root cause.")
         return TextOutput(f"✗ {what} is not the root cause.", good=False)
 
+    def run_command(self, word: str, rest: str, stdin: str = "") -> Renderable:
+        """Run one of the commands of `kubelab practice`, and return its output."""
+        if not hasattr(self, word):
+            return self.act(word, rest, stdin)
+        command: Callable[..., Renderable] = getattr(self, word)
+        return command(rest) if word in ("answer", "cause", "back") else command()
+
     def act(self, word: str, rest: str = "", stdin: str = "") -> TextOutput:
         """Run one of the script commands that are available to learners."""
         (step,) = scripts.parse(f"{word} {rest}".strip(), "you").steps

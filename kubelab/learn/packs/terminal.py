@@ -20,7 +20,7 @@ from typing import Any
 
 from kubelab.api.rest import Response
 from kubelab.learn.packs import shell_client, shells
-from kubelab.learn.packs.rendering import Renderable, escape_controls
+from kubelab.learn.packs.rendering import escape_controls
 from kubelab.learn.packs.session import COMMANDS, PracticeSession
 from kubelab.learn.packs.stage import Stage
 
@@ -114,22 +114,14 @@ class Terminal:
     def run_command(self, words: list[str], stdin: str) -> tuple[str, int]:
         """Run a command and return its output and exit status."""
         name, *rest = words
+        if name not in COMMANDS:
+            return escape_controls(f"error: unknown command {name!r}"), 1
         try:
-            shown = self._dispatch(name, rest, stdin)
+            shown = self.sitting.run_command(name, " ".join(rest), stdin)
         except Exception as error:
             # A traceback would not help the learner, and the session should continue.
             return escape_controls(f"error: {error}"), 1
-        return shown.plain(), 0 if not isinstance(shown, Renderable) or shown else 1
-
-    def _dispatch(self, name: str, rest: list[str], stdin: str) -> Renderable:
-        sitting = self.sitting
-        if name not in COMMANDS:
-            raise ValueError(f"unknown command {name!r}")
-        if name in ("answer", "cause", "back"):
-            return getattr(sitting, name)(" ".join(rest))  # type: ignore[no-any-return]
-        if hasattr(sitting, name):
-            return getattr(sitting, name)()  # type: ignore[no-any-return]
-        return sitting.act(name, " ".join(rest), stdin)
+        return shown.plain(), 0 if shown else 1
 
     # The shell.
 

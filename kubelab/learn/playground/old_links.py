@@ -41,21 +41,12 @@ def replay(cluster: Cluster, session: PracticeSession | None, acts: Any, end: An
         elif kind == "fault" and arguments[0] in actions.FAULTS:
             getattr(cluster.faults, arguments[0])(str(arguments[1]))
         elif kind == "practice" and session is not None and arguments[0] in COMMANDS:
-            run_practice_command(session, *map(str, arguments))
+            session.run_command(*map(str, arguments))
         elif kind == "view":
             _command_view(cluster, *arguments)
         else:
             raise LinkRefusedError(f"this version does not support the action {kind!r}")
     _run_until(cluster, end[1])
-
-
-def run_practice_command(session: PracticeSession, word: str, rest: str, stdin: str = "") -> Any:
-    """Run one of the commands of `kubelab practice`, and return its output."""
-    if word in ("answer", "cause", "back"):
-        return getattr(session, word)(rest)
-    if hasattr(session, word):
-        return getattr(session, word)()
-    return session.act(word, rest, stdin)
 
 
 def _run_until(cluster: Cluster, time: int) -> None:

@@ -141,7 +141,7 @@ class Playground(worker.Page):
         assert self.session is not None
         if word == "next" and not self.session.exam:
             return "To continue, press Next task above the terminal.\n", 0
-        output = old_links.run_practice_command(self.session, word, " ".join(arguments), stdin)
+        output = self.session.run_command(word, " ".join(arguments), stdin)
         return output.plain() + "\n", 0 if output else 1
 
     def _follow_cluster(self) -> None:
@@ -184,7 +184,7 @@ class Playground(worker.Page):
         if kind in TERMINAL_ACTIONS or kind == "open_page":
             result = getattr(self.terminal, kind)(*arguments)
         elif kind == "practice" and self.session and arguments[0] in (*PRACTICE_COMMANDS, "finish"):
-            result = old_links.run_practice_command(self.session, *map(str, arguments))
+            result = self.session.run_command(*map(str, arguments))
         elif kind == "view":
             scene, options, content = arguments
             old_links.send_command(old_links.SCENES[scene](self.cluster).change(**options), content)

@@ -323,11 +323,10 @@ class TerminalSession:
         computer.shell.supplied()
 
     def _interrupt(self) -> None:
+        self._echo("^C")
         if self._computer.remote is not None:
-            self._echo("^C")
             self._send_keys(INTERRUPT)
             return
-        self._echo("^C")
         self._buffer.take()
         self._abort_command()
 

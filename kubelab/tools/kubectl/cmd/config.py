@@ -13,6 +13,7 @@ from collections.abc import Mapping
 from typing import Any
 
 from kubelab.api.objects import freeze, thaw
+from kubelab.tools.kubeconfig.loader import find_entry
 from kubelab.tools.kubectl import help, options
 from kubelab.tools.kubectl.errors import CommandError, make_command_error
 from kubelab.tools.kubectl.flags import parse_flag_definitions
@@ -118,7 +119,7 @@ def _modify(session: Session, kubeconfig: Any, word: str, args: list[str]) -> st
     file = getattr(session.cluster, "config_file", FILE)
     if word == "use-context":
         _require_args(session, args, 1)
-        if _find_entry(kubeconfig, "contexts", args[0]) is None:
+        if find_entry(kubeconfig, "contexts", args[0]) is None:
             raise make_command_error(f'no context exists with the name: "{args[0]}"')
         kubeconfig["current-context"] = args[0]
         return f'Switched to context "{args[0]}".'
@@ -132,7 +133,7 @@ def _modify(session: Session, kubeconfig: Any, word: str, args: list[str]) -> st
     if word.startswith("delete-"):
         _require_args(session, args, 1)
         what = word.removeprefix("delete-")
-        row = _find_entry(kubeconfig, f"{what}s", args[0])
+        row = find_entry(kubeconfig, f"{what}s", args[0])
         if row is None:
             raise make_command_error(f"cannot delete {what} {args[0]}, not in {file}")
         kubeconfig[f"{what}s"].remove(row)
@@ -158,13 +159,9 @@ def _require_args(session: Session, args: list[str], wanted: int) -> None:
         )
 
 
-def _find_entry(kubeconfig: Any, list_: str, name: str) -> Any:
-    return next((row for row in kubeconfig.get(list_) or () if row["name"] == name), None)
-
-
 def _upsert_entry(session: Session, kubeconfig: Any, list_: str, name: str) -> bool:
     """Create or update an entry from the flags. Return whether it already existed."""
-    row = _find_entry(kubeconfig, list_, name)
+    row = find_entry(kubeconfig, list_, name)
     one, existed = list_.removesuffix("s"), row is not None
     if row is None:
         row = {"name": name, one: dict(REQUIRED_FIELDS[one])}
@@ -196,10 +193,10 @@ def _set_context(session: Session, kubeconfig: Any, args: list[str]) -> str:
 
 
 def _rename_context(kubeconfig: Any, old: str, new: str, file: str) -> str:
-    row = _find_entry(kubeconfig, "contexts", old)
+    row = find_entry(kubeconfig, "contexts", old)
     if row is None:
         raise make_command_error(f'cannot rename the context "{old}", it\'s not in {file}')
-    if _find_entry(kubeconfig, "contexts", new) is not None:
+    if find_entry(kubeconfig, "contexts", new) is not None:
         raise make_command_error(
             f'cannot rename the context "{old}", the context "{new}" already exists in {file}'
         )
@@ -219,7 +216,7 @@ def _set_property(kubeconfig: Any, path: list[str], value: str | None) -> None:
     if len(path) == 1:
         kubeconfig[path[0]] = []
         return
-    row, one = _find_entry(kubeconfig, path[0], path[1]), path[0].removesuffix("s")
+    row, one = find_entry(kubeconfig, path[0], path[1]), path[0].removesuffix("s")
     if len(path) == 2:
         kubeconfig[path[0]] = [other for other in kubeconfig[path[0]] if other is not row]
         return
@@ -269,7 +266,7 @@ def _view(session: Session, kubeconfig: Any) -> None:
     lists = {name: list(kubeconfig.get(name) or ()) for name in ("clusters", "users", "contexts")}
     current = flags.get_string("context") or kubeconfig["current-context"]
     if flags.on("minify"):
-        chosen = _find_entry(kubeconfig, "contexts", current)
+        chosen = find_entry(kubeconfig, "contexts", current)
         if chosen is None:
             raise make_command_error(f"cannot locate context {current}")
         about = chosen["context"]

@@ -135,12 +135,7 @@ class ExplanationPrinter(Schemas):
 
     def print_field(self, schema: Any, path: list[str]) -> None:
         """Print the documentation for the field at a path."""
-        field = schema
-        for step in path:
-            child = (self.resolve(field).get("properties") or {}).get(step)
-            if child is None:
-                raise CommandError(f'error: field "{step}" does not exist')
-            field = child
+        field = self.find_field(schema, path)
         self.print(f"FIELD: {path[-1]} <{self.format_type(field)}>")
         if field.get("enum"):
             self.print("\n    ".join(["ENUM:", *map(_format_enum_value, field["enum"])]))

@@ -10,7 +10,6 @@ from typing import Any
 
 from kubelab.api.kinds import Kind
 from kubelab.tools.kubectl.cmd.explain.schema import Schemas
-from kubelab.tools.kubectl.errors import CommandError
 from kubelab.tools.kubectl.session import Session
 
 WIDTH = 75
@@ -19,12 +18,7 @@ WIDTH = 75
 def explain(session: Session, schemas: Schemas, kind: Kind, schema: Any, path: list[str]) -> None:
     """Print the documentation for the field at a path."""
     session.print(f"KIND:     {kind.kind}\nVERSION:  {kind.api_version}\n")
-    field, above = schema, ""
-    for step in path:
-        child = (schemas.resolve(field).get("properties") or {}).get(step)
-        if child is None:
-            raise CommandError(f'error: field "{step}" does not exist')
-        field = child
+    field, above = schemas.find_field(schema, path), ""
     inner = schemas.resolve(field)
     holds = bool(inner.get("properties"))
     if path:

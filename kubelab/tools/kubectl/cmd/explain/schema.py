@@ -8,6 +8,7 @@ from __future__ import annotations
 from typing import Any
 
 from kubelab.api.kinds import Kind
+from kubelab.tools.kubectl.errors import CommandError
 
 
 class Schemas:
@@ -23,6 +24,15 @@ class Schemas:
             if about in (schema.get("x-kubernetes-group-version-kind") or ()):
                 return schema
         return None
+
+    def find_field(self, schema: Any, path: list[str]) -> Any:
+        """Return the field at a path. Raises CommandError if it does not exist."""
+        field = schema
+        for step in path:
+            field = (self.resolve(field).get("properties") or {}).get(step)
+            if field is None:
+                raise CommandError(f'error: field "{step}" does not exist')
+        return field
 
     def get_referenced_name(self, schema: Any) -> str:
         """Return the name of the schema that this one references directly, or ""."""

@@ -137,6 +137,9 @@ def _write_handout(arguments: argparse.Namespace) -> int:
     names = handout.write_folder(arguments.folder, handout.read_lesson(notebook))
     sys.stdout.write("".join(f"{arguments.folder / name}\n" for name in names))
     sys.stdout.write(f"\nGive your students the whole folder {arguments.folder}.\n")
+    sys.stdout.write(
+        "They open its notebook in JupyterLab, where `report()` has a Hand in button.\n"
+    )
     return 0
 
 

@@ -30,7 +30,7 @@ from kubelab.learn.packs.progress import get_progress_store as get_progress_stor
 from kubelab.learn.packs.rendering import escape_csv_cell
 from kubelab.learn.rendering import format_html_table, format_table
 
-EMPTY_MESSAGE = "No progress yet. predict(…) records your predictions, and check(…) your results."
+EMPTY_MESSAGE = "No progress yet. Your answers and solved tasks will appear here."
 WHOLE_PATH = "core"
 # A cell that runs an experiment or opens the task of a lesson.
 LESSON_IN_CELL = re.compile(r"""^(?:%%experiment +|challenge\(["'])([\w-]+)/""", re.M)

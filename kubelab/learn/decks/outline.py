@@ -283,7 +283,7 @@ class Outline:
     def _append(self, title: str, body: str, answer: Answer | None = None) -> None:
         if answer:
             pairs = zip(answer["question"]["options"], answer["feedback"], strict=True)
-            feedback = (f"- *{option}*: {text}" for option, text in pairs if text)
+            feedback = (f"- *{option.removesuffix('.')}*: {text}" for option, text in pairs if text)
             self.notes += [answer["evidence"], "\n".join(feedback)]
         notes = "\n\n".join(self.notes)
         self.slides.append(Slide(title, body, notes, self.heading, self.tags, answer))

@@ -72,11 +72,15 @@ def grade_incident(item: GradedItem, answer: object) -> Mark:
 
 def grade_task(item: GradedItem, stage: Stage) -> Mark:
     """Grade the cluster of a practice task. It earns its points only if every check passes."""
-    for result in iter_checks(stage.runner, stage.before):
-        if result.failed is not None:
-            mistake = f"Expected: {result.check.that}"
-            return Mark(item.id, 0, _describe_failure(result.failed), mistake)
-    return Mark(item.id, 1)
+    results = iter_checks(stage.runner, stage.before)
+    failures = [(one.check.that, one.failed) for one in results if one.failed is not None]
+    if not failures:
+        return Mark(item.id, 1)
+    unmet = "; ".join(condition for condition, _ in failures)
+    condition, error = failures[0]
+    return Mark(
+        item.id, 0, f"Not met: {unmet}. {_describe_failure(error)}", f"Expected: {condition}"
+    )
 
 
 def grade_component(item: GradedItem, program: type, seed: int) -> Mark:

@@ -27,7 +27,9 @@ export function revealView(root, model) {
     addEventListener(type, () => watch.abort(), { capture: true, signal: watch.signal });
   for (const delay of DELAYS_MS)
     setTimeout(() => {
-      if (!watch.signal.aborted) root.scrollIntoView({ block: "nearest" });
+      // The text below a question gives its answer, so that text stays out of sight.
+      const block = root.querySelector(".kl-option") ? "end" : "nearest";
+      if (!watch.signal.aborted) root.scrollIntoView({ block });
       if (delay === DELAYS_MS.at(-1)) watch.abort();
     }, delay);
 }

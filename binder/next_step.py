@@ -16,7 +16,7 @@ def _register_next_step() -> None:
             result.error_in_exec, (NameError, UsageError)
         ):
             sys.stderr.write(
-                "kubelab has not been imported since this kernel started. "
+                "kubelab is not loaded yet. "
                 "Next: in a lesson, run the first code cell, and then this one.\n"
             )
 

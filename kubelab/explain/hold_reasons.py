@@ -280,8 +280,7 @@ HOLD_REASONS = {
         "Toleration",
         "{subject} is not evicted yet, because it tolerates the taint of {on} for a while",
         "for the pods' toleration to expire",
-        "Until its tolerationSeconds are over, a replica is replaced only if it is reported as "
-        "ended or is deleted.",
+        "A pod is not replaced while it still counts as running.",
     ),
     # A pod, on its node.
     "node deleted": HoldReason(

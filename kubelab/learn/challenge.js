@@ -65,6 +65,8 @@ function render({ model, el, signal }) {
     const state = model.get("whole");
     if (state.answer !== submitted) field.value = submitted = state.answer;
     hint.disabled = !state.has_more_hints;
+    toggle.textContent = state.solved ? `✓ ${state.solved} ${title}` : title;
+    toggle.dataset.solved = String(Boolean(state.solved));
     if (state.alert) showCard(true);
     const parts = [state.hints.join("\n"), state.results.join("\n"), state.alert];
     messages.replaceChildren(...parts.filter(Boolean).map(renderParagraph));

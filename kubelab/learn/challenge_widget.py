@@ -202,6 +202,7 @@ class Challenge(Renderable):
             "hints": self._list_hints(),
             "has_more_hints": self.sitting.entry.hints < len(self.item.hints),
             "results": self.results,
+            "solved": self.labels["solved"] if self.labels["solved"] in self.results else "",
             "alert": self.alert,
         }
 

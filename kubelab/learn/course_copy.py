@@ -16,7 +16,7 @@ from pathlib import Path
 from kubelab._compat.course import build_forwarding_notebook
 from kubelab._compat.manual import add_forwarding_notes
 from kubelab.learn import course_files
-from kubelab.learn.packs.course import NOTEBOOK_FILES, NOTEBOOKS
+from kubelab.learn.packs.course import NOTEBOOK_FILES, NOTEBOOKS, START_PAGE
 from kubelab.sim import storage
 
 # Replaced files are kept here, because the originals in a clone may have held a learner's work.
@@ -44,13 +44,16 @@ class Changes:
         for action, names in (
             ("Added", self.added),
             ("Updated, because you had not changed them", self.updated),
-            ("Removed, because the course has renamed or dropped them", self.removed),
+            (f"Moved or dropped by the course, and backed up in {BACKUP_FOLDER}", self.removed),
         ):
             if names:
                 others = len(names) - MAX_LISTED_FILES
                 ending = f" and {others} more" if others > 0 else ""
                 lines.append(f"{action}: {', '.join(names[:MAX_LISTED_FILES])}{ending}")
-        lines += [f"Kept your {old}. The lesson is now {new}." for old, new in self.moved.items()]
+        if START_PAGE in self.added and (self.removed or self.moved):
+            lines.append(f"The course is new: open {START_PAGE}. The old lessons are in more/.")
+        for old, new in self.moved.items():
+            lines.append(f"Kept your {old}, which still works. Its current version is {new}.")
         if self.kept:
             lines.append(f"Kept, because you have edited or run them: {', '.join(self.kept)}")
             lines.append("To get the current version of one, rename your copy and start again.")

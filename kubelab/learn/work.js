@@ -30,7 +30,9 @@ async function saveNotebooks() {
     contexts.size &&
     results.every(({ status }) => status === "fulfilled") &&
     !document.querySelector(".lm-TabBar-tab.jp-mod-dirty:not(.jp-mod-current)");
-  return isComplete ? "" : "\nUnsaved changes are not included. Save all open files and try again.";
+  return isComplete
+    ? ""
+    : "\nUnsaved changes are not included. Choose File > Save All, and try again.";
 }
 
 async function restore(model, file, name) {

@@ -44,7 +44,8 @@ def test_an_upgrade_keeps_an_edited_lesson_and_forwards_its_links(tmp_path):
         (tmp_path / name).write_text(text)
     course = read_course()
     report = update_copy(tmp_path, course).describe()
-    assert f"Kept your {mine}. The lesson is now more/etcd.ipynb." in report
+    assert f"Kept your {mine}, which still works. Its current version is more/etcd.ipynb." in report
+    assert "The course is new: open 0-start.ipynb. The old lessons are in more/." in report
     assert update_copy(tmp_path, course).describe() == ["Nothing needed updating."]
     assert (tmp_path / mine).read_text() == (tmp_path / also_mine).read_text() == text
     assert all((tmp_path / name).read_bytes() == data for name, data in course.items())

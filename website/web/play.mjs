@@ -20,9 +20,6 @@ const WELCOME = `Everything here is simulated in your browser.
 Try kubectl (or k), docker, minikube, vi and curl.
 Tab completes, and help lists the commands.
 `;
-const OWN_CLUSTER = `The question has a cluster of its own. To run a command there,
-type it below the picture instead of in this terminal.
-`;
 // These tabs show a running cluster. The others examine one moment, so their controls pause time.
 const RUNNING_TABS = ["map", "traffic"];
 const panes = [...document.querySelectorAll("[data-pane]")];
@@ -311,7 +308,6 @@ async function followFragment() {
     showPane("view");
     const name = new URLSearchParams(fragment).get("question");
     view.model.send({ command: "select", kind: "question", name });
-    terminal.note(OWN_CLUSTER);
     view.el.scrollIntoView({ block: "nearest" });
   } else if (fragment)
     await decodeLink(fragment)

@@ -9,7 +9,7 @@ from collections.abc import Sequence
 
 from kubelab.views.architecture_view.frame import Frame
 from kubelab.views.architecture_view.layout import GAP, Box, Layout
-from kubelab.views.architecture_view.pieces import choose_wording, get_acts
+from kubelab.views.architecture_view.pieces import choose_wording, get_acts, get_state
 from kubelab.views.architecture_view.pods import LARGE_RADIUS, get_pod_key
 from kubelab.views.architecture_view.traffic import DNS_SERVICE, Clients, Service, is_addressed
 from kubelab.views.core import diagram
@@ -133,8 +133,10 @@ def _draw_service(
     elif service["address"] == "None":
         notes.insert(0, f"headless, so only in DNS · {state}")
     else:
+        proxies = {get_state(data, f"kube-proxy/{node['name']}") for node in data["nodes"]}
+        rules = "no rules yet" if proxies == {"not started"} else "rules on every node"
         notes[:0] = [
-            f"{service['address']} · rules on every node · {state}",
+            f"{service['address']} · {rules} · {state}",
             f"{service['address']} · {state}",
         ]
     if is_main and name != DNS_SERVICE and box.w > 240:

@@ -149,7 +149,9 @@ def build_track(view: View) -> dict[str, object]:
             progress = passed_ns / (chapter.wait.until_ns - chapter.wait.since_ns)
         elif cursor.shows == STEP and (steps := _count_steps(view, chapter, chapter.end)) > 1:
             done = min(_count_steps(view, chapter, cursor.focus), steps)
-            progress, note = done / steps, f"step {done} of {steps}"
+            progress = done / steps
+            # "Step 2 of 2" would read as the end of the story.
+            note = f"step {done} of {steps}" if done < steps else ""
         if cursor.shows == STEP and cursor.focus and chapter.events and not view.kind.stages:
             if not is_part_of(view.cluster.trace, cursor.focus, chapter):
                 note = MEANWHILE

@@ -112,7 +112,7 @@ def _add_rules(picture: Picture, scene: Scene, x: float, y: float, w: float) -> 
         one for one in scene["hops"] if (one["actor"], one["where"]) == ("proxy", scene["node"])
     ]
     is_rejected, service = any(hop["bad"] for hop in hops), scene["service"]
-    title, note = "Service rules", "None applies until the client has an address."
+    title, note = "Service rules", "None applies until the client sends a packet."
     if service:
         title = f"Service {service.removeprefix('default/')}"
         address = "node port" if scene["is_node_port"] else scene["address"]

@@ -113,7 +113,7 @@ def test_a_question_steps_to_its_verdict_and_opens_live(visit):
     page.get_by_role("button", name=right.says).click()
     page.wait_for_selector(".kl-option", state="detached")
     assert page.eval_on_selector_all("#view .kl-drawing text", SMALLEST_TEXT) >= 12
-    assert find_outside_window(page, "#view .kl") == []
+    assert find_outside_window(page, "#view .kl") == [] and not page.is_visible("#terminal")
     page.locator(".kl-console textarea").press_sequentially("kubectl get pod big-pod -o name\n")
     page.locator(".kl-console", has_text="pod/big-pod").wait_for()
 

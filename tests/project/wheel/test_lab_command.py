@@ -108,7 +108,8 @@ def test_an_edited_lesson_keeps_its_name_and_its_manifest(folder, course):
     unpack_release("b8b38ae", folder)
     mine = add_cell(folder / OLD_LESSON, "%kubectl apply -f fill.yaml")
     expected = {OLD_LESSON: mine, "fill.yaml": (folder / "fill.yaml").read_bytes()}
-    assert f"{OLD_LESSON}. The lesson is now {LESSON}" in update_copy(folder, course).describe()[-1]
+    last_line = update_copy(folder, course).describe()[-1]
+    assert f"{OLD_LESSON}, which still works. Its current version is {LESSON}" in last_line
     update_copy(folder, course)
     assert read_files(folder) == course | expected | FORWARDING
 

@@ -21,4 +21,4 @@ options:
 - say: etcd runs, and kubectl works.
   when: {kubectl: get nodes}
   because: kubectl never talks to etcd. It needs an API server.
-try: Type `ssh control-plane crictl ps` to list the machine's containers.
+try: Type `ssh control-plane crictl ps` to ask the runtime for its containers.

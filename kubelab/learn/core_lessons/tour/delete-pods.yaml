@@ -17,5 +17,5 @@ options:
   because: A container can be restarted, but a deleted pod is gone for good.
 - say: 3 new pods take their place.
   when: {kubectl: get events --field-selector=reason=SuccessfulCreate -o name, count: 6}
-  because: The ReplicaSet controller wants 3 pods and counts none. It doesn't care why they are missing.
+  because: The ReplicaSet controller wants 3 pods, and replaces any that are missing. It doesn't care why.
 try: Type `kubectl delete deployment web`, and press End.

@@ -77,9 +77,12 @@ def describe_controls(view: View, frame: dict[str, Any], picture: Picture) -> di
     )
     has_commands = any(one.run is not None or one.hint for one in owner.drawn_controls.values())
     journal.forget_rewound()
+    lines = journal.last_output.strip().split("\n")
+    # A question's output is its evidence, so the row shows as much of its end as may fit.
+    shown = lines[-2:] if owner.desk.experiment and len("".join(lines[-2:])) < 75 else lines[-1:]
     console = {
         "command": journal.last_command,
-        "output": journal.last_output.strip().rpartition("\n")[2][:200],
+        "output": " ↵ ".join(shown)[:200],
         "preview": preview if isinstance(preview, str) else view.previewed_commands,
         "prompt": journal.prompt,
         "editor": journal.editor,

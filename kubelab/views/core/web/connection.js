@@ -28,7 +28,7 @@ export function openConnection(model, { onMessage, onBusy, onLost }) {
   const kernel = model.widget_manager?.kernel;
   const onStatus = (_, status) => {
     if (GONE.includes(status))
-      onLost("The kernel has stopped or restarted, so run the cell again.");
+      onLost("The kernel has stopped or restarted, so run the cell again, after the first one.");
   };
   const receive = (message) => {
     const { pushed, done = !pushed } = message;

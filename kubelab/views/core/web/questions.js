@@ -131,7 +131,9 @@ export function createExperiment(send) {
       button("×", hide, { "aria-label": "Hide the verdict", title: "Show the track" }),
     ];
   }
-  function show({ experiment = {} }) {
+  function show(head) {
+    const { experiment = {} } = head;
+    box.toggleAttribute("data-asked", Boolean(head.experiment));
     const key = JSON.stringify(experiment);
     if (key === drawn) return;
     drawn = key;

@@ -4,17 +4,13 @@ from __future__ import annotations
 
 import csv
 import io
-import os
-import re
-import sys
 from contextlib import suppress
 from html import escape
-from pathlib import Path
 from typing import Any
 
 from kubelab.learn import catalog, student, work
 from kubelab.learn.misconceptions import claim_of, get_correction, is_misconception
-from kubelab.learn.packs import course, lesson_file
+from kubelab.learn.packs import course
 from kubelab.learn.packs.items import TASK
 from kubelab.learn.packs.packs import (
     PackError,
@@ -32,8 +28,6 @@ from kubelab.learn.rendering import format_html_table, format_table
 
 EMPTY_MESSAGE = "No progress yet. Your answers and solved tasks will appear here."
 WHOLE_PATH = "core"
-# A cell that runs an experiment or opens the task of a lesson.
-LESSON_IN_CELL = re.compile(r"""^(?:%%experiment +|challenge\(["'])([\w-]+)/""", re.M)
 
 
 class ProgressReport(work.WithButtons):
@@ -201,28 +195,12 @@ class ProgressReport(work.WithButtons):
         return text.getvalue()
 
 
-def _find_open_lesson() -> str:
-    """Return the ID of the core lesson that this kernel runs, or an empty string.
-
-    Only a Jupyter server names the notebook. Elsewhere, the cells that have run identify it.
-    """
-    shell: Any = sys.modules["IPython"].get_ipython() if "IPython" in sys.modules else None
-    # A teacher's lesson has its own report, even if it borrows from a core lesson.
-    if getattr(shell, "kernel", None) is None or os.path.exists(lesson_file.NAME):
-        return ""
-    file = Path(os.environ.get("JPY_SESSION_NAME", "")).name
-    names = {name for name in course.CORE_LESSONS if course.NOTEBOOK_FILES[name] == file}
-    names = names or set(LESSON_IN_CELL.findall("\n".join(shell.history_manager.input_hist_raw)))
-    return min(names) if len(names) == 1 and names <= set(course.CORE_LESSONS) else ""
-
-
 def report(lesson: str = "") -> ProgressReport:
     """Show your progress, with buttons that save your work and hand it in.
 
     Args:
         lesson: The ID of a core lesson, such as `scheduler`, to show only its task, or `core` to
-            show all of them. By default, a core lesson shows its own task, and any other notebook
-            shows everything that you have started.
+            show all of them. By default, the report has everything that you have started.
 
     Returns:
         The report, for display. Its `csv` method exports all of your results for a teacher.
@@ -237,4 +215,4 @@ def report(lesson: str = "") -> ProgressReport:
     if lesson and lesson not in choices:
         raise ValueError(f"lesson must be one of {', '.join(choices)}, got {lesson!r}")
     progress = get_progress_store()
-    return ProgressReport(progress.entries, progress.remark, lesson or _find_open_lesson())
+    return ProgressReport(progress.entries, progress.remark, lesson)

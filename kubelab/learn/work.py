@@ -143,7 +143,7 @@ def _restore(data: bytes, name: str) -> WorkReport:
         unused = f"The file's seed, {work.seed}, was not restored, because you have set another."
         lines.append(f"Your seed is {work.seed}." if has_seed else unused)
     if work.entries:
-        lines.append("Run the cell of a question or task again to see your earlier answers.")
+        lines.append("Run a task's cell again to see your earlier work.")
     if any(file.endswith(".ipynb") and file not in copies for file in work.files):
         lines.append(
             "If a restored notebook is already open, choose File > Reload Notebook from Disk. If "

@@ -2,7 +2,6 @@
 
 import json
 import re
-from types import SimpleNamespace
 
 import pytest
 
@@ -19,7 +18,6 @@ def _folder(tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)
     monkeypatch.setenv("KUBELAB_PROGRESS", str(tmp_path / "progress.json"))
     monkeypatch.delenv("KUBELAB_STILL", raising=False)
-    monkeypatch.delenv("JPY_SESSION_NAME", raising=False)
 
 
 def solve():
@@ -48,25 +46,6 @@ def test_only_a_task_counts_toward_the_core_path():
     assert re.fullmatch("Tasks solved: 1 of 9\n.*✓ scheduler.*", learn.report().plain())
     with pytest.raises(ValueError, match="must be one of core, tour"):
         learn.report("07")
-
-
-@pytest.mark.parametrize(
-    ("notebook", "cells", "lesson"),
-    [
-        ("/home/ada/8-dns.ipynb", [], "dns"),
-        ("", ["%%experiment scheduler/too-big\nkubectl get pods"], "scheduler"),
-        ("renamed.ipynb", [f'challenge("{TASK}")'], "scheduler"),
-        ("", [f'challenge("{TASK}")', 'challenge("07/pending")'], ""),
-        ("more/dns.ipynb", [], ""),
-    ],
-)
-def test_a_core_lesson_reports_its_own_task(monkeypatch, tmp_path, notebook, cells, lesson):
-    shell = SimpleNamespace(kernel=True, history_manager=SimpleNamespace(input_hist_raw=cells))
-    monkeypatch.setattr(pytest.importorskip("IPython"), "get_ipython", lambda: shell)
-    monkeypatch.setenv("JPY_SESSION_NAME", notebook)
-    assert learn.report().lesson == lesson
-    (tmp_path / "lesson.yaml").touch()
-    assert learn.report().lesson == ""
 
 
 def test_the_buttons_hand_in_and_show_a_task_that_was_solved_later():

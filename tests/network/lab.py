@@ -19,7 +19,6 @@ from kubelab.network.dns.server import CoreDNS
 from kubelab.network.fabric import Fabric
 from kubelab.network.kernel import Kernel
 from kubelab.network.payloads import Exchange, HttpResponse, RequestOutcome, Resolution
-from kubelab.node.proxy.config import KIND
 from kubelab.node.proxy.proxy import KubeProxy
 from kubelab.node.runtime.pod_clients import PodClients
 from kubelab.sim.kernel import SECOND, Component, Event, World
@@ -223,7 +222,8 @@ class Lab:
 
 def proxy_config(mode: str, **sections: Any) -> Any:
     """Return kube-proxy's ConfigMap."""
-    text = yaml.safe_dump({**KIND, "mode": mode, **sections})
+    kind = {"apiVersion": "kubeproxy.config.k8s.io/v1alpha1", "kind": "KubeProxyConfiguration"}
+    text = yaml.safe_dump({**kind, "mode": mode, **sections})
     return {
         "apiVersion": "v1",
         "kind": "ConfigMap",

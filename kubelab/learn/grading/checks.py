@@ -77,10 +77,7 @@ def grade_task(item: GradedItem, stage: Stage) -> Mark:
     if not failures:
         return Mark(item.id, 1)
     unmet = "; ".join(condition for condition, _ in failures)
-    condition, error = failures[0]
-    return Mark(
-        item.id, 0, f"Not met: {unmet}. {_describe_failure(error)}", f"Expected: {condition}"
-    )
+    return Mark(item.id, 0, _describe_failure(failures[0][1]), f"Expected: {unmet}")
 
 
 def grade_component(item: GradedItem, program: type, seed: int) -> Mark:

@@ -10,7 +10,7 @@ from collections.abc import Mapping, Sequence
 
 from kubelab.learn.grading.assignment import Assignment
 from kubelab.learn.grading.reports import format_points
-from kubelab.learn.grading.results import StudentResult, group_by_reason
+from kubelab.learn.grading.results import NEEDS_REVIEW, StudentResult, group_by_reason
 from kubelab.learn.grading.roster import fold_name
 from kubelab.learn.grading.students import Student
 from kubelab.learn.packs.rendering import escape_controls
@@ -46,12 +46,16 @@ def _format_feedback(assignment: Assignment, result: StudentResult) -> str:
     total = f"{format_points(result.sum_points(items))} of {possible}"
     lines = [assignment.title, result.name, f"Points: {PENDING if result.needs_review else total}"]
     worth, groups = {item.id: item.points for item in items}, group_by_reason(result.marks)
+    tasks = {item.id for item in items if item.kind == "task"}
     for reason, marks in groups.items():
         lines.append("")
         for mark in marks:
             maximum = worth[mark.item]
             points = f"{format_points(mark.share * maximum)} of {format_points(maximum)}"
             lines.append(f"{mark.item}: {PENDING if mark.needs_review else points}")
+            if mark.item in tasks and mark.mistake not in (reason, NEEDS_REVIEW):
+                # The reason is a command and its output, so the checks come first in plain words.
+                lines.append(f"  {mark.mistake}")
         lines += [f"  {line}" for line in reason.splitlines()]
     if notes := [f"  {note}" for note in result.notes if note not in groups]:
         lines += ["", "Notes:", *notes]

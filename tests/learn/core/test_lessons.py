@@ -27,7 +27,7 @@ def test_a_lesson_is_short_and_needs_no_python(lesson):
     assert sum(len(cell["source"].split()) for cell in read_cells(lesson)) <= MAX_WORDS
     assert 5 <= len(find_experiments(lesson)) <= 8
     first, *experiments, task, report, _optional = list_code(lesson)
-    assert "%load_ext kubelab" in first and report == "report()"
+    assert "%load_ext kubelab" in first and report == f'report("{lesson}")'
     assert all(source.startswith("%%experiment ") for source in experiments)
     assert re.fullmatch(rf'challenge\("{lesson}/[\w-]+"(, tab="\w+")?\)', task)
 

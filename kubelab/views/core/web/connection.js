@@ -21,7 +21,7 @@ export function openConnection(model, { onMessage, onBusy, onLost }) {
     stopWaiting();
     onLost(
       model.silence ??
-        "The kernel is not responding. Wait for it to finish, or run the cell again.",
+        "The kernel is not responding. Wait, or run the cell again, after the first one.",
     );
   };
   // If the page exposes the kernel's status, report a lost kernel without waiting for a click.

@@ -150,8 +150,9 @@ def build_track(view: View) -> dict[str, object]:
         elif cursor.shows == STEP and (steps := _count_steps(view, chapter, chapter.end)) > 1:
             done = min(_count_steps(view, chapter, cursor.focus), steps)
             progress = done / steps
-            # "Step 2 of 2" would read as the end of the story.
-            note = f"step {done} of {steps}" if done < steps else ""
+            # After a whole stage, "step 2 of 2" would read as the end of the story.
+            is_whole_stage = view.kind.stages and view.steps_by_chapter and done == steps
+            note = "" if is_whole_stage else f"step {done} of {steps}"
         if cursor.shows == STEP and cursor.focus and chapter.events and not view.kind.stages:
             if not is_part_of(view.cluster.trace, cursor.focus, chapter):
                 note = MEANWHILE

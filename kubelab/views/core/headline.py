@@ -16,6 +16,7 @@ from kubelab.explain.waits import Wait, format_duration, list_pending_waits
 from kubelab.sim.kernel import SECOND
 from kubelab.views.core import by_chapter
 from kubelab.views.core.cursor import get_time_ns
+from kubelab.views.core.kind import BY_CHAPTER
 from kubelab.views.core.landing import is_part_of
 from kubelab.views.core.palette import get_actor
 
@@ -151,7 +152,7 @@ def build_track(view: View) -> dict[str, object]:
             done = min(_count_steps(view, chapter, cursor.focus), steps)
             progress = done / steps
             # After a whole stage, "step 2 of 2" would read as the end of the story.
-            is_whole_stage = view.kind.stages and view.steps_by_chapter and done == steps
+            is_whole_stage = view.kind.stages and view.by == BY_CHAPTER and done == steps
             note = "" if is_whole_stage else f"step {done} of {steps}"
         if cursor.shows == STEP and cursor.focus and chapter.events and not view.kind.stages:
             if not is_part_of(view.cluster.trace, cursor.focus, chapter):

@@ -280,7 +280,7 @@ HOLD_REASONS = {
         "Toleration",
         "{subject} is not evicted yet, because it tolerates the taint of {on} for a while",
         "for the pods' toleration to expire",
-        "A pod is not replaced while it still counts as running.",
+        "A pod is replaced only once it is deleted or reported as ended.",
     ),
     # A pod, on its node.
     "node deleted": HoldReason(

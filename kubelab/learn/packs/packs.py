@@ -205,6 +205,9 @@ def find_lesson(what: str) -> LessonFile | None:
     lesson = read_lesson_file(Path()) if is_valid_id(what) else None
     if lesson is None or lesson.id != what:
         opened = None if os.path.isdir(what) else OPENED.get(what)
+        if opened and opened.folder.parent == course.CORE_FOLDER:
+            # A core lesson that has been read by its path is still not a teacher's own.
+            return None
         lesson = read_lesson_file(opened.folder if opened else Path(what))
     OPENED.pop(what, None)
     if lesson is not None:

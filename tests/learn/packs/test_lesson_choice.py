@@ -64,3 +64,8 @@ def test_old_and_new_folders_are_found_from_inside(tmp_path, monkeypatch, landma
     (tmp_path / inside).mkdir()
     monkeypatch.chdir(tmp_path / inside)
     assert course.find_work_folder() == tmp_path.resolve()
+
+
+def test_a_core_lesson_that_was_read_by_its_path_is_not_your_own():
+    assert packs.find_lesson(str(course.CORE_FOLDER / "tour")).id == "tour"
+    assert not choose_lesson("tour").is_own

@@ -11,6 +11,7 @@ from urllib.parse import unquote
 import pytest
 import yaml
 
+from kubelab.learn.packs.course import NOTEBOOK_FILES
 from tests.support.make_outputs import list_notebooks
 from tests.support.tidy import ROOT
 
@@ -38,7 +39,7 @@ def written(path: Path) -> str:
 
 def source_of(number: str, start: str) -> str:
     """Return the source of the first notebook cell that starts with the given text."""
-    path = next(path for path in NOTEBOOKS if path.name.startswith(number))
+    path = ROOT / "notebooks" / NOTEBOOK_FILES[number]
     cells = json.loads(path.read_text("utf-8"))["cells"]
     return next("".join(c["source"]) for c in cells if "".join(c["source"]).startswith(start))
 

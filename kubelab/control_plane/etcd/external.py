@@ -17,6 +17,7 @@ Upstream: go.etcd.io/etcd/client/v3, as used by kube-apiserver.
 from __future__ import annotations
 
 from collections.abc import Iterable
+from functools import cache
 from typing import Any, NamedTuple
 
 from kubelab.control_plane.etcd import explain, lost_writes, records
@@ -331,3 +332,13 @@ def create_mirror(found: KeyspaceSnapshot) -> Store:
     )
     store.cluster_id, store.member_id = found.header.cluster_id, found.header.member_id
     return store
+
+
+# Legacy names, kept for compatibility.
+Gateway = Connection
+
+
+@cache
+def get_shared_connection(address: str) -> Connection:
+    """Return the shared connection to a server."""
+    return Connection(address)

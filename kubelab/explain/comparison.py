@@ -12,9 +12,10 @@ from kubelab.api.objects import Obj, get, name_of, uid_of
 from kubelab.api.podstatus import is_true
 from kubelab.api.status_conditions import get_condition
 from kubelab.explain import outcomes
+from kubelab.explain.actions import is_action
 from kubelab.explain.holds import find_subject, format_duration, name_subject
 from kubelab.explain.inference import get_subject, is_active, is_deleted
-from kubelab.explain.milestones import Milestone, get_workload, is_action
+from kubelab.explain.milestones import Milestone, get_workload
 from kubelab.explain.outcomes import App, name_app
 from kubelab.explain.problems import Problem, Problems
 from kubelab.explain.transitions import USER

@@ -9,7 +9,7 @@ from kubelab.api.clusterlike import ClusterLike
 from kubelab.api.objects import Obj, get, namespace_of
 from kubelab.control_plane.controllers.deployment.rolling import REVISION
 from kubelab.explain import transitions
-from kubelab.explain.actions import REJECTION_CODES
+from kubelab.explain.actions import REJECTION_CODES, is_action
 from kubelab.explain.decisions import describe_decision
 from kubelab.explain.holds import describe_hold, fill_hold_text, get_reason
 from kubelab.explain.milestones import (
@@ -20,7 +20,6 @@ from kubelab.explain.milestones import (
     Milestone,
     describe_action,
     get_workload,
-    is_action,
     read_object,
 )
 from kubelab.explain.outages import Outages, list_unstarted_components

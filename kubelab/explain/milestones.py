@@ -8,7 +8,7 @@ from typing import NamedTuple
 
 from kubelab.api.clusterlike import ClusterLike
 from kubelab.api.objects import Obj, freeze, get
-from kubelab.explain.actions import is_direct_etcd_write, is_user_action
+from kubelab.explain.actions import NODE_COMMAND_VERBS
 from kubelab.explain.past import read_key_at
 from kubelab.explain.transitions import USER, Transition
 from kubelab.sim.kernel import SECOND, Event
@@ -19,11 +19,6 @@ UNIQUE_KINDS = ("Pod", "Deployment", "StatefulSet", "DaemonSet", "Service")
 NODE_ROLES = ("kubelet", "kube-proxy")
 # A new cluster starts its own workloads within this time.
 BOOT_NS = 10 * SECOND
-NODE_COMMAND_VERBS = ("shell", "login", "login_input")
-# A command in a container begins a story if it changes something. One that only looks does not.
-CHANGING_EXEC = re.compile(
-    r"exec session that runs `.*(\b(rm|mv|touch|p?kill|killall)\s|\s>+ ?/(?!dev))"
-)
 # The label of a restart that the kubelet cannot report.
 UNREPORTED = "Restarted"
 # A fault calls the first replica of these "the scheduler", as if there were no other.
@@ -91,20 +86,6 @@ class Milestone(NamedTuple):
         note = self.transition.note if label == "Image pull" else note
         series = self.group or (self.name if self.subject[0] in UNIQUE_KINDS else "")
         return *self.key[:2], self.subject[0], "" if label.startswith("Scaled") else note, series
-
-
-def is_action(event: Event) -> bool:
-    """Check whether an event is something that the user did, and so can begin a story."""
-    if event.actor != "you":
-        return False
-    if event.target == "load" or event.verb in ("join", "operate"):
-        return event.cause is None
-    if event.verb in NODE_COMMAND_VERBS:
-        return event.detail.get("command") not in (None, "", "exit")
-    if event.verb == "ask" and CHANGING_EXEC.search(str(event.detail.get("what"))):
-        return True
-    is_question = str(event.detail.get("path", "")).endswith("reviews")
-    return (is_user_action(event) and not is_question) or is_direct_etcd_write(event)
 
 
 def get_workload(pod: Obj) -> str:

@@ -6,6 +6,7 @@ from bisect import bisect_left, bisect_right
 
 from kubelab.api.clusterlike import ClusterLike
 from kubelab.explain import idle, waits
+from kubelab.explain.actions import is_action
 from kubelab.explain.chapter import ENDING, Chapter
 from kubelab.explain.clients import EndpointHistory
 from kubelab.explain.comparison import Baseline, Comparison, is_system
@@ -22,7 +23,6 @@ from kubelab.explain.milestones import (
     ORDER_RULES,
     Milestone,
     describe_action,
-    is_action,
 )
 from kubelab.explain.outages import Outages
 from kubelab.explain.outline import (

@@ -4,11 +4,12 @@ from __future__ import annotations
 
 from kubelab.api.clusterlike import ClusterLike
 from kubelab.api.objects import get
+from kubelab.explain.actions import is_action
 from kubelab.explain.chapter import ENDING, Chapter
 from kubelab.explain.ending import describe_restart
 from kubelab.explain.holds import find_subject
 from kubelab.explain.index import index_of
-from kubelab.explain.milestones import Milestone, describe_action, is_action
+from kubelab.explain.milestones import Milestone, describe_action
 from kubelab.explain.outcomes import App, describe_success
 from kubelab.explain.outline import Outline, Wave
 from kubelab.explain.past import find_object

@@ -19,6 +19,7 @@ control_plane/apiserver/*
 control_plane/controllers/*
 control_plane/etcd/*
 control_plane/scheduler/*
+explain/test_menu.py
 learn/packs/test_checks.py
 learn/packs/test_lesson_choice.py
 learn/packs/test_reading.py

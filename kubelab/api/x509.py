@@ -12,7 +12,9 @@ import hmac
 import ipaddress
 import math
 import re
+from contextlib import suppress
 from datetime import datetime
+from functools import lru_cache
 from typing import NamedTuple
 
 from kubelab.api import signing
@@ -40,6 +42,9 @@ KEY_USAGES = {
     (False, True): b"\x05\x20",
     (False, False): b"",
 }
+# The prefix of a client's error when it rejects the server's certificate.
+UNTRUSTED = "tls: failed to verify certificate: "
+UNKNOWN_AUTHORITY = "x509: certificate signed by unknown authority"
 MAX_RSA_BITS = 16384
 SERVER, CLIENT = "06082b06010505070301", "06082b06010505070302"
 
@@ -373,6 +378,7 @@ def _decode_pem(text: str, what: str = "CERTIFICATE") -> bytes:
     return base64.b64decode("".join(lines[1 : lines.index(f"-----END {what}-----")]))
 
 
+@lru_cache(maxsize=256)
 def parse_certificate(text: str) -> Certificate:
     """Parse a PEM certificate. Raises ValueError if it is invalid."""
     try:
@@ -428,9 +434,78 @@ def _is_ip_address(name: str) -> bool:
     return True
 
 
-def _is_signed_by(text: str, authority: str) -> bool:
-    """Check whether a certificate was signed with the key of another certificate."""
-    return _has_signature(text, *_get_rsa_numbers(read_public_key(authority)))
+@lru_cache(maxsize=256)
+def split_certificates(text: str) -> tuple[str, ...]:
+    """Return the valid certificates in a PEM file, ignoring any text around them."""
+    certificates = []
+    for block in re.findall("-----BEGIN CERTIFICATE-----[^-]*-----END CERTIFICATE-----", text):
+        with suppress(ValueError, IndexError):
+            parse_certificate(block)
+            certificates.append(f"{block}\n")
+    return tuple(certificates)
+
+
+def describe_certificates(text: str) -> str:
+    """Name the subject and the issuer of each certificate in a PEM file."""
+    return "; ".join(
+        f"{','.join(map('='.join, one.subject))} issued by {one.issuer}"
+        for one in map(parse_certificate, split_certificates(text))
+    )
+
+
+@lru_cache(maxsize=256)
+def is_signed_by(text: str, authorities: str) -> bool:
+    """Check whether a certificate was signed with the key of any certificate in a PEM file."""
+    for authority in split_certificates(authorities):
+        with suppress(ValueError, IndexError):
+            if _has_signature(text, *_get_rsa_numbers(read_public_key(authority))):
+                return True
+    return False
+
+
+@lru_cache(maxsize=256)
+def read_key(text: str, kind: str = "PRIVATE") -> bytes:
+    """Return the DER of the first private or public key in a PEM file, or nothing."""
+    match = re.search(f"-----BEGIN ((?:RSA |EC )?{kind} KEY)-----([^-]*)-----END \\1-----", text)
+    try:
+        return base64.b64decode(match[2]) if match else b""
+    except ValueError:
+        return b""
+
+
+def has_public_key(private_key: bytes, public_key: bytes) -> bool:
+    """Check whether two keys in DER form a pair. A private key contains the public numbers."""
+    return bool(public_key) and public_key[-64:-8] in private_key
+
+
+@lru_cache(maxsize=256)
+def check_key_pair(certificate: str, key: str) -> str:
+    """Return the error of Go's `tls.X509KeyPair` for two PEM files, or an empty string."""
+    certificates = split_certificates(certificate)
+    if not certificates and read_key(certificate):
+        return (
+            "tls: failed to find certificate PEM data in certificate input, but did find a private "
+            "key; PEM inputs may have been switched"
+        )
+    if not certificates:
+        return "tls: failed to find any PEM data in certificate input"
+    if not read_key(key) and split_certificates(key):
+        return "tls: found a certificate rather than a key in the PEM for the private key"
+    if not read_key(key):
+        return "tls: failed to find any PEM data in key input"
+    if not has_public_key(read_key(key), read_public_key(certificates[0])):
+        return "tls: private key does not match public key"
+    return ""
+
+
+def verify_client(text: str, authorities: str) -> str:
+    """Return a server's error for a client's certificate, apart from its expiry."""
+    if not is_signed_by(text, authorities):
+        return UNKNOWN_AUTHORITY
+    certificate = parse_certificate(text)
+    if certificate.server and not certificate.client:
+        return "x509: certificate specifies an incompatible key usage"
+    return ""
 
 
 def _has_signature(text: str, modulus: int, exponent: int) -> bool:
@@ -453,11 +528,7 @@ def verify_server(text: str, authority: str, host: str, now: datetime) -> str:
             lacks = f"because it doesn't contain any {kind}"
             return f"x509: cannot validate certificate for {host} {lacks}"
         return f"x509: certificate is valid for {', '.join(names)}, not {host}"
-    try:
-        signed = _is_signed_by(text, authority)
-    except (ValueError, IndexError):
-        signed = False
-    return "" if signed else "x509: certificate signed by unknown authority"
+    return "" if is_signed_by(text, authority) else UNKNOWN_AUTHORITY
 
 
 def read_public_key(text: str) -> bytes:
@@ -480,6 +551,11 @@ def authenticate_client(
     if certificate.issuer != authority or (
         key is not None and not _has_signature(text, key.modulus, signing.EXPONENT)
     ):
-        raise ValueError("x509: certificate signed by unknown authority")
+        raise ValueError(UNKNOWN_AUTHORITY)
+    return get_identity(certificate)
+
+
+def get_identity(certificate: Certificate) -> tuple[str, tuple[str, ...]]:
+    """Return the user and the groups that a client certificate names."""
     names = [value for kind, value in certificate.subject if kind == "CN"]
     return names[0] if names else "", tuple(v for kind, v in certificate.subject if kind == "O")

@@ -7,6 +7,9 @@ Upstream: HAProxy in TCP mode, as in kubeadm's guide to high availability.
 
 from __future__ import annotations
 
+from urllib.parse import urlsplit
+
+from kubelab.network import hosts
 from kubelab.network.apiserver_endpoint import PORT, ApiServerEndpoint
 from kubelab.network.kernel import Kernel
 from kubelab.sim.kernel import World
@@ -40,3 +43,22 @@ def add_load_balancer(world: World) -> None:
 def is_manual(world: World) -> bool:
     """Check whether a world began as empty machines, with `control_plane="manual"`."""
     return NAME in world.components
+
+
+def resolve_api_servers(world: World, url: str, node: str, hosts_file: str) -> tuple[str, ...]:
+    """Return the API servers that a node reaches at a valid URL.
+
+    A wrong URL yields its `host:port`, which is no component and so refuses every connection.
+    """
+    parts, components = urlsplit(url), world.components
+    host, port = parts.hostname or "", parts.port or (443 if parts.scheme == "https" else 80)
+    address = hosts.parse(hosts_file).get(host, host)
+    machine = node if address in ("127.0.0.1", "localhost") else address
+    if kubelet := components.get(f"kubelet/{machine}"):
+        address = kubelet.address
+    door = f"door/{address}"
+    if port != PORT or door not in components:
+        return (f"{host}:{port}",)
+    if is_manual(world) and door != NAME:
+        return (components[door].server,)
+    return tuple(name for name in components if name.startswith("apiserver-"))

@@ -12,9 +12,9 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 from functools import lru_cache
-from typing import Any, NamedTuple
+from typing import TYPE_CHECKING, Any, NamedTuple
 
-from kubelab.api import kinds
+from kubelab.api import kinds, x509
 from kubelab.api.client import narration, reasons
 from kubelab.api.client.informer import Informer
 from kubelab.api.objects import EMPTY, Obj, freeze, get, namespace_of
@@ -32,6 +32,9 @@ from kubelab.sim.links import get_role
 from kubelab.sim.logbook import format_klog
 from kubelab.sim.metrics import Family, counter
 from kubelab.sim.reasons import Subject
+
+if TYPE_CHECKING:
+    from kubelab.api.clientcmd import ClientConfig
 
 
 class InFlightRequest(NamedTuple):
@@ -98,6 +101,8 @@ class Client(Component):
     """
 
     login_ends = 0
+    # The kubeconfig that the component has loaded, if it has one.
+    client_config: ClientConfig | None = None
     # Whether a request has been sent with the certificate after it expired.
     login_expired = False
     # The name of the runtime and the ID of the container, if the component runs in one.
@@ -140,6 +145,15 @@ class Client(Component):
         """Notify the servers that all of this client's connections are closed."""
         for server in self.servers:
             self.send(server, "closed", (self.name, self.last_call))
+
+    def use_kubeconfig(self, config: ClientConfig, servers: tuple[str, ...]) -> None:
+        """Connect to `servers` with the credentials and the CA of a kubeconfig."""
+        self.client_config = config
+        if servers != self.servers:
+            self.servers, self.server = servers, 0
+        if config.certificate:
+            self.user, groups = x509.get_identity(x509.parse_certificate(config.certificate))
+            self.groups = get_effective_groups(self.user, groups)
 
     def is_impaired(self) -> bool:
         return self.login_expired
@@ -265,19 +279,27 @@ class Client(Component):
             return
         self.note(unanswered=call.request.path, why=reason)
         if call.reply:
-            text = CONNECTION_ERRORS.get(reason, reason)
             body = freeze(
                 {
                     "kind": "Status",
                     "apiVersion": "v1",
                     "metadata": {},
                     "status": "Failure",
-                    "message": f"the API server is not responding: {text}",
+                    "message": self._describe_failure(call.request, reason),
                     "reason": "ServiceUnavailable",
                     "code": 503,
                 }
             )
             self.method(call.reply)(Response(503, EMPTY, body), *call.context)
+
+    def _describe_failure(self, request: Request, reason: str) -> str:
+        text = CONNECTION_ERRORS.get(reason, reason)
+        if self.client_config is None:
+            return f"the API server is not responding: {text}"
+        url = self.client_config.server
+        if reason == "refused":
+            text = f"dial tcp {url.partition('://')[2]}: connect: {text}"
+        return f'{request.method.title()} "{url}{request.path}": {text}'
 
     def method(self, path: str) -> Any:
         """Resolve a reply path to a bound method."""

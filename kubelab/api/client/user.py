@@ -7,6 +7,7 @@ cause of everything that follows from it.
 
 from __future__ import annotations
 
+import json
 from collections.abc import Callable, Mapping
 from typing import Any
 from urllib.parse import parse_qsl, unquote
@@ -55,15 +56,19 @@ class UserClient(Client):
             body=request.body,
             headers=_with_default_headers(request.headers),
             reply="answered",
-            context=(token,),
+            context=(token, str(request.headers.get("User-Agent")).startswith("kubectl")),
             watch="streams" if watch else "",
             decision=self.action
             if self.action and self.action["event"] == self.world.cause
             else None,
         )
 
-    def answered(self, response: Response, token: int) -> None:
-        """Store the response to a user's request."""
+    def answered(self, response: Response, token: int, shows_warnings: bool = False) -> None:
+        """Store the response to a user's request, with any new notices about edited settings."""
+        if shows_warnings and self.world.differences.unread and response.body is not None:
+            lines = response.headers.get("Warning", "").splitlines()
+            lines += (f"299 - {json.dumps(one)}" for one in self.world.differences.take_notices())
+            response = response._replace(headers=Obj(response.headers, Warning="\n".join(lines)))
         self.answers[token] = response
         if response.ok and response.body is None:
             self.opened[token] = None

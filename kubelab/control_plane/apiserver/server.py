@@ -21,12 +21,18 @@ import logging
 from collections.abc import Callable, Sequence
 from typing import Any
 
-from kubelab.api import errors, kinds, x509
+from kubelab.api import errors, kinds
 from kubelab.api.kinds import CustomKind
 from kubelab.api.objects import EMPTY, Arr, Obj, get
 from kubelab.api.rest import Request, Response
 from kubelab.control_plane.apiserver import aggregation, bootstrap, metrics, routes, unsimulated
-from kubelab.control_plane.apiserver.access import authentication, flow_control, rbac, tokens
+from kubelab.control_plane.apiserver.access import (
+    authentication,
+    flow_control,
+    handshake,
+    rbac,
+    tokens,
+)
 from kubelab.control_plane.apiserver.access.node_authorizer import NodeGraph
 from kubelab.control_plane.apiserver.access.rule_resolver import RuleResolver
 from kubelab.control_plane.apiserver.admission import admission
@@ -39,7 +45,7 @@ from kubelab.control_plane.apiserver.storage import etcd_keys
 from kubelab.control_plane.apiserver.storage.cacher import BOOKMARK_SECONDS, CacherMixin
 from kubelab.control_plane.apiserver.storage.watch_cache import UNCACHED_PREFIX, WatchCache, Watcher
 from kubelab.control_plane.etcd import records
-from kubelab.sim.kernel import Event, World, to_datetime
+from kubelab.sim.kernel import Event, World
 from kubelab.sim.links import is_user_client
 from kubelab.sim.metrics import Family, Histogram
 from kubelab.sim.reasons import Origin
@@ -48,8 +54,6 @@ from kubelab.sim.tree import intern_array, intern_object
 logger = logging.getLogger(__name__)
 
 ADMISSION_RETRY_SECONDS = 0.1
-# The prefix of a client's error when it rejects the server's certificate.
-UNTRUSTED = "tls: failed to verify certificate: "
 
 
 class APIServer(CacherMixin, WebhookMixin):
@@ -58,6 +62,9 @@ class APIServer(CacherMixin, WebhookMixin):
     # Settings from the static pod manifest, if there is one: bootstrap token authentication, the
     # release, and the serving certificate with its expiry time.
     bootstrap_tokens, image_tag, certificate, certificate_ends = False, "", "", 0
+    # The CAs for client certificates, whether the cluster's is among them, and the error of a
+    # client that expects a serving certificate from the cluster's CA.
+    client_ca, trusts_cluster_ca, certificate_error = "", True, ""
     # More settings from the manifest: anonymous access, authorizers, admission plugins, the node
     # port range and default tolerations (see `node/kubeadm/flag_effects.py`).
     anonymous_auth, authorizers = True, rbac.AUTHORIZERS
@@ -141,14 +148,14 @@ class APIServer(CacherMixin, WebhookMixin):
         """Handle a client's request. Reply with `response`, and send watch events as `watched`."""
         if request.method == "DELETE":
             self.on_delete_requested(request.path)
-        if self.certificate_ends and self._rejects_certificate(client):
-            lost = (client, call_id, request)
-            reason = x509.check_validity_period(
-                x509.parse_certificate(self.certificate), to_datetime(self.now)
-            )
-            self.note(method=request.method, path=request.path, error=reason)
-            self.send(client, "undelivered", self.name, "request", lost, f"{UNTRUSTED}{reason}")
-            return
+        if self.certificate_ends and client != self.name:
+            try:
+                request = handshake.shake_hands(self, client, request)
+            except ConnectionError as error:
+                lost = (client, call_id, request)
+                self.note(method=request.method, path=request.path, error=str(error))
+                self.send(client, "undelivered", self.name, "request", lost, str(error))
+                return
         route = routes.parse(request, self.custom) or aggregation.find_aggregated_route(
             self, request
         )
@@ -200,15 +207,6 @@ class APIServer(CacherMixin, WebhookMixin):
             pending.warnings.append(unsimulated.NO_CSI_NODES)
         if not aggregation.proxy_request(self, pending):
             self._process_request(pending)
-
-    def _rejects_certificate(self, client: str) -> bool:
-        """Check whether a client would reject the server's expired certificate.
-
-        Gateways for external clients (`door/`) pass the certificate on instead of checking it.
-        """
-        if self.now <= self.certificate_ends or client == self.name:
-            return False
-        return not client.startswith("door/")
 
     def cancel_request(self, client: str, call_id: int) -> bool:
         """Close a client's watch or stream, and return whether it was open."""

@@ -264,6 +264,7 @@ class ControlPlane(StatefulHostedProgram):
         component: Any = self.process.runtime.world.components[self.component]
         if self.program == "kube-apiserver":
             component.certificate = files.text(self.flags.get("tls-cert-file", "")) or ""
+            component.client_ca = files.text(self.flags.get("client-ca-file", "")) or ""
             component.certificate_ends = _get_expiration_time(component.certificate)
         elif self.program != "etcd" and not component.login_ends:
             # The client certificate in the kubeconfig is read only once.

@@ -16,6 +16,7 @@ from kubelab.node.runtime.cri.api import (
     RUNNING,
     CallResult,
     ContainerConfig,
+    ExecResult,
     ImageStatus,
     Mount,
     Sandbox,
@@ -101,7 +102,17 @@ class HostShellMixin(Component):
         result = self.execute_command(container, ("bash", "-c", command), caller, call_id, stdin)
         if result is not None:
             self.leave()
-            self.answer(caller, call_id, result)
+            self.answer(caller, call_id, result._replace(value=self.add_notices(result.value)))
+
+    def add_notices(self, result: ExecResult | None) -> ExecResult | None:
+        """Append the new notices about edited settings to the result of a node's command."""
+        if result is None or not (text := self._take_notices()):
+            return result
+        gap = "\n" if result.output[-1:] not in ("", "\n") else ""
+        return result._replace(output=result.output + gap + text, stderr=result.stderr + text)
+
+    def _take_notices(self) -> str:
+        return "".join(f"{line}\n" for line in self.world.differences.take_notices())
 
     def _enter_host(self, command: str) -> Container:
         """Prepare the machine for a command, and return its container."""
@@ -162,6 +173,8 @@ class HostShellMixin(Component):
         session.advance()
         self.leave()
         if update := session.take_update():
+            if text := self._take_notices():
+                update = update._replace(output=(*update.output, ("", text)))
             due = self.now + self.world.links.get_latency_ns(self.name, session.caller)
             message = (session.call_id, update)
             self.world.push(due, self.name, session.caller, "login_updated", message, None)

@@ -13,7 +13,7 @@ import os
 from collections.abc import Mapping, Sequence
 from typing import Any, NamedTuple
 
-from kubelab.api import manifests
+from kubelab.api import clientcmd, manifests
 
 KUBECONFIG_ENV_VAR = "KUBECONFIG"
 DEFAULT_PATH = "~/.kube/config"
@@ -107,20 +107,6 @@ def get_version_and_kind(data: dict[str, Any]) -> tuple[Any, Any]:
 
 def validate_config(data: Any, path: str) -> Any:
     """Check that `data` is structured like a kubeconfig, and return it. Raises ConfigError."""
-    problem = "" if isinstance(data, dict) else "expected a YAML or JSON object"
-    version, kind = ("v1", "Config") if problem else get_version_and_kind(data)
-    if (version, kind) != ("v1", "Config"):
-        problem = f'no kind "{kind}" is registered for version "{version}"'
-    for field in () if problem else LIST_FIELDS:
-        rows = data.get(field) or []
-        named = isinstance(rows, list) and all(
-            isinstance(row, dict)
-            and isinstance(row.get("name"), str)
-            and isinstance(row.get(field[:-1]) or {}, dict)
-            for row in rows
-        )
-        if not named:
-            problem = f"{field} must be a list of named entries"
-    if problem:
+    if problem := clientcmd.check_structure(data):
         raise ConfigError(f'error loading config file "{path}": {problem}')
     return data

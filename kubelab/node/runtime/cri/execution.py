@@ -61,6 +61,8 @@ class ExecutionMixin(PortsMixin, MemoryMixin, RuntimeErrors, Component):
 
         def leave(self) -> None: ...
 
+        def add_notices(self, result: ExecResult | None) -> ExecResult | None: ...
+
         def answer(
             self, caller: str, call_id: int, answer: CallResult, seconds: float = 0.0
         ) -> None: ...
@@ -361,9 +363,10 @@ class ExecutionMixin(PortsMixin, MemoryMixin, RuntimeErrors, Component):
         if session and result is not None:
             del container.sessions[key]
             self.note(exit_code=result.exit_code, output=result.output[:200])
-            self.answer(session.caller, session.call_id, CallResult(True, result))
             if container.id == HOST:
                 self.leave()
+                result = self.add_notices(result)
+            self.answer(session.caller, session.call_id, CallResult(True, result))
 
     def finished(self, token: tuple[str, str], result: object) -> None:
         """Pass a result from the network tools to the command or program that requested it."""

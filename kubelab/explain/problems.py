@@ -88,6 +88,8 @@ REMEDIES = {
 PASSING = {"pulling", "hook", "load balancer", "volume binding", "provisioning", "retry due"}
 PASSING |= {"undecided", "starting", "terminating", "restarts", "unobserved", "not created"}
 LASTING = ("probe fails", "probe kills")
+# The reasons that are only one phase of another. A crash loop's container runs now and then.
+PHASES = {"restarts": "crash back-off"}
 # These are stored facts, to which no component could add a reason.
 FACTS = ("missing", "failed", "job failed", "cordoned", "unavailable", "under pressure")
 # What a user has switched off on purpose.
@@ -97,6 +99,13 @@ SWITCHES = (
 )
 # The holds on a pod that only delay the remedy for its node's problem.
 NODE_HOLDS = ("toleration", "node deleted")
+
+
+class RootCause(NamedTuple):
+    """The end of a chain of problems. It stays the same for as long as the fault does."""
+
+    reason: str
+    subject: Subject
 
 
 class Problem(NamedTuple):
@@ -134,6 +143,11 @@ class Problem(NamedTuple):
     @property
     def root(self) -> Problem:
         return self.chain[-1]
+
+    @property
+    def root_cause(self) -> RootCause:
+        root = self.root
+        return RootCause(PHASES.get(root.reason, root.reason), root.subject)
 
     @property
     def remedy(self) -> str:

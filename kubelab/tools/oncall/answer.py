@@ -11,6 +11,7 @@ from kubelab.sim.kernel import SECOND, parse_timestamp
 from kubelab.sim.plurals import format_count as format_count
 
 if TYPE_CHECKING:
+    from kubelab.explain.problems import RootCause
     from kubelab.tools.oncall.remedies import Remedy
 
 # Confidence levels, which are explained in docs/reference/own-cluster.md.
@@ -37,6 +38,8 @@ class Answer(NamedTuple):
     notes: tuple[str, ...] = ()
     # Nested answers.
     parts: tuple[Any, ...] = ()
+    # The reason and the object at the end of the chain, as the ending of a story gives them.
+    root_cause: RootCause | None = None
 
     def text(self) -> str:
         """Format the answer for a terminal."""

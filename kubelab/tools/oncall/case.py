@@ -14,7 +14,7 @@ from kubelab.explain.inference import get_subject
 from kubelab.explain.problems import Problem, Problems
 from kubelab.sim.reasons import Subject
 from kubelab.tools.oncall import coverage
-from kubelab.tools.oncall.answer import CERTAIN, LIKELY, UNKNOWN, Answer
+from kubelab.tools.oncall.answer import CERTAIN, LIKELY, NO_ANSWER, UNKNOWN, Answer
 from kubelab.tools.oncall.evidence import list_evidence
 
 # How long the scheduler of a new copy may take to sync its caches.
@@ -88,8 +88,17 @@ class Case:
         for obj in objects:
             if get_subject(obj) not in self._seen:
                 self._seen.add(get_subject(obj))
-                answers.append(self._diagnose(self, obj))
+                answers.append(self._add_root_cause(obj, self._diagnose(self, obj)))
         return tuple(answers)
+
+    def _add_root_cause(self, obj: Obj, answer: Answer) -> Answer:
+        """Take the cause of the object's own problem, or else the first that a test has found."""
+        if answer.state == NO_ANSWER:
+            return answer
+        if problem := self.problems.find_for(obj):
+            return answer._replace(root_cause=problem.root_cause)
+        causes = (one.root_cause for one in (answer, *answer.parts) if one.root_cause)
+        return answer._replace(root_cause=next(causes, None))
 
     def follow_unhealthy(self, *objects: Obj) -> tuple[Answer, ...]:
         """Like `follow`, but leave out the objects that work."""
@@ -120,4 +129,5 @@ class Case:
         # Starting a component again does not help if it has stopped for a reason of its own.
         is_repeatable = bool(evidence) and root.reason == "stopped"
         advice = (problem.remedy,) if problem.remedy and not is_repeatable else ()
-        return Answer(about, state, f"{problem.text}.", reasons, (), advice, sure, tuple(notes))
+        answer = Answer(about, state, f"{problem.text}.", reasons, (), advice, sure, tuple(notes))
+        return answer._replace(root_cause=problem.root_cause)

@@ -1,0 +1,185 @@
+"""The four parts of an ending, and the order in which they claim its headline."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from enum import Enum, IntEnum, auto
+from typing import NamedTuple
+
+from kubelab.explain.problems import Problem, RootCause
+from kubelab.sim.reasons import Subject
+
+
+class Rank(IntEnum):
+    """What a finding is about. The one that comes first here takes the headline."""
+
+    BLOCKED = auto()
+    BROKEN = auto()
+    REJECTED = auto()
+    OUTAGE = auto()
+    APP = auto()
+    RESPONSE = auto()
+    COMPONENT = auto()
+    SYSTEM_APP = auto()
+    FAULT = auto()
+    RECOVERY = auto()
+    # Every ending has a change, so what follows it never takes the headline.
+    CHANGE = auto()
+    ASIDE = auto()
+
+
+class Fact(NamedTuple):
+    """The name of a row in `texts.py`, and the values that the row refers to."""
+
+    name: str
+    values: Mapping[str, object] = {}
+
+
+class Fate(Enum):
+    IN_EFFECT = auto()
+    REFUSED = auto()
+    UNDONE = auto()
+    WAITING = auto()
+
+
+class Change(NamedTuple):
+    """What became of the user's action.
+
+    Attributes:
+        subject: The object, node or component that the fate is about, if there is one.
+        facts: The result, followed by its details.
+        problem: The refusal, or what the change waits for.
+        written: Every object that the user wrote.
+    """
+
+    fate: Fate
+    subject: Subject | None
+    rank: Rank
+    facts: tuple[Fact, ...]
+    problem: Problem | None = None
+    written: tuple[Subject, ...] = ()
+
+
+class EffectKind(Enum):
+    NEW = auto()
+    GONE = auto()
+    CHANGED = auto()
+    BROKEN = auto()
+    REPAIRED = auto()
+
+
+class Effect(NamedTuple):
+    """One difference that the action has made.
+
+    Attributes:
+        facts: The result, followed by its details. An aside may have none.
+        problem: What is wrong with a subject that is newly broken.
+        fields: The paths that differ in a changed object, such as `spec.replicas`.
+    """
+
+    kind: EffectKind
+    subject: Subject
+    rank: Rank = Rank.ASIDE
+    facts: tuple[Fact, ...] = ()
+    problem: Problem | None = None
+    fields: tuple[str, ...] = ()
+
+
+class Reach(Enum):
+    """How many of a client's test connections succeeded."""
+
+    ALL = auto()
+    SOME = auto()
+    NONE = auto()
+    UNTESTED = auto()
+
+
+class Connection(NamedTuple):
+    """Whether a client reached one port of a Service before the action, and does now.
+
+    Attributes:
+        client: A workload, a pod without one, or a node.
+        subject: The Service. That of the cluster's DNS is tested with a lookup.
+        problem: Why connections fail now.
+        is_news: Whether the action has broken or restored it.
+    """
+
+    client: Subject
+    subject: Subject
+    port: int
+    before: Reach
+    after: Reach
+    problem: Problem | None = None
+    is_news: bool = False
+    rank: Rank = Rank.ASIDE
+
+
+class Traffic(NamedTuple):
+    """How the requests of the running loads have fared.
+
+    Attributes:
+        failed: The failures during the story, and in an outage that was under way at its start.
+        failing_share: The share of the latest requests that failed.
+        error: The most common error among those.
+    """
+
+    failed: int
+    failing_share: float
+    error: str
+
+
+class Clients(NamedTuple):
+    """What clients notice.
+
+    Attributes:
+        connections: The results of the probes. There are none if nothing relevant has changed.
+        untested: What the probes left out.
+        traffic: The results of the running loads.
+        interruption: What a Service went through on the way.
+    """
+
+    connections: tuple[Connection, ...] = ()
+    untested: Fact | None = None
+    traffic: Traffic | None = None
+    interruption: Fact | None = None
+
+    @property
+    def lost(self) -> list[Connection]:
+        return [one for one in self.connections if one.is_news and one.problem]
+
+    @property
+    def restored(self) -> list[Connection]:
+        return [one for one in self.connections if one.is_news and not one.problem]
+
+
+Finding = Change | Effect | Connection
+
+
+class Ending(NamedTuple):
+    """The answer to a story.
+
+    Attributes:
+        earlier: The problems and faults that remain, and that the action has not caused.
+        has_remedy: Whether the remedy for the headline's problem has helped on a fork.
+    """
+
+    change: Change
+    effects: tuple[Effect, ...]
+    clients: Clients
+    earlier: tuple[Problem, ...]
+    has_remedy: bool = False
+
+    @property
+    def headline(self) -> Finding:
+        findings: list[Finding] = [self.change, *self.effects, *self.clients.connections]
+        return min(findings, key=lambda one: one.rank)
+
+    @property
+    def subject(self) -> Subject | None:
+        return self.headline.subject
+
+    @property
+    def root_cause(self) -> RootCause | None:
+        """The root cause of the headline's problem, as `diagnose` gives it for `subject`."""
+        problem = self.headline.problem
+        return problem.root_cause if problem else None

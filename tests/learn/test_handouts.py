@@ -100,7 +100,6 @@ def test_a_stored_assignment_keeps_the_lab_that_is_named_like_a_core_lesson(caps
     assert load_assignment("week.yaml").items[0].id == "build/scheduler"
     assert "For the lesson, write 5-scheduler.ipynb" in capsys.readouterr().err
     assert load_assignment("scheduler").items[0].id == "scheduler/gpu"
-    assert "For the lab, write `build/scheduler`" in capsys.readouterr().err
 
 
 def test_your_own_lesson_is_graded_in_place_of_a_core_lesson():

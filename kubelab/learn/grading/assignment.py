@@ -6,6 +6,7 @@ import math
 import os
 import re
 import sys
+from collections.abc import Callable
 from pathlib import Path
 from typing import Literal, NamedTuple
 
@@ -35,6 +36,8 @@ class GradedItem(NamedTuple):
     location: str
     points: float = 1
     takes_manifest: bool = False
+    # The lab that the teacher may have meant instead, because it has the name of this lesson.
+    namesake: str = ""
 
 
 class Assignment(NamedTuple):
@@ -78,6 +81,27 @@ def load_assignment(argument: str) -> Assignment:
                 f"{first.location} and {item.location} have the same ID, {item.id}; rename one"
             )
     return Assignment(title, tuple(unique.values()))
+
+
+def choose_namesakes(assignment: Assignment, means_lab: Callable[[str], bool]) -> Assignment:
+    """Replace each core lesson whose name turns out to mean a lab, and say which was chosen."""
+    listed = {item.id for item in assignment.items}
+    items: list[GradedItem] = []
+    for item in assignment.items:
+        name, lab_id = item.namesake, f"{LAB_PREFIX}/{item.namesake}"
+        if not name or lab_id in listed:
+            items.append(item)
+        elif means_lab(name):
+            _notify_lab(name)
+            items += _resolve_labs(name)
+        else:
+            _notify(f"{name} means the core lesson. For the lab, write `{lab_id}`.")
+            items.append(item)
+    return assignment._replace(items=tuple(items))
+
+
+def _notify_lab(name: str) -> None:
+    _notify(f"{name} means the lab here. For the lesson, write {course.NOTEBOOK_FILES[name]}.")
 
 
 def _read_lesson_title(argument: str) -> str:
@@ -168,11 +192,9 @@ def _resolve(name: str, folder: Path, *, is_stored: bool = False) -> list[Graded
         return [_make_incident_item(number)]
     prefix, _, lab_name = name.partition("/")
     if is_lab and is_stored and name in course.CORE_LESSONS:
-        _notify(f"{name} means the lab here. For the lesson, write {course.NOTEBOOK_FILES[name]}.")
+        _notify_lab(name)
     elif items := _resolve_core_lesson(name, folder):
-        if is_lab:
-            _notify(f"{name} means the core lesson. For the lab, write `{LAB_PREFIX}/{name}`.")
-        return items
+        return [item._replace(namesake=name) for item in items] if is_lab else items
     if prefix == LAB_PREFIX or is_lab:
         return _resolve_labs(lab_name if prefix == LAB_PREFIX else name)
     try:

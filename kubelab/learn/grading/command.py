@@ -4,15 +4,25 @@ from __future__ import annotations
 
 import argparse
 import os
+import signal
 import sys
 import tempfile
+import threading
 import unicodedata
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Iterator, Sequence
 from concurrent.futures import ThreadPoolExecutor
+from contextlib import contextmanager
+from functools import partial
 from pathlib import Path
 
 from kubelab.learn.grading import feedback, handins, lms, reports, submissions
-from kubelab.learn.grading.assignment import EXAMPLES, Assignment, GradingError, load_assignment
+from kubelab.learn.grading.assignment import (
+    EXAMPLES,
+    Assignment,
+    GradingError,
+    choose_namesakes,
+    load_assignment,
+)
 from kubelab.learn.grading.gradebook import Gradebook
 from kubelab.learn.grading.results import StudentResult
 from kubelab.learn.grading.roster import ROSTER_NAME, Roster, strip_copy_marks
@@ -117,7 +127,7 @@ def main(argv: Sequence[str]) -> int:
     try:
         if os.name != "posix":
             raise GradingError("grading needs Linux or macOS; on Windows, use WSL or a container")
-        with tempfile.TemporaryDirectory(prefix="kubelab-hand-ins-") as scratch:
+        with _exit_on_signals(), tempfile.TemporaryDirectory(prefix="kubelab-hand-ins-") as scratch:
             _run(arguments, Path(scratch))
     except GradingError as error:
         sys.stderr.write(escape_controls(f"error: {error}\n"))
@@ -131,7 +141,28 @@ def main(argv: Sequence[str]) -> int:
     return 0
 
 
+@contextmanager
+def _exit_on_signals() -> Iterator[None]:
+    """Unwind on SIGTERM and SIGHUP, which do not reach the workers' own process groups."""
+    is_main = threading.current_thread() is threading.main_thread()
+    fatal = [
+        number
+        for number in (signal.SIGTERM, signal.SIGHUP)
+        if is_main and signal.getsignal(number) == signal.SIG_DFL
+    ]
+    for number in fatal:
+        signal.signal(number, lambda received, _: sys.exit(128 + received))
+    try:
+        yield
+    finally:
+        for number in fatal:
+            signal.signal(number, signal.SIG_DFL)
+
+
 def _run(arguments: argparse.Namespace, scratch: Path) -> None:
+    # This module needs POSIX, so it is imported only after that has been checked.
+    from kubelab.learn.grading import namesakes
+
     assignment = load_assignment(arguments.assignment)
     files = submissions.list_files(
         arguments.folder, scratch, _list_own_files(arguments, assignment)
@@ -143,6 +174,10 @@ def _run(arguments: argparse.Namespace, scratch: Path) -> None:
     roster = seeds = _read_roster(path) if path else None
     if arguments.gradebook:
         roster = _read_roster(arguments.gradebook)
+    grouped = submissions.group_files(
+        files, scratch, lambda name: bool(roster and roster.find_exactly(name))
+    )
+    assignment = choose_namesakes(assignment, partial(namesakes.means_lab, grouped))
     gradebook = None
     if roster and (arguments.gradebook or arguments.column or roster.lms):
         gradebook = Gradebook(roster, assignment, arguments.column)
@@ -151,9 +186,6 @@ def _run(arguments: argparse.Namespace, scratch: Path) -> None:
             seeds = roster if roster.has_seeds else None
     elif arguments.column:
         raise GradingError("--column needs a gradebook; name its file with --gradebook")
-    grouped = submissions.group_files(
-        files, scratch, lambda name: bool(roster and roster.find_exactly(name))
-    )
     students = match_students(grouped, roster, seeds)
     if not students:
         raise GradingError(f"{arguments.folder} is empty; add a file or folder for each student")

@@ -70,7 +70,7 @@ def plan_hand_ins(files: Files, items: Sequence[GradedItem]) -> tuple[list[HandI
         text = manifests.decode_text(data)
         if _is_course_material(name, text):
             continue
-        format_ = _detect_format(name, text)
+        format_ = detect_format(name, text)
         if format_ == "attempts" or attempts.MIME_TYPE in text:
             hand_ins[:0] = [HandIn("attempts", (name,), replayable)] if replayable else []
             # A damaged record is reported by its replay, or by the result that it fails to back.
@@ -152,7 +152,7 @@ def _list(names: list[str]) -> str:
     return ", ".join(names[:3]) + (f" and {len(names) - 3} more" if len(names) > 3 else "")
 
 
-def _detect_format(name: str, text: str) -> Format | None:
+def detect_format(name: str, text: str) -> Format | None:
     suffix = PurePosixPath(name).suffix.lower()
     # Browsers and editors append these extensions to files of other types.
     if suffix in (".json", ".txt", ""):

@@ -156,6 +156,9 @@ class Grader:
         ) as process:
             self.running.append(process)
             try:
+                if self.is_cancelled:
+                    # `cancel` ran while the process was starting, and has missed it.
+                    _kill_group(process)
                 process.communicate(job.to_json().encode(), timeout)
             except subprocess.TimeoutExpired:
                 return f"it was stopped, because it ran for more than {timeout:g} seconds in total"

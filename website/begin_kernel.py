@@ -13,6 +13,9 @@ for module in pkgutil.walk_packages(kubelab.__path__, "kubelab."):
     if not {"operator", "kubeconfig", "serve", "__main__"} & set(module.name.split(".")):
         importlib.import_module(module.name)
 
+# Let any experiment, task or report be the first cell that runs.
+importlib.import_module("kubelab.cli.jupyter_config.startup")
+
 # Exercise the main features once, so that lazy imports and data files are in the snapshot.
 tried = kubelab.Cluster(nodes=3)
 tried.kubectl("create deployment web --image=nginx --replicas=3")

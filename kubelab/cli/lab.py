@@ -22,6 +22,7 @@ from kubelab.sim import storage
 DEFAULT_FOLDER = Path("kubelab-notebooks")
 # Its settings turn off Jupyter's news prompt, which would cover the notebook.
 CONFIG_FOLDER = Path(__file__).with_name("jupyter_config")
+STARTUP_FILE = CONFIG_FOLDER / "startup.py"
 # Jupyter's defaults for `hide_globs`, which that option replaces.
 HIDDEN_FILES = ("__pycache__", "*.pyc", "*.pyo", ".DS_Store", "*~")
 # The kernel adds this key to a notebook's metadata. The shipped notebooks do not have it.
@@ -79,6 +80,9 @@ def run_lab(folder: Path | None, options: list[str]) -> int:
         command += [f"--ContentsManager.hide_globs={name}" for name in (*HIDDEN_FILES, *hidden)]
     paths = [os.environ.get("JUPYTER_CONFIG_PATH"), str(CONFIG_FOLDER)]
     os.environ["JUPYTER_CONFIG_PATH"] = os.pathsep.join(filter(None, paths))
+    if (own := os.environ.get("PYTHONSTARTUP")) and Path(own).parts[-3:] != STARTUP_FILE.parts[-3:]:
+        os.environ["KUBELAB_USER_PYTHONSTARTUP"] = own
+    os.environ["PYTHONSTARTUP"] = str(STARTUP_FILE)
     if hasattr(os, "geteuid") and os.geteuid() == 0:
         command.append("--allow-root")
     sys.stdout.flush()

@@ -99,7 +99,7 @@ def test_an_id_without_its_leading_zero_is_corrected():
 @pytest.mark.native
 def test_a_new_kernel_on_binder_names_the_next_step():
     pytest.importorskip("IPython")
-    startup = Path(__file__).parents[2] / "binder/next_step.py"
+    startup = Path(__file__).parents[2] / "kubelab/cli/jupyter_config/startup.py"
     cells = [startup.read_text("utf-8"), "%kubectl get pods", "c.settle()", "import kubelab", "c"]
     script = (
         "from IPython import InteractiveShell\n"

@@ -52,13 +52,13 @@ def course(site, fetched):
         fetched(built, site / "some/where", "course")
 
 
-def run_first_cells(page, count=1):
+def run_first_cells(page, count=1, start=0):
     """Run the first code cells and wait for a view. If none appears, report how far it got."""
     from playwright.sync_api import TimeoutError as BrowserTimeout
 
     problems = []
     page.on("console", lambda line: line.type == "error" and problems.append(line.text))
-    for index in range(count):
+    for index in range(start, count):
         page.locator(".jp-Notebook .jp-CodeCell .cm-content").nth(index).click()
         page.keyboard.press("Control+Enter")
     try:
@@ -103,7 +103,8 @@ def test_a_notebook_runs_and_keeps_what_was_done(visit: Any, site: Any) -> None:
     page.wait_for_function(READY, arg="1-tour.ipynb", polling=POLL_MS)
     assert page.get_by_role("link", name="kubelab home").evaluate("a => a.href") == visitor.served
     page.click("#kubelab-home", trial=True)
-    run_first_cells(page, 2)
+    # The experiment needs no cell above it.
+    run_first_cells(page, 2, start=1)
     Bench(page.locator(VIEW)).wait().press("Each node runs 1 pod.")
     before = page.get_attribute(VIEW, "data-focus")
     page.click(f'{VIEW} [aria-label="Step"]')

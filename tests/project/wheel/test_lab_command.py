@@ -124,7 +124,11 @@ def test_the_start_page_or_the_last_notebook_opens_at_the_printed_url(tmp_path, 
         return " ".join(commands[0])
 
     monkeypatch.setenv("JUPYTER_CONFIG_PATH", "mine")
+    monkeypatch.setenv("PYTHONSTARTUP", "mine.py")
+    monkeypatch.setenv("KUBELAB_USER_PYTHONSTARTUP", "")
     assert f"default_url=/lab/tree/{lab.START_PAGE}" in launch_here()
+    assert os.environ["PYTHONSTARTUP"] == str(lab.STARTUP_FILE)
+    assert os.environ["KUBELAB_USER_PYTHONSTARTUP"] == "mine.py"
     assert os.environ["JUPYTER_CONFIG_PATH"] == f"mine:{lab.CONFIG_FOLDER}"
     for time, name in enumerate(["5-scheduler.ipynb", LESSON]):
         notebook = nbformat.read(tmp_path / name, 4)

@@ -1,0 +1,30 @@
+"""In a kernel that kubelab has set up, any experiment, task or report can run first."""
+
+import os
+
+import pytest
+
+from kubelab.cli import lab
+
+CELLS = [
+    "%%experiment scheduler/stopped\nstop scheduler",
+    'challenge("tour/spread")',
+    'report("tour")',
+]
+
+
+@pytest.mark.native
+@pytest.mark.parametrize("cell", CELLS, ids=["experiment", "task", "report"])
+def test_the_first_cell_runs_after_the_users_own_startup_file(tmp_path, cell):
+    managers = pytest.importorskip("jupyter_client.manager")
+    (tmp_path / "mine.py").write_text("mine = 1")
+    env = os.environ | {
+        "PYTHONSTARTUP": str(lab.STARTUP_FILE),
+        "KUBELAB_USER_PYTHONSTARTUP": str(tmp_path / "mine.py"),
+    }
+    before = "import sys; assert mine and 'kubelab' not in sys.modules"
+    own = "report = lambda: 7", "result = report()\nassert result == 7"
+    with managers.run_kernel(cwd=tmp_path, env=env) as client:
+        for code in (before, cell, "%load_ext kubelab", *own):
+            reply = client.execute_interactive(code, timeout=120, output_hook=lambda _: None)
+            assert reply["content"]["status"] == "ok", reply["content"]

@@ -9,11 +9,11 @@ from __future__ import annotations
 
 import builtins
 import dataclasses
-import json
 import sys
 import threading
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from datetime import datetime
+from functools import partial
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
@@ -31,6 +31,7 @@ from kubelab.api.client.user import (
 from kubelab.api.errors import ApiError
 from kubelab.api.objects import Obj, get, name_of, namespace_of
 from kubelab.api.rest import Request, Response, build_url, escape_path_segment
+from kubelab.api.stand_in_warning import WarningPrinter
 from kubelab.cluster import nodes as machines
 from kubelab.cluster import provisioning
 from kubelab.cluster.builder import build_cluster, build_imported_cluster
@@ -463,11 +464,18 @@ class Cluster(InspectionMixin):
             return response
 
     def _call(
-        self, method: str, path: str, body: object = None, headers: Mapping[str, str] | None = None
+        self,
+        method: str,
+        path: str,
+        body: object = None,
+        headers: Mapping[str, str] | None = None,
+        warnings: WarningPrinter | None = None,
     ) -> Any:
         response = self.request(method, path, body, headers)
-        for line in response.headers.get("Warning", "").splitlines():
-            sys.stderr.write(f"Warning: {json.loads(line.partition('- ')[2])}\n")
+        printer = warnings or WarningPrinter(sys.stderr.write)
+        printer.read_header(response.headers.get("Warning", ""))
+        if warnings is None:
+            printer.flush()
         if not response.ok:
             raise ApiError(response.body)
         return response.body
@@ -493,17 +501,18 @@ class Cluster(InspectionMixin):
             for obj in objects:
                 patcher.check_kind(self._call, obj, objects)
             applied, failed = results.ApplyResult(), None
+            warnings = WarningPrinter(sys.stderr.write)
+            call = partial(self._call, warnings=warnings)
             for obj in objects:
                 before, self._acts = self._acts, None
                 self._acts = self.act("you", "act", *patcher.describe_apply(obj))
                 try:
-                    applied.add(
-                        *patcher.apply_object(self._call, obj, patcher.MAX_DISCOVERY_ATTEMPTS)
-                    )
+                    applied.add(*patcher.apply_object(call, obj, patcher.MAX_DISCOVERY_ATTEMPTS))
                 except ApiError as error:
                     failed = failed or error
                 finally:
                     self._acts = before
+            warnings.flush()
             if failed is not None:
                 raise failed
             return applied

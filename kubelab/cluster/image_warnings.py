@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from kubelab.api import stand_in_warning
 from kubelab.api.objects import NOTHING, Obj
 from kubelab.cluster.pod_components import PROGRAM_FACTORIES
 from kubelab.node.programs import catalog
@@ -31,10 +32,7 @@ def explain_image(world: World, container: Obj, previous: str) -> str:
             'the pull fail, use the tag "missing"'
         )
     elif _gets_stand_in(container, reference):
-        warning = (
-            f"kubelab does not simulate the image {name}: a stand-in runs in its place and looks "
-            "healthy, but does none of its work"
-        )
+        warning = stand_in_warning.format_warning([name])
     else:
         return ""
     return "" if _is_users_image(world, reference) else warning

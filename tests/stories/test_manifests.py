@@ -50,7 +50,17 @@ def test_unmodified_manifest_becomes_ready_and_reachable(
             exchange = c.connect("default/client", name_of(service), port["port"])
             assert exchange.error == ""
             assert exchange.pod is not None and exchange.pod.startswith("default/")
-    notices = capsys.readouterr().err.splitlines()
-    images = [line for line in notices if "does not simulate the image" in line]
-    assert images and notices == images, "only the programs in their images are left out"
+    [notice] = capsys.readouterr().err.splitlines()
+    assert "does not simulate" in notice and "stand-in" in notice, (
+        "only the programs in their images are left out"
+    )
     assert [e.detail["panic"] for e in c.trace if "panic" in e.detail] == []
+
+
+def test_kubectl_lists_the_stand_ins_in_one_notice():
+    pod = "apiVersion: v1\nkind: Pod\nmetadata: {name: N}\n"
+    pod += "spec: {containers: [{name: a, image: example.com/N}]}"
+    manifest = "\n---\n".join(pod.replace("N", name) for name in ("cart", "shop"))
+    output = Cluster(1, dns=False).terminal(f"kubectl apply -f - <<EOF\n{manifest}\nEOF")
+    [notice] = [line for line in str(output).splitlines() if "stand-in" in line]
+    assert notice.endswith("example.com/cart, example.com/shop")

@@ -18,6 +18,7 @@ from typing import Any
 from kubelab.api.errors import ApiError
 from kubelab.api.kinds import Kind
 from kubelab.api.objects import Obj, with_
+from kubelab.api.stand_in_warning import WarningPrinter
 from kubelab.sim.kernel import SECOND
 from kubelab.tools.kubectl.console import Console
 from kubelab.tools.kubectl.errors import (
@@ -58,6 +59,7 @@ class Session:
         self.stdin = stdin
         self.out: list[str] = []
         self.err: list[str] = []
+        self.warnings = WarningPrinter(lambda line: self.err.append(line))
         self.failed = 0
         self.complaints = 0
         # Manifest errors, which are reported after the valid objects have been processed.
@@ -166,6 +168,7 @@ class Session:
 
     def print_deferred_errors(self) -> None:
         """Print the postponed errors. If there are several, they lose their "error:" prefix."""
+        self.warnings.flush()
         alone = self.complaints + len(self.later) == 1
         for at, text in self.among.items() if not alone else ():
             self.err[at] = text
@@ -202,10 +205,7 @@ class Session:
         if self.flags.on("record") and method != "GET" and "/scale?" not in path:
             body = self.with_change_cause(body)
         response = self.cluster.request(method, path, body, sent)
-        for line in str(response.headers.get("Warning") or "").splitlines():
-            text = f"Warning: {json.loads(line.partition('- ')[2])}"
-            if text + "\n" not in self.err:
-                self.warn(text)
+        self.warnings.read_header(str(response.headers.get("Warning") or ""))
         if not response.ok:
             raise ApiError(_extract_error_status(response))
         return response.body

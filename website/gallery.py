@@ -65,6 +65,8 @@ def build(site: Path) -> dict[str, Recording]:
     for name, target in {"index": "", **OLD_PAGES}.items():
         redirect = f'<meta http-equiv="refresh" content="0; url=../gallery/{target}">'
         frame.write(site / f"views/{name}.html", f"<!DOCTYPE html>{redirect}")
+    for name, target in OLD_PAGES.items():
+        frame.write(site / f"views/{name}.svg", recordings[target].outcome.svg(LIGHT))
     return recordings
 
 

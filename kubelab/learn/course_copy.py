@@ -10,6 +10,7 @@ import os
 import re
 import sys
 from collections.abc import Mapping
+from contextlib import suppress
 from dataclasses import dataclass, field
 from pathlib import Path
 
@@ -100,6 +101,7 @@ def update_copy(folder: Path, course: Mapping[str, bytes]) -> Changes:
     with storage.lock(folder / course_files.RECORD_NAME):
         recorded = course_files.read_record(folder)
         unedited = course_files.find_unedited(folder, course)
+        unedited.update(list_forwarding_notebooks(folder))
         own_texts = _read_own_texts(folder, unedited)
         addresses = list_old_addresses()
         own = {old for old in addresses.keys() - unedited if os.path.lexists(folder / old)}
@@ -107,9 +109,9 @@ def update_copy(folder: Path, course: Mapping[str, bytes]) -> Changes:
             old: addresses[old] for old in sorted(own) if old in recorded or not recorded
         }
         course = add_forwarding_notes(course, own_texts) | {
-            old: build_forwarding_notebook(new)
-            for old, new in addresses.items()
-            if old not in own and any(old in text for text in own_texts)
+            old: data
+            for old, data in _build_forwarding_notebooks(own_texts).items()
+            if old not in own
         }
         for name, data in course.items():
             current = course_files.fingerprint(name, data)
@@ -130,6 +132,29 @@ def update_copy(folder: Path, course: Mapping[str, bytes]) -> Changes:
             changes.removed.append(name)
         course_files.write_record(folder, course)
     return changes
+
+
+def forward_old_links(folder: Path, files: Mapping[str, bytes]) -> None:
+    """Give a target to each link from some restored files to a lesson's old name."""
+    texts = [
+        data.decode("utf-8", "replace")
+        for name, data in files.items()
+        if name.endswith((".ipynb", ".md"))
+    ]
+    addresses = list_old_addresses()
+    for old, data in _build_forwarding_notebooks(texts).items():
+        if (folder / addresses[old]).exists() and not os.path.lexists(folder / old):
+            # The restored files themselves report a folder that cannot be written.
+            with suppress(OSError):
+                storage.write_file(folder / old, data)
+
+
+def _build_forwarding_notebooks(texts: list[str]) -> dict[str, bytes]:
+    return {
+        old: build_forwarding_notebook(new)
+        for old, new in list_old_addresses().items()
+        if any(old in text for text in texts)
+    }
 
 
 def list_old_addresses() -> dict[str, str]:

@@ -18,7 +18,7 @@ from dataclasses import dataclass, field
 from pathlib import Path
 
 from kubelab.api.links import DownloadError
-from kubelab.learn import course_files, student
+from kubelab.learn import course_copy, course_files, student
 from kubelab.learn.packs import archives, course, paths, progress
 from kubelab.learn.packs.progress_entries import Entries, combine
 from kubelab.sim import storage
@@ -124,7 +124,8 @@ def _list_edited_files(folder: Path, left_out: dict[str, str]) -> dict[str, Path
 
 def _find_unedited(folder: Path) -> set[str]:
     is_website = sys.platform == "emscripten" and not (folder / course_files.RECORD_NAME).exists()
-    return set() if is_website else course_files.find_unedited(folder)
+    shipped = set() if is_website else course_files.find_unedited(folder)
+    return shipped.union(course_copy.list_forwarding_notebooks(folder))
 
 
 def _is_original(status: os.stat_result) -> bool:
@@ -247,6 +248,7 @@ def restore_files(work: Work, folder: Path) -> dict[str, str]:
             work.left_out[name] = "a link leads out of the course folder"
         except OSError as error:
             work.left_out[name] = str(error.strerror)
+    course_copy.forward_old_links(folder, work.files)
     return copies
 
 

@@ -20,6 +20,7 @@ from kubelab.views.architecture_view import steps, store, traffic
 from kubelab.views.architecture_view.control_loop import describe_control_loop
 from kubelab.views.architecture_view.layout import MAX_DETAILED_NODES
 from kubelab.views.architecture_view.pod_rows import CONTROL_PLANE, describe_pods
+from kubelab.views.architecture_view.requests import add_requests, describe_allocation
 from kubelab.views.core.cursor import Cursor
 from kubelab.views.core.decisions import is_refusal
 from kubelab.views.core.desk import get_desk
@@ -174,11 +175,11 @@ def _read_state(
         for node in nodes
         for name in [name_of(node)]
     ]
+    for row, node in zip(node_rows, nodes, strict=True):
+        if row["detailed"]:
+            row |= describe_allocation(node, pods, colors, cite_pod)
     if options.get("requests"):
-        # Imported here, because only the cluster view needs it.
-        from kubelab.views.architecture_view.requests import add_requests
-
-        add_requests(node_rows, nodes, pods, stopped, cite_pod)
+        add_requests(node_rows, nodes, pods, stopped)
     own = [pod for pod in pods if _is_in_queue(pod, cluster.world)]
     last_write = index.find_last("write", moment)
     return {

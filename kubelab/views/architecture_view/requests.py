@@ -1,15 +1,17 @@
-"""What the pods of each node request and use, which the cluster view adds to the map."""
+"""What the pods of each node request and use."""
 
 from __future__ import annotations
 
 from collections.abc import Callable
 from typing import Any
 
-from kubelab.api.objects import Obj, get
+from kubelab.api.objects import Obj, get, key_of, name_of
+from kubelab.api.podresources import parse_amounts, to_node_units
 from kubelab.api.status_conditions import get_condition
-from kubelab.views.capacity import format_amount, get_node_allocations, get_node_usage
+from kubelab.views.capacity import format_amount, get_node_allocations, get_node_usage, get_requests
 from kubelab.views.core.evidence import Fact, cite_object, compute
 from kubelab.views.core.palette import get_actor
+from kubelab.views.core.workload_colors import WorkloadColors
 
 
 def add_requests(
@@ -17,11 +19,9 @@ def add_requests(
     nodes: list[Obj],
     pods: list[Obj],
     stopped: set[str],
-    cite_pod: Callable[..., Fact],
 ) -> None:
     """Add the requests, the usage and the stored status to the row of each node."""
     allocations, usage = get_node_allocations(nodes, pods), get_node_usage(pods)
-    running = [pod for pod in pods if get(pod, "status", "phase") not in ("Succeeded", "Failed")]
     for row, node in zip(rows, nodes, strict=True):
         name, ready = row["name"], get_condition(node, "Ready").get("status", "False")
         room, used = allocations.get(name, {}), usage.get(name, {})
@@ -48,11 +48,23 @@ def add_requests(
             }
             for part in ("kubelet", "kube-proxy")
         ]
-        if row["detailed"]:
-            specs = (
-                cite_pod(pod, "spec") for pod in running if pod["spec"].get("nodeName") == name
-            )
-            row["requested"] = compute("CPU requests", *specs)
-            row["allocatable"] = compute(
-                "millicores", cite_object(node, "status", "allocatable", "cpu")
-            )
+
+
+def describe_allocation(
+    node: Obj, pods: list[Obj], colors: WorkloadColors, cite_pod: Callable[..., Fact]
+) -> dict[str, object]:
+    """Return a node's CPU, how much of it is requested, and the share of each workload's color."""
+    pods = [pod for pod in pods if pod["spec"].get("nodeName") == name_of(node)]
+    running = [pod for pod in pods if get(pod, "status", "phase") not in ("Succeeded", "Failed")]
+    totals = to_node_units(parse_amounts(get(node, "status", "allocatable")))
+    shares: dict[str, dict[str, float]] = {"cpu": {}, "memory": {}}
+    for pod in running:
+        tone = colors.get_tone("Pod", key_of(pod))
+        for resource, amount in get_requests(pod).items():
+            if amount and resource in shares and totals.get(resource):
+                shares[resource][tone] = shares[resource].get(tone, 0) + amount / totals[resource]
+    return {
+        "requested": compute("CPU requests", *(cite_pod(pod, "spec") for pod in running)),
+        "allocatable": compute("millicores", cite_object(node, "status", "allocatable", "cpu")),
+        "shares": shares,
+    }

@@ -413,6 +413,9 @@ class View(Navigation, Nesting, PublicApi):
     def frame(self) -> dict[str, Any]:
         """The data that the view currently shows, as a dictionary.
 
+        The compatibility policy lists the keys that stay. The others describe the drawing, and can
+        change with it.
+
         Example:
             >>> isinstance(views.cluster(c).frame, dict)
             True

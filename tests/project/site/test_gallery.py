@@ -84,6 +84,14 @@ def test_each_page_has_its_own_preview_and_no_broken_link(site):
     assert {struct.unpack(">II", image[16:24]) for image in images} == {(1200, 630)}
 
 
+def test_the_pictures_of_earlier_releases_keep_their_addresses(site):
+    names = (
+        "cluster controllers dns election etcd kubelet lost-node owners rollout scheduler traffic"
+    )
+    for name in names.split():
+        assert "<svg" in (site / BELOW / f"views/{name}.svg").read_text("utf-8")
+
+
 def test_a_question_steps_to_its_verdict_and_opens_live(visit):
     name = "scheduler/too-big"
     item, visitor = load(name), visit(viewport=LAPTOP, reduced_motion="reduce")

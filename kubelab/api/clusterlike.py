@@ -7,7 +7,7 @@ with these protocols. The type checker verifies that `Cluster` implements them.
 from __future__ import annotations
 
 import builtins
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Mapping, Sequence
 from contextlib import AbstractContextManager
 from datetime import datetime
 from typing import Any, Protocol, TypeVar
@@ -32,6 +32,7 @@ class SnapshotLike(Protocol):
     def find(self, kind: Kind, name: str, namespace: str = ...) -> Obj | None: ...
     def list(self, kind: str, namespace: str | None = ..., selector: Any = ...) -> list[Obj]: ...
     def keys(self, prefix: str = ...) -> Any: ...
+    def with_records(self, records: Mapping[str, object]) -> SnapshotLike: ...
 
 
 class OutputLike(Protocol):

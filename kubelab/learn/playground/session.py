@@ -317,7 +317,7 @@ class Playground(worker.Page):
                 "options": get_plain_options(view),
                 "by": view.by,
                 # JavaScript would round the time if it were a number.
-                "cursor": [*view.cursor[:-1], str(view.cursor.ns)],
+                "cursor": [*view.cursor[:6], str(view.cursor.ns)],
                 "past": view.is_past,
                 "selection": view.desk.selection,
             }

@@ -2,11 +2,13 @@
 
 from __future__ import annotations
 
+from itertools import chain
 from typing import Any
 
 from kubelab.api.clusterlike import ClusterLike
-from kubelab.api.objects import Obj, get, key_of, name_of
+from kubelab.api.objects import Obj, get, name_of
 from kubelab.api.status_conditions import get_condition
+from kubelab.explain.cut import Cut
 from kubelab.explain.index import Index, index_of
 from kubelab.explain.outages import Outages
 from kubelab.explain.past import find_object, split_name
@@ -60,6 +62,7 @@ def build_frame(cluster: ClusterLike, cursor: Cursor, options: dict[str, Any]) -
     """
     trace, is_whole = cluster.trace, bool(options.get("events"))
     index = index_of(cluster, "architecture", _get_event_topic)
+    cut = cursor.get_cut()
     numbers = options.get("events") or ([cursor.focus] if cursor.focus else [])
     events = [trace[number - 1] for number in numbers]
     event = events[0] if events else None
@@ -89,7 +92,7 @@ def build_frame(cluster: ClusterLike, cursor: Cursor, options: dict[str, Any]) -
         "stored": store.describe_writes(cluster, events),
         "flows": traffic.find_flows(requests),
         "clients": traffic.describe_clients(requests),
-        **_read_state(cluster, index, cursor.event, events, options),
+        **_read_state(cluster, index, cut, events, options),
     }
     if leaderless := _list_leaderless(data, index, cursor.event):
         data["leaderless"] = leaderless
@@ -105,7 +108,9 @@ def build_frame(cluster: ClusterLike, cursor: Cursor, options: dict[str, Any]) -
         data["sentence"], data["why"] = steps.describe_write(cluster, event, subject[0], subject[2])
     # While its messages travel, a write is shown with the state that it is about to change.
     if messages and (is_whole or cursor.event == event.id):
-        data["before"] = _read_state(cluster, index, event.id - 1, events, options)
+        data["before"] = _read_state(
+            cluster, index, cut.before or Cut(event.id - 1), events, options
+        )
     return data
 
 
@@ -139,18 +144,14 @@ def get_in_transit_frame(data: Frame) -> Frame | None:
 
 
 def _read_state(
-    cluster: ClusterLike, index: Index, moment: int, events: list[Event], options: dict[str, Any]
+    cluster: ClusterLike, index: Index, cut: Cut, events: list[Event], options: dict[str, Any]
 ) -> Frame:
-    snapshot, event = cluster.at(event=moment), events[0] if events else None
-    pods, read_at = _list_pods(cluster, moment, events if options.get("events") else [])
+    snapshot, event = cut.read_store(cluster), events[0] if events else None
+    moment, pods = cut.end, snapshot.list("Pod")
     outages = Outages(cluster, moment)
-
-    def cite_pod(pod: Obj, *field: str) -> Fact:
-        return cite_object(pod, *field, event=read_at.get(key_of(pod), 0))
-
     stopped = outages.stopped
     subject, written = store.find_subject(cluster, event) if event else (None, None)
-    has_happened = event is not None and event.id <= moment
+    has_happened = event is not None and cut.includes(event.id)
     colors = get_workload_colors(cluster)
     kind, selected = get_desk(cluster).selection or ("", "")
     selection = (kind, *split_name(selected))
@@ -177,19 +178,19 @@ def _read_state(
     ]
     for row, node in zip(node_rows, nodes, strict=True):
         if row["detailed"]:
-            row |= describe_allocation(node, pods, colors, cite_pod)
+            row |= describe_allocation(node, pods, colors)
     if options.get("requests"):
         add_requests(node_rows, nodes, pods, stopped)
     own = [pod for pod in pods if _is_in_queue(pod, cluster.world)]
-    last_write = index.find_last("write", moment)
+    last_write = _cite_revision(cluster, index, cut, events)
     return {
         "isolated": outages.list_isolated(),
         "sides": outages.links.groups,
         "no_quorum": [
             name for name in outages.members if name not in stopped and not outages.has_quorum(name)
         ],
-        "revision": snapshot.revision,
-        "last_write": _cite_newest_revision(cluster, index, moment) if last_write else None,
+        "revision": last_write["value"] if last_write and cut.revisions else snapshot.revision,
+        "last_write": last_write,
         "objects": rows,
         "hidden": tree.count_hidden(rows),
         "selection": [kind, selected],
@@ -200,33 +201,11 @@ def _read_state(
         **describe_control_loop(tree, selection, colors, moment),
         "stopped": sorted(stopped - outages.unstarted),
         **_describe_missing_parts(outages, nodes),
-        "unscheduled": compute("count", *(cite_pod(pod, "spec", "nodeName") for pod in own)),
+        "unscheduled": compute("count", *(cite_object(pod, "spec", "nodeName") for pod in own)),
         "tray": pods_by_node[""],
         "nodes": node_rows,
         "services": traffic.list_services(snapshot),
     }
-
-
-def _list_pods(
-    cluster: ClusterLike, moment: int, told: list[Event]
-) -> tuple[list[Obj], dict[str, int]]:
-    """List the pods, with those that a step creates or binds as the step left them.
-
-    The scheduler binds the first pods while the last ones are still being created, but that belongs
-    to the next step. Also return the event after which each of those pods was read.
-    """
-    pods = {key_of(pod): pod for pod in cluster.at(event=moment).list("Pod")}
-    read_at = {
-        store.get_pod_name(cluster.trace, one): one.id
-        for one in told
-        if steps.is_write(one) and one.id < moment
-    }
-    read_at = {
-        key: at for key, at in read_at.items() if get(pods.get(key), "status", "phase") == "Pending"
-    }
-    for key, event in read_at.items():
-        pods[key] = find_object(cluster.at(event=event), "Pod", key) or pods[key]
-    return list(pods.values()), read_at
 
 
 def _is_in_queue(pod: Obj, world: World) -> bool:
@@ -250,6 +229,16 @@ def _describe_missing_parts(outages: Outages, nodes: list[Obj]) -> Frame:
         "machines": machines[: max(MAX_DETAILED_NODES - len(nodes), 0)],
         "lacks_network": all("cni" in get_condition(n, "Ready").get("message", "") for n in nodes),
     }
+
+
+def _cite_revision(cluster: ClusterLike, index: Index, cut: Cut, told: list[Event]) -> Fact | None:
+    """Cite the store's revision. A cut that hides writes has none, so cite the write being told."""
+    if not cut.revisions:
+        has_writes = index.find_last("write", cut.end)
+        return _cite_newest_revision(cluster, index, cut.end) if has_writes else None
+    own = sorted((one.id for one in told if steps.is_write(one)), reverse=True)
+    number = next(filter(cut.includes, chain(own, index.iter_backward("write", cut.end))), 0)
+    return cite(cluster.trace[number - 1], "revision") if number else None
 
 
 def _cite_newest_revision(cluster: ClusterLike, index: Index, moment: int) -> Fact:

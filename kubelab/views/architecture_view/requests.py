@@ -2,14 +2,13 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable
 from typing import Any
 
 from kubelab.api.objects import Obj, get, key_of, name_of
 from kubelab.api.podresources import parse_amounts, to_node_units
 from kubelab.api.status_conditions import get_condition
 from kubelab.views.capacity import format_amount, get_node_allocations, get_node_usage, get_requests
-from kubelab.views.core.evidence import Fact, cite_object, compute
+from kubelab.views.core.evidence import cite_object, compute
 from kubelab.views.core.palette import get_actor
 from kubelab.views.core.workload_colors import WorkloadColors
 
@@ -50,9 +49,7 @@ def add_requests(
         ]
 
 
-def describe_allocation(
-    node: Obj, pods: list[Obj], colors: WorkloadColors, cite_pod: Callable[..., Fact]
-) -> dict[str, object]:
+def describe_allocation(node: Obj, pods: list[Obj], colors: WorkloadColors) -> dict[str, object]:
     """Return a node's CPU, how much of it is requested, and the share of each workload's color."""
     pods = [pod for pod in pods if pod["spec"].get("nodeName") == name_of(node)]
     running = [pod for pod in pods if get(pod, "status", "phase") not in ("Succeeded", "Failed")]
@@ -64,7 +61,7 @@ def describe_allocation(
             if amount and resource in shares and totals.get(resource):
                 shares[resource][tone] = shares[resource].get(tone, 0) + amount / totals[resource]
     return {
-        "requested": compute("CPU requests", *(cite_pod(pod, "spec") for pod in running)),
+        "requested": compute("CPU requests", *(cite_object(pod, "spec") for pod in running)),
         "allocatable": compute("millicores", cite_object(node, "status", "allocatable", "cpu")),
         "shares": shares,
     }

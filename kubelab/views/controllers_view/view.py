@@ -167,7 +167,7 @@ def _belongs_to_chapter(cluster: ClusterLike, cursor: Cursor, action: Event) -> 
 def build_frame(cluster: ClusterLike, cursor: Cursor, options: dict[str, Any]) -> dict[str, Any]:
     """Return each controller's last reconciliation, and the replica mismatches."""
     trace = cluster.trace
-    moment = cluster.at(event=cursor.event)
+    moment = cursor.read_store(cluster)
     latest = _get_last_reconciliations(cluster, cursor.event, options.get("controller"))
     if cursor.shows == CHAPTER:
         # Finding nothing to do for another object must not hide the action behind the chapter.

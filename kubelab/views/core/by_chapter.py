@@ -9,6 +9,7 @@ from __future__ import annotations
 from typing import TYPE_CHECKING
 
 from kubelab.explain.chapter import CHAPTER, ENDING, STATE, STEP, WAIT, Chapter, Position
+from kubelab.explain.cut import find_cut
 from kubelab.explain.ending import STUCK
 from kubelab.explain.outline import MAX_CHAPTERS
 from kubelab.explain.story import Story, get_story
@@ -92,7 +93,10 @@ def get_cursor(view: Navigation, chapter: Chapter) -> Cursor:
         return view.get_cursor_at_stop(chapter.end)._replace(part=chapter.part)
     if chapter.kind == ENDING:
         return view.get_cursor_at(chapter.end)._replace(shows=STATE, ns=chapter.ns)
-    return view.get_cursor_at(chapter.end)._replace(shows=chapter.position[2])
+    story = get_story(view.cluster, chapter.end)
+    chapters = _tell(view, story)
+    cut = find_cut(view.cluster.trace, story, chapters, chapters.index(chapter))
+    return view.get_cursor_at(chapter.end)._replace(shows=chapter.position[2], cut=cut)
 
 
 def reveal(view: Navigation, cursor: Cursor, *, has_advanced: bool = False) -> None:

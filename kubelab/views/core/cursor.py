@@ -12,7 +12,9 @@ from collections.abc import Callable
 from contextlib import nullcontext
 from typing import TYPE_CHECKING, Any, NamedTuple
 
-from kubelab.explain.chapter import STEP, Position
+from kubelab.api.clusterlike import ClusterLike, SnapshotLike
+from kubelab.explain.chapter import STEP, Chapter, Position
+from kubelab.explain.cut import Cut
 from kubelab.explain.index import MAX_SCANNED_EVENTS
 from kubelab.sim.gc_pause import pause_gc
 from kubelab.sim.kernel import Event
@@ -31,6 +33,9 @@ class Cursor(NamedTuple):
     A `focus` of 0 means that nothing has happened yet. `since` and `told` are the previous step's
     `event` and `focus`. Anything that changed after them is the result of this step. `shows` is
     STEP, CHAPTER or STATE. `ns` is the time on the clock, if it is later than that of `event`.
+
+    A cursor in a story also has the `chapter` that it tells, the `cut` at which that is drawn, and
+    the `pod` that the story follows.
     """
 
     event: int
@@ -40,6 +45,17 @@ class Cursor(NamedTuple):
     told: int = 0
     shows: int = STEP
     ns: int = 0
+    chapter: Chapter | None = None
+    cut: Cut | None = None
+    pod: str = ""
+
+    def get_cut(self) -> Cut:
+        """Return the events that the picture includes."""
+        return self.cut or Cut(self.event)
+
+    def read_store(self, cluster: ClusterLike) -> SnapshotLike:
+        """Return the stored objects that the picture shows."""
+        return self.get_cut().read_store(cluster)
 
 
 def get_time_ns(trace: Trace, cursor: Cursor) -> int:

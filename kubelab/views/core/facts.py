@@ -13,12 +13,14 @@ import yaml
 
 from kubelab.api.clusterlike import ClusterLike, SnapshotLike
 from kubelab.api.objects import Obj, get
+from kubelab.explain.cut import Cut
 from kubelab.explain.past import find_object, read_key_at, split_name
 from kubelab.explain.transitions import get_replica_failure
 from kubelab.views.capacity import format_amount, measure_cpu
 from kubelab.views.core.authors import list_authors
 from kubelab.views.core.changes import BOOKKEEPING, diff_fields
 from kubelab.views.core.controls.control import Control
+from kubelab.views.core.cursor import Cursor
 from kubelab.views.core.descriptions import describe_component
 from kubelab.views.core.palette import get_label
 
@@ -100,15 +102,16 @@ def list_other_owners(moment: SnapshotLike, objects: list[Obj]) -> list[Obj]:
 
 
 def describe_selection(
-    cluster: ClusterLike, event: int, selection: tuple[str, str] | None, focus: int = 0
+    cluster: ClusterLike, cursor: Cursor, selection: tuple[str, str] | None
 ) -> dict[str, Any] | None:
     """Return the title, rows, kubectl command and last change of the selected item.
 
-    If the current step (`focus`) wrote the item, the result also lists the fields that changed.
+    If the current step wrote the item, the result also lists the fields that changed.
     """
     if selection is None:
         return None
     kind, name = selection
+    event, focus = cursor.event, cursor.focus
     if kind == "component":
         return _describe_component(cluster, event, name)
     if kind == "event":
@@ -118,7 +121,7 @@ def describe_selection(
     if kind in NON_OBJECT_KINDS:
         title = "Why the request failed" if kind == "failure" else name
         return {"kind": kind, "name": name, "title": title, "rows": [], "kubectl": "", "event": 0}
-    obj = find_object(cluster.at(event=event), kind, name)
+    obj = find_object(cursor.read_store(cluster), kind, name)
     namespace, short = split_name(name)
     scope = f" -n {namespace}" if namespace and namespace != "default" else ""
     out: dict[str, Any] = {
@@ -138,7 +141,7 @@ def describe_selection(
         used = measure_cpu(cluster.world, name)
         out["rows"][:0] = [] if used is None else [["cpu used", format_amount("cpu", used)]]
     out["yaml"] = format_yaml(obj)
-    out["event"], key = _find_last_change(cluster, event, kind, name)
+    out["event"], key = _find_last_change(cluster, cursor.get_cut(), kind, name)
     out["changes"] = _list_changes(cluster, focus, out["event"])
     if key and get(obj, "spec", "template"):
         # A workload's latest write is usually its controller's report on an earlier change.
@@ -291,11 +294,11 @@ def _describe_component(cluster: ClusterLike, event: int, name: str) -> dict[str
     }
 
 
-def _find_last_change(cluster: ClusterLike, event: int, kind: str, name: str) -> tuple[int, str]:
+def _find_last_change(cluster: ClusterLike, cut: Cut, kind: str, name: str) -> tuple[int, str]:
     """Return the event that last wrote an object, and its key, according to `Cluster.why`."""
     try:
         chain = cluster.why(f"{kind.lower()}/{name}")
     except Exception:
         return 0, ""
-    last = next((item.id for item in reversed(chain) if item.id <= event), 0)
+    last = next((item.id for item in reversed(chain) if cut.includes(item.id)), 0)
     return last, str(chain[-1].detail.get("key", "")) if chain else ""

@@ -117,7 +117,7 @@ def _build_side_panel(view: View, frame: dict[str, Any]) -> dict[str, Any] | Non
         return None
     if selection is not None and (describe := view.kind.panels.get(selection[0])):
         return describe(view.cluster, cursor.event, selection[1])
-    panel = describe_selection(view.cluster, cursor.event, selection, cursor.focus)
+    panel = describe_selection(view.cluster, cursor, selection)
     if panel is None or selection is None or panel["rows"]:
         return panel
     details = view.kind.details

@@ -105,7 +105,7 @@ def list_inputs(view: View, data: dict[str, Any]) -> list[Control]:
     controls = [Control("all", "Follow the most interesting pod")] if view.options["pod"] else []
     if not data["exists"] and not data["node"]:
         return controls
-    pods = map(key_of, view.cluster.at(event=view.cursor.event).list("Pod"))
+    pods = map(key_of, view.cursor.read_store(view.cluster).list("Pod"))
     keys = sorted(pods, key=lambda key: key.startswith("kube-system/"))[:MAX_CHOICES]
     choices = [key.removeprefix("default/") for key in dict.fromkeys([*keys, data["pod"]])]
     chosen, place = data["pod"].removeprefix("default/"), ("card", 54, 11)

@@ -146,7 +146,7 @@ def stops_at_probes(cluster: ClusterLike, by: str, options: dict[str, Any]) -> b
 
 def build_frame(cluster: ClusterLike, cursor: Cursor, options: dict[str, Any]) -> dict[str, Any]:
     """Return a pod's lifecycle as its node knows it. If none was chosen, also list all pods."""
-    moment, outages = cluster.at(event=cursor.event), Outages(cluster, cursor.event)
+    moment, outages = cursor.read_store(cluster), Outages(cluster, cursor.event)
     data = {
         "revision": moment.revision,
         "pod": "",
@@ -193,6 +193,7 @@ def _describe_life(
     numbers = index_of(cluster, "pods", get_pod).list_until(pod, cursor.event)
     numbers = _select_on_one_node(cluster.trace, numbers, cursor)
     numbers = sorted([*numbers, *_list_pull_starts(cluster, pod, numbers, cursor.event)])
+    numbers = list(filter(cursor.get_cut().includes, numbers))
     now_ns = get_time_ns(cluster.trace, cursor)
     life = _replay_lifecycle(cluster, pod, numbers, cursor.event, now_ns)
     obj = find_object(moment, "Pod", pod)

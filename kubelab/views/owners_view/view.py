@@ -145,7 +145,7 @@ def make_stop_filter(
 
 def build_frame(cluster: ClusterLike, cursor: Cursor, options: dict[str, Any]) -> dict[str, Any]:
     """Return the trees, the Services and the step's write."""
-    moment = cluster.at(event=cursor.event)
+    moment = cursor.read_store(cluster)
     selected = trial.get_selected_object(cluster, moment, (*OWNER_KINDS, "Pod", "Service"))
     step = _read_step(cluster, cursor.focus)
     seen = _read_objects(moment, options, selected, step)

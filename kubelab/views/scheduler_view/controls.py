@@ -48,7 +48,7 @@ def build_controls(view: View, data: Frame) -> list[Control]:
         load_record(view.cluster, data["event"], data["changes"]).scene if data["decided"] else None
     )
     if isinstance(scheduler, Scheduler) and view.game is None:
-        pods = [key_of(pod) for pod in view.cluster.at(event=view.cursor.event).list("Pod")]
+        pods = [key_of(pod) for pod in view.cursor.read_store(view.cluster).list("Pod")]
         controls += [_build_pod_choice(data, pods), *_list_additions(view, data, pods)]
         if scene is not None and scene.pod is not None:
             card = [*_build_sliders(data, scene), _build_rule_menu(scene, scene.pod)]
@@ -368,7 +368,7 @@ def _build_actions(data: Frame) -> list[Control]:
 
 
 def _list_additions(view: View, data: Frame, pods: list[str]) -> list[Control]:
-    moment = view.cluster.at(event=view.cursor.event)
+    moment = view.cursor.read_store(view.cluster)
     taken = {key.partition("/")[2] for key in pods}
     build = partial(Control, seconds=REACTION_SECONDS, then=_show_result)
     fresh = _build_pod(pod_edits.choose_free_name("report", taken))

@@ -151,7 +151,7 @@ def count_steps(cluster: ClusterLike, event: Event, options: dict[str, Any]) -> 
 
 def build_frame(cluster: ClusterLike, cursor: Cursor, options: dict[str, Any]) -> dict[str, Any]:
     """Describe the pod, the nodes and as much of the decision as the cursor reveals."""
-    moment = cluster.at(event=cursor.event)
+    moment = cursor.read_store(cluster)
     focus = cluster.trace[cursor.focus - 1] if cursor.focus else None
     pod = options.get("pod") or (get_event_pod(focus) if focus else "")
     obj = find_object(moment, "Pod", pod) if pod else None

@@ -6,6 +6,7 @@ Views, `c.at` and wait conditions use it. The closest real equivalent is `etcdct
 
 from __future__ import annotations
 
+from collections.abc import Mapping
 from typing import Any
 
 from kubelab.api import errors, references, selectors
@@ -25,12 +26,24 @@ class Moment:
     def __init__(self, store: Store, revision: int = 0) -> None:
         self._store = store
         self.revision = revision or store.revision
+        self._records: dict[bytes, object] = {}
 
     def __repr__(self) -> str:
         return f"<the cluster at revision {self.revision}>"
 
     def _read_range(self, start: bytes, end: bytes = b"") -> Any:
-        return tuple(self._store.read_window(start, end, self.revision)[0])
+        stored = tuple(self._store.read_window(start, end, self.revision)[0])
+        replaced = [key for key in self._records if key == start or _is_between(key, start, end)]
+        if not replaced:
+            return stored
+        records = {kv.key: kv for kv in stored} | {key: self._records[key] for key in replaced}
+        return tuple(records[key] for key in sorted(records) if records[key] is not None)
+
+    def with_records(self, records: Mapping[str, object]) -> Moment:
+        """Return a snapshot in which some keys have other etcd records. None removes a key."""
+        moment = Moment(self._store, self.revision)
+        moment._records = {key.encode(): record for key, record in records.items()}
+        return moment
 
     def row_of(self, word: str) -> Kind:
         """Look up a built-in or custom kind by any of its names, or raise ApiError."""
@@ -97,6 +110,10 @@ class Moment:
 
 # Cache the decoding, because successive snapshots contain mostly the same objects.
 _read = memoize_by_identity(etcd_keys.decode, VIEW_CACHE_LIMIT)
+
+
+def _is_between(key: bytes, start: bytes, end: bytes) -> bool:
+    return start <= key and (key < end or end == b"\0")
 
 
 def get_names(row: Kind) -> tuple[str, ...]:

@@ -1,0 +1,105 @@
+"""The state in which a chapter is drawn.
+
+Chapters regroup events that overlap in time: the scheduler binds the first pod while the last one
+is still being created. No single event therefore shows one chapter without parts of the next. A
+consistent cut has everything up to the chapter's end, except for the events that later chapters
+tell and whatever follows from them. Each object is at a version that it really had.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Iterator, Mapping, Sequence
+from dataclasses import dataclass, field
+
+from kubelab.api.clusterlike import ClusterLike, SnapshotLike
+from kubelab.explain.chapter import ACTION, Chapter
+from kubelab.explain.past import read_key_at
+from kubelab.explain.story import Story
+from kubelab.sim.kernel import Event
+from kubelab.sim.trace import Trace
+
+
+@dataclass(frozen=True)
+class Cut:
+    """The events up to `end`, without those in `hidden`.
+
+    Attributes:
+        revisions: For each key that has a hidden write, the revision at which to read it.
+        before: The cut just before the chapter, which is drawn while its messages travel.
+    """
+
+    end: int
+    hidden: frozenset[int] = frozenset()
+    revisions: Mapping[str, int] = field(default_factory=dict, compare=False)
+    before: Cut | None = field(default=None, compare=False)
+
+    def includes(self, event: int) -> bool:
+        return event <= self.end and event not in self.hidden
+
+    def read_store(self, cluster: ClusterLike) -> SnapshotLike:
+        """Return the stored objects."""
+        snapshot = cluster.at(event=self.end)
+        if not self.revisions or "apiserver-1" not in cluster.world.components:
+            return snapshot
+        records = {key: read_key_at(cluster, at, key) for key, at in self.revisions.items()}
+        return snapshot.with_records(records)
+
+
+def find_cut(trace: Trace, story: Story, chapters: Sequence[Chapter], index: int) -> Cut:
+    """Return the cut for one of the chapters in which a story is told."""
+    chapter, earlier = chapters[index], chapters[:index]
+    if not chapter.events:
+        return Cut(chapter.end)
+    events = _collect_events(chapters)
+    if all(one.kind == ACTION for one in (*earlier, chapter)):
+        # When a command returns, its latest effects may not have their chapters yet.
+        events.update(one.event for wave in story.waves for one in wave.milestones)
+    told = _collect_events(earlier)
+    start = max(min(chapter.events) - 1, earlier[-1].end if earlier else 0)
+    before = build_cut(trace, start, told, events - told)
+    told.update(chapter.events)
+    return build_cut(trace, chapter.end, told, events - told, before)
+
+
+def build_cut(
+    trace: Trace, end: int, told: set[int], untold: set[int], before: Cut | None = None
+) -> Cut:
+    """Hide the untold events up to `end` and their effects, but nothing that has been told."""
+    hidden: set[int] = set()
+    revisions: dict[str, int] = {}
+    # Every etcd member applies the same write, and the first one stands for all of them.
+    first_applied: dict[int, int] = {}
+    for number in range(min(untold, default=end + 1), end + 1):
+        event = trace[number - 1]
+        writes = dict(_iter_writes(event))
+        first = first_applied.setdefault(max(writes.values()), number) if writes else number
+        if first != number:
+            if first in hidden:
+                hidden.add(number)
+        elif number in told:
+            for key in writes:
+                revisions.pop(key, None)
+        elif number in untold or _get_cause(event) in hidden or writes.keys() & revisions.keys():
+            hidden.add(number)
+            for key, revision in writes.items():
+                revisions.setdefault(key, revision - 1)
+    return Cut(end, frozenset(hidden), revisions, before)
+
+
+def _collect_events(chapters: Iterable[Chapter]) -> set[int]:
+    return {event for chapter in chapters for event in chapter.events}
+
+
+def _get_cause(event: Event) -> int | None:
+    if event.actor == "you":
+        return None
+    # etcd stores writes in batches, so only its record leads to the right request.
+    return event.detail.get("request_event") or event.detail.get("call_event") or event.cause
+
+
+def _iter_writes(event: Event) -> Iterator[tuple[str, int]]:
+    """Yield each key that an event stores, with its new revision."""
+    if "change" in event.detail and "revision" in event.detail:
+        for write in (*event.detail.get("earlier", ()), event.detail):
+            for key in write.get("keys") or [str(write.get("key"))]:
+                yield key, int(write["revision"])

@@ -25,6 +25,7 @@ from kubelab.cluster.pod_components import (
     PROGRAM_FACTORIES,
     get_root_commands,
 )
+from kubelab.control_plane.apiserver.validation.static_pods import try_decode_single_pod
 from kubelab.network import apiserver_endpoint, load_balancer
 from kubelab.network.dns import upstream
 from kubelab.network.dns.resolver import Resolver
@@ -217,6 +218,7 @@ def add_node(
         taken_over=taken_over,
         since=since,
         cluster_dns=cluster_dns,
+        decode_pod=try_decode_single_pod,
     )
     world.add(kubelet, start=joined)
     cidrs = get_service_cidrs(families)

@@ -49,11 +49,11 @@ ROLES_WITHOUT_LOGS = (
     "resolver", "tools", "you",
 )  # fmt: skip
 ERROR_FIELDS = frozenset(
-    ("error", "failed", "fatal", "mistake", "panic", "timed_out", "unanswered")
+    ("error", "failed", "fatal", "mistake", "panic", "timed_out", "unanswered", "unreadable")
 )
 ETCD_FIELDS = frozenset(("role", "compacted", "installed", "snapshot_to", "alarm"))
 ETCD_VERBS = ("start", "member_add", "member_remove", "member_promote", "snapshot", "defragment")
-CLIENT_FIELDS = frozenset(("bound", "ignored", "before", "reloaded", "listed"))
+CLIENT_FIELDS = frozenset(("bound", "ignored", "before", "reloaded", "listed", "volume_errors"))
 SLOW_FSYNC_MS = 100
 IDLE_ACTS = ("", "—")
 

@@ -272,12 +272,13 @@ class Client(Component):
         if call is None:
             return
         self._count_response(0, call.request.method)
+        server = self.servers[self.server]
         self.server = (self.server + 1) % len(self.servers)
         can_retry = reason == "refused" or call.request.method == "GET"
         if can_retry and call.failures + 1 < len(self.servers):
             self._dispatch(call._replace(failures=call.failures + 1))
             return
-        self.note(unanswered=call.request.path, why=reason)
+        self.note(unanswered=call.request.path, why=reason, tried=(call.request.method, server))
         if call.reply:
             body = freeze(
                 {

@@ -15,7 +15,7 @@ topology managers are not simulated.
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
 from typing import Any, NamedTuple
 
 from kubelab.api.client import sharedinformers
@@ -54,6 +54,12 @@ from kubelab.node.runtime.filesystem.disk import MachineResources
 from kubelab.sim.kernel import SECOND, Event, RoutineTimer
 from kubelab.sim.reasons import Subject
 
+# The details of an event that say what the kubelet did about one pod.
+POD_DETAILS = (
+    "starts", "ends", "grace_seconds", "evicts", "waits_for", "volume_errors", "waits_seconds",
+    "container", "manifest_gone", "manifest", "manifest_change",
+)  # fmt: skip
+
 
 class RuntimeCall(NamedTuple):
     """A pending CRI call. The UID is empty if the call does not belong to a pod worker."""
@@ -89,6 +95,7 @@ class Kubelet(PortForwarder):
         taken_over: bool = False,
         since: KubeletHandover | None = None,
         cluster_dns: tuple[str, ...] = (CLUSTER_DNS,),
+        decode_pod: Callable[[Obj], Obj] = freeze,
     ) -> None:
         self.node_name = name.partition("/")[2]
         self.runtime_name = f"runtime/{self.node_name}"
@@ -113,6 +120,8 @@ class Kubelet(PortForwarder):
         self.since = since
         # The cluster DNS addresses that pods get unless the configuration file names others.
         self.cluster_dns = cluster_dns
+        # Validates a static pod by the rules of the API. Raises ValueError.
+        self.decode_pod = decode_pod
         # Driver registrations are files on the node's disk, so they survive a kubelet restart.
         self.drivers = DriverRegistry(self)
         # In a saved cluster that has been opened, what the kubelet remembers at its first start.
@@ -178,6 +187,15 @@ class Kubelet(PortForwarder):
         self.static.scan()
         if self.shares_informers:
             self.informed("pods")
+
+    def note(self, **detail: object) -> None:
+        """Record facts. If an event concerns several pods, the earlier ones go to `other_pods`."""
+        known = self.world.detail
+        if "pod" in detail and "pod" in known and known["pod"] != detail["pod"]:
+            if facts := {name: known.pop(name) for name in POD_DETAILS if name in known}:
+                known.setdefault("other_pods", {})[known["pod"]] = facts
+            known.update(known.get("other_pods", {}).pop(detail["pod"], ()))
+        known.update(detail)
 
     def set_up(self, config_file: str, servers: tuple[str, ...], version: str) -> None:
         """Apply the settings from the kubelet's command line and binary before it starts."""

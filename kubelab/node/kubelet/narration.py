@@ -40,6 +40,8 @@ DECISIONS: Outcomes = {
         "{who} records another successful {probe} probe for container {container} in pod {pod}."
     ),
     "evicts": "{who} evicts pod {pod} because the node is low on {short_of}.",
+    "unreadable": "{who} cannot use the manifest {unreadable}: {manifest_error:…}.",
+    "manifest": "{who} terminates pod {pod} because its manifest was {manifest_change}.",
     "ends": "{who} terminates pod {pod} because {ends}.",
     "waits_for": (
         "{who} delays starting pod {pod} because its volumes are not ready yet ({waits_for})."
@@ -266,6 +268,7 @@ def _derive_values(event: Event) -> dict[str, Any]:
     call, left = str(detail.get("call")), detail.get("left_seconds") or detail.get("waits_seconds")
     does = detail.get("does")
     return {
+        "manifest_error": detail.get("manifest_errors", {}).get(detail.get("unreadable")),
         "call_failed": "error" in detail and "call" in detail,
         "short_of": RESOURCE_NAMES.get(str(detail.get("short_of")), detail.get("short_of")),
         "phase": f"{status.get('phase')}{' and ready' if ready else ''}" if status else None,

@@ -17,11 +17,13 @@ from __future__ import annotations
 
 import hashlib
 import json
+from collections.abc import Callable
 from typing import TYPE_CHECKING, Any
 
 from kubelab.api import manifests
 from kubelab.api.objects import EMPTY, Obj, freeze, get, key_of, merge_fields, name_of, namespace_of
 from kubelab.api.rest import Response
+from kubelab.api.schema import openapi
 from kubelab.node.kubelet import config, static_pod_defaults
 from kubelab.node.kubelet.pod.pod_worker import PodWorker
 from kubelab.node.kubelet.static_pod_defaults import SOURCE, is_static
@@ -43,21 +45,31 @@ def is_mirror(pod: Obj) -> bool:
     return MIRROR in get(pod, "metadata", "annotations", default=EMPTY)
 
 
-def parse_static_pod(text: str, path: str, node: str, timestamp: str) -> Obj | None:
-    """Parse a manifest into a static pod, or return None if it is not a valid Pod."""
+def _read_manifest(text: str) -> Obj:
+    """Return the first document in a file, which must be a Pod. Raises ValueError."""
     try:
-        objects = manifests.load(text)
-    except ValueError:
-        return None
-    if (
-        len(objects) != 1
-        or objects[0].get("kind") != "Pod"
-        or not get(objects[0], "spec", "containers")
-    ):
-        return None
-    pod = objects[0]
-    serialized = json.dumps(pod, sort_keys=True, default=dict)
+        objects = manifests.expand_list(next(manifests.iter_documents(text), {}))
+        if len(objects) != 1:
+            raise ValueError("a manifest must contain one Pod")
+        version, kind = objects[0]["apiVersion"], objects[0]["kind"]
+        if (version, kind) == ("v1", "Pod"):
+            return objects[0]
+        if openapi.get_definition_name(version, kind):
+            raise ValueError(f"invalid pod: the object is a {kind}")
+        raise ValueError(f'no kind "{kind}" is registered for version "{version}"')
+    except ValueError as error:
+        why = str(error).removeprefix(manifests.YAML_ERROR_PREFIX)
+        raise ValueError(f"couldn't parse as pod({why}), please check config file") from None
+
+
+def parse_static_pod(
+    text: str, path: str, node: str, timestamp: str, decode: Callable[[Obj], Obj] = freeze
+) -> Obj:
+    """Parse a manifest into a static pod. Raises ValueError with the kubelet's message."""
+    manifest = _read_manifest(text)
+    serialized = json.dumps(manifest, sort_keys=True, default=dict)
     uid = hashlib.md5(f"{serialized}\nhost:{node}\nfile:{path}".encode()).hexdigest()
+    pod = decode(manifest)
     metadata = pod["metadata"]
     annotations = {**get(metadata, "annotations", default=EMPTY)}
     annotations.update({HASH: uid, SEEN: timestamp, SOURCE: "file"})
@@ -94,6 +106,8 @@ class StaticPods:
         # The contents of each file at the last scan, and the pod that it defines.
         self.files: dict[str, str] = {}
         self.pods: dict[str, Obj] = {}
+        # Why each of the other files is not a valid Pod.
+        self.errors: dict[str, str] = {}
         # The mirror pods in the API server, by key.
         self.mirrors: dict[str, Obj] = {}
         # Pending requests by key. For a deletion, the value is the mirror pod's UID.
@@ -120,30 +134,37 @@ class StaticPods:
         files = {path: listed[path] for path in sorted(listed) if path.rpartition("/")[2][0] != "."}
         if files == self.files:
             return
-        keys = {key_of(pod): None for pod in self.pods.values()}
+        paths = {key_of(pod): name for name, pod in self.pods.items()}
+        errors = {}
         for name, text in files.items():
             if text == self.files.get(name):
                 continue
-            pod = parse_static_pod(text, name, kubelet.node_name, kubelet.timestamp)
-            if pod is None:
-                kubelet.note(unreadable=name)
+            try:
+                pod = parse_static_pod(
+                    text, name, kubelet.node_name, kubelet.timestamp, kubelet.decode_pod
+                )
+            except ValueError as error:
+                errors[name] = self.errors[name] = str(error)
+                kubelet.note(unreadable=name, manifest_errors=errors)
                 self.pods.pop(name, None)
             else:
+                self.errors.pop(name, None)
                 self.pods[name] = pod
-                keys[key_of(pod)] = None
+                paths[key_of(pod)] = name
         for name in self.files:
             if name not in files:
                 self.pods.pop(name, None)
+                self.errors.pop(name, None)
         self.files = files
-        for key in keys:
-            self.reconcile(key)
+        for key, name in paths.items():
+            self.reconcile(key, name)
 
-    def reconcile(self, key: str) -> None:
-        """Start or stop the pod with a key so that it matches the manifests."""
+    def reconcile(self, key: str, path: str = "") -> None:
+        """Start or stop the pod with a key so that it matches its manifest, which is at `path`."""
         kubelet, desired, worker = self.kubelet, self.get_desired_pod(key), self.find_worker(key)
         if worker is not None:
             if desired is None or desired["metadata"]["uid"] != worker.uid:
-                self._terminate(worker)
+                self._terminate(worker, path)
             return
         if desired is not None:
             worker = kubelet.workers[desired["metadata"]["uid"]] = PodWorker(kubelet, desired)
@@ -152,7 +173,7 @@ class StaticPods:
             worker.on_pod_added()
         self.sync_mirror_pod(key)
 
-    def _terminate(self, worker: PodWorker) -> None:
+    def _terminate(self, worker: PodWorker, path: str) -> None:
         """Gracefully terminate a pod whose manifest was changed or removed."""
         if worker.ending.begun:
             return
@@ -162,7 +183,10 @@ class StaticPods:
             deletionTimestamp=self.kubelet.timestamp,
             deletionGracePeriodSeconds=spec.get("terminationGracePeriodSeconds", 30),
         )
-        self.kubelet.note(pod=worker.key, manifest_gone=True)
+        change = "changed" if path in self.files else "removed"
+        if path in self.errors:
+            change = "invalid"
+        self.kubelet.note(pod=worker.key, manifest_gone=True, manifest=path, manifest_change=change)
         worker.update(merge_fields(worker.pod, metadata=metadata))
 
     def on_pod_cleaned_up(self, worker: PodWorker) -> None:

@@ -14,15 +14,14 @@ from itertools import groupby
 from typing import Any
 
 from kubelab.api.command_line import NotSimulated, Syntax
-from kubelab.explain.narration import describe_event
 from kubelab.node.programs.shell.commands import processes
 from kubelab.node.programs.shell.commands.processes import get_process_title
 from kubelab.node.programs.shell.language.script import Script
 from kubelab.node.runtime.host_shell import HOST
 from kubelab.node.runtime.pid_namespace import SERVICE_PIDS, get_host_pid
 from kubelab.sim import logbook
-from kubelab.sim.kernel import SECOND, Component, Event, to_datetime
-from kubelab.tools.nodetools import kubelet_startup
+from kubelab.sim.kernel import SECOND, Component, to_datetime
+from kubelab.tools.nodetools import journal, kubelet_startup
 
 UNITS = {
     "kubelet": ("kubelet: The Kubernetes Node Agent", "https://kubernetes.io/docs/", 812),
@@ -254,17 +253,13 @@ def _format_duration(seconds: int) -> str:
 def read_journal(script: Any, unit: str, since_ns: int = 0) -> list[str]:
     """Return a unit's journal lines, oldest first."""
     runtime, systemd = script.process.runtime, get_systemd(script) if unit == "kubelet" else None
-    name, pid, trace = get_unit_component(script, unit), UNITS[unit][2], runtime.world.trace
-    last_pid, journal = (systemd.process, systemd.journal) if systemd is not None else (pid, ())
-    starts = [ns for ns, _, text in journal if text.startswith("Started ")]
+    name, world = get_unit_component(script, unit), runtime.world
+    starts = systemd.list_start_times() if systemd is not None else []
     entries: list[tuple[int, str]] = []
-    for event in runtime.world.logbook.read(trace, name):
-        # Each later start has taken the next process ID.
-        pid = last_pid - (len(starts) - bisect_right(starts, event.ns))
-        component: Any = runtime.world.components.get(name)
-        message = format_connection_error_line(event, component, pid) if systemd is not None else ""
-        message = message or describe_event(event, component)
-        entries.append((event.ns, f"{unit}[{pid}]: {message}"))
+    for event in world.logbook.read(world.trace, name):
+        pid = UNITS[unit][2] + bisect_right(starts, event.ns)
+        lines = journal.format_lines(event, world, pid)
+        entries += [(event.ns, f"{unit}[{pid}]: {line}") for line in lines]
     if systemd is not None:
         entries += [(ns, f"{who}: {text}") for ns, who, text in systemd.journal]
         entries.sort(key=_get_line_time)
@@ -273,25 +268,6 @@ def read_journal(script: Any, unit: str, since_ns: int = 0) -> list[str]:
         for ns, text in entries[-MAX_JOURNAL_LINES:]
         if ns >= since_ns
     ]
-
-
-def format_connection_error_line(event: Event, part: Any, pid: int) -> str:
-    """Return the kubelet's log line if an event is a failed API request, or an empty string."""
-    path = event.detail.get("unanswered")
-    if not path:
-        return ""
-    doors = [name for name in part.world.components if name.startswith("door/")]
-    place = part.servers[0] if ":" in part.servers[0] else f"{doors[0].partition('/')[2]}:6443"
-    refused = event.detail.get("why") == "refused"
-    how = f"dial tcp {place}: {'connect: connection refused' if refused else 'i/o timeout'}"
-    where, what, verb = "reflector.go:205", "Failed to watch", "Get"
-    if path == "/api/v1/nodes":
-        where, what, verb = "kubelet_node_status.go:107", "Unable to register node", "Post"
-    elif "/leases" in path:
-        where, what = "controller.go:145", "Failed to ensure lease exists, will retry"
-    moment = f"{to_datetime(event.ns):%m%d %H:%M:%S.%f}"
-    why = f'{verb} \\"https://{place}{path}\\": {how}'
-    return f'E{moment} {pid:7} {where}] "{what}" err="{why}"'
 
 
 def _get_line_time(line: tuple[int, str]) -> int:

@@ -72,7 +72,7 @@ class Systemd(Component):
         self.failure: StartFailure | None = None
         self.rotation: int | None = None
         self.restarts = 0
-        self.process = FIRST_PID
+        self.process = FIRST_PID + len(self.list_start_times())
         self.unit = self.read_unit_files()
         self.command = kubelet_startup.get_command_line(self.disk, self.unit)
         if self.enabled and component.stopped:
@@ -101,6 +101,10 @@ class Systemd(Component):
         return "\n".join(
             disk.text(path) or "" for path in kubelet_startup.get_unit_files(disk, UNIT)
         )
+
+    def list_start_times(self) -> list[int]:
+        """Return when the kubelet was started. Each start takes the next process ID."""
+        return [ns for ns, _, text in self.journal if text.startswith("Started ")]
 
     def reload(self) -> None:
         """Reload the unit's files, as `systemctl daemon-reload` does."""

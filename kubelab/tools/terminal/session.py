@@ -553,14 +553,22 @@ class TerminalSession:
 
     def _type_script(self, lines: deque[str], pause_ns: int, timeout: float) -> None:
         computer = self._computer
+        prompt = self.prompt
         while lines and not computer.shell.has_exited:
             line = lines.popleft()
             if self.prompt not in (None, "", "> "):
                 if not line.strip() or line.lstrip().startswith("#"):
                     continue
                 computer.run_to(self.elapsed_ns + pause_ns, bool)
+            if self.prompt not in (None, "", "> ") and not line.startswith(("sudo -", "sudo su")):
+                prompt = self.prompt
             self._submit(line)
             self._wait_for_command(timeout)
+        if computer.remote is not None and computer.remote.prompt not in (None, "", "> ", prompt):
+            # The last command only led to a new prompt, so the user expects to continue there.
+            self._report(
+                "the session ended with the script; put its commands in the same call or cell"
+            )
         # Close an unfinished command, and any shells in pods or on nodes that are still open.
         for _ in range(5):
             if self._buffer.lines or not computer.shell.paused:

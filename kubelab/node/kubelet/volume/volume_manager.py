@@ -188,6 +188,8 @@ class VolumeManager:
         self.errors |= {name: text or "it is not attached yet" for name, text in waits.items()}
         reasons = [text for text in waits.values() if text]
         kubelet.note(pod=worker.key, waits_for=list(self.pending))
+        if errors := {name: self.errors[name] for name in self.pending if name not in waits}:
+            kubelet.note(volume_errors=errors)
         if reasons:
             names = " ".join(name for name, text in waits.items() if text)
             text = (

@@ -59,6 +59,19 @@ def lacks_command(process: Process, word: str) -> bool:
     return base_images.lacks_bash(process.image) and "bash" not in process.packages
 
 
+def has_bind_tools(process: Process) -> bool:
+    """Check whether a container's nslookup is BIND's.
+
+    Only BusyBox, and Alpine without the bind-tools package, have another one. An unknown image
+    in which a user runs nslookup is most likely a toolbox.
+    """
+    image = process.image
+    if process.system.gnu or image.last in TOOLBOXES or "bind-tools" in process.packages:
+        return True
+    is_small = image.last in base_images.IMAGES or re.search("busybox|alpine", image.full)
+    return not is_small and process.custom is None
+
+
 def is_standard_command(image: ImageReference, word: str) -> bool:
     """Check whether a command belongs to the base system of an image."""
     name = word.rpartition("/")[2]

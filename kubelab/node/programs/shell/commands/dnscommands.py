@@ -23,6 +23,7 @@ from kubelab.api.objects import Obj, freeze
 from kubelab.network import resolvconf
 from kubelab.network.addresses import is_address
 from kubelab.network.payloads import DnsQueryStep, Resolution, ResourceRecord
+from kubelab.node.programs.shell import availability
 from kubelab.node.programs.shell.language.control import WAIT
 
 if TYPE_CHECKING:
@@ -113,7 +114,7 @@ def nslookup(script: Script, args: list[str]) -> Any:
         OLD_BUSYBOX_VERSIONS.fullmatch(image.tag)
         or OLD_BUSYBOX_REPOSITORIES.fullmatch(image.repository)
     )
-    if not old and not script.process.system.gnu:
+    if not old and not availability.has_bind_tools(script.process):
         ends = () if "." in name else _get_resolv_conf(script).get("searches") or ()
         full = [f"{name}.{end}" for end in ends] or [name]
         queries = [

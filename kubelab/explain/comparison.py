@@ -38,7 +38,7 @@ class Baseline:
 
     def __init__(self, cluster: ClusterLike, start: int) -> None:
         trace = cluster.trace
-        has_action = trace.begins + 1 < start <= len(trace) and is_action(trace[start - 1])
+        has_action = trace.begins + 1 < start <= len(trace) and is_action(cluster, trace[start - 1])
         self.action = trace[start - 1] if has_action else None
         self.apps: dict[Subject, App] = {}
         self.troubled: set[Subject] = set()

@@ -11,7 +11,8 @@ from kubelab.api.clusterlike import ClusterLike
 from kubelab.sim.kernel import Event
 
 if TYPE_CHECKING:
-    from kubelab.explain.story import Story
+    from kubelab.explain.actions import ActionLog
+    from kubelab.explain.story import Story, StoryStarts
 
 # The maximum number of past events that a view scans. A longer history would take too long.
 MAX_SCANNED_EVENTS = 200_000
@@ -68,6 +69,8 @@ class Readings:
     def __init__(self) -> None:
         # Event indexes by name. Each is built by the first reader that needs it.
         self.indexes: dict[str, Index] = {}
+        self.actions: ActionLog | None = None
+        self.starts: StoryStarts | None = None
         # The stories that were read most recently, by their first event.
         self.stories: dict[int, Story] = {}
         # The length of the trace before each action in a view, which begins a story of its own.

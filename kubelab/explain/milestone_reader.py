@@ -9,7 +9,7 @@ from kubelab.api.clusterlike import ClusterLike
 from kubelab.api.objects import Obj, get, namespace_of
 from kubelab.control_plane.controllers.deployment.rolling import REVISION
 from kubelab.explain import transitions
-from kubelab.explain.actions import REJECTION_CODES, is_action
+from kubelab.explain.actions import REJECTION_CODES, get_action_log, is_action
 from kubelab.explain.decisions import describe_decision
 from kubelab.explain.holds import describe_hold, fill_hold_text, get_reason
 from kubelab.explain.milestones import (
@@ -133,7 +133,7 @@ class MilestoneReader:
         is_rule = row.blocks and is_open and hold.reason not in RESTATED_HOLDS
         if not (is_rule or is_short_delay or hold.reason in ORDER_RULES):
             return []
-        if self._is_boot(cluster.trace, event):
+        if self._is_boot(cluster, event):
             return []
         if hold.reason == "all nodes down" and list_unstarted_components(cluster, event.id):
             # The nodes have not failed. They are waiting for the rest of the cluster.
@@ -160,14 +160,14 @@ class MilestoneReader:
         if "change" in detail and "revision" in detail:
             writes = (*detail.get("earlier", ()), detail)
             return [one for write in writes for one in self._read_write(cluster, event, write)]
-        if is_action(event) and event.verb not in ("act", "ask", "call", "relay"):
+        if is_action(cluster, event) and event.verb not in ("act", "ask", "call", "relay"):
             self.has_fault |= event.target == "faults"
             return [describe_action(cluster, event)]
         milestone = _read_other_event(cluster, event) if detail else None
         if milestone and milestone.transition.label == "Election" and self.has_fault:
             # An election's causes lead back to the boot, even if it replaces a stopped leader.
             return [milestone]
-        if milestone is None or self._is_boot(cluster.trace, event):
+        if milestone is None or self._is_boot(cluster, event):
             return []
         if milestone.transition.label == DROPPED:
             # Drops can go on forever, so only the first after a relevant change is news.
@@ -182,10 +182,10 @@ class MilestoneReader:
             return [milestone] if cluster.trace.get_causal_chain(event.id)[0] > 1 else []
         return [milestone]
 
-    def _is_boot(self, trace: Trace, event: Event) -> bool:
+    def _is_boot(self, cluster: ClusterLike, event: Event) -> bool:
         if event.ns >= self.boot_ends_ns:
             return False
-        return not is_action(trace[trace.get_causal_chain(event.id)[0] - 1])
+        return not get_action_log(cluster).has_story(cluster.trace.get_root_cause_id(event.id))
 
     def _read_write(self, cluster: ClusterLike, event: Event, write: Obj) -> Iterator[Milestone]:
         # Every etcd member applies the same write, but only the first one counts.
@@ -205,7 +205,7 @@ class MilestoneReader:
                 continue
             is_system = "/kube-" in key or key.count("/") < 4 or key.endswith("/kubernetes")
             is_system |= "/apiservices/" in key
-            if is_system and self._is_boot(trace, event):
+            if is_system and self._is_boot(cluster, event):
                 continue
             try:
                 old, new = (read_object(cluster, at, key) for at in (revision - 1, revision))
@@ -418,12 +418,12 @@ def _read_other_event(cluster: ClusterLike, event: Event) -> Milestone | None:
     elif "mistake" in detail:
         result = Transition("Error", "{note}", cluster.tell(event).rstrip("."), is_minor=True)
     elif event.target.startswith("tools/") and verb in ("answered", "resolved"):
-        if _find_user_tool(cluster.trace, event) != event.target:
+        if _find_user_tool(cluster, event) != event.target:
             return None
         label = "Response" if verb == "answered" else "DNS"
         result = Transition(label, "{note}", cluster.tell(event).rstrip("."))
     elif verb in ("packet", "transmit") and detail.get("why") and detail.get("verdict") != "late":
-        if _find_user_tool(cluster.trace, event):
+        if _find_user_tool(cluster, event):
             # Without the source address, the title has room for the reason.
             note = re.sub(r"packet \S+ > ", "a packet to ", cluster.tell(event)).rstrip(".")
             result = Transition("Not delivered", "{note}", note, is_minor=True)
@@ -449,9 +449,9 @@ def _announce(decision: Decision, event: Event) -> Transition | None:
     return row._replace(note=action if "{note}" in row.text else "", why=row.why or why)
 
 
-def _find_user_tool(trace: Trace, event: Event) -> str:
+def _find_user_tool(cluster: ClusterLike, event: Event) -> str:
     """Return the component that runs the user's request or lookup behind an event, if any."""
-    actions = filter(is_action, iter_causes(trace, event))
+    actions = (one for one in iter_causes(cluster.trace, event) if is_action(cluster, one))
     return next((one.target for one in actions if one.target.startswith("tools/")), "")
 
 

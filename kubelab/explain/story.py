@@ -6,14 +6,14 @@ from bisect import bisect_left, bisect_right
 
 from kubelab.api.clusterlike import ClusterLike
 from kubelab.explain import idle, waits
-from kubelab.explain.actions import is_action
+from kubelab.explain.actions import get_action_log, is_action
 from kubelab.explain.chapter import ENDING, Chapter
 from kubelab.explain.clients import EndpointHistory
 from kubelab.explain.comparison import Baseline, Comparison, is_system
 from kubelab.explain.cycles import CycleDetector
 from kubelab.explain.ending import write_ending
 from kubelab.explain.holds import list_hold_changes
-from kubelab.explain.index import MAX_SCANNED_EVENTS, get_readings, index_of
+from kubelab.explain.index import MAX_SCANNED_EVENTS, get_readings
 from kubelab.explain.invocations import is_same_invocation
 from kubelab.explain.milestone_reader import MilestoneReader
 from kubelab.explain.milestones import (
@@ -79,7 +79,7 @@ class Story:
         self._possible_fix = start
         # The time of the latest milestone.
         self.quiet_ns = trace[start - 1].ns if start <= len(trace) else cluster.world.now
-        if start <= len(trace) and is_action(trace[start - 1]):
+        if start <= len(trace) and is_action(cluster, trace[start - 1]):
             self._action = describe_action(cluster, trace[start - 1])
 
     def is_valid(self, trace: Trace) -> bool:
@@ -292,8 +292,11 @@ def find_event_at(trace: Trace, ns: int, earliest: int) -> int:
 
 
 def _list_starts(cluster: ClusterLike) -> list[int]:
-    start_filter = _StartFilter(get_readings(cluster).action_starts)
-    return index_of(cluster, "stories", start_filter).ids.get("start", [])
+    readings, actions = get_readings(cluster), get_action_log(cluster).actions
+    # A command can turn out to be an action after later ones have been read.
+    if readings.starts is None or not readings.starts.is_prefix_of(actions):
+        readings.starts = StoryStarts(actions, readings.action_starts)
+    return readings.starts.update(cluster.trace)
 
 
 def _has_recent_fault(cluster: ClusterLike) -> bool:
@@ -314,7 +317,9 @@ def get_story(cluster: ClusterLike, event: int) -> Story:
     at = bisect_right(starts, event)
     start = starts[at - 1] if at else trace.begins + 1
     story = stories.pop(start, None)
-    if story is None or not story.is_valid(trace):
+    # A command is known to begin a story only once it has had an effect.
+    has_overrun = story is not None and at < len(starts) and story.seen >= starts[at]
+    if story is None or has_overrun or not story.is_valid(trace):
         story = Story(cluster, start)
     stories[start] = story
     for old in list(stories)[:-MAX_CACHED_STORIES]:
@@ -332,32 +337,35 @@ def _adds_next_member(last: Event, event: Event) -> bool:
     )
 
 
-class _StartFilter:
-    """Recognizes the actions that begin a story, given all events in order."""
+class StoryStarts:
+    """Selects the actions that begin a story, from a list that grows."""
 
-    def __init__(self, action_starts: list[int]) -> None:
-        self.action_starts = action_starts
+    def __init__(self, actions: list[int], action_starts: list[int]) -> None:
+        self.actions, self.action_starts = actions, action_starts
+        self.ids: list[int] = []
+        self.count = 0
         self.last: Event | None = None
 
-    def __call__(self, event: Event) -> str:
-        if self.last is not None and event.id <= self.last.id:
-            # The index has started over.
-            self.last = None
-        if event.actor != "you" or not is_action(event):
-            return ""
+    def is_prefix_of(self, actions: list[int]) -> bool:
+        if actions is not self.actions:
+            return False
+        return self.last is None or actions[self.count - 1] == self.last.id
+
+    def update(self, trace: Trace) -> list[int]:
+        self.ids += [one for one in self.actions[self.count :] if self._is_start(trace[one - 1])]
+        self.count = len(self.actions)
+        return self.ids
+
+    def _is_start(self, event: Event) -> bool:
         last, self.last = self.last, event
         # A story tells its actions first, which would put a change before an earlier response.
         if last is None or (
             last.verb in ("curl", "resolve") and not event.target.startswith("tools/")
         ):
-            return "start"
+            return True
         if bisect_left(self.action_starts, last.id) < bisect_left(self.action_starts, event.id):
-            return "start"
+            return True
         if is_same_invocation(last, event) or _adds_next_member(last, event):
-            return ""
+            return False
         is_retry = all(one.detail.get("path", "").endswith("/eviction") for one in (last, event))
-        return (
-            "start"
-            if event.ns - last.ns > (EVICTION_RETRY_NS if is_retry else SAME_STORY_NS)
-            else ""
-        )
+        return event.ns - last.ns > (EVICTION_RETRY_NS if is_retry else SAME_STORY_NS)

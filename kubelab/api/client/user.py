@@ -46,6 +46,8 @@ class UserClient(Client):
         self.note(method=request.method, path=request.path)
         _note_target(self, request)
         _note_invocation(self, request)
+        if request.method != "GET" and not _asks_to_store(request):
+            self.note(stores_nothing=True)
         if watch:
             self.streams[token] = []
         self.user, self.groups, self.uid = request.user, request.groups, request.uid
@@ -331,6 +333,19 @@ SUBRESOURCE_DESCRIPTIONS = {
     "log": "the logs of {where}",
     "proxy": "a response from {where} through the API server's proxy",
 }
+
+
+def _asks_to_store(request: Request) -> bool:
+    """Check that a request with a body is neither a dry run, a review, a token nor a stream."""
+    body = request.body if isinstance(request.body, dict) else EMPTY
+    if request.query.get("dryRun") or (request.method == "DELETE" and body.get("dryRun")):
+        return False
+    match request.path.strip("/").split("/"):
+        case ["apis", "authorization.k8s.io" | "authentication.k8s.io", *_]:
+            return False
+        case ["api", _, "namespaces", _, _, _, subresource, *_]:
+            return subresource not in (*SUBRESOURCE_DESCRIPTIONS, "token")
+    return True
 
 
 def _note_invocation(you: UserClient, request: Request) -> None:

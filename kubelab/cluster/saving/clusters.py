@@ -12,7 +12,7 @@ from typing import TYPE_CHECKING
 
 from kubelab.api import token_stamps
 from kubelab.api.errors import ApiError
-from kubelab.api.objects import EMPTY, freeze, thaw
+from kubelab.api.objects import Obj, freeze, thaw
 from kubelab.cluster.cluster import Cluster
 from kubelab.cluster.saving import file, workstation
 from kubelab.cluster.saving.capture import WorldReader
@@ -23,6 +23,7 @@ from kubelab.node.runtime.cri import checkpoint
 from kubelab.sim import arguments, storage
 from kubelab.sim.gc_pause import pause_gc
 from kubelab.sim.history import History
+from kubelab.sim.kernel import EFFECT_KEY
 from kubelab.sim.times import SECOND
 from kubelab.tools.imported.report import ImportReport
 from kubelab.tools.standins.workstation import MAX_CLUSTERS
@@ -117,7 +118,7 @@ def restore_cluster(saved: SavedWorld, kind: type[Cluster] = Cluster) -> Cluster
     cluster._adopt(History(restorer.world))
     if saved.imported:
         cluster._report = ImportReport(saved.imported.summary, strict.decode_strict)
-    cluster._acts = cluster.act("you", "act", "open a saved cluster", EMPTY)
+    cluster._acts = cluster.act("you", "act", "open a saved cluster", Obj({EFFECT_KEY: "cluster"}))
     for verb, args in list(restorer.iter_faults()):
         cluster.act("faults", verb, *args)
     cluster.run(STARTUP_SECONDS, quick=False)

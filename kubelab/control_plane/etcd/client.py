@@ -31,6 +31,8 @@ from kubelab.sim.tree import Obj
 NAME = "you/etcd"
 RETRY_SECONDS = 1
 RELAYED_IDS = 1_000_000_000
+# These calls change the members themselves, so no write to the store shows their effect.
+MAINTENANCE_METHODS = ("member_add", "member_remove", "member_promote", "move_leader", "defragment")
 DEADLINE_EXCEEDED = Failure(4, "context deadline exceeded")
 # The component that runs an etcdctl command, and its token for that command. Without a component,
 # the response is stored under the token.
@@ -78,6 +80,8 @@ class EtcdClient(Component):
         elif not method.startswith("watch_"):
             self.calls[call_id] = method, member
         self.note(method=method, member=member)
+        if method in MAINTENANCE_METHODS or (method == "alarm" and request.action != "GET"):
+            self.note_effect("member")
         if getattr(request, "key", None):
             self.note(key=explain.format_range(request.key, getattr(request, "range_end", b"")))
         self.send(member, method, self.name, call_id, request, *extra)

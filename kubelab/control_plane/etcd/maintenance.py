@@ -354,7 +354,7 @@ class MaintenanceMixin(Peer):
                 self.publish()
             elif not change.member_id:
                 self.store.cluster_id = compute_cluster_id(tuple(self.ids))
-        self.note(change=change.kind, member=change.member, voters=list(self.raft.voters))
+        self.note(membership=change.kind, member=change.member, voters=list(self.raft.voters))
         if change.client:
             result: Any = admin.MembersResponse(self._get_membership_header(), self.list_members())
             if change.kind.startswith("add"):

@@ -42,18 +42,29 @@ def list_entries(journal: Journal) -> list[Entry]:
 
 
 def list_cell_changes(journal: Journal) -> list[int]:
-    """Return the indexes of the cluster's inputs that changed it and are not in the journal."""
+    """Return the indexes of the inputs from outside the journal that a `cells` action counts."""
     entries, inputs = list_entries(journal), journal.cluster.history.inputs
     starts = [0, *(entry.end.inputs for entry in entries)]
     ends = [*(entry.start.inputs for entry in entries), len(inputs)]
     others = (index for gap in map(range, starts, ends) for index in gap)
-    return [n for n in others if journal.has_changes(n, n + 1) and not _is_probe(inputs[n])]
+    return [n for n in others if _is_counted(inputs[n])]
+
+
+def _is_counted(one: ExternalInput) -> bool:
+    """Stored work finds its place among the cells by this count, so the rule cannot change."""
+    if one.verb == "ask":
+        request = one.args[1]
+        return bool(request.method != "GET" or request.path.endswith(("/exec", "/attach")))
+    if one.verb in ("call", "relay"):
+        return one.args[2:3] != ("range",)
+    return one.target != time_skip.NAME and one.verb != "close" and not _is_probe(one)
 
 
 def has_cell_changes(journal: Journal, since: int) -> bool:
     """Check whether anything but the journal's inputs has changed the cluster after an event."""
     inputs = journal.cluster.history.inputs
-    return any(inputs[n].position >= since for n in list_cell_changes(journal)[-1:])
+    later = (n for n in list_cell_changes(journal) if inputs[n].position >= since)
+    return any(journal.has_changes(n, n + 1) for n in later)
 
 
 def list_actions(journal: Journal, start: Mark | None = None) -> list[Action]:

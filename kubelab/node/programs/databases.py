@@ -292,6 +292,7 @@ class Redis(TcpServer):
 
     def _record_write(self, process: Process) -> None:
         """Save now, or schedule a snapshot for the first save point that has enough writes."""
+        process.note_effect("data")
         if self.settings["appendonly"] == "yes":
             self._save(process)
             return

@@ -247,5 +247,5 @@ class HostShellMixin(Component):
         if self.disk.is_directory("/usr/lib/systemd") and not self.disk.is_directory(
             "/lib/systemd"
         ):
-            container.process.files.make_link("/lib/systemd", "/usr/lib/systemd")
+            container.process.files.links["/lib/systemd"] = "/usr/lib/systemd"
         return container

@@ -258,6 +258,11 @@ class Process:
                 container=self.config.name,
             )
 
+    def note_effect(self, effect: str) -> None:
+        """Record a change, unless the process runs outside the cluster, as the terminal does."""
+        if runtime := self.files.disk.runtime:
+            runtime.note_effect(effect)
+
     def changed(self, name: str) -> None:
         """Wake the command that follows a changed file. BusyBox polls once per second."""
         if not self.exited and name not in self.timers:

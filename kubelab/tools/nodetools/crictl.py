@@ -289,6 +289,7 @@ def stop_pod(script: Any, line: Options) -> int:
     if sandbox is None:
         return 1
     runtime = script.process.runtime
+    runtime.note_effect("signal")
     runtime.end_sandbox(sandbox)
     runtime.send(f"kubelet/{runtime.node}", "changed", sandbox.config.uid)
     script.write(f"Stopped sandbox {sandbox.id}\n")
@@ -332,6 +333,7 @@ def remove_images(script: Any, line: Options) -> int:
     for image in chosen:
         if image is None:
             return 1
+        runtime.note_effect("image")
         runtime.images.remove(image.name)
         script.write(f"Deleted: {image.name}\n")
     return 0
@@ -357,6 +359,7 @@ def pull(script: Any, line: Options) -> Any:
                 return str(runtime.pull_problem(word, registry.parse(word), error))
             except registry.InvalidName as error:
                 return str(error)
+            runtime.note_effect("image")
             runtime.images.put(image)
             return ""
 

@@ -86,6 +86,7 @@ def service(script: Script, args: list[str]) -> int:
 def _apply_verb(script: Script, verb: str, units: list[str], *, now: bool) -> int:
     if verb == "daemon-reload":
         if (systemd := get_systemd(script)) is not None:
+            script.process.runtime.note_effect("unit")
             systemd.reload()
         return 0
     if not units:
@@ -135,12 +136,15 @@ def _control_kubelet(script: Any, verb: str, systemd: Any, now: bool) -> int:
         how = "Run 'systemctl daemon-reload' to reload units."
         script.error(f"Warning: {what} changed on disk. {how}")
     if verb in ("stop", "restart") or (verb == "disable" and now):
+        script.process.runtime.note_effect("unit")
         systemd.stop_kubelet()
     if verb in ("start", "restart") or (verb == "enable" and now):
+        script.process.runtime.note_effect("unit")
         systemd.start_kubelet()
         for notice in () if systemd.failure else systemd.notices:
             script.error(notice)
     if verb in ("enable", "disable") and systemd.enabled != (verb == "enable"):
+        script.process.runtime.note_effect("unit")
         systemd.enabled = verb == "enable"
         message = f"Created symlink '{ENABLE_SYMLINK}' → '/usr/lib/systemd/system/kubelet.service'."
         script.error(message if systemd.enabled else f"Removed '{ENABLE_SYMLINK}'.")
@@ -167,8 +171,10 @@ def _control_unit(script: Any, verb: str, unit: str, name: str) -> int:
     world = script.process.runtime.world
     component = world.components[name]
     if verb in ("stop", "restart"):
+        script.process.runtime.note_effect("unit")
         world.stop_component(name, alone=True)
     if verb in ("start", "restart"):
+        script.process.runtime.note_effect("unit")
         world.begin(name)
         if unit == "kubelet":
             for notice in kubelet_startup.list_config_notices(script.process.runtime.disk):

@@ -97,8 +97,12 @@ def run_verb(name: str, script: Script, args: list[str]) -> Any:
     stdin = script.take_all() if name == "write_file" else ""
     if stdin is None:
         return control.READ
+    computer = get_computer(script)
+    start_ns = computer.elapsed_ns
     try:
-        verbs.run_verb(get_computer(script).cluster, name, args, stdin)
+        verbs.run_verb(computer.cluster, name, args, stdin)
+        if name in verbs.TIME_USAGE:
+            computer.waited_ns += computer.elapsed_ns - start_ns
     except (ValueError, LookupError, TimeoutError, ApiError) as error:
         script.error(f"{name}: {error}")
         return 1

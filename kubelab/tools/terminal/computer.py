@@ -202,6 +202,8 @@ class Computer:
         self.logins: dict[str, NodeLogin] = {}
         self.forwarded_ports: dict[int, ForwardedPort] = {}
         self.wake_count = 0
+        # The time that commands have let pass on purpose, rather than for a response.
+        self.waited_ns = 0
         # How often minikube, kind, k3d or docker has run.
         self.stand_in_runs = 0
         # What the commands exchange with the front end.
@@ -334,10 +336,15 @@ class Computer:
         seconds = max(0, duration_ns) / SECOND
         if not self.waits:
             self.cluster.run(seconds)
+            self.waited_ns += max(0, duration_ns)
             return False
-        return self.cluster.history.run_until(
+        start_ns = self.elapsed_ns
+        has_ended = self.cluster.history.run_until(
             lambda: self._find_finished_wait() is not None, seconds, ("you", "etcd")
         )
+        if all(wait.is_endless or wait.watched for wait in self.waits.values()):
+            self.waited_ns += self.elapsed_ns - start_ns
+        return has_ended
 
     def wake(self, key: str) -> None:
         """Continue a script whose timer or wait is over."""

@@ -160,6 +160,11 @@ class TerminalSession:
         return self._computer.elapsed_ns
 
     @property
+    def waited_ns(self) -> int:
+        """The part of that time which commands such as `sleep` and `kubectl wait` have let pass."""
+        return self._computer.waited_ns
+
+    @property
     def prompt(self) -> str | None:
         """The prompt, or None while a command is running."""
         computer = self._computer

@@ -78,6 +78,7 @@ class Desk:
     def forget_trace(self) -> None:
         """Drop what was derived from the trace, after the cluster has gone back."""
         self.event, self.since, self.frontier = None, None, (-1, (0, 0, 0))
+        self.readings.actions = self.readings.starts = None
         self.readings.indexes.clear()
         self.readings.stories.clear()
         for view in self.iter_views():

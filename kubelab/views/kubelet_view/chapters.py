@@ -43,7 +43,7 @@ def list_pod_chapters(cluster: ClusterLike, story: Story, pod: str) -> list[Chap
 
 def _select_waves(cluster: ClusterLike, story: Story, pod: str, node: str) -> list[Wave]:
     trace, waves = cluster.trace, []
-    if story.start <= len(trace) and is_action(action := trace[story.start - 1]):
+    if story.start <= len(trace) and is_action(cluster, action := trace[story.start - 1]):
         if not any(one.transition.topic == USER for wave in story.waves for one in wave.milestones):
             waves.append(Wave([describe_action(cluster, action)], story.start))
     for wave in story.waves:

@@ -146,7 +146,7 @@ def _record(journal: Journal, message: Mapping[str, object], start: Mark) -> Non
     if kind in KEYBOARD_INPUTS:
         text = str(message.get("text", "")) if kind in ("line", "save") else None
         journal.observe(KEYBOARD_INPUTS[kind], text, start)
-    elif journal.has_changes(start.inputs):
+    elif journal.has_sent(start):
         # A command that was typed earlier has continued.
         journal.observe(CONTINUED, None, start)
     else:

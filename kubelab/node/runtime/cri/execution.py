@@ -106,6 +106,7 @@ class ExecutionMixin(PortsMixin, MemoryMixin, RuntimeErrors, Component):
             process.env.update(env)
             process.working_dir = directory
         self.note(program=describe_program(program))
+        self.note_effect("process")
         main.host(process, program)
         process.update_cpu_usage()
         return True
@@ -271,6 +272,7 @@ class ExecutionMixin(PortsMixin, MemoryMixin, RuntimeErrors, Component):
         container = self.containers.get(container_id)
         if container is None or not container.running or container_id == HOST:
             return
+        self.note_effect("signal")
         if name == "SIGKILL":
             self.force_kill_container(container)
         else:

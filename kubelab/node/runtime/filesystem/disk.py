@@ -16,7 +16,7 @@ from kubelab.network import resolvconf
 from kubelab.network.fabric import FABRIC, Fabric
 from kubelab.node.runtime.filesystem import modes
 from kubelab.node.runtime.filesystem.modes import FileContents, with_permissions
-from kubelab.sim.kernel import Component, to_datetime
+from kubelab.sim.kernel import ATTEMPT_KEY, EFFECT_KEY, Component, to_datetime
 
 if TYPE_CHECKING:
     from kubelab.node.runtime.process import Process
@@ -92,6 +92,14 @@ class Disk:
         # The processes that follow each file, by the key of the following command.
         self.followed: dict[str, dict[str, Process]] = {}
         self.full = False
+
+    def note_write(self, path: str, *, is_done: bool = True) -> None:
+        """Record in the current event that a file changes, or that a program tries to change it."""
+        is_device = path.startswith("/dev/") and not path.startswith("/dev/shm/")
+        world = self.runtime.world if self.runtime else None
+        if world and world.current and not is_device:
+            world.detail.pop(ATTEMPT_KEY, None)
+            world.detail[EFFECT_KEY if is_done else ATTEMPT_KEY] = "file"
 
     def _get_storage(self, path: str) -> dict[str, dict[str, str]]:
         if self.runtime is None or not path.startswith(NETWORK_PREFIX):
@@ -186,6 +194,7 @@ class Disk:
         if isinstance(old := files.get(key), FileContents) and not isinstance(text, FileContents):
             text = with_permissions(text, old.mode, old.owner)
         files[key] = text
+        self.note_write(path)
 
     def make_directory(self, path: str) -> None:
         """Create a directory unless it exists."""

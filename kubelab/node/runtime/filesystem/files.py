@@ -215,6 +215,7 @@ class FileSystem:
 
     def make_link(self, path: str, target: str) -> None:
         """Create a symbolic link that is private to the container."""
+        self.disk.note_write(path)
         self.links[self.resolve_parent(path)] = target
 
     def resolve_parent(self, path: str) -> str:
@@ -313,6 +314,7 @@ class FileSystem:
     def write(self, path: str, text: str, *, append: bool = False) -> None:
         """Write a file. Raises ReadOnly, or FileNotFoundError if the directory does not exist."""
         path = self.resolve_links(path)
+        self.disk.note_write(path, is_done=False)
         files, key, read_only = self._locate(path)
         if read_only:
             raise ReadOnly(path)
@@ -323,6 +325,7 @@ class FileSystem:
         padding = modes.get_padding(text) + (modes.get_padding(old or "") if append else 0)
         text = (old or "" if append else "") + text
         self._check_quota(key, text)
+        self.disk.note_write(path)
         # Files have no timestamps, but the mapping keeps them in the order of their last writes.
         files.pop(key, None)
         if isinstance(old, FileContents):
@@ -341,6 +344,7 @@ class FileSystem:
     def make_directory(self, path: str) -> None:
         """Create a directory."""
         path = self.resolve_links(path)
+        self.disk.note_write(path, is_done=False)
         files, key, read_only = self._locate(path)
         if read_only:
             raise ReadOnly(path)
@@ -349,11 +353,13 @@ class FileSystem:
             self._check_access(path, above, modes.WRITE, directory=True)
             mode = modes.DIRECTORY | modes.get_mode(above) & modes.SET_GROUP
             self._check_quota(f"{key}/", "")
+            self.disk.note_write(path)
             files[f"{key}/"] = self._create_entry("", above, mode)
 
     def change(self, path: str, mode: int, owner: tuple[int, int]) -> None:
         """Set the mode and owner of a path. Raises ReadOnly or PermissionError."""
         path = self.resolve_links(path)
+        self.disk.note_write(path, is_done=False)
         files, key, read_only = self._locate(path)
         entry, mount = self.get_entry(path), self._find_mount(path)
         if self._is_restricted and (
@@ -362,6 +368,7 @@ class FileSystem:
             raise PermissionError(path)
         if read_only:
             raise ReadOnly(path)
+        self.disk.note_write(path)
         if mount is not None and not key:
             self.disk.roots[_to_host_path(mount, path)] = with_permissions("", mode, owner)
         else:
@@ -407,7 +414,9 @@ class FileSystem:
         """Remove a path recursively, and return False if it does not exist. Raises ReadOnly."""
         path = self.resolve_parent(path)
         if self.links.pop(path, None) is not None:
+            self.disk.note_write(path)
             return True
+        self.disk.note_write(path, is_done=False)
         files, key, read_only = self._locate(path)
         prefix = f"{key}/" if key and key != "/" else ""
         matches = [name for name in files if name == key or name.startswith(prefix)]
@@ -417,6 +426,7 @@ class FileSystem:
         if read_only:
             raise ReadOnly(path)
         self._check_access(path, self._get_parent_entry(path), modes.WRITE, directory=True)
+        self.disk.note_write(path)
         for name in matches:
             del files[name]
         for link in [link for link in self.links if link.startswith(with_trailing_slash(path))]:

@@ -19,10 +19,10 @@ from weakref import ref
 from kubelab.api import etcdctl_lines
 from kubelab.api.client import verbs
 from kubelab.api.clusterlike import ClusterLike, TerminalLike
+from kubelab.explain.actions import has_actions, has_changes
 from kubelab.explain.index import get_readings
 from kubelab.sim import time_skip
-from kubelab.sim.history import ExternalInput
-from kubelab.sim.kernel import Event
+from kubelab.sim.kernel import SECOND, Event
 from kubelab.views.core.controls.control import Refused
 from kubelab.views.core.desk import get_desk
 
@@ -30,6 +30,8 @@ if TYPE_CHECKING:
     from kubelab.views.core.view import View
 
 MAX_UNDO_STEPS = 50
+# Some commands pause for less than this while they start.
+MIN_WAIT_NS = SECOND // 2
 MAX_SCREEN_LENGTH = 30_000
 # What a command line can send, named after the methods of the terminal session.
 KEYBOARD_INPUTS = ("feed", "interrupt", "end_input", "close_editor")
@@ -71,6 +73,8 @@ class Entry(NamedTuple):
     end: Mark
     # Whether the input was a whole command, which a script could also have run.
     is_whole: bool
+    # Whether it let time pass on purpose. A look takes time too, even a long one if it times out.
+    has_waited: bool = False
 
 
 class Checkpoint(NamedTuple):
@@ -108,6 +112,7 @@ class Journal:
         has_command_line: Whether the user can type commands into a view.
         downloads: Whether Save sends the file to the browser instead of writing it.
         is_task: Whether the cluster belongs to a task, whose workbench has no start screen.
+        was_look: Whether the last input changed nothing, did not wait, and began no story.
     """
 
     def __init__(self, cluster: ClusterLike) -> None:
@@ -127,6 +132,9 @@ class Journal:
         # The path and the text of the file that a typed command wants to edit.
         self.editor: tuple[str, str] | None = None
         self.start = NEW
+        self.was_look = False
+        # The action that may yet end as a look, and what could be undone and redone before it.
+        self._undecided: tuple[Action, Sequence[Action], Sequence[Action]] | None = None
 
     def get_session(self) -> TerminalLike | None:
         """Return the terminal session, or None for a standalone etcd."""
@@ -202,11 +210,13 @@ class Journal:
                 self.perform(kind, text)
         else:
             self.perform(kind, text)
+            self._forget_look()
             self.on_change()
 
     def perform(self, kind: str, text: str | None) -> tuple[str, int]:
         """Apply and record one input, and return its output and exit status."""
         session, start = self.get_session(), self.mark()
+        waited_ns = session.waited_ns if session else 0
         if kind == "run":
             output, status = run_command(self.cluster, session, text or "")
             self.prompt, self.editor = "$ ", None
@@ -219,7 +229,13 @@ class Journal:
             is_whole = is_command and session.acts_like_script
         else:
             raise ValueError(f"unknown kind of input {kind!r}")
-        self.entries.append(Entry(kind, text, start, self.mark(), is_whole))
+        end = self.mark()
+        has_waited = start.ns < end.ns and not self.has_sent(start)
+        if session and session.waited_ns - waited_ns >= MIN_WAIT_NS:
+            has_waited = True
+        self.entries.append(Entry(kind, text, start, end, is_whole, has_waited))
+        is_told = has_actions(self.cluster, start.events)
+        self.was_look = not (has_waited or is_told or self.has_changes(start.inputs))
         return output, status
 
     def show_command(self, command: str, output: str) -> None:
@@ -270,22 +286,41 @@ class Journal:
                 self._restore(checkpoint)
             raise
         else:
-            # After a look with `kubectl get`, Undo and Redo still mean the last change.
-            if checkpoint and self.entries[first:] and not self._is_look(self.entries[first]):
+            if checkpoint and self.entries[first:]:
+                action = Action(checkpoint, first, self.entries[first].start, self.author)
+                self._undecided = action, tuple(self.done), tuple(self.undone)
                 if self._get_refusal():
                     self.done.clear()
                 self.undone.clear()
-                self.done.append(Action(checkpoint, first, self.entries[first].start, self.author))
+                self.done.append(action)
+                self._forget_look()
         finally:
             self.on_change()
 
-    def _is_look(self, entry: Entry) -> bool:
-        """Check whether an entry is a typed command that neither changes anything nor waits."""
-        session, start, end = self.get_session(), entry.start, entry.end
-        if entry.kind != "feed" or not (session and session.is_idle) or self.differ(start, end):
-            return False
-        inputs = self.cluster.history.inputs[start.inputs : end.inputs]
-        return start.ns == end.ns or any(one.target != time_skip.NAME for one in inputs)
+    def _forget_look(self) -> None:
+        """Once a command has ended as a look, let Undo and Redo mean the last change again.
+
+        A command can take several inputs, as a login to a node does.
+        """
+        session = self.get_session()
+        if self._undecided is None or (session and not session.is_idle):
+            return
+        (action, done, undone), self._undecided = self._undecided, None
+        if not self.done or self.done[-1] is not action:
+            return
+        entries = self.entries[action.first :]
+        has_waited = any(entry.has_waited for entry in entries)
+        if has_waited or self.differ(action.start, entries[-1].end):
+            return
+        self.undone[:] = undone
+        # Undo takes back any control, and stored links rely on that.
+        if entries[-1].kind in KEYBOARD_INPUTS:
+            self.done = deque(done, MAX_UNDO_STEPS)
+
+    def has_sent(self, since: Mark) -> bool:
+        """Check whether anything has been sent to the cluster, even a look."""
+        inputs = self.cluster.history.inputs[since.inputs :]
+        return any(one.target != time_skip.NAME for one in inputs)
 
     def _take_checkpoint(self, label: str, restore_view: RestoreView) -> Checkpoint:
         cluster, session = self.cluster, self.get_session()
@@ -302,8 +337,10 @@ class Journal:
         return self.undo_refusal or (SERVED if self.cluster.history.is_served else "")
 
     def has_changes(self, first: int, end: int | None = None) -> bool:
-        """Check whether a range of the cluster's inputs does more than read and let time pass."""
-        return any(map(_is_change, self.cluster.history.inputs[first:end]))
+        """Check whether a range of the cluster's inputs has changed it."""
+        inputs = self.cluster.history.inputs
+        until = None if end is None or end >= len(inputs) else inputs[end].position
+        return first < len(inputs) and has_changes(self.cluster, inputs[first].position, until)
 
     def differ(self, earlier: Mark, later: Mark) -> bool:
         """Check whether the cluster or the terminal was changed between two points."""
@@ -398,16 +435,6 @@ class Journal:
         """Take over the state of a fork, and forget every action."""
         self._restore(Checkpoint("", twin, None, (), (), "$ ", None, None))
         self.forget_actions()
-
-
-def _is_change(one: ExternalInput) -> bool:
-    if one.verb == "ask":
-        request = one.args[1]
-        return bool(request.method != "GET" or request.path.endswith(("/exec", "/attach")))
-    if one.verb in ("call", "relay"):
-        # A request to etcd, from Python or from etcdctl.
-        return one.args[2:3] != ("range",)
-    return one.target != time_skip.NAME and one.verb != "close"
 
 
 def get_journal(cluster: ClusterLike) -> Journal:

@@ -190,6 +190,7 @@ def kill(script: Script, signal: str, word: str) -> int:
         return 1
     if signal == "0":
         return 0
+    process.note_effect("signal")
     if job is not None and signal in job.traps and signal != "KILL":
         job.interrupt(job.traps[signal])
         process.runtime.on_job_advanced(process, job.key)

@@ -328,6 +328,7 @@ def conntrack(script: Script, args: list[str]) -> int:
             continue
         count += 1
         if action in "DF":
+            kernel.note_effect("connection")
             kernel.delete_connection(entry)
         if action in "LD":
             family = "ipv6     10 " if ":" in entry.original[1] else "ipv4     2 "

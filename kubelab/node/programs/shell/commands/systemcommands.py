@@ -333,10 +333,12 @@ def package_manager(script: Script, args: list[str]) -> Any:
     words = PACKAGE_MANAGER.parse(args).operands
     if words[:1] and words[0] in ("install", "add"):
         script.write("".join(f"Setting up {name} ...\n" for name in words[1:]))
+        script.process.note_effect("package")
         script.process.packages += tuple(words[1:])
     elif words[:1] == ["update"]:
         script.write("Reading package lists...\n")
     elif words[:1] in (["remove"], ["purge"], ["del"]):
+        script.process.note_effect("package")
         script.process.packages = tuple(
             name for name in script.process.packages if name not in words
         )

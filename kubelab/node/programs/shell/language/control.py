@@ -53,5 +53,6 @@ def keep_busy(script: Script, threads: float = 1, seconds: float = FOREVER_SECON
     """Keep threads busy until a time has passed or the script is killed."""
     suspend_script(script, seconds)
     script.process.busy[script.key] = threads
+    script.process.note_effect("load")
     script.process.update_cpu_usage(if_threads_changed=True)
     return WAIT

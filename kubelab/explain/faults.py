@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from bisect import bisect_right
-from collections.abc import Iterator
+from collections.abc import Iterator, Mapping
 from typing import NamedTuple
 
 from kubelab.api.clusterlike import ClusterLike
@@ -25,17 +25,21 @@ REPLICATED_ROLES = {"scheduler", "controller-manager", "apiserver"}
 
 
 class Fault(NamedTuple):
-    """A fault, or several of one kind. `subject` is the first thing that it affects."""
+    """A fault, or several of one kind. `subject` is the first thing that it affects.
+
+    The value `names` lists all the nodes or components that it affects.
+    """
 
     subject: Subject
     reason: str
     text: str
     remedy: str = ""
+    values: Mapping[str, object] = {}
 
 
 def describe_nodes(names: list[str], state: str, remedy: str = "") -> Fault:
     text = f"{join_names(names)} {'are' if names[1:] else 'is'} {state}"
-    return Fault(Subject("Node", names[0]), state, text, remedy)
+    return Fault(Subject("Node", names[0]), state, text, remedy, {"names": names})
 
 
 def describe_stopped(names: list[str], outages: Outages) -> Fault:
@@ -50,10 +54,11 @@ def describe_stopped(names: list[str], outages: Outages) -> Fault:
     roles = set(map(get_role, names))
     running = {get_role(one) for one in world.components if one not in outages.stopped}
     if outages.members[1:] and set(names) & set(outages.members) and lacks_majority(outages):
-        return Fault(subject, "no quorum", f"{text}, so etcd has no quorum", f"Start {labels}.")
+        text += ", so etcd has no quorum"
+        return Fault(subject, "no quorum", text, f"Start {labels}.", {"names": names})
     if roles <= REPLICATED_ROLES & running:
         text += f", but {'other replicas are' if names[1:] else 'another replica is'} running"
-    return Fault(subject, "stopped", text, f"Start {labels}.")
+    return Fault(subject, "stopped", text, f"Start {labels}.", {"names": names})
 
 
 def lacks_majority(outages: Outages) -> bool:
@@ -99,7 +104,7 @@ def iter_faults(outages: Outages, stored: Stored | None) -> Iterator[Fault]:
         if index_of(cluster, "fault topics", _get_fault_topic).find_last("expire", event):
             for node, name in inspect_at(cluster, event, _list_expired_certificates):
                 text = f"the {name} certificate on {node} has expired"
-                yield Fault(Subject("Node", node), "expired", text)
+                yield Fault(Subject("Node", node), "expired", text, values={"certificate": name})
     for key, node in outages.list_unlisted_pods(pods):
         text = f"pod {key.partition('/')[2]} runs on {node}, but the API does not list it there"
         yield Fault(Subject("Node", node), "unlisted", text)

@@ -364,10 +364,17 @@ HOLD_REASONS = {
     "pull failed": _retry("{subject} cannot start, because {image} cannot be pulled: {message:…}"),
     # `state` as above. On the ConfigMap or Secret, if one is missing.
     "cannot start": _retry("container {container} of {subject} cannot start: {message:…}"),
-    # `exit_reason` is Error, Completed or OOMKilled. `seconds` is the whole delay.
+    # `exit_reason` is Error, Completed or OOMKilled. `seconds` is the whole delay. If the kubelet
+    # ended the container, it also has the values of "killed".
     "crash back-off": _retry(
         "container {container} of {subject} keeps exiting, most recently with code {exit_code}",
         "The delay before a restart doubles each time, up to 5 minutes.",
+    ),
+    # `killed_by` is liveness, startup or postStart. It lasts until an exit has another reason.
+    "killed": _timer(
+        "Killed",
+        "container {container} of {subject} was killed after its {killed_by} check: {message:…}",
+        "for the container to restart",
     ),
     "init container": HoldReason(
         "Init",

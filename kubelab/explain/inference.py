@@ -69,6 +69,10 @@ def is_active(pod: Obj) -> bool:
     return not is_deleted(pod) and get(pod, "status", "phase") not in ("Succeeded", "Failed")
 
 
+def count_restarts(pod: Obj) -> int:
+    return sum(one.get("restartCount", 0) for one in transitions.list_container_statuses(pod))
+
+
 def count_wanted_pods(obj: Obj) -> int:
     """Return how many pods a workload should have. An unfinished Job needs at least one."""
     if obj["kind"] == "Job":

@@ -151,7 +151,9 @@ class LookupRecord:
             return Caption(f"the name server returns {result['rcode']}", why)
         packets = [one for one in self.events if one.target.startswith("kernel/")]
         server = result.get("server") or self.start.detail["servers"][0]
-        failure = Failure(self.cluster, packets, server, PORT) if packets else None
+        failure = None
+        if packets:
+            failure = Failure(Problems(self.cluster, packets[0].id), packets, server, PORT)
         cause = failure.explain("query") if failure else None
         if setting or failure is None or cause is None:
             why = join_sentences(setting, f"The cause is that {cause.title}." if cause else "")

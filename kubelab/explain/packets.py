@@ -7,8 +7,9 @@ from collections.abc import Sequence
 from kubelab.api.clusterlike import ClusterLike, SnapshotLike
 from kubelab.api.objects import Obj, get, key_of, labels_of, name_of
 from kubelab.explain.captions import Caption, join_sentences
+from kubelab.explain.faults import COMPONENT, describe_partition
 from kubelab.explain.past import find_object
-from kubelab.explain.problems import Problem, Problems
+from kubelab.explain.problems import Problem, Problems, build_problem
 from kubelab.sim.kernel import Event
 from kubelab.sim.plurals import join_names
 from kubelab.sim.reasons import Subject
@@ -70,20 +71,21 @@ class Failure:
     """A packet that got no reply.
 
     Args:
-        cluster: The cluster.
+        problems: The state of the cluster when the packet was sent.
         events: The events in which kernels handled the packet, in order.
         address: The IP address that the client sent it to.
         port: The port that the client sent it to.
     """
 
     def __init__(
-        self, cluster: ClusterLike, events: Sequence[Event], address: str, port: int
+        self, problems: Problems, events: Sequence[Event], address: str, port: int
     ) -> None:
         self.events, self.address, self.port = events, address, port
-        self.problems = Problems(cluster, events[0].id)
+        self.problems = problems
         self.moment = self.problems.stored.moment
         self.service, self.is_node_port = find_service(self.moment, address, port)
         self.name = f"Service {shorten(self.service)}"
+        self.subject = Subject("Service", self.service)
         # The destination after each rule, and the node whose rules the packet met first.
         rules = [(event, row) for event in events for row in event.detail.get("rules") or ()]
         self.node = (rules[0][0] if rules else events[0]).target.partition("/")[2]
@@ -99,18 +101,28 @@ class Failure:
 
     def explain(self, noun: str = "packet") -> Caption | None:
         """Return the cause as a clause to follow "because", or None if none was recorded."""
+        problem = self.find_problem(noun)
+        if problem is None:
+            return None
+        return Caption(problem.text, join_sentences(problem.detail, name_root_cause(problem.cause)))
+
+    def find_problem(self, noun: str = "packet") -> Problem | None:
+        """Return what stopped the packet, down to its root cause."""
         stop = next((event for event in self.events if event.detail.get("why")), None)
         detail = stop.detail if stop else Obj()
         why = str(detail.get("why", ""))
-        if detail.get("verdict") == "dropped" and detail["rules"][-1][0] == "NetworkPolicy":
-            return Caption(f"a NetworkPolicy drops the {noun}", f"{why[0].upper()}{why[1:]}.")
+        if policy := detail.get("denied_by"):
+            text, rule = f"a NetworkPolicy drops the {noun}", f"{why[0].upper()}{why[1:]}."
+            problem = build_problem(Subject("NetworkPolicy", policy), "denied", text, rule)
+            return problem._replace(brief=f"NetworkPolicy {shorten(policy)} drops the {noun}")
         if self.service and (cause := self._explain_service(why)):
             return cause
         if "listening" in detail:
             return self._explain_closed_port(detail["listening"])
-        return self._explain_loss(noun) or (Caption(why) if why else None)
+        other = build_problem(Subject("Node", self.node), "not delivered", why) if why else None
+        return self._explain_loss(noun) or other
 
-    def _explain_service(self, why: str) -> Caption | None:
+    def _explain_service(self, why: str) -> Problem | None:
         """Recognize a Service that cannot take the packet, and rules that no longer match it."""
         spec = get(find_object(self.moment, "Service", self.service), "spec")
         if self.target:
@@ -123,19 +135,20 @@ class Failure:
         ports = [f"{row['port']}/{row.get('protocol', 'TCP')}" for row in spec.get("ports") or ()]
         if f"{self.port}/{protocol}" not in ports and not self.is_node_port:
             title = f"{self.name} has no port {self.port}/{protocol}"
-            return Caption(title, f"It has {join_names(ports)}.")
+            return build_problem(self.subject, "no port", title, f"It has {join_names(ports)}.")
         if self.lacks_endpoints:
-            cause = name_root_cause(self.problems.find(Subject("Service", self.service)))
-            if not spec.get("selector"):
-                cause = "It has no selector, so no controller adds any."
-            return Caption(f"{self.name} has no ready endpoints", cause)
+            title, cause = f"{self.name} has no ready endpoints", self.problems.find(self.subject)
+            why = "" if spec.get("selector") else "It has no selector, so no controller adds any."
+            return build_problem(self.subject, "no endpoints", title, why, cause)
         # These are the comments of kube-proxy's rules, and the kernel's words if none matched.
         if why.endswith(" has no local endpoints"):
             why = "Its traffic policy is Local, so a node uses only its own pods."
-            return Caption(f"{self.name} has no endpoint on {self.node}", why)
+            title = f"{self.name} has no endpoint on {self.node}"
+            return build_problem(self.subject, "no local endpoint", title, why)
         if why.endswith(" has no endpoints") or why.startswith("no Service rule"):
             if not self._has_target_port(spec):
-                return Caption(f"no pod of {self.name} has the port that its targetPort names")
+                title = f"no pod of {self.name} has the port that its targetPort names"
+                return build_problem(self.subject, "no named port", title)
             return self._explain_stale_rules(f"They lack the endpoints of {self.name}.")
         return None
 
@@ -149,27 +162,32 @@ class Failure:
         slices = _list_slices(self.moment, self.service)
         return any(row.get("name", "") in names for one in slices for row in one.get("ports") or ())
 
-    def _explain_stale_rules(self, symptom: str) -> Caption:
-        cause = name_root_cause(self.problems.find_outage(f"kube-proxy/{self.node}"))
-        return Caption(f"the rules on {self.node} are out of date", join_sentences(symptom, cause))
+    def _explain_stale_rules(self, symptom: str) -> Problem:
+        title = f"the rules on {self.node} are out of date"
+        cause = self.problems.find_outage(f"kube-proxy/{self.node}")
+        return build_problem(Subject("Node", self.node), "stale rules", title, symptom, cause)
 
-    def _explain_closed_port(self, open_ports: Sequence[int]) -> Caption:
+    def _explain_closed_port(self, open_ports: Sequence[int]) -> Problem:
         address, port = self.target or (self.address, self.port)
         pods = (one for one in self.moment.list("Pod") if get(one, "status", "podIP") == address)
         pod = next(pods, None)
         name = f"pod {shorten(key_of(pod))}" if pod else address
+        subject = self.subject if self.service or not pod else Subject("Pod", key_of(pod))
         if not open_ports:
-            problem = self.problems.find_for(pod) if pod else None
-            if pod and f"coredns/{name_of(pod)}" in self.problems.outages.stopped:
-                return Caption(f"CoreDNS is stopped in {name}")
-            return Caption(f"{name} listens on no port", name_root_cause(problem))
+            if pod and (server := f"coredns/{name_of(pod)}") in self.problems.outages.stopped:
+                title = f"CoreDNS is stopped in {name}"
+                return build_problem(Subject(COMPONENT, server), "stopped", title)
+            cause = self.problems.find_for(pod) if pod else None
+            return build_problem(subject, "no server", f"{name} listens on no port", cause=cause)
         ports = join_names(map(str, open_ports))
+        title, why = f"{name} does not listen on port {port}", f"It listens on {ports}."
         if self.service:
             title = f"the targetPort of {self.name} is {port}, where nothing is listening"
-            return Caption(title, f"P{name[1:]} listens on {ports}." if pod else "")
-        return Caption(f"{name} does not listen on port {port}", f"It listens on {ports}.")
+            why = f"P{name[1:]} listens on {ports}." if pod else ""
+        problem = build_problem(subject, "closed port", title, why)
+        return problem._replace(values={"port": port, "open_ports": list(open_ports)})
 
-    def _explain_loss(self, noun: str) -> Caption | None:
+    def _explain_loss(self, noun: str) -> Problem | None:
         """Recognize a packet that was sent on to a machine that it cannot reach."""
         outages = self.problems.outages
         for event in self.events:
@@ -177,7 +195,9 @@ class Failure:
             sender, node = event.target.partition("/")[2], target.partition("/")[2]
             if target in outages.stopped:
                 why = f"{self.name} still lists the pod there as an endpoint." * bool(self.target)
-                return Caption(f"the {noun} goes to {node}, which is powered off", why)
+                title = f"the {noun} goes to {node}, which is powered off"
+                return build_problem(Subject("Node", node), "powered off", title, why)
             if target and outages.links.is_partitioned(event.target, target):
-                return Caption(f"a network partition separates {sender} from {node}")
+                title = f"a network partition separates {sender} from {node}"
+                return build_problem(describe_partition(outages).subject, "partitioned", title)
         return None

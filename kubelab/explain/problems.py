@@ -50,6 +50,8 @@ STATES = {
     "no setup": "{subject} cannot be set up: {message:…}",
     "probe kills": "the kubelet keeps killing container {container} of {subject}, because its "
     "{probe} probe fails: {message:…}",
+    "hook kills": "the kubelet keeps killing container {container} of {subject}, because its "
+    "postStart hook fails: {message:…}",
     "restarts": "container {container} of {subject} has restarted repeatedly, most recently after "
     "exit code {exit_code}",
     "terminating": "{subject} is terminating",
@@ -72,6 +74,8 @@ BRIEFS = {
     "probe fails": "the {probe} probe fails: {message:…}",
     "probe kills": "the {probe} probe keeps failing ({message:…}), so the kubelet keeps killing "
     "container {container}",
+    "hook kills": "the postStart hook keeps failing, so the kubelet keeps killing container "
+    "{container}",
     "init container": "the init container {container} has not {goal}",
     "unschedulable": "no node fits: {message:…}",
     "mount": "volume {volume} cannot be mounted: {message:…}",
@@ -90,6 +94,9 @@ PASSING |= {"undecided", "starting", "terminating", "restarts", "unobserved", "n
 LASTING = ("probe fails", "probe kills")
 # The reasons that are only one phase of another. A crash loop's container runs now and then.
 PHASES = {"restarts": "crash back-off"}
+# What a container goes through after a kill, and on the way to any restart.
+AFTER_KILL = ("crash back-off", "restarts", "probe kills")
+RESTARTING = ("grace period", "pulling", "probe delay", "starting")
 # These are stored facts, to which no component could add a reason.
 FACTS = ("missing", "failed", "job failed", "cordoned", "unavailable", "under pressure")
 # What a user has switched off on purpose.
@@ -99,6 +106,7 @@ SWITCHES = (
 )
 # The holds on a pod that only delay the remedy for its node's problem.
 NODE_HOLDS = ("toleration", "node deleted")
+HOST_PORT, ANTI_AFFINITY = "host port", "anti-affinity rule"
 
 
 class RootCause(NamedTuple):
@@ -122,6 +130,7 @@ class Problem(NamedTuple):
         is_inferred: Whether the reason was worked out from the stored state, and not recorded.
         ends_by_itself: Whether it is a normal stage, such as the download of an image.
         hold: The record that it comes from, if there is one.
+        detail: Full sentences that add to the text.
     """
 
     subject: Subject
@@ -134,6 +143,7 @@ class Problem(NamedTuple):
     is_inferred: bool = False
     ends_by_itself: bool = False
     hold: Hold | None = None
+    detail: str = ""
 
     @property
     def chain(self) -> list[Problem]:
@@ -159,9 +169,16 @@ class Problem(NamedTuple):
         return self.root.ends_by_itself
 
 
+def build_problem(
+    subject: Subject, reason: str, text: str, detail: str = "", cause: Problem | None = None
+) -> Problem:
+    """Return a problem that no hold or state shows, such as one that a packet has run into."""
+    return Problem(subject, reason, text, text, cause, detail=detail)
+
+
 def _from_fault(fault: Fault, cause: Problem | None = None) -> Problem:
-    subject, reason, text, remedy = fault
-    return Problem(subject, reason, text, text, cause, own_remedy="" if cause else remedy)
+    subject, reason, text, remedy, values = fault
+    return Problem(subject, reason, text, text, cause, values, "" if cause else remedy)
 
 
 def _from_hold(hold: Hold, cause: Problem | None = None) -> Problem:
@@ -234,11 +251,18 @@ class Problems:
                 if is_true(node.get("status"), condition):
                     states[f"under {condition}"].append(name)
         found += [faults.describe_nodes(names, state) for state, names in states.items()]
-        for kind, field, state in SWITCHES if self.has_api else ():
-            names = [name_of(one) for one in self.stored.list_kind(kind) if get(one, "spec", field)]
-            found += [Fault(Subject("", name), field, state.format(name)) for name in names]
-        found += faults.iter_failing_loads(self.cluster, self.event)
-        return list(map(_from_fault, found))
+        loads = faults.iter_failing_loads(self.cluster, self.event)
+        return [*map(_from_fault, found), *self.switches, *map(_from_fault, loads)]
+
+    @cached_property
+    def switches(self) -> list[Problem]:
+        """The workloads that are paused or suspended."""
+        return [
+            build_problem(get_subject(obj), field, state.format(name_of(obj)))
+            for kind, field, state in (SWITCHES if self.has_api else ())
+            for obj in self.stored.list_kind(kind)
+            if get(obj, "spec", field)
+        ]
 
     def find_outage(self, role: str = "apiserver") -> Problem | None:
         """Say why the API server cannot store anything, or why a role cannot do its work.
@@ -263,7 +287,7 @@ class Problems:
                     text = f"a network partition cuts {node} off from the API server"
                 return _from_fault(faults.describe_partition(outages, text))
         for fault in self.faults:
-            if fault.reason == "expired" and " apiserver certificate" in fault.text:
+            if fault.reason == "expired" and fault.values["certificate"] == "apiserver":
                 return fault
         leases = (one for holds in self.holds.values() for one in holds if one.reason == "lease")
         return next((_from_hold(one) for one in leases if one.holder in running), None)
@@ -334,8 +358,11 @@ class Problems:
         if kind == "Pod" and (lost := self._find_lost_pod(obj)):
             return lost
         state, hold = inference.infer(self.stored, obj), self._choose_hold(obj)
-        if kind == "Pod" and hold and (kill := self._find_probe_kill(obj, hold, state)):
+        if kind == "Pod" and is_active(obj) and (kill := self._find_kill(obj, state)):
             return kill
+        if state and state.reason == "probe kills":
+            # If the kubelet has restarted since the kill, only its Events remember.
+            return _from_state(subject, state)
         # A hold can outlast the state that it explains by the time that a watch event takes.
         if hold and (state or kind not in ("Pod", "PersistentVolumeClaim")):
             if state is None or state.reason != "failed":
@@ -382,14 +409,17 @@ class Problems:
             hold = hold._replace(values=Obj({**hold.values, "message": message}))
         return _from_hold(hold, self.find(hold.on) if hold.on else None)
 
-    def _find_probe_kill(self, pod: Obj, hold: Hold, state: Inference | None) -> Problem | None:
-        """Recognize a container that exits, or is about to again, because a probe kills it."""
-        statuses = transitions.list_container_statuses(pod)
-        if hold.values.get("probe") == "liveness" and hold.reason == "failure threshold":
-            if any(status.get("restartCount") for status in statuses):
-                return _from_hold(hold._replace(reason="probe kills"))
-        if state and state.reason == "probe kills":
-            return _from_state(hold.subject, state)._replace(is_inferred=False, hold=hold)
+    def _find_kill(self, pod: Obj, state: Inference | None) -> Problem | None:
+        """Recognize a container that exits, or is about to again, because the kubelet kills it."""
+        holds = self.holds.get(get_subject(pod), ())
+        phases: list[Hold | Inference] = [one for one in holds if get_reason(one).blocks]
+        phases += [state] if state else []
+        for kill in holds:
+            if kill.reason == "killed" and any(_is_phase_of(one, kill, pod) for one in phases):
+                killed_by = kill.values["killed_by"]
+                reason = "hook kills" if killed_by == "postStart" else "probe kills"
+                values = Obj(kill.values, probe=killed_by)
+                return _from_hold(kill._replace(reason=reason, values=values))
         return None
 
     def find_node_outage(self, name: str) -> Problem | None:
@@ -445,12 +475,13 @@ class Problems:
             state = Inference("degraded", {"ready": ready, "wanted": wanted})
         else:
             return None
+        problems[:1] = [self._explain_crowding(one, obj, pods) or one for one in problems[:1]]
         causes = [*self._iter_workload_causes(obj, pods), *problems]
         if len(active) < wanted or not causes:
             values = {"count": len(active), "wanted": wanted}
             unknown = _from_state(subject, Inference("not created", values))
             causes.append(self.find_outage("controller-manager") or unknown)
-        return _from_state(subject, state, min(causes, key=lambda one: one.is_passing))
+        return _from_state(subject, state, min(causes, key=_rank_cause))
 
     def _iter_workload_causes(self, obj: Obj, pods: list[Obj]) -> Iterator[Problem]:
         """Name what keeps a workload's controller from giving it the pods that it should have."""
@@ -458,8 +489,8 @@ class Problems:
         for owner in (obj, *sets):
             if hold := self._choose_hold(owner):
                 problem = self._follow(hold)
-                if own := self._find_own_pod_in_the_way(problem.root, pods):
-                    problem = problem._replace(cause=problem.root._replace(cause=own))
+                if cause := self._explain_crowding(problem.root, obj, pods):
+                    problem = problem._replace(cause=cause)
                 # A hold whose cause has gone ends with its controller's next sync.
                 yield problem._replace(ends_by_itself=problem.ends_by_itself or bool(hold.on))
         for owner in sets or [obj]:
@@ -483,28 +514,59 @@ class Problems:
                     if refusal := inference.infer_refusal(self.stored, owner):
                         yield _from_state(get_subject(owner), refusal)
 
-    def _find_own_pod_in_the_way(self, root: Problem, pods: list[Obj]) -> Problem | None:
-        """Recognize a rollout whose new pod cannot share a node with the old pod that it awaits."""
+    def _explain_crowding(self, root: Problem, owner: Obj, pods: list[Obj]) -> Problem | None:
+        """Add to a pod's problem that it cannot share a node with the others of its workload."""
         new = next((pod for pod in pods if get_subject(pod) == root.subject), None)
         if root.reason != "unschedulable" or new is None:
             return None
         message = str(root.values["message"])
-        rules = get(new, "spec", "affinity", "podAntiAffinity") or {}
-        terms = rules.get("requiredDuringSchedulingIgnoredDuringExecution") or ()
-        for old in pods:
-            if controller_of(old) == controller_of(new) or not is_ready(old):
-                continue
-            shares_port = "free ports" in message and _get_host_ports(old) & _get_host_ports(new)
-            is_shunned = "anti-affinity" in message and any(
-                compile_selector(term.get("labelSelector")).matches(labels_of(old))
-                for term in terms
-            )
-            if shares_port or is_shunned:
-                what = "holds the host port" if shares_port else "matches its anti-affinity rule"
-                problem = _from_state(root.subject, Inference("own pod", on=get_subject(old)))
+        placed = [pod for pod in pods if is_active(pod) and get(pod, "spec", "nodeName")]
+        rivals = [pod for pod in placed if _find_conflict(new, pod, message)]
+        wanted = inference.count_wanted_pods(owner)
+        nodes = len(self.stored.list_kind("Node"))
+        used = len({pod["spec"]["nodeName"] for pod in rivals})
+        if 0 < used < wanted:
+            rule = _find_conflict(new, rivals[0], message)
+            supply = f"the cluster has {nodes}" if used == nodes else f"only {used} can take one"
+            brief = f"{wanted} pods with this {rule} need {wanted} nodes, and {supply}"
+            return root._replace(brief=brief)
+        for old in rivals:
+            if controller_of(old) != controller_of(new) and is_ready(old):
+                rule = _find_conflict(new, old, message)
+                what = f"holds the {rule}" if rule == HOST_PORT else f"matches its {rule}"
                 brief = f"an old pod {what}, and is kept until the new pod is Ready"
-                return problem._replace(brief=brief, is_inferred=False)
+                own = _from_state(root.subject, Inference("own pod", on=get_subject(old)))
+                return root._replace(cause=own._replace(brief=brief, is_inferred=False))
         return None
+
+
+def _find_conflict(new: Obj, other: Obj, message: str) -> str:
+    """Return the rule in the scheduler's message that keeps a pod away from another, if any."""
+    if "free ports" in message and _get_host_ports(other) & _get_host_ports(new):
+        return HOST_PORT
+    rules = get(new, "spec", "affinity", "podAntiAffinity") or {}
+    terms = rules.get("requiredDuringSchedulingIgnoredDuringExecution") or ()
+    selectors = (compile_selector(term.get("labelSelector")) for term in terms)
+    is_shunned = any(selector.matches(labels_of(other)) for selector in selectors)
+    return ANTI_AFFINITY if is_shunned and "anti-affinity" in message else ""
+
+
+def _is_phase_of(phase: Hold | Inference, kill: Hold, pod: Obj) -> bool:
+    """Check whether a container's state leads up to another kill, or follows from the last."""
+    values, killed_by = phase.values, kill.values["killed_by"]
+    if values.get("container") not in (None, kill.values["container"]):
+        return False
+    if phase.reason in AFTER_KILL or values.get("state") == "PostStartHookError":
+        return True
+    restarts = inference.count_restarts(pod)
+    if phase.reason in RESTARTING:
+        return restarts > 1
+    return restarts > 0 and killed_by in (values.get("probe"), values.get("hook"))
+
+
+def _rank_cause(problem: Problem) -> bool:
+    """Put lasting causes first. A crash loop keeps its place while its container runs."""
+    return problem.is_passing and problem.root.reason not in PHASES
 
 
 def _get_host_ports(pod: Obj) -> set[int]:

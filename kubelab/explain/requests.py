@@ -36,7 +36,8 @@ def explain_failed_request(cluster: ClusterLike, start: Event, end: Event) -> Ca
         if not packets or any(one.detail.get("verdict") == "answered" for one in packets):
             return None
         attempt = next(one.detail for one in events[::-1] if "connects" in one.detail)
-        cause = Failure(cluster, packets, attempt["connects"], attempt["port"]).explain()
+        problems = Problems(cluster, packets[0].id)
+        cause = Failure(problems, packets, attempt["connects"], attempt["port"]).explain()
         outcome = "times out" if packets[-1].detail["verdict"] == "timeout" else "is refused"
     if cause is None:
         return None
@@ -70,4 +71,4 @@ def _explain_proxy_error(cluster: ClusterLike, events: list[Event]) -> Caption |
     if not (packets and replies and replies[-1].detail.get("error")):
         return None
     address, _, port = attempts[-1].rpartition(":")
-    return Failure(cluster, packets, address, int(port)).explain()
+    return Failure(Problems(cluster, packets[0].id), packets, address, int(port)).explain()

@@ -167,6 +167,7 @@ def _is_permitted(kernel: Kernel, walk: RuleTraversal) -> bool:
             hop = Hop(kernel.node, "NetworkPolicy", verdict.words, target, ends, ends)
             walk.packet = walk.packet._replace(hops=(*walk.packet.hops, hop))
         if not verdict.allowed:
+            kernel.note(denied_by=verdict.policy)
             return False
     return True
 

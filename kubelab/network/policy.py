@@ -71,6 +71,8 @@ class Verdict(NamedTuple):
 
     allowed: bool
     words: str = ""
+    # The first of the policies that deny the packet.
+    policy: str = ""
 
 
 PASSED = Verdict(True)
@@ -168,7 +170,8 @@ class PolicyStore:
         if not selecting:
             return PASSED
         names = " and ".join(selecting[:3])
-        return Verdict(False, f"no rule in {names} allows this {direction} traffic for {pod.key}")
+        words = f"no rule in {names} allows this {direction} traffic for {pod.key}"
+        return Verdict(False, words, selecting[0])
 
     def _is_allowed_by_rule(
         self, rule: PolicyRule, namespace: str, peer: str, server: str, port: int, protocol: str

@@ -41,6 +41,7 @@ IN_PROGRAM = (
     "init container",
     "probe fails",
     "probe kills",
+    "hook kills",
     "failed",
 )
 

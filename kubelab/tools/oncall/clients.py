@@ -5,9 +5,7 @@ from __future__ import annotations
 from kubelab.api.objects import Obj, namespace_of
 from kubelab.explain.inference import is_active
 from kubelab.explain.packets import find_service
-from kubelab.tools.oncall.answer import Answer
-from kubelab.tools.oncall.case import Case
-from kubelab.tools.oncall.probes import (
+from kubelab.explain.probes import (
     Probe,
     Result,
     explain_failure,
@@ -15,6 +13,8 @@ from kubelab.tools.oncall.probes import (
     list_recent_requests,
     send_probes,
 )
+from kubelab.tools.oncall.answer import Answer
+from kubelab.tools.oncall.case import Case
 
 DNS_SERVICE = "kube-system/kube-dns"
 

@@ -5,16 +5,16 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from kubelab.api.objects import Obj, get, name_of, namespace_of
+from kubelab.explain.probes import (
+    Client,
+    Probe,
+    send_probes,
+)
 from kubelab.network.payloads import Exchange
 from kubelab.network.podclient import OUTSIDE
 from kubelab.sim.plurals import join_names
 from kubelab.tools.oncall.answer import LIKELY, UNKNOWN, Answer
 from kubelab.tools.oncall.case import Case, format_about, format_name
-from kubelab.tools.oncall.probes import (
-    Client,
-    Probe,
-    send_probes,
-)
 
 
 def diagnose_ingress(case: Case, ingress: Obj) -> Answer:

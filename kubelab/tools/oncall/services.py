@@ -11,7 +11,17 @@ from collections.abc import Iterator, Sequence
 from kubelab.api.clusterlike import ClusterLike
 from kubelab.api.objects import Obj, get, key_of, labels_of, name_of, namespace_of
 from kubelab.api.selectors import selector_from_set
-from kubelab.explain.inference import is_active, is_ready
+from kubelab.explain.inference import get_subject, is_active, is_ready
+from kubelab.explain.probes import (
+    Client,
+    Probe,
+    Result,
+    explain_failures,
+    find_problem,
+    get_client,
+    send_probes,
+)
+from kubelab.explain.problems import RootCause
 from kubelab.network.addresses import join_host_port
 from kubelab.network.payloads import Exchange, get_note
 from kubelab.network.podclient import OUTSIDE
@@ -21,14 +31,6 @@ from kubelab.tools.oncall.answer import CERTAIN, LIKELY, UNKNOWN, Answer, format
 from kubelab.tools.oncall.case import Case, format_about, format_name
 from kubelab.tools.oncall.clients import DNS_SERVICE, follow_dns, has_dns
 from kubelab.tools.oncall.evidence import describe_open_ports, is_loopback_only
-from kubelab.tools.oncall.probes import (
-    Client,
-    Probe,
-    Result,
-    explain_failures,
-    get_client,
-    send_probes,
-)
 
 # The most endpoints, pods and nodes that take part in a test.
 MAX_TESTED = 12
@@ -154,10 +156,12 @@ def _test_service(case: Case, service: Obj, answer: Answer) -> Answer:
     results = [
         result
         for result in send_probes(twin, probes)
-        # Policies rarely allow for nodes, and the closed ports have been reported.
+        # Policies rarely allow for nodes.
         if not (result.is_denied and result.probe.client in nodes and clients)
-        and not (reasons and result.has_arrived)
     ]
+    answer = answer._replace(root_cause=_find_root_cause(case, service, results))
+    # The closed ports have been reported.
+    results = [result for result in results if not (reasons and result.has_arrived)]
     groups = explain_failures(twin, results)
     for why, group in groups.items():
         senders = join_names(dict.fromkeys(str(result.probe.client) for result in group))
@@ -194,6 +198,18 @@ def _test_service(case: Case, service: Obj, answer: Answer) -> Answer:
         notes=notes + ("Only you know whether that is intended.",) * is_policy,
         sure=LIKELY if is_policy or "externalName" in spec else CERTAIN,
     )
+
+
+def _find_root_cause(case: Case, service: Obj, results: list[Result]) -> RootCause | None:
+    """Return what a client runs into first: it looks up the name, and then uses the ClusterIP."""
+    failed = [result for result in results if result.has_failed]
+    address = service["spec"].get("clusterIP")
+    failed.sort(
+        key=lambda one: (one.uses_other_dns, not one.failed_lookup, address not in one.probe.args)
+    )
+    if not failed:
+        return None
+    return find_problem(case.problems, failed[0], get_subject(service)).root_cause
 
 
 def _conclude(case: Case, answer: Answer, results: list[Result], doubts: list[str]) -> Answer:

@@ -29,7 +29,7 @@ def list_problems(cluster: ClusterLike, event: int) -> list[dict[str, str]]:
     return [
         {"text": one.text, "kind": one.subject.kind, "name": one.subject.key}
         for one in (*problems.faults, *troubles)
-        if one.subject.kind
+        if one.subject.kind and one not in problems.switches
     ]
 
 

@@ -16,7 +16,13 @@ from typing import TYPE_CHECKING, Any, NamedTuple
 
 from kubelab.api.objects import Obj, get
 from kubelab.node.kubelet.pod import container_actions, lifecycle_hooks
-from kubelab.node.runtime.cri.api import DEADLINE_EXCEEDED, UNAVAILABLE, CallResult, ContainerStatus
+from kubelab.node.runtime.cri.api import (
+    DEADLINE_EXCEEDED,
+    EXITED,
+    UNAVAILABLE,
+    CallResult,
+    ContainerStatus,
+)
 from kubelab.sim.kernel import SECOND
 
 if TYPE_CHECKING:
@@ -40,6 +46,14 @@ class PendingStop(NamedTuple):
     timer: int | None = None
 
 
+class Kill(NamedTuple):
+    """A container that was killed because of a probe or its postStart hook."""
+
+    container_id: str
+    killed_by: str
+    message: str
+
+
 class ContainerKiller:
     """Stops the containers of one pod."""
 
@@ -50,6 +64,8 @@ class ContainerKiller:
         self.told = False
         # The decision to kill a container, which the report of its exit carries.
         self.decision: Obj | None = None
+        # By container name, until a later instance exits for another reason.
+        self.kills: dict[str, Kill] = {}
 
     def get_grace_period_seconds(self) -> int:
         """Return the pod's termination grace period in seconds."""
@@ -65,9 +81,29 @@ class ContainerKiller:
             return worker.decide(reason, container=name)
         probe = worker.kubelet.prober.probes[worker.uid, name, cause]
         count, output = probe.get_threshold("failure"), probe.output
+        self.record_kill(worker.get_latest_containers()[name], cause, output)
         return worker.decide(
             "kill-unhealthy-container", container=name, probe=cause, count=count, output=output
         )
+
+    def record_kill(self, record: ContainerStatus, killed_by: str, message: str) -> None:
+        """Record what ends a container, because its exit code will not tell."""
+        name = record.name
+        self.kills[name] = Kill(record.id, killed_by, message)
+        self.worker.hold("killed", f"kill/{name}", container=name, **self.get_kill_values(name))
+
+    def get_kill_values(self, name: str) -> dict[str, str]:
+        """Return the values with which a hold says what killed a container, if anything did."""
+        kill = self.kills.get(name)
+        return {"killed_by": kill.killed_by, "message": kill.message} if kill else {}
+
+    def forget_earlier_kills(self) -> None:
+        """Forget the kill of each container that has since exited for another reason."""
+        for name, kill in list(self.kills.items()):
+            latest = self.worker.get_latest_containers().get(name)
+            if latest and latest.state == EXITED and latest.id != kill.container_id:
+                del self.kills[name]
+                self.worker.release(f"kill/{name}")
 
     def kill_for_restart(self, action: container_actions.ContainerAction) -> None:
         """Kill a container that must be restarted, and then continue the sync."""

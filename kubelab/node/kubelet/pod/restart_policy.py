@@ -44,6 +44,7 @@ class ContainerRestarter:
     def record_exits(self) -> None:
         """Record which containers have exited, at the start of a pass."""
         self.ended = {r.name: r for r in self.worker.get_container_statuses() if r.state == EXITED}
+        self.worker.stopping.forget_earlier_kills()
 
     def begin(self, name: str) -> None:
         """Start a container unless it is in backoff."""
@@ -96,6 +97,7 @@ class ContainerRestarter:
             exit_code=before.exit_code,
             exit_reason=before.reason,
             seconds=wait,
+            **worker.stopping.get_kill_values(name),
         )
         if worker.waiting.get(name) != ("CrashLoopBackOff", text):
             worker.waiting[name] = ("CrashLoopBackOff", text)

@@ -270,6 +270,7 @@ class ContainerStarter:
         self.problem = lifecycle_hooks.format_failure_message(worker, hook, self.container, answer)
         record = worker.get_latest_containers().get(self.name)
         if record is not None:
+            worker.stopping.record_kill(record, "postStart", self.problem)
             worker.stopping.decision = worker.decide("kill-after-hook", container=self.name)
             worker.stopping.begin(
                 record,

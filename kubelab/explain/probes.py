@@ -1,7 +1,7 @@
 """Send test requests on a copy of the cluster, and report where each one stopped.
 
 The requests of one call are sent together, so their timeouts overlap and the copy hardly changes
-meanwhile. `kubelab.explain` gives the reason for a failure, from the events of its request.
+meanwhile. `diagnose` and the endings of stories both find the cause of a failure here.
 """
 
 from __future__ import annotations
@@ -12,13 +12,18 @@ from typing import NamedTuple
 
 from kubelab.api.clusterlike import ClusterLike
 from kubelab.api.objects import EMPTY, Obj, freeze
-from kubelab.explain.lookups import LookupRecord
+from kubelab.explain.lookups import LookupRecord, explain_name_server
+from kubelab.explain.packets import Failure
+from kubelab.explain.problems import Problem, Problems, build_problem
 from kubelab.explain.requests import explain_failed_request
+from kubelab.network.dns.resolver import PORT
 from kubelab.network.payloads import Exchange, Resolution
 from kubelab.network.podclient import OUTSIDE
 from kubelab.network.resolvconf import CLUSTER_DNS, CLUSTER_DOMAIN
 from kubelab.sim.kernel import SECOND, Event
+from kubelab.sim.reasons import Subject
 
+DNS_SERVICE = Subject("Service", "kube-system/kube-dns")
 # This allows for a resolver that retries each of several name servers.
 MAX_WAIT_SECONDS = 60
 # A pod's requests are recent for longer than the longest back-off between its restarts.
@@ -79,8 +84,7 @@ class Result(NamedTuple):
     @property
     def is_denied(self) -> bool:
         """Whether the probe failed because of a NetworkPolicy."""
-        drops = [one.detail for one in self.events if one.detail.get("verdict") == "dropped"]
-        return self.has_failed and any(one["rules"][-1][0] == "NetworkPolicy" for one in drops)
+        return self.has_failed and any("denied_by" in one.detail for one in self.events)
 
     @property
     def uses_other_dns(self) -> bool:
@@ -115,6 +119,36 @@ def send_probes(twin: ClusterLike, probes: Sequence[Probe]) -> list[Result]:
         for token, (probe, events) in sent.items()
         if token in answers
     ]
+
+
+def find_problem(problems: Problems, result: Result, service: Subject) -> Problem:
+    """Return why a probe of a Service failed. `problems` is about the cluster that was copied."""
+    if lookup := result.failed_lookup:
+        return _find_lookup_problem(problems, result, lookup, service)
+    problem = None
+    for attempt in [one for one in result.events if "connects" in one.detail][-1:]:
+        packets = [one for one in result.events if one.id >= attempt.id and "verdict" in one.detail]
+        if packets:
+            failure = Failure(problems, packets, attempt.detail["connects"], attempt.detail["port"])
+            problem = failure.find_problem("connection")
+    return problem or build_problem(service, "no response", "the connection gets no response")
+
+
+def _find_lookup_problem(
+    problems: Problems, result: Result, lookup: Resolution, service: Subject
+) -> Problem:
+    start = next((one for one in result.events if one.verb == "lookup"), None)
+    if start and result.uses_other_dns:
+        pod, text = Subject("Pod", result.probe.client.pod), "it does not use the cluster's DNS"
+        return build_problem(pod, "other name server", text, explain_name_server(start))
+    if all(step.origin for step in lookup.steps):
+        text = f"CoreDNS returns {lookup.rcode} for {lookup.name}"
+        return problems.find(service) or build_problem(DNS_SERVICE, "no record", text)
+    problem = problems.find(DNS_SERVICE)
+    packets = [one for one in result.events if one.target.startswith("kernel/")]
+    if packets and not problem:
+        problem = Failure(problems, packets, CLUSTER_DNS, PORT).find_problem("DNS query")
+    return problem or build_problem(DNS_SERVICE, "no response", "CoreDNS does not respond")
 
 
 def explain_failure(twin: ClusterLike, result: Result) -> str:

@@ -55,6 +55,9 @@ class Member(WatchServer):
         self.written: AppendOnlyLog[tuple[int, int]] = AppendOnlyLog()
         # The store's revision before the first event.
         self.first_revision = 1
+        # The event in which this member's data took the place of other data, as after a restore,
+        # and the revision that it had then.
+        self.replaced_event = self.restored_revision = 0
         self.cluster_version = ""
 
     # The contents of the data directory when the member stopped, if its node has one.
@@ -359,6 +362,11 @@ class Member(WatchServer):
         self.store = snapshot.load(blob)
         self.store.cluster_id, self.store.member_id = ids
         self.is_log_replayable = False
+
+    def mark_replacement(self) -> None:
+        """Record that the store's history starts over in the current event."""
+        self.restored_revision, self.replaced_event = self.store.revision, self.world.current or 0
+        self.note(restored_revision=self.store.revision)
 
     def fill(self, objects: Mapping[str, tuple[int, Obj]], revision: int) -> None:
         """Load objects and their revisions into the store. Call this before the member first

@@ -164,7 +164,7 @@ class Timeline(PublicApi):
     def _get_revision_after(self, event: int) -> int:
         """Return the highest revision that any etcd member had applied just after an event."""
         newest = self._get_latest_member()
-        revision = newest.first_revision
+        revision = max(newest.first_revision, newest.restored_revision)
         for name in dict.fromkeys(("etcd-1", newest.name, *newest.raft.members)):
             written = getattr(self.world.components.get(name), "written", ())
             if count := bisect.bisect_right(written, event, key=lambda row: row[1]):
@@ -183,10 +183,32 @@ class Timeline(PublicApi):
         trace = self.world.trace
         return Events((trace[number - 1] for number in trace.get_causal_chain(event.id)), self.tell)
 
+    def _find_replaced_timeline(
+        self, revision: int | None, event: int | Event | None
+    ) -> Timeline | None:
+        """Return the timeline before etcd was restored from a backup, if a point lies in it."""
+        member = self._get_latest_member()
+        if member.replaced_event <= self.history.begins:
+            return None
+        if event is not None:
+            is_earlier = self.history.resolve_retained_event(event) < member.replaced_event
+        else:
+            oldest = min(member.restored_revision, member.store.compacted)
+            number = arguments.check_integer(revision, "revision")
+            is_earlier = not oldest <= number <= member.store.revision
+        if not is_earlier:
+            return None
+        earlier = Timeline()
+        earlier.history = self.history.recall(member.replaced_event - 1)
+        is_unused = revision is not None and revision > max(earlier.revision, self.revision)
+        return None if is_unused else earlier
+
     def _find_store(self, revision: int | None, event: int | Event | None) -> tuple[Store, int]:
         """Resolve the arguments of `at` to a revision and a store that still contains it."""
         if (revision is None) == (event is None):
             raise ValueError("at() needs exactly one of revision= and event=")
+        if replaced := self._find_replaced_timeline(revision, event):
+            return replaced._find_store(revision, event)
         written = self._get_write_log()
         if event is not None:
             revision = self._get_revision_after(self.history.resolve_retained_event(event))

@@ -313,6 +313,8 @@ class ControlPlane(StatefulHostedProgram):
         switches = world.switches.get(name, ())
         world.remove(name)
         world.add(fresh, start=False)
+        if not joins and len(component.written):
+            fresh.mark_replacement()
         world.switches[name] = switches
 
     def end(self, world: Any) -> None:

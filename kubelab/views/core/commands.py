@@ -228,6 +228,8 @@ def _on_story(live: LiveView, content: Content) -> None:
 COMMANDS: dict[str, Callable[[LiveView, Content], None]] = {
     "control": messages.on_control,
     "type": messages.on_type,
+    "wait": messages.on_wait,
+    "stop": lambda live, _: live.stop_waiting(),
     "complete": messages.on_complete,
     "undo": messages.on_undo_or_redo,
     "redo": messages.on_undo_or_redo,

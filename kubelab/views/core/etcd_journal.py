@@ -114,6 +114,8 @@ class Journal:
         self.by_event: dict[int, list[Entry]] = {}
         self.by_revision: dict[int, Entry] = {}
         self.compactions: list[int] = []
+        # The events in which the store was replaced, as by a backup.
+        self.restores = [0]
         # The events that granted or renewed each lease, and those that extended all leases.
         self.leases: dict[int, list[int]] = {}
         self.lease_extensions: list[int] = []
@@ -142,6 +144,8 @@ class Journal:
         """Index the events that were added since the last call."""
         size = len(trace)
         for event in trace.iter_from(max(self.seen, size - MAX_SCANNED_EVENTS)):
+            if "restored_revision" in event.detail:
+                self._start_over(event)
             if event.target == USER_CLIENT:
                 self._track_command_watch(event)
             if event.target.startswith("etcd"):
@@ -157,8 +161,11 @@ class Journal:
     def iter_entries_before(self, event: int, options: Mapping[str, Any]) -> Iterator[Entry]:
         """Yield the entries up to an event that a view shows, newest first."""
         entries = self.entries if options.get("noise") else self.quiet_entries
+        restored = self.restores[bisect_right(self.restores, event) - 1]
         for index in reversed(range(bisect_right(entries, event, key=lambda entry: entry.event))):
             entry = entries[index]
+            if entry.event < restored:
+                return
             if not entry.keys or any(is_visible(key, options) for key in entry.keys):
                 yield entry
 
@@ -193,6 +200,13 @@ class Journal:
         else:
             return
         self.command_watches.append(watch._replace(event=event.id))
+
+    def _start_over(self, event: Event) -> None:
+        """Expect a restored store to use revisions and Raft indexes for a second time."""
+        self.restores.append(event.id)
+        self._revision, self.compacted = event.detail["restored_revision"], 0
+        for cache in (self._applied, self.values, self.updates):
+            cache.clear()
 
     def _append(self, entry: Entry) -> None:
         self.entries.append(entry)

@@ -10,16 +10,21 @@ If anywidget is not installed or KUBELAB_STILL is set, only the static form is d
 
 from __future__ import annotations
 
+from copy import copy as shallow_copy
 from functools import lru_cache
 from typing import TYPE_CHECKING, Any
 
 from kubelab.sim import optional, reruns
 from kubelab.sim.gc_pause import pause_gc
 from kubelab.views.core import causes, commands, page, still
+from kubelab.views.core.arguments import Misuse
 from kubelab.views.core.controls.control import Refused
+from kubelab.views.core.controls.dispatch import describe_console
 from kubelab.views.core.controls.journal import get_journal
+from kubelab.views.core.controls.long_wait import LongWait
 from kubelab.views.core.controls.plain import PLAIN_CONTROL
 from kubelab.views.core.desk import list_desks, lock_of
+from kubelab.views.core.errors import describe_internal_error, is_internal
 from kubelab.views.core.navigation import MAX_EVENTS_PER_UPDATE, MAX_STEP_EVENTS
 from kubelab.views.core.picture import Picture, diff_order, diff_pieces
 from kubelab.views.core.saved_output import Still, define_widget
@@ -29,6 +34,8 @@ if TYPE_CHECKING:
 
 MAX_ERROR_LENGTH = 2000
 REDRAWING_COMMANDS = ("here", "fit", "whole")
+# Any other command stops a long wait.
+WAITING_COMMANDS = (*REDRAWING_COMMANDS, "wait", "open", "complete")
 
 _HOOKED: list[bool] = []
 
@@ -91,6 +98,7 @@ class LiveView:
         self.reply: dict[str, Any] = {}
         self._is_answering = self._is_outdated = False
         self._screen = ""
+        self.wait: LongWait | None = None
         # The values that the widget's traits last had, or None if they are not linked.
         self._traits: dict[str, object] | None = None
         self.widget = widget
@@ -161,6 +169,27 @@ class LiveView:
         out["update"] = self._update(state["picture"], self.build_header(state))
         return out
 
+    def _build_failure(self, error: Exception) -> dict[str, object]:
+        """Replace a picture that cannot be drawn, and keep the tabs and the command line going."""
+        alert = str(error) if isinstance(error, Misuse) else describe_internal_error(error)
+        head = self.state["head"] | self.root.describe_tabs()
+        head |= {
+            "alert": alert,
+            "searching": False,
+            "is_waiting": self.wait is not None,
+            "can_leave": self._can_leave(),
+            "tables": [],
+            "headline": [[], []],
+            "controls": {"header": head["controls"].get("header", [])},
+            "console": describe_console(self.view.owner, ""),
+        }
+        blank = shallow_copy(self.state["picture"])
+        blank.pieces, self.sent = [], {}
+        return {"update": self._update(blank, head) | {"base": 0}, "alert": alert}
+
+    def _can_leave(self) -> bool:
+        return self.view is not self.root and not (self.view.is_tab and self.view.origin is None)
+
     def _update(self, picture: Picture, head: dict[str, Any]) -> dict[str, Any]:
         """Build an update with the pieces that changed and the number of the update that it
         follows.
@@ -184,9 +213,8 @@ class LiveView:
         """Return the header, including the contents of the sections that are open."""
         tables = self.view.tables(state["words"]) if self.opened.get("tables") else []
         head = {**state["head"], "tables": tables, **self.root.describe_tabs()}
-        head["can_leave"] = self.view is not self.root and not (
-            self.view.is_tab and self.view.origin is None
-        )
+        head["is_waiting"] = self.wait is not None
+        head["can_leave"] = self._can_leave()
         if self.opened.get("passed") and head["between"]:
             before = head["focus"] - head["between"] - 1
             head["passed"] = causes.describe_skipped_events(
@@ -208,7 +236,11 @@ class LiveView:
             self._is_outdated = True
             return
         if not self.left:
-            self.widget.send({**self.build_update(), **self._take_screen(), "pushed": True})
+            try:
+                update = self.build_update()
+            except Exception as error:
+                update = self._build_failure(error)
+            self.widget.send({**update, **self._take_screen(), "pushed": True})
         self._update_traits()
 
     def _take_screen(self) -> dict[str, str]:
@@ -239,7 +271,7 @@ class LiveView:
                 elif self._is_outdated:
                     self.reply |= self.build_update()
             except Exception as error:
-                self.reply["alert"] = f"This view cannot be drawn: {error}"
+                self.reply |= self._build_failure(error)
             widget.send(self.reply | self._take_screen())
             self._update_traits()
 
@@ -249,22 +281,36 @@ class LiveView:
         view.patience = MAX_STEP_EVENTS if command == "control" else MAX_EVENTS_PER_UPDATE
         self._is_answering, self._is_outdated = True, False
         try:
+            if command not in WAITING_COMMANDS and not content.get("phase"):
+                self.stop_waiting()
             if command in REDRAWING_COMMANDS:
                 self.root.resize(float(content.get("width") or 0) or view.width)
             else:
                 commands.handle_command(self, content)
         except KeyboardInterrupt as error:
+            self.stop_waiting()
             self._is_outdated = True
             # The view keeps the message, because a served cluster sends new pictures all the time.
             self.view.alert = self.reply["alert"] = str(error) or "The command was interrupted."
         except Exception as error:
             self._is_outdated = True
-            if command in ("control", "type", "undo", "redo") or isinstance(error, Refused):
+            self.stop_waiting()
+            if is_internal(error):
+                text = describe_internal_error(error, "That did not work")
+                self.view.alert = self.reply["alert"] = text
+            elif command in ("control", "type", "undo", "redo") or isinstance(error, Refused):
                 self.report_refusal(error, content)
             else:
                 self.view.alert = f"Error: {error}"
         finally:
             view.patience, self._is_answering = MAX_STEP_EVENTS, False
+
+    def stop_waiting(self) -> None:
+        """End a long wait at the time that it has reached."""
+        wait, self.wait = self.wait, None
+        if wait is not None:
+            wait.stop()
+            self.refresh()
 
     def report_refusal(self, error: Exception | str, request: dict[str, Any]) -> None:
         """Show an error next to the control that sent a request."""

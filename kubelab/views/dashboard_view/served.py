@@ -21,6 +21,7 @@ from kubelab.views.core import page
 from kubelab.views.core.bundling import bundle_module
 from kubelab.views.core.controls.journal import OPEN_REMOTE_TERMINAL
 from kubelab.views.core.desk import PRIVATE_DESKS
+from kubelab.views.core.errors import describe_internal_error
 from kubelab.views.core.palette import DARK, LIGHT
 from kubelab.views.core.widget import LiveView
 from kubelab.views.dashboard_view.view import dashboard
@@ -128,7 +129,7 @@ class ServedPage:
         try:
             self._run(self._follow_present)
         except Exception as error:
-            return [{"pushed": True, "alert": f"This view cannot be drawn: {error}"}]
+            return [{"pushed": True, "alert": describe_internal_error(error)}]
         return self._outbox.take()
 
     def _follow_present(self) -> None:

@@ -6,7 +6,7 @@ from collections.abc import Iterator
 
 from kubelab.sim import time_skip
 from kubelab.sim.kernel import SECOND
-from kubelab.views.core.controls.journal import NEW, Entry, Journal, Mark
+from kubelab.views.core.controls.journal import KEYBOARD_INPUTS, NEW, Entry, Journal, Mark
 
 PREPARED = "# Run this on the cluster `c` as it was when you opened the view."
 INCOMPLETE = "# Here, a cell or a terminal changed the cluster or your files. Add those changes."
@@ -24,6 +24,9 @@ def format_cell(journal: Journal) -> str:
     for entry in journal.entries:
         lines += _iter_pause(journal, mark, entry.start)
         lines.append(_format_entry(entry))
+        if not entry.is_whole and entry.kind in KEYBOARD_INPUTS:
+            # The echo and the output would otherwise begin the next script's output.
+            lines.append("c.terminal_session.poll()")
         mark = entry.end
     lines += _iter_pause(journal, mark, journal.mark())
     return "\n".join([*lines, "c.show()"])

@@ -63,7 +63,7 @@ def describe_controls(view: View, frame: dict[str, Any], picture: Picture) -> di
     The picture gets a plain drawing of each control that sits on it.
     """
     owner, preview = view.owner, frame.get("preview") or view.is_preview
-    controls, journal = list_controls(owner, frame), get_journal(owner.cluster)
+    controls = list_controls(owner, frame)
     owner.drawn_controls = {one.name: one for one in iter_controls(controls)}
     rows: dict[str, list[dict[str, object]]] = {}
     for control in controls:
@@ -76,25 +76,33 @@ def describe_controls(view: View, frame: dict[str, Any], picture: Picture) -> di
         key=lambda one: (one.get("style") != "link", one["name"] == "selected-more")
     )
     has_commands = any(one.run is not None or one.hint for one in owner.drawn_controls.values())
+    console = describe_console(
+        owner, preview if isinstance(preview, str) else view.previewed_commands
+    )
+    return {
+        "controls": rows,
+        "console": console if has_commands or owner.has_acted or owner.desk.experiment else None,
+        "preview": bool(preview),
+    }
+
+
+def describe_console(owner: View, preview: str) -> dict[str, object]:
+    """Return the part of the header that describes the command line, Undo and Redo."""
+    journal = get_journal(owner.cluster)
     journal.forget_rewound()
     lines = journal.last_output.strip().split("\n")
     # A question's output is its evidence, so the row shows as much of its end as may fit.
     shown = lines[-2:] if owner.desk.experiment and len("".join(lines[-2:])) < 75 else lines[-1:]
-    console = {
+    return {
         "command": journal.last_command,
         "output": " ↵ ".join(shown)[:200],
-        "preview": preview if isinstance(preview, str) else view.previewed_commands,
+        "preview": preview,
         "prompt": journal.prompt,
         "editor": journal.editor,
         "undo": journal.done[-1].checkpoint.label if journal.done else journal.undo_refusal,
         "redo": journal.undone[-1].checkpoint.label if journal.undone else "",
         "accepts_typing": journal.has_command_line,
         "copies": hasattr(owner.cluster, "terminal"),
-    }
-    return {
-        "controls": rows,
-        "console": console if has_commands or owner.has_acted or owner.desk.experiment else None,
-        "preview": bool(preview),
     }
 
 

@@ -238,6 +238,17 @@ class Journal:
         self.was_look = not (has_waited or is_told or self.has_changes(start.inputs))
         return output, status
 
+    def begin_wait(self, command: str, label: str, restore_view: RestoreView) -> None:
+        """Run the command that opens a wait, whose time the caller will let pass."""
+        screen = self.screen
+        self.run([command], restore_view=restore_view)
+        self.screen, self.was_look = screen, False
+        self.show_command(label, "")
+        self.undone.clear()
+        if self.done:
+            action = self.done.pop()
+            self.done.append(action._replace(checkpoint=action.checkpoint._replace(label=label)))
+
     def show_command(self, command: str, output: str) -> None:
         """Show a command that has run, and its output."""
         self.last_command, self.last_output = command, output

@@ -5,7 +5,7 @@ from __future__ import annotations
 from typing import TYPE_CHECKING, Any
 
 from kubelab.views.core.arguments import Misuse
-from kubelab.views.core.controls import dispatch
+from kubelab.views.core.controls import dispatch, long_wait
 from kubelab.views.core.controls.cell import format_cell
 from kubelab.views.core.controls.control import Control, Value
 from kubelab.views.core.controls.journal import get_journal
@@ -45,6 +45,8 @@ def on_control(live: LiveView, content: Content) -> None:
 
 def run_control(live: LiveView, control: Control, content: Content) -> None:
     value, where = content.get("value", ""), str(content.get("where", ""))
+    if isinstance(control.run, str) and _begin_long_wait(live, control.run, where):
+        return
     view, error = dispatch.run_control(live.view.owner, control, value, where)
     live.show_result(view)
     live.reply["shows_output"] = control.shows_output
@@ -55,6 +57,9 @@ def run_control(live: LiveView, control: Control, content: Content) -> None:
 def on_type(live: LiveView, content: Content) -> None:
     """Pass a line or a key to the terminal, which always works in the present."""
     view, text = live.view.owner, content.get("text")
+    is_line = content.get("kind") == "feed" and get_journal(view.cluster).has_command_line
+    if is_line and _begin_long_wait(live, str(text), str(content.get("where", dispatch.NOW))):
+        return
     view.end_preview()
     view = dispatch.choose_target(view, str(content.get("where", dispatch.NOW)))
     start, view.has_acted = len(view.cluster.trace), True
@@ -68,6 +73,33 @@ def on_type(live: LiveView, content: Content) -> None:
     is_long = "\n" in output or len(journal.last_command + output) > LINE_LENGTH
     if is_long or has_effect:
         live.reply["shows_output"] = is_long
+
+
+def _begin_long_wait(live: LiveView, line: str, where: str) -> bool:
+    """Begin to wait, or return False if the line is anything but a long wait."""
+    view = live.view.owner
+    if not long_wait.parse_long_wait(get_journal(view.cluster), line):
+        return False
+    view.end_preview()
+    view = dispatch.choose_target(view, where)
+    view.has_acted = True
+    live.wait = long_wait.LongWait(dispatch.open_journal(view), line, dispatch.remember_place(view))
+    live.show_result(view)
+    _continue_wait(live, long_wait.FIRST_SLICE_EVENTS)
+    return True
+
+
+def on_wait(live: LiveView, content: Content) -> None:
+    """Continue a long wait. The page asks again until it is over."""
+    _continue_wait(live, long_wait.SLICE_EVENTS)
+
+
+def _continue_wait(live: LiveView, events: int) -> None:
+    if live.wait is not None:
+        if not live.wait.advance(events):
+            live.wait = None
+        live.view.owner.now()
+    live.refresh()
 
 
 def on_complete(live: LiveView, content: Content) -> None:

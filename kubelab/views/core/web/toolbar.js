@@ -34,6 +34,7 @@ export function controls(send, toggle, playback) {
   const finish = command("End", "Skip to the end of the story", "finish");
   const now = command("In the past · Go to now", "Now", "now", {}, { class: "kl-return" });
   const leave = button("", () => send({ command: "leave" }), { class: "kl-return" });
+  const stop = command("Stop waiting", "Stop waiting", "stop", {}, { class: "kl-return" });
   const fullScreen = panel("Full screen", "Full screen", "fullScreen");
   const player = make(
     "div",
@@ -45,7 +46,7 @@ export function controls(send, toggle, playback) {
       playback.control,
       finish,
     ),
-    make("div", { class: "kl-status" }, now, leave, fullScreen, note),
+    make("div", { class: "kl-status" }, stop, now, leave, fullScreen, note),
   );
   const bar = make(
     "div",
@@ -162,7 +163,7 @@ export function controls(send, toggle, playback) {
     const hasStory = head.chapters?.items.some(([, , kind]) => kind !== "ending");
     replay.hidden = !hasStory || head.is_recording;
     const states = [
-      head.searching && "running…",
+      (head.searching || head.is_waiting) && "running…",
       head.pinned && "pinned",
       head.projector && `seed ${head.seed}`,
     ];
@@ -170,7 +171,8 @@ export function controls(send, toggle, playback) {
     const isFork = head.mode === "fork";
     const close = head.experiment ? "Leave the question" : "Close this view";
     const left = isFork ? "Leave the fork" : head.preview ? "Leave the preview" : close;
-    Object.assign(leave, { hidden: !head.can_leave, textContent: left });
+    stop.hidden = !head.is_waiting;
+    Object.assign(leave, { hidden: !head.can_leave || !stop.hidden, textContent: left });
     now.hidden = head.mode !== "past" || head.is_recording;
     const steps = head.chapters?.note ?? "";
     now.textContent = head.can_leave || steps ? "Go to now" : "In the past · Go to now";

@@ -112,8 +112,8 @@ export function render({ model, el, signal }) {
     } else land();
     words(next.head);
     // Step has not found the next stop yet. Continue the search while the page shows time passing.
-    if (next.head.searching) {
-      if (!connection.isBusy()) send({ command: resume });
+    if (next.head.searching || next.head.is_waiting) {
+      if (!connection.isBusy()) send({ command: next.head.is_waiting ? "wait" : resume });
       return;
     }
     playback.onPicture(next.head);

@@ -199,7 +199,7 @@ class Timeline(PublicApi):
         if not is_earlier:
             return None
         earlier = Timeline()
-        earlier.history = self.history.recall(member.replaced_event - 1)
+        earlier.history = self.history.replay_shared(member.replaced_event - 1)
         is_unused = revision is not None and revision > max(earlier.revision, self.revision)
         return None if is_unused else earlier
 

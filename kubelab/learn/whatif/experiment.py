@@ -32,6 +32,8 @@ from kubelab.views.dashboard_view.tabs import open_tab
 
 MAX_CACHED_STARTS = 8
 EDITED_NOTE = "The cell differs from the question, so there is no verdict."
+CHANGED_NOTE = "There is no verdict, because you changed the cluster that the question is about."
+UNDECIDED_NOTE = "There is no verdict, because no single option is true of this cluster now."
 _starts: dict[str, Stage] = {}
 
 
@@ -102,6 +104,7 @@ class QuestionExperiment:
         self.start = len(stage.cluster.history.inputs)
         self.end: int | None = None
         self.decided_ns = 0
+        self.has_given_verdict = False
 
     def is_open(self, view: View) -> bool:
         has_run = self.end is not None and len(view.cluster.history.inputs) >= self.end
@@ -146,9 +149,18 @@ class QuestionExperiment:
                 "options": texts,
                 "commands": self.commands,
             }
-        is_changed = get_journal(view.cluster).has_changes(self.end or self.start)
-        if is_changed or len(self.answer) != 1 or not self._is_at_ending(view):
+        journal = get_journal(view.cluster)
+        if journal.has_changes(self.end or self.start):
+            # After the verdict, changes are what the question suggests. An edited cell has none.
+            if self.has_given_verdict or (self.end is not None and not self.decided_ns):
+                return {}
+            remedy = "Press Undo" if journal.done else "Open it again"
+            return {"no_verdict": f"{CHANGED_NOTE} {remedy} to get it back."}
+        if not self.decided_ns or not self._is_at_ending(view):
             return {}
+        if len(self.answer) != 1:
+            return {"no_verdict": UNDECIDED_NOTE}
+        self.has_given_verdict = True
         options = self.item.lettered
         return {
             "answer": options[self.answer].says,

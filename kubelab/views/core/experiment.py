@@ -27,7 +27,7 @@ class Experiment(Protocol):
         """Record the letter of the prediction, if any, and begin the story."""
 
     def describe(self, view: View) -> dict[str, object]:
-        """Return the question while it is open, the verdict at the ending, and else nothing."""
+        """Return the question while it is open, the verdict at the ending, or why there is none."""
 
 
 def get_open_experiment(view: View) -> Experiment | None:

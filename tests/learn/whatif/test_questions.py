@@ -108,9 +108,12 @@ def test_every_tab_shows_the_question_and_the_users_cluster_never_changes():
 def test_a_changed_cluster_gets_no_question_and_no_verdict_until_undo():
     page = open_question("scheduler/stopped")
     page.use("add-node")
-    assert page.head["experiment"] == {}
+    assert "you changed the cluster" in page.head["experiment"]["no_verdict"]
     page.ask("undo")
     page.ask("guess", value="b")
+    page.ask("type", kind="feed", text="start scheduler")
+    assert "Press Undo" in page.head["experiment"]["no_verdict"]
+    page.ask("undo")
     page.ask("finish")
     verdict = page.head["experiment"]
     page.ask("type", kind="feed", text="start scheduler")

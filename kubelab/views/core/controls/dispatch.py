@@ -120,7 +120,14 @@ def _put_on_picture(control: Control, picture: Picture) -> dict[str, object]:
 
 
 def find_control(view: View, name: str) -> Control | None:
-    return next((one for one in iter_controls(list_controls(view)) if one.name == name), None)
+    try:
+        controls = list_controls(view)
+    except Exception:
+        # The workbench's controls work even in a tab that cannot be drawn.
+        controls = view.outermost.list_shared_controls(view)
+        if all(one.name != name for one in iter_controls(controls)):
+            raise
+    return next((one for one in iter_controls(controls) if one.name == name), None)
 
 
 def apply_setting(view: View, control: Control, value: Value) -> View:

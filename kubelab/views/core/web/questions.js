@@ -117,17 +117,15 @@ export function createExperiment(send) {
     const next = suggestion
       ? [make("p", {}, make("b", { text: "Now try: " }), ...withCode(suggestion))]
       : [];
+    return buildCard(make("p", {}, title, " ", ...reason, ...withCode(because)), ...next);
+  }
+  function buildCard(...paragraphs) {
     const hide = () => {
       put(box);
       box.hidden = true;
     };
     return [
-      make(
-        "div",
-        { role: "status" },
-        make("p", {}, title, " ", ...reason, ...withCode(because)),
-        ...next,
-      ),
+      make("div", { role: "status" }, ...paragraphs),
       button("×", hide, { "aria-label": "Hide the verdict", title: "Show the track" }),
     ];
   }
@@ -137,11 +135,12 @@ export function createExperiment(send) {
     const key = JSON.stringify(experiment);
     if (key === drawn) return;
     drawn = key;
-    const { options, answer } = experiment;
+    const { options, answer, no_verdict: reason } = experiment;
     box.ariaLabel = options ? "Your prediction" : "Verdict";
     box.dataset.shows = options ? "options" : "verdict";
     put(box, ...(options ? buildOptions(experiment) : answer ? buildVerdict(experiment) : []));
-    box.hidden = !options && !answer;
+    if (reason) put(box, ...buildCard(make("p", { text: reason })));
+    box.hidden = !options && !answer && !reason;
   }
   return { box, show };
 }

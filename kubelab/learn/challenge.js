@@ -11,13 +11,13 @@ function render({ model, el, signal }) {
   const { id, title, text, labels, answer } = model.get("whole");
   const field = element("input", { type: "text", size: 12 });
   const send = (what) => {
-    showCard(true);
+    showCard(what !== "test");
     model.send({ do: what, answer: field.value });
   };
   field.addEventListener("keydown", (event) => {
     if (event.key === "Enter" && !isNotebookKey(event)) send("check");
   });
-  const [check, hint, again] = ["check", "hint", "again"].map((what) =>
+  const [check, test, hint, again] = ["check", "test", "hint", "again"].map((what) =>
     element("button", { "data-do": what, onclick: () => send(what) }, labels[what]),
   );
   check.className = "klq-main";
@@ -36,6 +36,7 @@ function render({ model, el, signal }) {
       toggle,
       answer === null ? null : element("label", {}, labels.your_answer, field),
       check,
+      test,
       hint,
       again,
     ),

@@ -14,6 +14,7 @@ from kubelab.learn import page, practice_widget, student
 from kubelab.learn.packs import actions, attempts, packs
 from kubelab.learn.packs.attempts import Attempt
 from kubelab.learn.packs.checks import CheckResult
+from kubelab.learn.packs.feedback import format_results
 from kubelab.learn.packs.items import TASK
 from kubelab.learn.packs.labels import load_labels
 from kubelab.learn.packs.progress import get_progress_store
@@ -21,8 +22,9 @@ from kubelab.learn.packs.rendering import BOX, Note, Renderable, is_static
 from kubelab.learn.packs.session import PracticeSession, TextOutput
 from kubelab.learn.packs.source import PackError
 from kubelab.learn.packs.stage import SetupError
-from kubelab.learn.packs.verdicts import truncate_value
 from kubelab.learn.packs.workbench import TaskJournal
+from kubelab.views.core.controls.dispatch import open_journal, remember_place
+from kubelab.views.core.controls.journal import Action
 from kubelab.views.core.saved_output import Still
 from kubelab.views.core.view import View
 
@@ -78,6 +80,7 @@ class Challenge(Renderable):
         self.labels = load_labels(self.item.folder)
         self.journal = TaskJournal(sitting.stage)
         self.results: list[str] = []
+        self._checked = self._get_last_action(), self.journal.mark()
         self.alert, self._tab = "", tab
         self._attempt = Attempt(self.id, sitting.seed, in_workbench=True)
         self._redraw: Callable[[], None] = lambda: None
@@ -110,13 +113,31 @@ class Challenge(Renderable):
         return TextOutput(*self._list_hints())
 
     def again(self) -> Challenge:
-        """Return the cluster to the start of the challenge."""
-        self.journal.start_over()
-        if self.view.innermost.cluster is not self.cluster:
-            self.view.show_inside(None)
+        """Return the cluster to the start of the challenge. Undo brings the work back."""
+        view = self._leave_fork()
+        open_journal(view)
+        self.journal.start_over(remember_place(view))
         self.view.select("", "")
+        self.results = []
         self._on_action()
         return self
+
+    def _leave_fork(self) -> View:
+        """Close any fork or preview, and return the tab that shows the task's cluster."""
+        view = self.view
+        while view.inner is not None and view.inner.cluster is self.cluster:
+            view = view.inner
+        view.show_inside(None)
+        return view.owner
+
+    def _open_fork(self) -> None:
+        view = self._leave_fork()
+        twin = view.open_twin(self.cluster.fork())
+        twin.has_acted, twin.alert = True, self.labels["testing"]
+        view.show_inside(twin)
+
+    def _get_last_action(self) -> Action | None:
+        return self.journal.done[-1] if self.journal.done else None
 
     def _list_hints(self) -> list[str]:
         hints = self.item.hints
@@ -126,13 +147,8 @@ class Challenge(Renderable):
         ]
 
     def _show_results(self, results: list[CheckResult]) -> None:
-        self.results = []
-        for result in results:
-            self.results.append(f"{'✓' if result.holds else '✗'} {result.check.that}")
-            if result.failed is not None:
-                # The check's command is not shown, so a count of its lines would mean nothing.
-                saw = truncate_value(" ".join((result.failed.output or result.failed.saw).split()))
-                self.results[-1] += f" · {self.labels['saw']}: {saw}"
+        self.results = format_results(results, self.labels)
+        self._checked = self._get_last_action(), self.journal.mark()
         if all(result.holds for result in results):
             self.results.append(self.labels["solved"])
 
@@ -144,6 +160,7 @@ class Challenge(Renderable):
             actions.repeat_actions(self.journal, saved.commands)
         except ValueError as error:
             self.journal.start_over()
+            self.journal.forget_actions()
             self.alert = f"Your earlier work was not restored: {error}."
             return
         self._attempt = saved
@@ -153,8 +170,11 @@ class Challenge(Renderable):
             self._show_results(self.sitting.stage.run_checks())
 
     def _on_action(self) -> None:
-        # The last results describe a cluster that has now changed.
-        self.results, self.alert = [], ""
+        # The results stay while the learner only looks, as they advise.
+        action, mark = self._checked
+        if action is not self._get_last_action() or self.journal.differ(mark, self.journal.mark()):
+            self.results = []
+        self.alert = ""
         self.record(False)
 
     def record(self, is_solved: bool) -> None:
@@ -183,7 +203,8 @@ class Challenge(Renderable):
     def html(self) -> str:
         """Return the same as HTML."""
         text = _mark_up(escape(self.item.text))
-        rows = [f"<b>{escape(self._get_title())}</b>", text, *map(escape, self.results)]
+        results = [_mark_up(escape(line)) for line in self.results]
+        rows = [f"<b>{escape(self._get_title())}</b>", text, *results]
         body = "".join(f"<div>{row}</div>" for row in rows)
         return f'<div class="tex2jax_ignore mathjax_ignore" style="{BOX}">{body}</div>'
 
@@ -196,7 +217,7 @@ class Challenge(Renderable):
             "text": self.item.text,
             "labels": {
                 key: self.labels.capitalize(key)
-                for key in ("check", "hint", "again", "your_answer")
+                for key in ("check", "test", "hint", "again", "your_answer")
             },
             "answer": self.sitting.stage.runner.answer if needs_answer else None,
             "hints": self._list_hints(),
@@ -207,7 +228,7 @@ class Challenge(Renderable):
         }
 
     def on_command(self, command: Mapping[str, object]) -> None:
-        """Handle a click on Check, Hint or Start over."""
+        """Handle a click on Check, Test on a fork, Hint or Start over."""
         self.alert, action = "", command.get("do")
         try:
             with self.cluster.lock:
@@ -216,6 +237,8 @@ class Challenge(Renderable):
                     if self.view.innermost.cluster is not self.cluster:
                         self.alert = self.labels["in_fork"]
                     self.check()
+                elif action == "test":
+                    self._open_fork()
                 elif action == "hint":
                     self.hint()
                 elif action == "again":

@@ -41,6 +41,7 @@ from kubelab.learn.checks import (
     truncate_value,
 )
 from kubelab.learn.misconceptions import get_correction
+from kubelab.learn.packs.feedback import describe_finding
 from kubelab.learn.packs.hooks import grading_hook
 from kubelab.learn.packs.labels import get_labels, load_labels
 from kubelab.learn.packs.progress_entries import PREDICTION_FIELDS
@@ -396,6 +397,7 @@ def check_exercise(exercise: Exercise, thing: Any, seed: int = 0) -> Verdict:
             wanted=error.wanted,
             hint=hint_text,
             todo=todo,
+            explanation=describe_finding(error.finding, labels) if error.finding.condition else "",
         )
     except CannotGradeError as error:
         return Verdict(number, "refused", f"{error}.", todo=error.todo)

@@ -56,10 +56,10 @@ def test_built_in_challenge_accepts_only_its_solutions(id):
         (
             "01/for-good",
             ["kubectl scale deployment report --replicas=0"],
-            "✗ that pod has no owner",
+            "✗ Not true yet: that pod has no owner",
         ),
         ("01/for-good", [], "-7zxx8 (owned by a ReplicaSet)"),
-        ("07/pending", [], "✗ it runs on a node that has an SSD"),
+        ("07/pending", [], "✗ Not true yet: it runs on a node that has an SSD"),
     ],
 )
 def test_a_check_about_a_pod_needs_that_pod_and_names_it(tmp_path, monkeypatch, id, commands, line):
@@ -106,6 +106,75 @@ def test_faults_need_the_permission_of_the_task(task):
     with pytest.raises(Refused, match="not allowed in this challenge"):
         task.journal.run(["add_node"])
     assert task.journal.list_actions() == ()
+
+
+def test_undo_after_starting_over_brings_the_work_back(task):
+    page = Page(task.view)
+    for line in ("echo kept > note", "answer 3", SCALE):
+        page.ask("type", kind="feed", text=line)
+    page.ask("step")
+    work, events = task.journal.list_actions(), list_events(task.cluster)
+    task.on_command({"do": "again"})
+    task.on_command({"do": "again"})
+    page.ask("type", kind="feed", text="kubectl delete deployment web")
+    for button in ("undo", "undo", "redo"):
+        assert "refusal" not in page.ask(button)
+    assert not task.check()
+    assert "refusal" not in page.ask("undo")
+    assert (task.journal.list_actions(), list_events(task.cluster)) == (work, events)
+    assert task.journal.session.read_file("note") == "kept\n"
+    assert attempts.load("week/three", 0, in_workbench=True).commands == work
+    assert task.check()
+    # The earlier actions can still be undone too.
+    page.ask("undo")
+    assert not task.check()
+
+
+@pytest.mark.parametrize("way", ["button", "control", "typed"])
+def test_an_answer_is_tested_on_a_fork_that_is_not_recorded(task, way):
+    task = learn.challenge("etcd/survive-two", tab="raft")
+    page = Page(task.view)
+    task.journal.run(["echo kept > note", *task.item.solution.text.splitlines()])
+    page.ask("now")
+    assert task.check()
+    saved, events = attempts.load(task.id, 0, in_workbench=True), list_events(task.cluster)
+    request = {"command": "control", "name": "stop-etcd-1"}
+    if way == "typed":
+        request = {"command": "type", "kind": "feed", "text": "stop etcd-1"}
+    if way == "button":
+        task.on_command({"do": "test"})
+    else:
+        [(_, request["where"])] = page.ask(**request)["refusal"]["offers"]
+    assert "refusal" not in page.ask(**request)
+    assert task.view.innermost.cluster.world.components["etcd-1"].stopped
+    page.select("tab", "map")
+    page.ask("type", kind="feed", text="stop etcd-2; cat note")
+    assert (page.head["mode"], page.head["console"]["output"]) == ("fork", "kept")
+    page.ask("leave")
+    assert task.view.innermost.cluster is task.cluster
+    assert (list_events(task.cluster), task.results[-1]) == (events, "Solved.")
+    assert attempts.load(task.id, 0, in_workbench=True) == saved
+
+
+def test_work_on_a_fork_does_not_count(task):
+    page = Page(task.view)
+    task.on_command({"do": "test"})
+    page.ask("type", kind="feed", text=SCALE)
+    task.on_command({"do": "check"})
+    assert "not checked" in task.alert and "Solved." not in task.results
+    task.on_command({"do": "again"})
+    assert task.view.innermost.cluster is task.cluster
+
+
+def test_results_stay_during_a_look_and_go_with_a_change(task):
+    task.check()
+    task.journal.type("feed", "kubectl describe deployment web")
+    assert task.results == [
+        "✗ Not true yet: three pods are ready. The check saw deployment/web with READY 1/1, "
+        "UP-TO-DATE 1, AVAILABLE 1. To look, type `kubectl describe deployment web`."
+    ]
+    task.journal.type("feed", SCALE)
+    assert task.results == []
 
 
 def test_changes_from_python_are_reported_as_not_restored(task):

@@ -185,7 +185,7 @@ def test_a_challenge_shows_bold_text_and_what_a_check_counted(lesson):
     )
     task = learn.challenge("Été/empty")
     assert "<b>&lt;all&gt; <code>nodes</code></b>, not <code>**a**</code>" in task.html()
-    assert "saw: 1 (node/node-1)" in task.check().plain()
+    assert "The check saw “node/node-1”." in task.check().plain()
 
 
 def test_the_dns_tab_of_a_challenge_asks_for_a_click_and_not_for_python(lesson):

@@ -206,19 +206,14 @@ export class TaskPanel {
     if (this.showCount() === task.checks.length && !task.needs_cause) await this.ask("check");
   }
 
-  showResult(index, { passed, checked, saw, wanted, error }, explain) {
+  showResult(index, { passed, reason, error }, explain) {
     const item = byId("checks").children[index];
     const isExplained = !passed && (explain || item.className === "failed");
     item.className = passed ? "passed" : isExplained ? "failed" : "";
     item.firstChild.ariaLabel = passed ? "Passes" : "Does not pass yet";
     item.querySelector("small")?.remove();
     if (!isExplained) return;
-    const rows = error ? { Error: error } : { Checked: checked, Found: saw, Expected: wanted };
-    const cells = Object.entries(rows).flatMap(([name, text]) => [
-      element("b", {}, name),
-      element("span", {}, ...withCode(text)),
-    ]);
-    item.append(element("small", { className: "reason" }, ...cells));
+    item.append(element("small", { className: "reason" }, ...withCode(error ?? reason)));
   }
 
   showCount() {

@@ -9,6 +9,8 @@ from kubelab.learn.grading.assignment import GradedItem
 from kubelab.learn.grading.limits import TimeLimitExceeded
 from kubelab.learn.grading.results import Mark, flag_item
 from kubelab.learn.packs.checks import iter_checks
+from kubelab.learn.packs.feedback import describe_finding
+from kubelab.learn.packs.labels import DEFAULT_LABELS, Labels
 from kubelab.learn.packs.rendering import Verdict
 from kubelab.learn.packs.stage import Stage
 from kubelab.learn.packs.verdicts import (
@@ -45,7 +47,8 @@ def grade_exercise(item: GradedItem, answer: object, seed: int) -> Mark:
     except NotStartedError:
         return Mark(item.id, 0, NOT_ATTEMPTED, NOT_ATTEMPTED, is_fallback=True)
     except CheckFailedError as error:
-        mistake = f"Expected: {error.wanted} ({error.looked_at})".removesuffix(" ()")
+        expected = error.finding.condition or f"{error.wanted} ({error.looked_at})"
+        mistake = f"Expected: {expected}".removesuffix(" ()")
         return Mark(item.id, 0, _describe_failure(error), mistake)
     except CannotGradeError as error:
         if isinstance(error.__cause__, ENVIRONMENT_ERRORS) or item.kind == "task":
@@ -110,5 +113,7 @@ def describe_exception(error: BaseException) -> str:
 
 
 def _describe_failure(error: CheckFailedError) -> str:
+    if error.finding.condition:
+        return describe_finding(error.finding, Labels(DEFAULT_LABELS))
     parts = {"Checked": error.looked_at, "Found": error.saw, "Expected": error.wanted}
     return " ".join(f"{label}: {text}." for label, text in parts.items() if text)

@@ -14,7 +14,7 @@ from typing import NamedTuple
 
 from kubelab.api.objects import name_of
 from kubelab.learn.packs.runner import Runner
-from kubelab.learn.packs.verdicts import require
+from kubelab.learn.packs.verdicts import Finding, build_failure, require
 
 # A row of `kubectl auth can-i --list`: resource, non-resource URLs, resource names and verbs.
 _RULE = re.compile(r"(\S*)\s+\[(.*?)\]\s+\[.*?\]\s+\[(.*?)\]\s*")
@@ -51,7 +51,10 @@ def require_access(runner: Runner, subject: str, entries: Iterable[str], *, allo
             f"auth can-i {permission.verb} {resource}{flag} -n {permission.namespace} {subject}"
         )
         _, out, err = runner.kubectl(command)
-        require(out.split()[:1] == [expected], f"kubectl {command}", (out or err).strip(), expected)
+        if out.split()[:1] != [expected]:
+            saw, command = (out or err).strip(), f"kubectl {command}"
+            finding = Finding(f"“{saw}” for the permission to {permission}", command)
+            raise build_failure(command, saw, expected, finding)
 
 
 def require_limit(runner: Runner, start: Runner, subject: str, entries: Iterable[str]) -> None:
@@ -60,12 +63,11 @@ def require_limit(runner: Runner, start: Runner, subject: str, entries: Iterable
     for namespace in map(name_of, runner.cluster.moment().list("Namespace")):
         original = set(_list_permissions(start, subject, namespace))
         for permission in _list_permissions(runner, subject, namespace):
-            require(
-                permission in original or permission in limit,
-                f"kubectl auth can-i --list -n {namespace} {subject}",
-                f"permission to {permission}",
-                "only the permissions that the task asks for",
-            )
+            if permission not in original and permission not in limit:
+                command = f"kubectl auth can-i --list -n {namespace} {subject}"
+                saw = f"permission to {permission}"
+                wanted = "only the permissions that the task asks for"
+                raise build_failure(command, saw, wanted, Finding(saw, command))
 
 
 def _list_permissions(runner: Runner, subject: str, namespace: str) -> Iterator[Permission]:

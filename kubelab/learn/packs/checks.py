@@ -8,11 +8,12 @@ pass raises `CheckFailedError` with what it examined, what it found and what it 
 from __future__ import annotations
 
 import re
+import shlex
 from collections.abc import Iterator
 from dataclasses import dataclass
 from typing import TYPE_CHECKING, Any
 
-from kubelab.api import jsonpath
+from kubelab.api import jsonpath, references
 from kubelab.api.errors import ApiError
 from kubelab.api.objects import get, name_of, uid_of
 from kubelab.api.regexp.machine import compile_regexp
@@ -21,7 +22,15 @@ from kubelab.cluster.cluster import Cluster
 from kubelab.learn.packs import access, changes, probes
 from kubelab.learn.packs.items import Check, CheckSpec, Script, ScriptCommand
 from kubelab.learn.packs.runner import CommandFailedError, Runner
-from kubelab.learn.packs.verdicts import CheckFailedError, fork_cluster, require, truncate_value
+from kubelab.learn.packs.verdicts import (
+    CheckFailedError,
+    Finding,
+    build_failure,
+    fork_cluster,
+    require,
+    truncate_value,
+)
+from kubelab.network.podclient import OUTSIDE
 from kubelab.sim.history import EventLimitReached
 from kubelab.sim.kernel import Event
 from kubelab.sim.links import is_user_client
@@ -38,6 +47,10 @@ FAILURES = {
     "timeout": "a timeout",
     "unknown": "a failed DNS lookup",
 }
+# A Go template words what a check saw, so the learner gets its output, and the command without it.
+_TEMPLATE = re.compile(r" -o go-template='[^']*'")
+_EXEC = re.compile(r"exec (?:-n (\S+) )?(\w\S*) (?:-n (\S+) )?-- ")
+_EXIT_NOTICE = re.compile(r"command terminated with exit code \d+$")
 
 
 @dataclass
@@ -92,6 +105,18 @@ def run_check(
     """Run one check on a fork of the cluster, and return its failure or None."""
     runner = Runner(cluster.fork(), said.item, said.answer, said.cause)
     runner.done = list(said.done)
+    error = _find_failure(runner, check, before)
+    if error is not None:
+        prepared = runner.done[len(said.done) :][: len(check.after.steps)]
+        error.finding = error.finding._replace(
+            observation=error.finding.observation or _quote_output(error.saw),
+            condition=check.that,
+            steps=tuple(one.step.shown for one in prepared if not one.step.is_wait),
+        )
+    return error
+
+
+def _find_failure(runner: Runner, check: Check, before: InitialState) -> CheckFailedError | None:
     try:
         runner.run(check.after)
         for _ in range(max(1, check.lasts // ROUND_SECONDS)):
@@ -123,29 +148,67 @@ def _check_wait(runner: Runner, spec: CheckSpec, _: InitialState) -> None:
     within = spec.wants["within"]
     if not runner.cluster.run_until(spec.what, within):
         what, _, condition = spec.what.partition(" ")
-        raise CheckFailedError(
-            what, _describe_state(runner, what), f"{condition.strip()} within {within} s"
-        )
+        raise _build_state_failure(runner, what, f"{condition.strip()} within {within} s")
 
 
-def _describe_state(runner: Runner, what: str) -> str:
+def _format_target(what: str) -> str:
+    """Turn `service/shop/web` into the arguments of kubectl."""
+    kind, namespace, name = _parse_name(what)
+    return f"{kind} {name}{_format_namespace(namespace)}"
+
+
+def _format_namespace(namespace: str) -> str:
+    return "" if namespace in ("", "default") else f" -n {namespace}"
+
+
+def _build_state_failure(runner: Runner, what: str, wanted: str) -> CheckFailedError:
     """Describe an object using the columns that `kubectl get` prints."""
-    kind, *place = what.split("/")
-    space = f" -n {place[0]}" if len(place) == 2 else ""
-    _, out, err = runner.kubectl(f"get {kind} {place[-1]}{space}")
-    rows = [line.split() for line in out.splitlines()]
+    target = _format_target(what)
+    _, out, err = runner.kubectl(f"get {target}")
+    rows = [re.split(r" {2,}", line) for line in out.splitlines()]
     if len(rows) != 2 or len(rows[0]) > len(rows[1]):
-        return err.strip() or out.strip() or "nothing"
-    return ", ".join(f"{head} {cell}" for head, cell in zip(rows[0][1:], rows[1][1:], strict=False))
+        saw = err.strip() or out.strip() or "nothing"
+        return build_failure(what, saw, wanted, Finding(command=f"kubectl get {target}"))
+    columns = list(zip(*rows, strict=False))[1:]
+    # The check has waited, so the age is not the one that the learner would see.
+    saw = ", ".join(f"{head} {cell}" for head, cell in columns if head != "AGE") or "no status"
+    finding = Finding(f"{what} with {saw}", f"kubectl describe {target}")
+    return build_failure(what, saw, wanted, finding)
+
+
+def _require_running(runner: Runner, who: str, namespace: str | None = None) -> None:
+    """Raise `CheckFailedError` with the state of a pod or workload that cannot run a command."""
+    moment = runner.cluster.moment()
+    try:
+        who = references.choose_pod(moment, who, namespace)
+    except (ValueError, ApiError):
+        kind, namespace, name = references.parse(moment, who, namespace)
+    else:
+        kind, namespace, name = references.parse(moment, who, namespace, pod=True)
+        if get(moment.find(kind, name, namespace), "status", "phase") == "Running":
+            return
+    place = "" if namespace == "default" else f"{namespace}/"
+    raise _build_state_failure(runner, f"{kind.kind.lower()}/{place}{name}", "a running pod")
 
 
 def _check_kubectl(runner: Runner, spec: CheckSpec, _: InitialState) -> None:
-    status, out, err = runner.kubectl(runner.substitute_commands(spec.what))
+    command = runner.substitute_commands(spec.what)
+    status, out, err = runner.kubectl(command)
     # `kubectl auth can-i` prints "no" and exits with status 1, so a check that has expectations
     # about the output is decided by those alone.
     if spec.wants and "fails" not in spec.wants and out.strip():
         status = 0
-    _check_command_output(f"kubectl {spec.what}", spec.wants, status, out, err)
+    try:
+        _check_command_output(f"kubectl {spec.what}", spec.wants, status, out, err)
+    except CheckFailedError as error:
+        if status and (target := _EXEC.match(command)):
+            _require_running(runner, target[2], target[1] or target[3])
+        command, has_template = _TEMPLATE.subn(" -o wide", command)
+        if has_template:
+            command = re.sub(r"^get (\w\S* \w\S*) -o wide$", r"describe \1", command)
+        observation = out if has_template and not status else error.finding.observation
+        error.finding = Finding(observation, f"kubectl {command}")
+        raise
 
 
 def _check_program(runner: Runner, spec: CheckSpec, _: InitialState) -> None:
@@ -173,7 +236,29 @@ def _check_command_output(
     """Raise `CheckFailedError` unless a command's exit status and output meet a check's
     expectations.
     """
-    out, err = out.strip(), err.strip()
+    try:
+        _compare_output(what, wants, status, out.strip(), err.strip())
+    except CheckFailedError as error:
+        output = (_EXIT_NOTICE.sub("", err).strip() or out) if status else out
+        if "lacks" in wants and not status:
+            is_unwanted = compile_regexp(wants["lacks"]).matches
+            output = "\n".join(filter(is_unwanted, out.splitlines())) or out
+        error.finding = Finding(_quote_output(output, counts=not status), what)
+        raise
+
+
+def _quote_output(output: str, *, counts: bool = False) -> str:
+    """Fit a command's output into a sentence."""
+    lines = [" ".join(row.split()) for row in output.splitlines() if row.strip()]
+    if not lines:
+        return "no output"
+    if counts and len(lines) > 1:
+        return f"{len(lines)} lines: “{truncate_value(' ↵ '.join(lines), 120)}”"
+    # A command that fails ends with the reason.
+    return f"“{truncate_value(lines[-1], 200)}”"
+
+
+def _compare_output(what: str, wants: dict[str, Any], status: int, out: str, err: str) -> None:
     if "fails" in wants:
         words = "" if wants["fails"] in ("true", "yes", "True") else wants["fails"]
         wanted = f"an error that contains {words!r}" if words else "an error"
@@ -193,9 +278,7 @@ def _check_command_output(
         is_match = compile_regexp(f"(?s){wants['lacks']}").matches(out)
         require(not is_match, what, saw, f"output that does not match {wants['lacks']}")
     if "count" in wants and (lines := len(out.splitlines())) != wants["count"]:
-        error = CheckFailedError(what, f"a line count of {lines}", str(wants["count"]))
-        error.output = f"{lines} ({', '.join(out.splitlines())})" if lines else "0"
-        raise error
+        raise CheckFailedError(what, f"a line count of {lines}", str(wants["count"]))
     for name, holds in (("least", float.__ge__), ("most", float.__le__)):
         if name in wants:
             number = _parse_number(out, what)
@@ -216,7 +299,11 @@ def find_senders(runner: Runner, who: str) -> list[str]:
         return [who]
     space = space or "default"
     pods = [pod for pod in runner.cluster.moment().list("Pod", space, rest) if _is_serving(pod)]
-    require(pods, f"pods with the label {who}", "no ready pod", "at least one ready pod")
+    if not pods:
+        command = f"kubectl get pods -l {rest}{_format_namespace(space)}"
+        finding = Finding(f"no ready pod with the label {rest}", command)
+        what = f"pods with the label {who}"
+        raise build_failure(what, "no ready pod", "at least one ready pod", finding)
     return sorted(f"{space}/{name_of(pod)}" for pod in pods)
 
 
@@ -229,7 +316,12 @@ def _check_curl(runner: Runner, spec: CheckSpec, _: InitialState) -> None:
     wanted = spec.wants["gives"]
     for pod in find_senders(runner, spec.wants["from"]):
         for __ in range(spec.wants["times"]):
-            answer = runner.cluster.curl(pod, spec.what)
+            try:
+                answer = runner.cluster.curl(pod, spec.what)
+            except (ApiError, ValueError):
+                if pod != OUTSIDE:
+                    _require_running(runner, pod)
+                raise
             body = str(answer.body or "").strip()
             if wanted in probes.CURL_EXIT_CODES:
                 holds = not answer.status and probes.CURL_EXIT_CODES[wanted] in str(answer.error)
@@ -237,13 +329,25 @@ def _check_curl(runner: Runner, spec: CheckSpec, _: InitialState) -> None:
                 holds = answer.status == int(wanted)
             else:
                 holds = answer.status == 200 and compile_regexp(f"(?s){wanted}").matches(body)
-            saw = answer.error or f"{answer.status} {body}".strip()
-            require(
-                holds,
-                f"{spec.what} from {_describe_pod(runner, pod)}",
-                saw,
-                _describe_expected_response(wanted),
-            )
+            if not holds:
+                saw = str(answer.error or f"{answer.status} {body}".strip())
+                what = f"{spec.what} from {_describe_pod(runner, pod)}"
+                response = _quote_output(" ".join(saw.split()))
+                finding = Finding(f"{response} for {what}", _format_request(spec))
+                raise build_failure(what, saw, _describe_expected_response(wanted), finding)
+
+
+def _format_request(spec: CheckSpec) -> str:
+    """Return a command that sends the request of a `curl` check."""
+    request = f"curl -sS -m 5 {shlex.quote(spec.what)}"
+    namespace, _, pod = spec.wants["from"].rpartition("/")
+    if pod == OUTSIDE:
+        return request
+    flag = _format_namespace(namespace)
+    if "=" in pod:
+        # The pod that sent the request may exist only on the check's fork.
+        pod = f"$(kubectl get pods -l {pod}{flag} -o name | head -1)"
+    return f"kubectl exec {pod}{flag} -- {request}"
 
 
 def _describe_expected_response(gives: str) -> str:
@@ -273,17 +377,28 @@ def _check_same(runner: Runner, spec: CheckSpec, before: InitialState) -> None:
         row = now.row_of(kind)
         old, new = before.moment.find(row, name, space), now.find(row, name, space)
         require(old is not None, what, "it did not exist at the start", "an existing object")
-        require(new is not None, what, "it was deleted", "it to still exist")
-        assert old is not None and new is not None
+        assert old is not None
+        command = f"kubectl get {_format_target(what)} -o yaml"
+        if new is None:
+            finding = Finding(f"that {what} was deleted", command)
+            raise build_failure(what, "it was deleted", "it to still exist", finding)
+        is_replaced = uid_of(old) != uid_of(new)
+        replaced = Finding(f"that {what} was deleted and re-created", command)
         if path:
-            before_value, now_is = (_render_jsonpath(path, obj) for obj in (old, new))
-            require(
-                before_value == now_is, f"{what} {path}", now_is, f"{before_value}, as at the start"
-            )
+            initial, current = (_render_jsonpath(path, obj) for obj in (old, new))
+            if initial != current:
+                changed = Finding(f"that {path.strip('{.}')} of {what} was changed", command)
+                finding = replaced if is_replaced else changed
+                raise build_failure(
+                    f"{what} {path}", current, f"{initial}, as at the start", finding
+                )
             continue
-        require(uid_of(old) == uid_of(new), what, "it was deleted and re-created", "the original")
+        if is_replaced:
+            raise build_failure(what, "it was deleted and re-created", "the original", replaced)
         for part in ("spec", "data"):
-            require(old.get(part) == new.get(part), what, f"its {part} was changed", "no change")
+            if old.get(part) != new.get(part):
+                finding = Finding(f"that the {part} of {what} was changed", command)
+                raise build_failure(what, f"its {part} was changed", "no change", finding)
 
 
 def _render_jsonpath(path: str, obj: Any) -> str:
@@ -300,11 +415,19 @@ def _check_only(runner: Runner, spec: CheckSpec, before: InitialState) -> None:
         allowed.append((row.kind, space if row.namespaced else "", name))
     hurt = changes.find_changes(before.things, moment, allowed.__contains__)
     wanted = f"changes only to {', '.join(spec.what)}" if spec.what else "no changes"
-    require(not hurt, "the objects that changed", ", ".join(hurt[:3]), wanted)
+    if hurt:
+        first = next(one for one in before.things.values() if one.shown == hurt[0])
+        target = f"{first.kind.lower()} {first.name}{_format_namespace(first.namespace)}"
+        saw = ", ".join(hurt[:3])
+        finding = Finding(f"changes to {saw}", f"kubectl describe {target}")
+        raise build_failure("the objects that changed", saw, wanted, finding)
 
 
 def _check_answer(runner: Runner, spec: CheckSpec, _: InitialState) -> None:
-    require(runner.answer, "your answer", "no answer yet", "an answer, given with `answer VALUE`")
+    if not runner.answer:
+        finding = Finding("no answer, which you give with `answer VALUE`")
+        expected = "an answer, given with `answer VALUE`"
+        raise build_failure("your answer", "no answer yet", expected, finding)
     wanted = spec.wants.get("says")
     if wanted is None:
         status, out, err = runner.kubectl(runner.substitute_commands(spec.what))
@@ -325,8 +448,13 @@ def _check_always_ready(runner: Runner, spec: CheckSpec, before: InitialState) -
     for event_id in (*writes, len(runner.cluster.trace)):
         pods = runner.cluster.at(event=event_id).list("Pod", namespace, selector)
         count = sum(is_ready(pod) and not get(pod, "metadata", "deletionTimestamp") for pod in pods)
-        what = f"the ready pods with the label {selector} at event {event_id}"
-        require(count >= minimum, what, count, f"at least {minimum} at all times")
+        if count < minimum:
+            what = f"the ready pods with the label {selector} at event {event_id}"
+            finding = Finding(
+                f"the number of Ready pods fall to {count}, which no later command can repair",
+                f"kubectl get events{_format_namespace(namespace)}",
+            )
+            raise build_failure(what, count, f"at least {minimum} at all times", finding)
 
 
 def _check_not_forced(runner: Runner, spec: CheckSpec, before: InitialState) -> None:
@@ -344,7 +472,9 @@ def _check_not_forced(runner: Runner, spec: CheckSpec, before: InitialState) -> 
             while request.verb != "request" and request.cause:
                 request = trace[request.cause - 1]
             expected = "its kubelet to confirm that it has stopped"
-            require(not is_user_client(request.actor), spec.what, "it was force-deleted", expected)
+            if is_user_client(request.actor):
+                finding = Finding(f"that {spec.what} was force-deleted", f"kubectl get node {node}")
+                raise build_failure(spec.what, "it was force-deleted", expected, finding)
 
 
 def _iter_pod_writes(cluster: Cluster, before: InitialState, namespace: str) -> Iterator[Event]:

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import re
+from collections.abc import Mapping
 from pathlib import Path
 
 from kubelab.learn.packs import lesson_file
@@ -61,10 +62,18 @@ DEFAULT_LABELS = {
     "challenge": "Challenge: {title}",
     "check": "Check",
     "again": "Start over",
+    "test": "Test on a fork",
+    "testing": "This is a fork, where you may break anything. What you do here does not count.",
+    "not_true": "Not true yet: {condition}.",
+    "check_saw": "The check saw {saw}.",
+    "check_saw_after": "After {commands} on a fork, the check saw {saw}.",
+    "check_saw_on_fork": "When it tried that on a fork, the check saw {saw}.",
+    "to_look": "To look, type {command}.",
+    "looked_with": "It looked with {command}.",
     "your_answer": "your answer",
     "restored": "Your work from last time was restored.",
     "restored_partly": "Your commands from last time were restored, but no changes from Python.",
-    "in_fork": "You are looking at a preview or a copy, which is not checked. Apply or close it.",
+    "in_fork": "You are looking at a preview or a fork, which is not checked. Apply or leave it.",
     "rewound": "The cluster was rewound to a moment before the challenge. Press Start over.",
     "too_long": "There are too many actions to save. Press Start over.",
 }
@@ -87,7 +96,7 @@ class Labels(dict[str, str]):
 def get_labels(id: str) -> Labels:
     """Return the labels for a question or an exercise that has been looked up."""
     lesson = lesson_file.OPENED.get(id.rpartition("/")[0])
-    return Labels(DEFAULT_LABELS | (lesson.labels if lesson else {}))
+    return _add_defaults(lesson.labels if lesson else {})
 
 
 def load_labels(folder: Path) -> Labels:
@@ -96,4 +105,15 @@ def load_labels(folder: Path) -> Labels:
         lesson = lesson_file.read_lesson_file(folder)
     except PackError:
         lesson = None
-    return Labels(DEFAULT_LABELS | (lesson.labels if lesson else {}))
+    return _add_defaults(lesson.labels if lesson else {})
+
+
+def _add_defaults(given: Mapping[str, str]) -> Labels:
+    labels = Labels(DEFAULT_LABELS)
+    if given.get("saw", labels["saw"]) != labels["saw"]:
+        # A lesson that translates only this word keeps its language in the results of Check.
+        keys = ("check_saw", "check_saw_after", "check_saw_on_fork")
+        labels.update(dict.fromkeys(keys, f"· {given['saw']}: {{saw}}"))
+        labels.update(not_true="{condition}", to_look="· {command}", looked_with="· {command}")
+    labels.update(given)
+    return labels

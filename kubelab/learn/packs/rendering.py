@@ -91,6 +91,8 @@ class Verdict(Renderable):
     todo: str = ""
     points: int = 0
     error: BaseException | None = field(default=None, compare=False)
+    # Sentences to show in place of `looked_at`, `saw` and `wanted`.
+    explanation: str = ""
 
     @property
     def passed(self) -> bool:
@@ -103,11 +105,14 @@ class Verdict(Renderable):
     def get_rows(self) -> list[tuple[str, str]]:
         """Return the label and text of each non-empty part."""
         labels = get_labels(self.id)
-        named = (
-            ("", self.said),
+        comparison = [
             (labels["looked_at"], self.looked_at),
             (labels["saw"], self.saw),
             (labels["wanted"], self.wanted),
+        ]
+        named = (
+            ("", self.said),
+            *([("", self.explanation)] if self.explanation else comparison),
             (labels["hint"], self.hint),
             (labels["next"], self.todo),
         )

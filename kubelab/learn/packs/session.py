@@ -14,12 +14,13 @@ from datetime import datetime
 from kubelab.api.errors import ApiError
 from kubelab.learn.packs import course, packs, scripts
 from kubelab.learn.packs.checks import CheckResult
+from kubelab.learn.packs.feedback import format_results
 from kubelab.learn.packs.hooks import grading_hook
 from kubelab.learn.packs.items import INCIDENT, QUESTION, Item, Pack, ScriptCommand
+from kubelab.learn.packs.labels import load_labels
 from kubelab.learn.packs.progress import get_progress_store
 from kubelab.learn.packs.rendering import Note, Renderable, escape_controls
 from kubelab.learn.packs.stage import SetupError, Stage
-from kubelab.learn.packs.verdicts import truncate_value
 
 # Naming the root cause of an incident earns this share of its points.
 ROOT_CAUSE_SHARE = 0.2
@@ -182,12 +183,7 @@ class PracticeSession:
                 "this is a multiple-choice question", "choose an option, for example `answer a`"
             )
         results = self.run_checks()
-        lines, seen = [], ""
-        for result in results:
-            details = _format_failure(result)
-            lines.append(f"{'✓' if result.holds else '✗'} {result.check.that}")
-            lines += [f"    {'same as above' if details == seen else details}"] if details else []
-            seen = details or seen
+        lines = format_results(results, load_labels(self.item.folder))
         good = all(result.holds for result in results)
         if good:
             lines.append(self._format_solved_message())
@@ -490,11 +486,3 @@ def _build_remarks(entry: SessionEntry) -> list[str]:
     if entry.late:
         remarks.append("finished after the time limit")
     return [f"  {entry.item.title}: {'; '.join(remarks)}"] if remarks else []
-
-
-def _format_failure(result: CheckResult) -> str:
-    """Describe what a failed check examined, found and expected."""
-    if result.failed is None:
-        return ""
-    why, saw = result.failed, truncate_value(" ".join(result.failed.saw.split()))
-    return f"{why.looked_at} · saw: {saw} · wanted: {why.wanted}"

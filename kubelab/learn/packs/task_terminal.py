@@ -37,14 +37,18 @@ MAX_SCREEN_LENGTH = 50_000
 SESSION_COMMANDS = ("task", "check", "hint", "next", "back", "again", "solution", "score", "story")
 
 
+def list_forbidden_verbs(also_allowed: tuple[str, ...]) -> list[str]:
+    """Return the faults and other commands for authors that a task does not allow."""
+    return [verb for verb in scripts.VERBS if verb not in (*ACTS, *also_allowed)]
+
+
 def restrict_to_learner(
     session: TerminalSession,
     also_allowed: tuple[str, ...] = (),
     reason: str = "is only for pack authors",
 ) -> None:
     """Disable the commands that a learner may not use in a task."""
-    verbs = [verb for verb in scripts.VERBS if verb not in (*ACTS, *also_allowed)]
-    session.disable_commands(verbs, reason)
+    session.disable_commands(list_forbidden_verbs(also_allowed), reason)
     tools = [tool for tool in ("etcdctl", "etcdutl") if tool not in also_allowed]
     session.disable_commands(tools, "runs on a node, after `ssh NODE`")
 

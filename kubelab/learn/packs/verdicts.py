@@ -6,7 +6,7 @@ Grading never advances the learner's cluster, because all experiments run on a c
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING, Any, NamedTuple
 
 from kubelab.sim import time_skip
 
@@ -14,15 +14,36 @@ if TYPE_CHECKING:
     from kubelab.cluster.cluster import Cluster
 
 
+class Finding(NamedTuple):
+    """What the learner is told about an unmet check of a task."""
+
+    # The words that follow "The check saw".
+    observation: str = ""
+    # A command with which the learner can look.
+    command: str = ""
+    condition: str = ""
+    # The commands that changed the check's fork before it looked.
+    steps: tuple[str, ...] = ()
+
+
 class CheckFailedError(Exception):
     """Raised when a requirement is not met."""
 
-    # What a command printed, if `saw` only summarizes it.
-    output = ""
+    # Only the checks of packs fill this in.
+    finding = Finding()
 
     def __init__(self, looked_at: str, saw: str, wanted: str) -> None:
         super().__init__(f"looked at: {looked_at} · saw: {saw} · wanted: {wanted}")
         self.looked_at, self.saw, self.wanted = looked_at, saw, wanted
+
+
+def build_failure(
+    looked_at: str, saw: object, wanted: object, finding: Finding
+) -> CheckFailedError:
+    """Return the error for an unmet check of a pack."""
+    error = CheckFailedError(looked_at, truncate_value(saw), truncate_value(wanted))
+    error.finding = finding
+    return error
 
 
 class CannotGradeError(Exception):

@@ -3,13 +3,18 @@
 from __future__ import annotations
 
 import json
+from collections.abc import Sequence
 
+from kubelab.api.clusterlike import ClusterLike
 from kubelab.learn.packs import actions
 from kubelab.learn.packs.stage import Stage
-from kubelab.learn.packs.task_terminal import restrict_to_learner
+from kubelab.learn.packs.task_terminal import list_forbidden_verbs, restrict_to_learner
 from kubelab.tools.terminal.commands import STAND_INS
+from kubelab.tools.terminal.computer import HOME
 from kubelab.tools.terminal.session import TerminalSession
-from kubelab.views.core.controls.journal import Journal
+from kubelab.views.core.controls.control import Refused
+from kubelab.views.core.controls.dispatch import COPY
+from kubelab.views.core.controls.journal import Journal, RestoreView
 
 # The commands behind the controls that look up names and send traffic.
 TRAFFIC_VERBS = ("resolve", "send_requests", "load", "set_rate", "stop_load")
@@ -17,6 +22,8 @@ TRAFFIC_VERBS = ("resolve", "send_requests", "load", "set_rate", "stop_load")
 
 class TaskJournal(Journal):
     """The journal of a task's cluster, whose terminal has only the learner's commands."""
+
+    session: TerminalSession
 
     def __init__(self, stage: Stage) -> None:
         super().__init__(stage.cluster)
@@ -39,9 +46,49 @@ class TaskJournal(Journal):
         self.stage.runner.answer = " ".join(args)
         return "", 0
 
-    def start_over(self) -> None:
+    def run(
+        self,
+        commands: Sequence[str],
+        *,
+        keeps_failure: bool = False,
+        restore_view: RestoreView = None,
+    ) -> str:
+        for command in commands:
+            self._require_allowed(command)
+        return super().run(commands, keeps_failure=keeps_failure, restore_view=restore_view)
+
+    def type(self, kind: str, text: str | None) -> None:
+        if kind == "feed" and self.session.is_idle:
+            self._require_allowed(text or "")
+        super().type(kind, text)
+
+    def _require_allowed(self, command: str) -> None:
+        """Offer a fork for a command that the terminal would refuse. Raises Refused."""
+        verb = command.strip().partition(" ")[0]
+        if verb in list_forbidden_verbs((*TRAFFIC_VERBS, *self.stage.item.allowed)):
+            raise Refused(
+                f"{verb} is not allowed in this challenge, but you can test your answer on a fork. "
+                "What you do there does not count.",
+                ("Try it on a fork", COPY),
+            )
+
+    def prepare_fork(self, fork: ClusterLike) -> None:
+        """Give a fork the learner's files. Its own terminal allows every fault."""
+        super().prepare_fork(fork)
+        names = [name for name in self.session.list_files() if name != ".kube/config"]
+        files = {name: self.session.read_file(f"{HOME}/{name}") for name in names}
+        fork.terminal_session.copy_files(files)
+
+    def start_over(self, restore_view: RestoreView = None) -> None:
         """Return the same cluster object, and its terminal, to the start of the task."""
-        self.start_from(self.stage.before.cluster.fork())
+        answer = self.stage.runner.answer
+
+        def restore() -> None:
+            self.stage.runner.answer = answer
+            if restore_view is not None:
+                restore_view()
+
+        self.start_from(self.stage.before.cluster.fork(), restore)
         self.session = self._open_terminal()
         self.screen = self.last_command = self.last_output = self.stage.runner.answer = ""
 

@@ -11,11 +11,12 @@ from pathlib import Path
 from typing import Any
 
 from kubelab.learn.packs import archives, checks, course, packs, selection, sources
+from kubelab.learn.packs.feedback import describe_evidence
 from kubelab.learn.packs.items import INCIDENT, Item, Pack
+from kubelab.learn.packs.labels import load_labels
 from kubelab.learn.packs.progress import get_progress_store
 from kubelab.learn.packs.session import PracticeSession
 from kubelab.learn.packs.stage import Stage
-from kubelab.learn.packs.verdicts import truncate_value
 
 # Where the visitor's own packs are unpacked.
 PACKS = Path("packs")
@@ -152,15 +153,10 @@ def _describe_exam(session: PracticeSession) -> dict[str, Any]:
 
 def iter_check_results(stage: Stage) -> Iterator[dict[str, Any]]:
     """Run a task's checks one at a time, so that the terminal can respond in between."""
+    labels = load_labels(stage.item.folder)
     for result in checks.iter_checks(stage.runner, stage.before):
         failure = result.failed
         if failure is None:
             yield {"passed": True}
         else:
-            saw = truncate_value(" ".join(failure.saw.split()))
-            yield {
-                "passed": False,
-                "checked": failure.looked_at,
-                "saw": saw,
-                "wanted": failure.wanted,
-            }
+            yield {"passed": False, "reason": describe_evidence(failure.finding, labels)}

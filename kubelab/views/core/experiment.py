@@ -62,6 +62,6 @@ def add_experiment(head: dict[str, Any], view: View, words: Words) -> None:
 def _hide_cause(head: dict[str, Any], view: View) -> None:
     """Open a task with its symptom alone, because finding the cause is the learner's job."""
     journal = get_journal(view.cluster)
-    if journal.is_task and view.is_present and not (journal.done or view.desk.selection):
+    if journal.is_task and view.is_present and journal.is_at_start and not view.desk.selection:
         head["sentence"] = {**head["sentence"], "why": "", "text": head["sentence"]["what"]}
         head["headline"] = [head["headline"][0], []]

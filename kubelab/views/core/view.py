@@ -183,7 +183,7 @@ class View(Navigation, Nesting, PublicApi):
         """Open this view, with its selection, on a fork of its cluster."""
         self.twin = self.copy_for(fork)
         self.twin.origin, self.twin.desk.selection = self, self.desk.selection
-        get_journal(fork).downloads = get_journal(self.cluster).downloads
+        get_journal(self.cluster).prepare_fork(fork)
         return self.twin
 
     def preview(self, commands: Sequence[str] = (), seconds: float = 0, **options: Any) -> View:

@@ -142,8 +142,8 @@ def test_terminal_session_leaves_only_its_progress_behind(home):
     assert me.types("k get pods --no-headers").startswith(app)
     assert f"name: {app}" in me.types("cat more.yaml")
     answer = me.types("check; echo status $?")
-    assert "✗ two pods run" in answer
-    assert "saw: a line count of 1 · wanted: 2" in answer
+    assert "✗ Not true yet: two pods run" in answer
+    assert "The check saw “" in answer and "To look, type `kubectl get pods" in answer
     assert "✓ nothing else was changed" in answer
     assert answer.endswith("status 1")
     assert "kubectl scale" in me.types("hint")

@@ -17,8 +17,15 @@ checks:
   wait: deployment/web jsonpath={.status.readyReplicas}=4
   # The ReplicaSet controller's retries slow down to one in 1,000 seconds.
   within: 1100
+- that: web still asks for 4 replicas
+  kubectl: get deployment web -o go-template='that it asks for {{.spec.replicas}}'
+  says: that it asks for 4
 - that: no policy was changed
   same: resourcequota/budget
+# This catches a quota that was raised for a moment, and then put back.
+- that: the pods are within the policies' limits
+  kubectl: get quota budget -o go-template='{{.status.used.pods}} pods where 4 were allowed'
+  matches: '^[0-4] '
 hints:
 - Your request was accepted. Whose request comes next? Type `kubectl describe replicaset -l app=web`, and read its events.
 - Admission counts all pods in the namespace. Type `kubectl get pods` to see what else is using the quota.

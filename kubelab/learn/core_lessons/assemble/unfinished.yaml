@@ -16,13 +16,17 @@ start:
     skip 30s
 checks:
 - that: the pods of web are Ready
-  wait: deployment/web jsonpath={.status.readyReplicas}=2
-- that: client reaches the Service at 10.96.0.80
-  curl: http://10.96.0.80/
-  from: client
+  wait: deployment/web condition=Available
+- that: client reaches the Service at its ClusterIP
+  after: skip 30s
+  kubectl: exec client -- curl -fsS -m 5 $(kubectl get service web -o jsonpath={.spec.clusterIP})
 - that: client reaches the Service by its name
-  curl: http://web/
-  from: client
+  after: skip 30s
+  kubectl: exec client -- curl -fsS web
+# nslookup ignores a line that was added to /etc/hosts.
+- that: the cluster itself knows that name
+  after: skip 30s
+  kubectl: exec client -- nslookup -type=A web.default.svc.cluster.local
 hints:
 - Type `kubectl get pods` and `kubectl get nodes`. In which experiment did the app get exactly this far?
 - Once the pods run, send a request from client to 10.96.0.80, and another to web. Which one fails?

@@ -11,15 +11,25 @@ start:
     kubectl set image deployment web nginx=nginx:1.288
     skip 20s
 checks:
-- that: web has exactly 3 pods, and all of them are Ready
-  kubectl: get deployment web -o jsonpath={.status.readyReplicas}/{.status.replicas}/{.status.updatedReplicas}
-  says: 3/3/3
+- that: the pod that never starts is gone
+  kubectl: >-
+    get pods -o go-template='{{range .items}}{{if eq (index .spec.containers 0).image "nginx:1.288"}}
+    that {{.metadata.name}} is still there{{break}}{{end}}{{end}}'
+  lacks: still there
+- that: all pods of web are Ready and up to date
+  after: skip 1m
+  kubectl: &all-ready >-
+    get deployment web -o go-template='{{$pods := or .status.replicas 0}}
+    {{- $ready := or .status.readyReplicas 0}}{{$updated := or .status.updatedReplicas 0}}
+    {{- if and $pods (eq $pods $ready) (eq $pods $updated)}}all{{else}}
+    {{- $pods}} pods, with {{$ready}} Ready and {{$updated}} up to date{{end}}'
+  says: all
 - that: a deleted pod is still replaced by one that works
   after: |
     kubectl delete pods -l app=web
-    skip 30s
-  kubectl: get pods -l app=web -o jsonpath={.items[*].status.phase}
-  says: Running Running Running
+    skip 1m
+  kubectl: *all-ready
+  says: all
 - that: 3 pods were Ready the whole time
   always_ready: app=web
   pods: 3

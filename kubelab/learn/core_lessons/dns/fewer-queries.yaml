@@ -11,12 +11,20 @@ start:
     kubectl create deployment client --image=kubelab/http:1
     settle
 checks:
-- that: www.example.com takes one query
-  kubectl: exec deployment/client -- cat /etc/resolv.conf
-  matches: 'ndots:[0-2]\b'
+# dig prints a line for each query. Only a new pod shows that the app itself has the setting.
+- that: in a new pod of client, www.example.com takes one query
+  after: &new-pod |
+    kubectl delete pods -l app=client
+    skip 20s
+  kubectl: exec deployment/client -- dig +showsearch +noall +question www.example.com
+  count: 1
 - that: api.shop takes no more than two
-  kubectl: exec deployment/client -- cat /etc/resolv.conf
-  matches: '(?s)search default\.svc\.cluster\.local svc\.cluster\.local.*ndots:([2-9]|1\d)'
+  after: *new-pod
+  kubectl: exec deployment/client -- dig +showsearch +noall +question api.shop
+  matches: ^[^\n]+(\n[^\n]+)?$
+- that: both names are still found
+  after: *new-pod
+  kubectl: exec deployment/client -- sh -c 'host www.example.com && host api.shop'
 hints:
 - Enter each name after "looks up", and drag ndots. A name is tried as written first if it has at least ndots dots.
 - That helps www.example.com, but it wastes a query on api.shop. Drag ndots to 2, and press Apply.

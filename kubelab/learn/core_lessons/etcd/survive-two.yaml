@@ -22,6 +22,12 @@ checks:
     skip 10s
   etcdctl: put /demo/color blue
   says: OK
+# These two make the result above hold for any two members.
+- that: every member is healthy
+  etcdctl: endpoint health --cluster
+- that: every member has joined, and none is a learner
+  etcdctl: member list
+  lacks: 'unstarted|, true'
 - that: etcd has no more members than it needs
   etcdctl: member list
   lacks: (?s)(started.*){6}

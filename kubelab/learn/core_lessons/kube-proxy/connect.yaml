@@ -10,18 +10,27 @@ start:
     kubectl create deployment shop --image=nginx:1.27
     settle
 checks:
-- that: port 80 of the Service api leads to a pod
+- that: port 80 of the Service api leads to the pods of api
   curl: http://api/
   from: app=shop
   gives: api-
-- that: the running shop has the variable
-  kubectl: exec deployment/shop -- printenv API_SERVICE_HOST
-  matches: '\d'
-- that: the variable comes from the kubelet
-  kubectl: get deployment shop -o jsonpath={.spec.template}
-  lacks: API_SERVICE_HOST
-- that: the Deployment api is unchanged
-  same: deployment/api
+  times: 12
+- that: the running shop reaches api at the address in its variable
+  # Of several pods, the oldest is the one that can have missed the Service.
+  kubectl: >-
+    exec $(kubectl get pods -l app=shop --sort-by=.metadata.creationTimestamp -o jsonpath={.items[0].metadata.name})
+    -- sh -c 'curl -sS -m 5 http://${API_SERVICE_HOST:?is not set}/'
+  matches: api-
+- that: the variable comes from the Service, so a new pod would not have it otherwise
+  after: |
+    kubectl delete service api --ignore-not-found
+    kubectl delete pods -l app=shop
+    skip 20s
+  kubectl: exec deployment/shop -- sh -c 'echo API_SERVICE_HOST=$API_SERVICE_HOST'
+  says: API_SERVICE_HOST=
+- that: the pods of api still listen on port 8080
+  curl: http://localhost:8080/
+  from: app=api
 hints:
 - The Service's name decides the variable's name, and its targetPort must be the pods' port. When does a container get its variables?
 - Type `kubectl expose deployment api --port=80 --target-port=8080`.

@@ -13,8 +13,12 @@ checks:
   wait: pod/shop condition=Ready
   within: 360
 - that: it runs nginx:1.27
-  kubectl: get pod shop -o jsonpath={.spec.containers[0].image}
-  says: nginx:1.27
+  # The runtime reports the full name of the image, however the pod spells it.
+  after: skip 6m
+  kubectl: >-
+    get pod shop -o go-template='{{range .status.containerStatuses}}
+    {{- if .state.running}}the image {{.image}}{{else}}no running container{{end}}{{end}}'
+  matches: ^the image ((index|registry-1)\.)?docker\.io/library/nginx:1\.27(@|$)
 - that: the file contains the password
   after: skip 6m
   kubectl: exec shop -- cat /etc/shop/password

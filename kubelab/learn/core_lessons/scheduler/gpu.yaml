@@ -16,17 +16,35 @@ start:
     settle
 checks:
 - that: the pod of trainer runs on node-3
-  kubectl: get pods -l app=trainer -o jsonpath={.items[*].spec.nodeName}/{.items[*].status.phase}
-  says: node-3/Running
-- that: it would wait for node-3 instead of running elsewhere
+  kubectl: &placement >-
+    get pods -l app=trainer -o go-template='{{range $i, $pod := .items}}{{if $i}} and {{end}}a
+    {{.status.phase}} pod on {{or .spec.nodeName "no node"}}{{else}}no pod{{end}}'
+  matches: ^(a Running pod on node-3( and )?)+$
+- that: its replacement runs there too
   after: |
-    kubectl cordon node-3
     kubectl delete pods -l app=trainer
-    skip 5s
-  kubectl: get pods -l app=trainer -o jsonpath={.items[*].status.phase}
-  says: Pending
+    skip 20s
+  kubectl: *placement
+  matches: ^(a Running pod on node-3( and )?)+$
+# A pod can tolerate a cordon, so the node is removed. The other nodes are emptied, so that nothing
+# but the pod's own rules keeps it off them.
+- that: without node-3, the scheduler would keep it waiting, even if the other nodes were empty
+  after: |
+    stop_node node-3
+    kubectl delete node node-3
+    kubectl delete deployments,daemonsets,statefulsets --field-selector=metadata.name!=trainer
+    kubectl delete pods --all --force
+    skip 10s
+  kubectl: *placement
+  matches: ^(a Pending pod on no node( and )?)+$
 - that: the nodes are unchanged
-  only: [deployment/trainer]
+  same:
+  - node/node-1
+  - node/node-2
+  - node/node-3
+  - node/node-1 {.metadata.labels}
+  - node/node-2 {.metadata.labels}
+  - node/node-3 {.metadata.labels}
 hints:
 - On the Scheduler tab, read why node-3 was ruled out. The pod needs one rule that lets it in, and one that keeps it off the other nodes.
 - On the Scheduler tab, press + Add a rule, and preview a Toleration. Add a Node selector for hardware=gpu in the same way, and then press Apply.

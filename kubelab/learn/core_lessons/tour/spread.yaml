@@ -11,14 +11,18 @@ start:
     skip 7m
 checks:
 - that: all three nodes are Ready
-  kubectl: get nodes
-  lacks: NotReady
+  kubectl: >-
+    get nodes -o go-template='{{range $i, $node := .items}}{{if $i}}, {{end}}{{.metadata.name}}
+    {{range .status.conditions}}{{if eq .type "Ready"}}{{if ne .status "True"}}Not{{end}}Ready{{end}}{{end}}{{end}}'
+  says: node-1 Ready, node-2 Ready, node-3 Ready
 - that: each node runs one pod of web
-  kubectl: get pods -l app=web --sort-by=.spec.nodeName -o jsonpath={..nodeName}
-  says: node-1 node-2 node-3
+  kubectl: >-
+    get pods -l app=web --sort-by=.spec.nodeName -o go-template='pods of web on{{range .items}}
+    {{- if and .spec.nodeName (not .metadata.deletionTimestamp)}} {{.spec.nodeName}}{{end}}{{else}} no node{{end}}'
+  says: pods of web on node-1 node-2 node-3
 - that: web still has 3 replicas, and they are Ready
-  kubectl: get deployment web -o jsonpath={.spec.replicas}/{.status.readyReplicas}
-  says: 3/3
+  kubectl: get deployment web -o go-template='{{or .status.readyReplicas 0}} of {{.spec.replicas}} replicas Ready'
+  says: 3 of 3 replicas Ready
 hints:
 - Press the switch of the node that is off, and then press End.
 - A pod never moves. When does the scheduler get to choose a node again?

@@ -149,7 +149,7 @@ def choose_target(view: View, where: str) -> View:
     if getattr(view.cluster, "followed", False):
         if where != COPY:
             raise Refused(FOLLOWED, ("Try it on a copy", COPY))
-    elif not view.is_past or where == NOW:
+    elif where == NOW or not (view.is_past or where == COPY):
         return view
     elif where != COPY:
         offers = ("Do it in the present", NOW), ("Try it in a fork from here", COPY)

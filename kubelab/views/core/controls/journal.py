@@ -37,6 +37,8 @@ MAX_SCREEN_LENGTH = 30_000
 KEYBOARD_INPUTS = ("feed", "interrupt", "end_input", "close_editor")
 # The kind of an entry that stands for the later effects of an earlier input.
 CONTINUED = "continued"
+# What Start over has as the index of its first entry, because it leaves none.
+NO_ENTRY = -1
 SERVED = "Real clients may already have seen the result, so this cluster cannot go back."
 CHANGED = "A cell, a terminal or another view has changed the cluster or your files since {}."
 FORK_OFFERS = {"undo": ("Go back in a fork", "copy"), "redo": ("Redo in a fork", "copy")}
@@ -143,6 +145,10 @@ class Journal:
     def install(self) -> None:
         """Make this the journal that the cluster's views use."""
         self.cluster.journal = self
+
+    def prepare_fork(self, fork: ClusterLike) -> None:
+        """Set up a fork that is about to be opened in a view. It has a journal of its own."""
+        get_journal(fork).downloads = self.downloads
 
     def save_cluster(self, path: Path) -> Any:
         """Write the file that Save downloads, and return the report of `Cluster.save`."""
@@ -396,7 +402,7 @@ class Journal:
     def _check_undo(self, action: Action) -> None:
         """Raise Refused with a question if Undo would discard work that was done elsewhere."""
         # Any change between the action's entries, or after them, is not the action's own.
-        entries = self.entries[action.first :]
+        entries = self.entries[max(action.first, 0) :]
         starts = [*(entry.start for entry in entries[1:]), self.mark()]
         if any(map(self.differ, (entry.end for entry in entries), starts)):
             offers = ("Undo those changes too", "now"), FORK_OFFERS["undo"]
@@ -442,10 +448,23 @@ class Journal:
         if checkpoint.restore_view is not None:
             checkpoint.restore_view()
 
-    def start_from(self, twin: ClusterLike) -> None:
-        """Take over the state of a fork, and forget every action."""
+    def start_from(self, twin: ClusterLike, restore_view: RestoreView = None) -> None:
+        """Take over the state of a fork and drop every entry, as an action that can be undone."""
+        self.forget_rewound()
+        self.undone.clear()
+        try:
+            checkpoint = self._take_checkpoint("Start over", restore_view)
+        except (ValueError, TypeError):
+            self.done.clear()
+        else:
+            if self.entries or self.cluster.world.now != twin.world.now:
+                self.done.append(Action(checkpoint, NO_ENTRY, self.mark(), self.author))
         self._restore(Checkpoint("", twin, None, (), (), "$ ", None, None))
-        self.forget_actions()
+
+    @property
+    def is_at_start(self) -> bool:
+        """Whether no action has been taken since the view was opened, or since Start over."""
+        return not self.done or self.done[-1].first == NO_ENTRY
 
 
 def get_journal(cluster: ClusterLike) -> Journal:

@@ -58,7 +58,7 @@ DIG_OPTIONS = ("timeout:5", "attempts:3", "edns:1232")
 DIG = Syntax("x= t= q= p= c=", harmless="4 r")
 # The query options of dig that are implemented or that are its defaults.
 DIG_QUERY_OPTION = re.compile(
-    rf"\+((no)?({'|'.join(SECTIONS)}|all|short|search|tcp|vc|edns|cookie)|recurse"
+    rf"\+((no)?({'|'.join(SECTIONS)}|all|short|search|tcp|vc|edns|cookie)|recurse|showsearch"
     r"|(time|timeout|tries|ndots)=[0-9]{1,3})"
 )
 NSLOOKUP = Syntax(
@@ -180,9 +180,7 @@ def dig(script: Script, args: list[str]) -> Any:
     parsed.get_choice("p", ("53",))
     parsed.get_choice("c", ("IN", "in"))
     for word in parsed.operands:
-        if word == "+showsearch":
-            script.error("kubelab: dig shows only the last query of a search")
-        elif word.startswith("+") and not DIG_QUERY_OPTION.fullmatch(word):
+        if word.startswith("+") and not DIG_QUERY_OPTION.fullmatch(word):
             raise NotSimulated(f"option {word}", verdict="unknown or not simulated")
     words = [*parsed.get_all("t"), *parsed.get_all("q"), *parsed.operands]
     words = [word for word in words if word[:1] not in "+@" and word.upper() not in ("IN", "CH")]
@@ -338,7 +336,10 @@ def _finish_dig(script: Script, result: Resolution, args: tuple[str, ...]) -> in
         for section in SECTIONS if name == "all" else [name]:
             if section in enabled:
                 enabled[section] = on
-    script.write("\n".join(_format_dig_output(script, last, args, enabled)) + "\n")
+    responses = {step.name: step for step in result.steps if step.flags}
+    for step in responses.values() if "+showsearch" in args else [last]:
+        script.write("\n".join(_format_dig_output(script, step, args, enabled)) + "\n")
+        enabled["cmd"] = False
     return 0
 
 
@@ -366,7 +367,8 @@ def _format_dig_output(
             udp = f"; EDNS: version: 0, flags:; udp: {step.edns}"
             lines += [";; OPT PSEUDOSECTION:", udp]
     if enabled["question"]:
-        lines += [";; QUESTION SECTION:" if enabled["comments"] else "", _format_question(step), ""]
+        question = _format_question(step)
+        lines += [";; QUESTION SECTION:", question, ""] if enabled["comments"] else [question]
     for section, rows in (
         ("answer", step.answers),
         ("authority", step.authority),

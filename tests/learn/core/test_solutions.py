@@ -1,0 +1,67 @@
+"""The core tasks accept right solutions, refuse wrong ones, and say why.
+
+Each file in `solutions` maps a task to its `right` and `wrong` solutions, which are model-labelled.
+A solution has a name, and the lines that are typed into the task's command line, as a list or a
+block of text. Without KUBELAB_EVERY, each file gives one of each kind for a task.
+"""
+
+import os
+import random
+import re
+from pathlib import Path
+
+import pytest
+import yaml
+
+from kubelab import learn
+from kubelab.learn.playground.practice import iter_check_results
+from tests.views.test_controls import Page
+
+FILES = {
+    path.stem: yaml.safe_load(path.read_text("utf-8"))
+    for path in sorted(Path(__file__).with_name("solutions").glob("*.yaml"))
+}
+
+
+def iter_solutions():
+    for file, tasks in FILES.items():
+        for task, groups in tasks.items():
+            for label, solutions in groups.items():
+                names = list(solutions)
+                if not os.environ.get("KUBELAB_EVERY") and file != "regressions":
+                    names = [random.Random(task).choice(names)]
+                for name in names:
+                    case = f"{file}: {task} {label}: {name}"
+                    yield pytest.param(task, label, solutions[name], id=case)
+
+
+@pytest.fixture(autouse=True)
+def nothing_kept(monkeypatch):
+    monkeypatch.setenv("KUBELAB_STILL", "1")
+
+
+@pytest.mark.parametrize(("id", "label", "lines"), list(iter_solutions()))
+def test_a_solution_is_marked_correctly(id, label, lines):
+    task = learn.challenge(id)
+    for line in lines.splitlines() if isinstance(lines, str) else lines:
+        task.journal.type("feed", line)
+    result = task.check()
+    assert ("right" if result else "wrong") == label, f"{task.journal.screen}\n{result}"
+
+
+@pytest.mark.parametrize("id", FILES["edges"])
+def test_an_untouched_task_gives_the_same_sentences_everywhere_and_commands_that_run(id):
+    task = learn.challenge(id)
+    text = task.check().plain()
+    assert not re.search(r"\{\{|jsonpath|exit code|upgrade connection|c\.settle", text)
+    first = next(line for line in task.results if line.startswith("✗"))
+    assert re.fullmatch(r"✗ Not true yet: .+\. .*check saw .+\. .+ `.+`\.", first)
+    assert task.sitting.check().plain() == text
+    assert first.removeprefix("✗ ") in learn.check(id).plain()
+    on_site = next(one for one in iter_check_results(task.sitting.stage) if not one["passed"])
+    assert first.endswith(f". {on_site['reason']}")
+    page = Page(task.view)
+    for command in re.findall(r"`([^`]+)`\.$", text, re.M):
+        assert "refusal" not in page.ask("type", kind="feed", text=command)
+        output = task.journal.last_output
+        assert output and not re.search(r"^(kubelab|error):|NotFound", output, re.M), command

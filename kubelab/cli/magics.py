@@ -106,8 +106,16 @@ def run_kubectl(
     except KubectlError as error:
         sys.stdout.write(error.stdout)
         sys.stderr.write(error.stderr)
+        _name_pasted_characters(f"{line}\n{cell or ''}")
         return error.code
     return 0
+
+
+def _name_pasted_characters(text: str) -> None:
+    if not text.isascii():
+        from kubelab.tools.terminal.remarks import name_pasted_characters
+
+        sys.stderr.writelines(f"kubelab: {one}\n" for one in name_pasted_characters(text))
 
 
 def _find_plain_arguments(variables: dict[str, Any], line: str) -> str | None:

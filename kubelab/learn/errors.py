@@ -24,20 +24,39 @@ INTERNAL_ERRORS = (KeyError, IndexError)
 SHELL_COMMAND = re.compile(r"\s*(?:\$ *)?(?:kubectl|k) +(?P<arguments>[a-z-].*)")
 # IPython takes a cell magic for a line magic if anything precedes it.
 MISPLACED_MAGIC = re.compile(r"Line magic function `(?P<name>%%\w+)` not found")
+CELL_MAGIC = re.compile(r"^[ \t]*(%%\w+)", re.M)
 
 
-def explain_error(error: BaseException, trace: TracebackType | None) -> str:
+class CellError(ValueError):
+    """A mistake in one line of a cell that a magic reads."""
+
+    def __init__(self, line: int, problem: str) -> None:
+        ending = "" if problem.endswith((".", "?", "…")) else "."
+        super().__init__(f"In line {line} of this cell: {problem}{ending}")
+
+
+def _describe_misplaced_magic(name: str) -> str:
+    return (
+        f"`{name}` must be the first line of its cell. "
+        "Next: move it to the top, above any comments."
+    )
+
+
+def explain_error(error: BaseException, trace: TracebackType | None, cell: str = "") -> str:
     """Explain why a cell failed, or return an empty string if the traceback is more useful."""
+    if isinstance(error, CellError):
+        return str(error)
+    # Python reads the lines below a misplaced magic before IPython can report the magic itself.
+    if isinstance(error, SyntaxError) and not cell.lstrip().startswith("%%"):
+        if misplaced := CELL_MAGIC.search(cell):
+            return _describe_misplaced_magic(misplaced[1])
     if isinstance(error, SyntaxError) and (command := SHELL_COMMAND.match(error.text or "")):
         return (
             f"In line {error.lineno} of this cell: a kubectl command needs a percent sign in a "
             f"notebook. Next: change the line to `%kubectl {command['arguments'].strip()}`."
         )
     if type(error).__name__ == "UsageError" and (magic := MISPLACED_MAGIC.match(str(error))):
-        return (
-            f"`{magic['name']}` must be the first line of its cell. "
-            "Next: move it to the top, above any comments."
-        )
+        return _describe_misplaced_magic(magic["name"])
     places = []
     while trace is not None:
         places.append((trace.tb_frame.f_code.co_filename, trace.tb_lineno))
@@ -45,12 +64,14 @@ def explain_error(error: BaseException, trace: TracebackType | None) -> str:
     ours = next(
         (n for n, (file, _) in enumerate(places) if file.startswith(PACKAGE_DIR)), len(places)
     )
-    line = f"line {places[ours - 1][1] if ours else 1} of this cell"
+    # IPython's own code comes between a cell and a magic.
+    numbers = [number for file, number in places[:ours] if "IPython" not in Path(file).parts]
+    line = f"line {numbers[-1] if numbers else 1} of this cell"
     if ours < len(places):
         if isinstance(error, INTERNAL_ERRORS) or not isinstance(error, USAGE_ERRORS):
             return ""
         before = "an argument has the wrong type: " if type(error) is TypeError else ""
-        return f"In {line}: {before}{error}."
+        return f"In {line}: {before}{error}{'' if str(error).endswith(('.', '?')) else '.'}"
     if isinstance(error, NameError) and not isinstance(error, UnboundLocalError):
         return (
             f"In {line}: {error.name!r} is not defined yet. Next: run the cells above this "
@@ -69,11 +90,13 @@ def explain_error(error: BaseException, trace: TracebackType | None) -> str:
 
 def install_exception_handler(shell: Any) -> None:
     """Install the exception handler in an IPython shell."""
+    running = {"cell": ""}
+    shell.events.register("pre_run_cell", lambda info: running.update(cell=info.raw_cell or ""))
 
     def on_exception(
         shell: Any, kind: Any, error: Any, trace: Any, tb_offset: int | None = None
     ) -> None:
-        message = explain_error(error, trace)
+        message = explain_error(error, trace, running["cell"])
         is_misused_magic = type(error).__name__ == "UsageError"
         if message:
             # IPython calls this method to get the lines to display.

@@ -283,6 +283,7 @@ class Practice(Renderable):
             terminal.screen += f"{terminal.update.prompt}{text.strip()}\n"
             self.on_command({"do": text.strip()})
             return
+        terminal.copy_named_files(text)
         self._run(text)
         self._save_work(self._task)
         for word in terminal.requests:

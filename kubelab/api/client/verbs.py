@@ -55,6 +55,10 @@ def _count_arguments(usage: str) -> tuple[int, int]:
 VERBS = {verb: _count_arguments(usage) for verb, usage in USAGE.items()}
 
 
+def format_usage(verb: str) -> str:
+    return f"usage: {verb} {(USAGE | TIME_USAGE)[verb]}".rstrip()
+
+
 def parse_duration(text: str) -> int:
     """Parse a duration such as `90`, `5m` or `1h`. Raises ValueError if it is invalid."""
     match = _TIME.fullmatch(text.strip())
@@ -79,7 +83,7 @@ def _parse_number(text: str) -> float | str:
 def _parse_node_options(words: Sequence[str]) -> dict[str, str]:
     options = dict(word.split("=", 1) if "=" in word else ["like", word] for word in words)
     if len(options) < len(words) or options.keys() - {"like", "cpu", "memory"}:
-        raise ValueError(f"usage: add_node {USAGE['add_node']}")
+        raise ValueError(format_usage("add_node"))
     return options
 
 
@@ -89,7 +93,7 @@ def run_verb(cluster: Any, verb: str, words: Sequence[str], stdin: str = "") -> 
     words = [" ".join(words)] if verb == "skip" and words else words
     least, most = _count_arguments(usage)
     if not least <= len(words) <= most or any(re.match(r"-\D", word) for word in words):
-        raise ValueError(f"usage: {verb} {usage}".rstrip())
+        raise ValueError(format_usage(verb))
     try:
         _dispatch(cluster, verb, words, stdin)
     except TypeError as error:

@@ -6,6 +6,7 @@ Each action is a JSON list:
     ["skip", …]               Skip heartbeats.
     ["probe", …]              Start a lookup or a request.
     ["cells", COUNT]          Cells had made this many changes so far. Only they can repeat those.
+    ["files", JSON]           Store copies of the notebook's files, which a replay never reads.
     [KIND, TEXT]              Give an input to the journal's terminal.
 """
 

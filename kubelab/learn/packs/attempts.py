@@ -16,15 +16,16 @@ from kubelab.learn.packs.progress import get_progress_store, parse_entries
 from kubelab.learn.packs.progress_entries import set_aside
 from kubelab.learn.packs.rendering import Renderable, is_static
 from kubelab.learn.packs.session import PracticeSession
-from kubelab.learn.packs.task_terminal import VIEW_ACTION, TaskTerminal
+from kubelab.learn.packs.task_terminal import COPIES, VIEW_ACTION, TaskTerminal
 from kubelab.learn.packs.workbench import TaskJournal
 from kubelab.sim import storage
+from kubelab.views.core.controls.journal import FILES
 
 # The type of the notebook output that holds attempts, and the version of its format.
 MIME_TYPE = "application/vnd.kubelab.attempts+json"
-# Version 2 added challenges, and version 3 the work in any view. Outputs that only have commands
-# from a task's terminal are still written as version 1.
-VERSION = 3
+# Version 2 added challenges, version 3 the work in any view, and version 4 the files that were
+# copied from the notebook's folder. An output gets version 1 or 3 if it needs nothing newer.
+VERSION = 4
 MAX_COMMANDS = 1_000
 WIDGET_STATE_MIME_TYPE = "application/vnd.jupyter.widget-state+json"
 
@@ -121,13 +122,18 @@ def build_output(items: Iterable[str]) -> dict[str, object]:
     """Return a MIME bundle that keeps the attempts at some tasks in a saved notebook."""
     entries = get_progress_store().entries
     saved = [one for item in items for one in entries.get(item, {}).get("attempts", {}).values()]
-    has_actions = any(isinstance(one, dict) and _has_actions(one) for one in saved)
+    version = max((_choose_version(one) for one in saved if isinstance(one, dict)), default=1)
     # An empty record tells the grader that nothing was done, as opposed to lost.
-    return {MIME_TYPE: {"version": VERSION if has_actions else 1, "attempts": saved}}
+    return {MIME_TYPE: {"version": version, "attempts": saved}}
 
 
-def _has_actions(saved: Mapping[str, object]) -> bool:
-    return bool(saved.get("in_workbench")) or ascii(VIEW_ACTION)[1:-1] in ascii(saved)
+def _choose_version(saved: Mapping[str, object]) -> int:
+    stored = saved.get("commands")
+    commands = list(map(str, stored)) if isinstance(stored, list) else []
+    if any(one.removeprefix(VIEW_ACTION).startswith((COPIES, f'["{FILES}",')) for one in commands):
+        return VERSION
+    has_actions = saved.get("in_workbench") or any(one.startswith(VIEW_ACTION) for one in commands)
+    return 3 if has_actions else 1
 
 
 def attach_record(result: Renderable, item: str) -> Renderable:

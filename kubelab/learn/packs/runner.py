@@ -31,7 +31,7 @@ if TYPE_CHECKING:
 # The event budget of a setup, solution or check, which takes about 20 seconds. An hour of a
 # three-node cluster uses about 1,000.
 MAX_EVENTS = 60_000
-_ROLE = re.compile(r"\$(leader|follower\d?)\b")
+ROLE = re.compile(r"\$(leader|follower\d?)\b")
 
 
 class CommandResult(NamedTuple):
@@ -70,6 +70,11 @@ def substitute_commands(text: str, kubectl: Callable[[str], tuple[int, str, str]
     return text
 
 
+def has_roles(step: ScriptCommand) -> bool:
+    """Check whether `$leader` means a member. In kubectl and ssh, it is left to a remote shell."""
+    return step.word == "etcdctl" or step.word in scripts.VERBS
+
+
 class Runner:
     """Runs an item's commands on a cluster, and records the `answer` and `cause` given."""
 
@@ -87,24 +92,27 @@ class Runner:
             if strict and bool(done.status) != step.fails:
                 raise CommandFailedError(done)
 
+    def find_roles(self) -> dict[str, str]:
+        """Return the etcd member that has each role at this moment, such as `leader`."""
+        members = Members(self.cluster)
+        followers = [name for name in members.ids if name != members.leader]
+        names = {f"follower{number}": name for number, name in enumerate(followers, 1)}
+        names |= {"leader": members.leader, "follower": names.get("follower1", "")}
+        return {role: name for role, name in names.items() if name}
+
     def fill_roles(self, script: Script) -> list[ScriptCommand]:
         """Return a script's commands with the etcd members that have each role at this moment."""
 
         def find_member(role: re.Match[str]) -> str:
-            members = Members(self.cluster)
-            followers = [name for name in members.ids if name != members.leader]
-            names = {f"follower{number}": name for number, name in enumerate(followers, 1)}
-            names |= {"leader": members.leader, "follower": names.get("follower1", "")}
-            if not names.get(role[1]):
+            names = self.find_roles()
+            if role[1] not in names:
                 raise CommandFailedError(CommandResult(step, 1, "", f"etcd has no {role[1]}"))
             return names[role[1]]
 
         steps = []
         for step in script.steps:
-            # In kubectl and ssh, `$leader` can be a variable of a pod's or a node's shell.
-            has_roles = step.word == "etcdctl" or step.word in scripts.VERBS
             steps.append(
-                replace(step, rest=_ROLE.sub(find_member, step.rest)) if has_roles else step
+                replace(step, rest=ROLE.sub(find_member, step.rest)) if has_roles(step) else step
             )
         return steps
 

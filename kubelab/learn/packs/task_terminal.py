@@ -9,6 +9,7 @@ from __future__ import annotations
 import json
 import re
 import shlex
+from contextlib import suppress
 from dataclasses import replace
 from functools import partial
 
@@ -22,12 +23,14 @@ from kubelab.tools.terminal.commands import STAND_INS
 from kubelab.tools.terminal.computer import ExtraCommand
 from kubelab.tools.terminal.preview import Page
 from kubelab.tools.terminal.session import END_OF_INPUT, INTERRUPT, TerminalSession
-from kubelab.views.core.controls.journal import get_journal
+from kubelab.views.core.controls.journal import Entry, get_journal
 
 # These close the editor and load the preview. The text to save or the URL follows the character.
 SAVE, DISCARD, PREVIEW = "\x13", "\x1b", "\x10"
 # This is followed by something that was done in a view, in the form that `actions.py` describes.
 VIEW_ACTION = "\x1d"
+# This is followed by the files that were copied from the notebook's folder, as JSON.
+COPIES = "\x1c"
 # The kind of this terminal's entries in the cluster's journal.
 TASK_INPUT = "task"
 # The simulated time that passes each time the learner enters a command.
@@ -78,6 +81,7 @@ class TaskTerminal:
         self.update = self.session.poll()
         self.journal = get_journal(self.runner.cluster)
         self._start = self.journal.mark()
+        self._last_copy: Entry | None = None
 
     def list_inputs(self) -> tuple[str, ...]:
         """Return the inputs that repeat the work in this terminal and in the cluster's views."""
@@ -113,6 +117,21 @@ class TaskTerminal:
             self.requests.append(word)
         return "", 0
 
+    def copy_named_files(self, text: str) -> None:
+        """Copy the notebook's files that an input names, before it is entered the first time."""
+        if not text.startswith((SAVE, DISCARD, PREVIEW)):
+            # `enter` reports an input that is too long, and the command a file that did not fit.
+            with suppress(ValueError):
+                self._forget_rewound()
+                if copies := self.session.read_notebook_files(text):
+                    self.enter(COPIES + json.dumps(copies))
+
+    def _forget_rewound(self) -> None:
+        self.journal.forget_rewound()
+        if self._last_copy is not None and self._last_copy not in self.journal.observed:
+            self.session.expire_copies()
+            self._last_copy = None
+
     def enter(self, text: str) -> None:
         """Handle one input, and let time pass until the terminal needs the next.
 
@@ -124,6 +143,11 @@ class TaskTerminal:
             return
         self.journal.forget_rewound()
         start = self.journal.mark()
+        if text.startswith(COPIES):
+            self.session.receive_files(json.loads(text[1:]))
+            self.journal.observe(TASK_INPUT, text, start)
+            self._last_copy = self.journal.observed[-1]
+            return
         self.runner.limit_events()
         try:
             self._apply(text)

@@ -57,10 +57,10 @@ class TaskJournal(Journal):
             self._require_allowed(command)
         return super().run(commands, keeps_failure=keeps_failure, restore_view=restore_view)
 
-    def type(self, kind: str, text: str | None) -> None:
+    def type(self, kind: str, text: str | None, *, in_notebook: bool = False) -> None:
         if kind == "feed" and self.session.is_idle:
             self._require_allowed(text or "")
-        super().type(kind, text)
+        super().type(kind, text, in_notebook=in_notebook)
 
     def _require_allowed(self, command: str) -> None:
         """Offer a fork for a command that the terminal would refuse. Raises Refused."""

@@ -99,7 +99,7 @@ def send_command(view: View, content: dict[str, Any]) -> None:
     if content.get("command") == "stroke":
         # A line across the picture used to take effect directly, also in a task.
         content = {"command": "do", "what": "cut", "text": " ".join(map(str, content["line"]))}
-    hidden = view.live = live.LiveView(view, worker.Widget())
+    hidden = view.live = live.LiveView(view, worker.Widget(), in_notebook=False)
     hidden.received(hidden.widget, content, [])
     hidden.close()
 

@@ -152,7 +152,7 @@ class Page:
         if self.live is not None:
             self.live.close()
         view.resize(width or view.width)
-        self.live = view.live = live.LiveView(view, Widget())
+        self.live = view.live = live.LiveView(view, Widget(), in_notebook=False)
         return {"id": self.live.widget.model_id, "whole": self.live.widget.whole}
 
     def show_present(self) -> None:

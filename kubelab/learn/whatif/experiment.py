@@ -7,6 +7,7 @@ can step through the story before seeing it.
 from __future__ import annotations
 
 import re
+from collections.abc import Sequence
 from contextlib import suppress
 from copy import copy
 from dataclasses import replace
@@ -17,9 +18,12 @@ from kubelab.explain.past import find_object
 from kubelab.explain.story import get_story
 from kubelab.learn.packs.items import Item, Script
 from kubelab.learn.packs.runner import CommandFailedError, Runner
+from kubelab.learn.packs.scripts import split_steps
 from kubelab.learn.packs.stage import SetupError, Stage, find_true_options
 from kubelab.learn.packs.verdicts import fork_cluster
-from kubelab.learn.whatif.files import read_files, read_script_files
+from kubelab.learn.whatif import cell_script
+from kubelab.learn.whatif.cell_text import CellCommand
+from kubelab.learn.whatif.files import is_question, read_files, read_script_files
 from kubelab.tools.terminal.session import TerminalSession
 from kubelab.views.core import by_chapter
 from kubelab.views.core.arguments import Misuse, require_one_of
@@ -37,18 +41,21 @@ UNDECIDED_NOTE = "There is no verdict, because no single option is true of this 
 _starts: dict[str, Stage] = {}
 
 
-def open_question(item: Item, seed: int, *, tabs: bool, cell: Item | None = None) -> View:
+def open_question(
+    item: Item, seed: int, *, tabs: bool, cell: Sequence[CellCommand] | None = None
+) -> View:
     """Set up a question's cluster, and show it. Raises ValueError if that fails.
 
-    `cell` is the question with the commands and the folder of a notebook cell. If it has no
-    options, its commands run at once.
+    `cell` has the commands of a notebook cell. If they are not the question's, they run at once.
     """
     try:
         stage = _fork_start(item, seed)
-        experiment = QuestionExperiment(stage, cell or item)
-        files = stage.read_handouts() if item.files else {}
-        files |= read_script_files(cell.broken, cell) if cell else {}
-        if files:
+        text = "\n".join(command.text for command in cell or ())
+        copies = stage.cluster.terminal_session.read_notebook_files(text) if text else {}
+        is_edited = cell is not None and not is_question(cell, copies, item)
+        experiment = QuestionExperiment(stage, cell, is_edited=is_edited)
+        handouts = stage.read_handouts() if item.files else {}
+        if files := {name: one for name, one in handouts.items() if name not in copies}:
             session = get_journal(stage.cluster).get_session()
             assert isinstance(session, TerminalSession)
             session.copy_files(files)
@@ -59,8 +66,9 @@ def open_question(item: Item, seed: int, *, tabs: bool, cell: Item | None = None
     if tabs:
         return views.dashboard(cluster).select("tab", item.view)
     view = open_tab(cluster, item.view, Cursor(stage.since, 0))
-    if not experiment.shown.options:
-        view.guess("").alert = EDITED_NOTE
+    if is_edited:
+        view.guess("")
+        view.alert = experiment.problem or EDITED_NOTE
     return view
 
 
@@ -78,10 +86,10 @@ def _fork_start(item: Item, seed: int) -> Stage:
     return stage
 
 
-def _format_commands(runner: Runner) -> str:
+def _format_commands(runner: Runner, script: Script) -> str:
     """Return a question's commands with their members and objects filled in."""
     lines = []
-    for step in runner.fill_roles(runner.item.broken):
+    for step in runner.fill_roles(script):
         if step.word == "kubectl":
             # An object that an earlier command creates cannot be looked up yet.
             with suppress(ValueError):
@@ -94,12 +102,19 @@ def _format_commands(runner: Runner) -> str:
 class QuestionExperiment:
     """The state of one question. Its cluster's desk holds it, so it must not hold that cluster."""
 
-    def __init__(self, stage: Stage, shown: Item) -> None:
-        # The commands of `shown` run on the cluster, and those of `item` decide the answer.
-        self.item, self.shown, self.before = stage.item, shown, stage.before
+    def __init__(
+        self, stage: Stage, cell: Sequence[CellCommand] | None, *, is_edited: bool
+    ) -> None:
+        self.item, self.before = stage.item, stage.before
+        # An edited cell runs in the place of the question's commands, and gets no verdict.
+        self.cell, self.is_edited = cell or (), is_edited
         self.tab, self.subject = stage.item.view, stage.item.subject
-        self.commands = _format_commands(Runner(fork_cluster(stage.cluster), shown))
-        self.choice = self.answer = ""
+        runner, script = stage.fork(), stage.item.broken
+        self.commands = cell_script.format_commands(runner, self.cell)
+        if not is_edited:
+            script = Script("", tuple(split_steps(self.commands))) if cell else script
+            self.commands = _format_commands(runner, script)
+        self.choice = self.answer = self.problem = ""
         # The number of the cluster's inputs at the start, and after the commands.
         self.start = len(stage.cluster.history.inputs)
         self.end: int | None = None
@@ -112,25 +127,37 @@ class QuestionExperiment:
 
     def run(self, view: View, choice: str = "") -> None:
         self.choice = choice and require_one_of(choice, list(self.item.lettered), "the answer")
-        cluster, steps = view.cluster, list(self.shown.broken.steps)
-        # Step crosses the last wait, so that a control still acts at the moment that is shown.
-        while steps and steps[-1].is_wait and not view.kind.stages:
-            steps.pop()
-        if self.shown.options:
+        cluster = view.cluster
+        if not self.is_edited:
             self._decide(Runner(fork_cluster(cluster), self.item))
-        start, runner = view.now().cursor, Runner(cluster, self.shown)
+        start = view.now().cursor
         view.desk.readings.action_starts.append(len(cluster.trace))
-        runner.run(Script("", tuple(steps)), strict=False)
+        self._run_commands(view)
         cluster.history.end = float("inf")
         self.end = len(cluster.history.inputs)
-        pod = "" if self.shown.options else self.subject.get("pod")
+        pod = self.subject.get("pod") if self.is_edited else ""
         if pod and not find_object(cluster.moment(), "Pod", pod):
             # An edited cell may create another pod than the question does.
             view.change(pod=None)
-        output = "".join(done.out + done.err for done in runner.done)
-        get_journal(cluster).show_command(self.commands, output)
         by_chapter.reveal(view, start._replace(shows=STATE, ns=0), has_advanced=True)
         view.step()
+
+    def _run_commands(self, view: View) -> None:
+        runner, journal = Runner(view.cluster, self.item), get_journal(view.cluster)
+        steps = self.cell if self.is_edited else self.item.broken.steps
+        count = len(steps)
+        # Step crosses the last wait, so that a control still acts at the moment that is shown.
+        while count and steps[count - 1].is_wait and not view.kind.stages:
+            count -= 1
+        if self.is_edited:
+            result = cell_script.run_commands(runner, self.cell[:count])
+            journal.last_command = self.commands
+            journal.last_output, journal.last_error, self.problem = result
+            return
+        runner.run(Script("", self.item.broken.steps[:count]), strict=False)
+        output = "".join(done.out + done.err for done in runner.done)
+        error = "".join(done.err for done in runner.done[-1:] if done.status)
+        journal.show_command(self.commands, output, error.strip())
 
     def _decide(self, rehearsal: Runner) -> None:
         try:

@@ -13,7 +13,7 @@ from kubelab.api.command_line import Syntax
 from kubelab.api.errors import ApiError
 from kubelab.node.programs.shell import dispatch
 from kubelab.node.programs.shell.commands import builtins, flow, nodecommands, processes
-from kubelab.node.programs.shell.language import control
+from kubelab.node.programs.shell.language import control, invocation
 from kubelab.node.programs.shell.language.script import Script
 from kubelab.tools.nodetools import shared_commands
 from kubelab.tools.terminal import editor, etcdctl, kubectl, preview, ssh
@@ -93,6 +93,9 @@ def run_extra_command(name: str, script: Script, args: list[str]) -> Any:
 
 def run_verb(name: str, script: Script, args: list[str]) -> Any:
     """Run a verb such as `stop_node`, which acts on the simulation and not through its API."""
+    if "--help" in args or "-h" in args:
+        script.write(f"{verbs.format_usage(name)}\n")
+        return 0
     args = Syntax().parse(args).operands if args[:1] and re.match(r"-\D", args[0]) else args
     stdin = script.take_all() if name == "write_file" else ""
     if stdin is None:
@@ -233,6 +236,11 @@ COMMANDS: dict[str, Command] = {
     "sudo": sudo,
     **{name: partial(command, table=JobTable()) for name, command in processes.COMMANDS.items()},
 }
+
+
+def list_names() -> list[str]:
+    """Return the names of all the commands that a new terminal knows."""
+    return [*COMMANDS, *dispatch.load_commands(), *invocation.SHELLS]
 
 
 class CommandTable(Mapping[str, Command]):

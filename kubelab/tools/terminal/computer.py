@@ -206,6 +206,10 @@ class Computer:
         self.waited_ns = 0
         # How often minikube, kind, k3d or docker has run.
         self.stand_in_runs = 0
+        # The text with which each path was last copied from the notebook's folder, and the paths
+        # whose copying a rewind may have removed from the record.
+        self.copied_files: dict[str, str] = {}
+        self.unrecorded_copies: dict[str, None] = {}
         # What the commands exchange with the front end.
         self.is_interactive = True
         self.remote: RemoteShell | None = None

@@ -7,6 +7,7 @@ can be replayed exactly.
 
 from __future__ import annotations
 
+import json
 import re
 import textwrap
 from collections import deque
@@ -18,11 +19,13 @@ from typing import NamedTuple
 from kubelab.api.clusterlike import ClusterLike
 from kubelab.node.programs.shell.language import jobs
 from kubelab.node.programs.shell.language.parser import CommandBuffer
+from kubelab.node.programs.shell.language.streams import OutOfMemory
 from kubelab.node.runtime.filesystem.files import DiskFull
 from kubelab.sim import arguments, fork
 from kubelab.sim.kernel import SECOND
 from kubelab.sim.tables import Printer
-from kubelab.tools.terminal import commands, completion, kubeconfig, preview
+from kubelab.tools.terminal import commands, completion, kubeconfig, preview, remarks
+from kubelab.tools.terminal.command_text import split_commands
 from kubelab.tools.terminal.completion import Completion
 from kubelab.tools.terminal.computer import (
     HOME,
@@ -33,6 +36,7 @@ from kubelab.tools.terminal.computer import (
     ExtraCommand,
 )
 from kubelab.tools.terminal.files import TerminalFiles, read_host_files
+from kubelab.tools.terminal.notebook_folder import Copies, FolderReader, store_copies
 from kubelab.tools.terminal.preview import Page
 from kubelab.tools.terminal.state import describe_state
 
@@ -50,6 +54,7 @@ FOLLOW_SECONDS = 30
 MAX_WAITS = 5_000
 # The time that a background job on a script's last line gets to print its first output.
 JOB_START_NS = SECOND // 5
+NO_KEYBOARD = "a cell cannot run an interactive command. Type it in the command line instead."
 _COLOR = re.compile(r"\x1b\[[0-9;]*m")
 _UNPRINTABLE = re.compile("[\x00-\x08\x0b-\x1f\x7f-\x9f\ud800-\udfff]")
 
@@ -106,6 +111,10 @@ class TerminalSession:
 
     Args:
         cluster: The cluster that kubectl talks to.
+
+    Attributes:
+        last_error: What the last command wrote to stderr, if it failed.
+        last_hints: The likely reasons for that failure, such as a missing file.
     """
 
     def __init__(self, cluster: ClusterLike) -> None:
@@ -117,6 +126,11 @@ class TerminalSession:
         self._echoes = True
         self._ends_line = True
         self._shown_cluster = cluster
+        self._has_keyboard = True
+        # The command whose end has not been handled yet, and what to add to each command's output.
+        self._running = self.last_error = ""
+        self._remarks: dict[str, remarks.Remarks] = {}
+        self.last_hints: list[str] = []
         # The size of the cluster's trace and the elapsed time when the session was last used.
         self._last_seen = (len(cluster.trace), 0)
         self.inputs: list[tuple[int, str, str | None]] = []
@@ -184,6 +198,11 @@ class TerminalSession:
         """Whether `run` would leave the shell as it is now. It waits for jobs and ends `set -e`."""
         computer = self._computer
         return self.is_idle and not (computer.process.jobs or "errexit" in computer.shell.options)
+
+    @property
+    def has_exited(self) -> bool:
+        """Whether `exit` or `set -e` has ended the last script."""
+        return self._computer.shell.has_exited
 
     def disable_commands(self, names: Iterable[str], reason: str) -> None:
         """Make commands fail with a reason, unless they are among the extra `commands`."""
@@ -260,6 +279,8 @@ class TerminalSession:
                 except DiskFull as error:
                     self.inputs.pop()
                     raise OSError(str(error)) from None
+            elif kind == "copies":
+                store_copies(self._computer, json.loads(text or ""))
             else:
                 self._computer.page = preview.load_page(self._computer, text or "")
             self._read_typed_lines()
@@ -303,8 +324,12 @@ class TerminalSession:
     def _submit(self, line: str) -> None:
         """Pass a line to the shell, or to the command that is running."""
         computer, shell = self._computer, self._computer.shell
+        self._finish_command()
         self._echo(line)
+        self.last_error, self.last_hints = "", []
         if not shell.paused:
+            if self.prompt and computer.is_interactive and remarks.has_pasted_syntax(line):
+                self._report(" ".join(remarks.name_pasted_characters(line)))
             self._send_keys(f"{line}\n")
             return
         # Lab sheets often show a prompt before each command.
@@ -312,7 +337,37 @@ class TerminalSession:
         if command is not None:
             if command.strip() and computer.history[-1:] != [command]:
                 computer.history[:] = [*computer.history[1 - MAX_HISTORY :], command]
+            self._running = command
+            shell.errors.clear()
             self._run_command(command)
+        elif computer.is_interactive and self._buffer.delimiter is None and line[-1:] != "\\":
+            # A pasted quote does not close a typed one, so the shell keeps asking for more.
+            for sentence in remarks.name_pasted_characters(line):
+                self._report(sentence)
+
+    def _finish_command(self) -> None:
+        """If a command has just ended, note its error and print the remarks about it."""
+        computer, shell = self._computer, self._computer.shell
+        if not self._running or not shell.paused:
+            return
+        command, self._running = self._running, ""
+        added = self._remarks.pop(command, remarks.Remarks())
+        statuses = shell.arrays.get("PIPESTATUS", {}).values()
+        if shell.status or (shell.errors and any(status != "0" for status in statuses)):
+            self.last_error = make_printable("".join(shell.errors)).strip()
+            self.last_hints = self._explain_failure(command) or added.hints
+        elif computer.is_interactive or not self._has_keyboard:
+            if remarks.has_pasted_syntax(command):
+                self.last_hints = remarks.name_pasted_characters(command)
+        for sentence in dict.fromkeys([*added.notices, *self.last_hints]):
+            self._report(sentence)
+
+    def _explain_failure(self, command: str) -> list[str]:
+        try:
+            return remarks.explain_failure(command, TerminalFiles(self._computer.shell))
+        except (OSError, OutOfMemory):
+            # The command has already reported a file that it cannot read.
+            return []
 
     def _run_command(self, command: str) -> None:
         shell = self._computer.shell
@@ -427,7 +482,7 @@ class TerminalSession:
 
     def replay(self, inputs: Sequence[Sequence[object]], until_ns: int = 0) -> None:
         """Repeat the `inputs` of an earlier session. Raises ValueError if they are damaged."""
-        kinds = ("line", "interrupt", "end", "edit", "file", "page")
+        kinds = ("line", "interrupt", "end", "edit", "file", "copies", "page")
         if not isinstance(inputs, (list, tuple)) or len(inputs) > MAX_REPLAY_INPUTS:
             raise ValueError(f"inputs must be a list of at most {MAX_REPLAY_INPUTS:,} entries")
         entries: list[tuple[str, str | None, int]] = []
@@ -464,6 +519,7 @@ class TerminalSession:
 
     def _take_output(self) -> str:
         computer = self._computer
+        self._finish_command()
         text = "".join(computer.output)
         computer.output.clear()
         computer.shell.errors.clear()
@@ -509,6 +565,31 @@ class TerminalSession:
         for path, text in texts.items():
             self.write_file(path, text)
 
+    def read_notebook_files(self, text: str) -> Copies:
+        """Read what typed lines need from the notebook's folder, to pass to `receive_files`.
+
+        Only a notebook's own command line may call this, and never during a replay.
+        """
+        if not self._computer.shell.paused:
+            return {}
+        try:
+            reader = FolderReader(self._computer, Path.cwd())
+        except FileNotFoundError:
+            return {}
+        self._remarks = {}
+        for _, command, is_complete in split_commands([*self._buffer.lines, *_split_lines(text)]):
+            if is_complete:
+                self._remarks.setdefault(command, reader.read_command(command))
+        return reader.copies
+
+    def receive_files(self, copies: Copies) -> None:
+        """Store copies of the notebook's files, by relative path. None removes an earlier copy."""
+        self._handle_input("copies", json.dumps(copies))
+
+    def expire_copies(self) -> None:
+        """Copy each of the notebook's files again when a command next names it."""
+        self._computer.unrecorded_copies = dict.fromkeys(self._computer.copied_files)
+
     def list_files(self) -> list[str]:
         """Return the paths of the files in the home directory, relative to it."""
         return TerminalFiles(self._computer.shell).list_files(HOME)
@@ -535,12 +616,27 @@ class TerminalSession:
                 if not shell.paused:
                     self._abort_command()
                 self._echoes = computer.is_interactive = True
-                if not had_errexit:
+                if not had_errexit and self._has_keyboard:
                     shell.options.pop("errexit", None)
         output = TerminalOutput(self._take_output())
         output.status, output.page, computer.page = shell.status, computer.page, None
         self._ends_line = True
         return output
+
+    @contextmanager
+    def run_as_cell(self, extra_commands: Mapping[str, ExtraCommand]) -> Iterator[None]:
+        """Treat the block's scripts as one, without the stand-ins or interactive commands."""
+        computer = self._computer
+        tables = computer.extra_commands, computer.disabled_commands
+        refusals = dict.fromkeys(commands.STAND_INS, "cannot run in an experiment's cell.")
+        computer.extra_commands = {**tables[0], **extra_commands}
+        computer.disabled_commands, self._has_keyboard = tables[1] | refusals, False
+        try:
+            yield
+        finally:
+            computer.extra_commands, computer.disabled_commands = tables
+            computer.shell.options.pop("errexit", None)
+            self._has_keyboard = True
 
     def type_and_wait(self, text: str) -> None:
         """Type lines for a front end without a clock, letting time pass until each has run."""
@@ -569,6 +665,10 @@ class TerminalSession:
                 prompt = self.prompt
             self._submit(line)
             self._wait_for_command(timeout)
+            if not self._has_keyboard and not computer.shell.paused:
+                self._abort_command()
+                self._finish_line()
+                computer.shell.write_error(f"kubelab: {NO_KEYBOARD}\n")
         if computer.remote is not None and computer.remote.prompt not in (None, "", "> ", prompt):
             # The last command only led to a new prompt, so the user expects to continue there.
             self._report(

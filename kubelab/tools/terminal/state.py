@@ -18,6 +18,8 @@ def describe_state(computer: Computer) -> tuple[object, ...]:
     files = {
         path: (text, modes.get_mode(text), modes.get_owner(text), modes.get_size(text))
         for path, text in process.files.own.items()
+        # Reading a file of the notebook's folder copies it, but changes nothing for the user.
+        if computer.copied_files.get(path) != text
     }
     # The terminal writes its kubeconfig by itself, before the first command.
     files.pop(f"{HOME}/.kube/", None)

@@ -91,8 +91,10 @@ def _connect(view: View) -> LiveView:
 class LiveView:
     """The kernel side of a view's widget. It tracks what was sent, and handles commands."""
 
-    def __init__(self, view: View, widget: Any) -> None:
+    def __init__(self, view: View, widget: Any, *, in_notebook: bool = True) -> None:
         view.prepare_display()
+        # Only in a notebook can a typed command name the computer's files.
+        self.in_notebook = in_notebook
         self.root = view
         # What the answer to the current command holds besides the picture.
         self.reply: dict[str, Any] = {}

@@ -89,7 +89,9 @@ class ServedPage:
         self._outbox, self._context = _Outbox(), Context()
         self._context.run(PRIVATE_DESKS.set, WeakKeyDictionary())
         self._context.run(OPEN_REMOTE_TERMINAL.set, open_terminal)
-        self._live = self._run(lambda: LiveView(dashboard(cluster), self._outbox))
+        self._live = self._run(
+            lambda: LiveView(dashboard(cluster), self._outbox, in_notebook=False)
+        )
         self._live.root.live = self._live
         # The revision and the second that were last pushed, and the latest story's first event.
         self._pushed = (0, 0)

@@ -7,6 +7,7 @@ latest update. Without a kernel, a notebook shows the text that was on the scree
 from __future__ import annotations
 
 import html
+import json
 import os
 from collections.abc import Mapping
 from functools import lru_cache
@@ -17,7 +18,7 @@ from kubelab.api.clusterlike import ClusterLike
 from kubelab.sim import arguments, reruns
 from kubelab.views.core import widget
 from kubelab.views.core.bundling import bundle_module
-from kubelab.views.core.controls.journal import CONTINUED, Journal, Mark, get_journal
+from kubelab.views.core.controls.journal import CONTINUED, FILES, Journal, Mark, get_journal
 from kubelab.views.core.palette import build_theme_css
 from kubelab.views.core.saved_output import Still, define_widget
 
@@ -66,6 +67,11 @@ class TerminalView:
         journal.forget_rewound()
         start = journal.mark()
         try:
+            line = str(message.get("text", "")) if message.get("type") == "line" else ""
+            if line and (copies := self.session.read_notebook_files(line)):
+                self.session.receive_files(copies)
+                journal.observe(FILES, json.dumps(copies), start)
+                start = journal.mark()
             reply |= self._apply(message)
             _record(journal, message, start)
         except (ValueError, TypeError, LookupError, OSError) as error:

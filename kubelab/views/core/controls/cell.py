@@ -2,11 +2,12 @@
 
 from __future__ import annotations
 
+import json
 from collections.abc import Iterator
 
 from kubelab.sim import time_skip
 from kubelab.sim.kernel import SECOND
-from kubelab.views.core.controls.journal import KEYBOARD_INPUTS, NEW, Entry, Journal, Mark
+from kubelab.views.core.controls.journal import FILES, KEYBOARD_INPUTS, NEW, Entry, Journal, Mark
 
 PREPARED = "# Run this on the cluster `c` as it was when you opened the view."
 INCOMPLETE = "# Here, a cell or a terminal changed the cluster or your files. Add those changes."
@@ -47,6 +48,10 @@ def _iter_pause(journal: Journal, start: Mark, end: Mark) -> Iterator[str]:
 
 
 def _format_entry(entry: Entry) -> str:
+    if entry.kind == FILES:
+        copies = json.loads(entry.text or "").items()
+        rows = "".join(f"    {_quote(name)}: {_quote(text)},\n" for name, text in copies)
+        return f"c.terminal_session.receive_files({{\n{rows}}})"
     text = _quote(entry.text)
     if entry.is_whole:
         return f"c.terminal({text}, pause=0)"

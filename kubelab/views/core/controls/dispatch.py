@@ -29,6 +29,7 @@ if TYPE_CHECKING:
 
 # Where an action runs if the view shows the past or a real cluster. By default, the user is asked.
 COPY, NOW = "copy", "now"
+MAX_ERROR_LENGTH = 2000
 FOLLOWED = "This view follows a real cluster, which kubelab never changes."
 
 
@@ -90,13 +91,17 @@ def describe_console(owner: View, preview: str) -> dict[str, object]:
     """Return the part of the header that describes the command line, Undo and Redo."""
     journal = get_journal(owner.cluster)
     journal.forget_rewound()
-    lines = journal.last_output.strip().split("\n")
+    output, error = journal.last_output.strip(), journal.last_error
+    # The row ends with the error, if there is one, and not with the remarks that follow it.
+    before, error_line, _ = output.rpartition(error.split("\n")[-1]) if error else ("", "", "")
+    lines = (before + error_line or output).split("\n")
     # A question's output is its evidence, so the row shows as much of its end as may fit.
     shown = lines[-2:] if owner.desk.experiment and len("".join(lines[-2:])) < 75 else lines[-1:]
     return {
         "command": journal.last_command,
         "output": " ↵ ".join(shown)[:200],
         "preview": preview,
+        "error": error[-MAX_ERROR_LENGTH:] if error_line else "",
         "prompt": journal.prompt,
         "editor": journal.editor,
         "undo": journal.done[-1].checkpoint.label if journal.done else journal.undo_refusal,

@@ -6,6 +6,7 @@ that fork's state back into the same `Cluster` object. Undo first forks the pres
 
 from __future__ import annotations
 
+import json
 import shlex
 from bisect import bisect_left
 from collections import deque
@@ -39,6 +40,8 @@ KEYBOARD_INPUTS = ("feed", "interrupt", "end_input", "close_editor")
 CONTINUED = "continued"
 # What Start over has as the index of its first entry, because it leaves none.
 NO_ENTRY = -1
+# The kind of an entry that copies files from the notebook's folder. Its text has them as JSON.
+FILES = "files"
 SERVED = "Real clients may already have seen the result, so this cluster cannot go back."
 CHANGED = "A cell, a terminal or another view has changed the cluster or your files since {}."
 FORK_OFFERS = {"undo": ("Go back in a fork", "copy"), "redo": ("Redo in a fork", "copy")}
@@ -129,7 +132,7 @@ class Journal:
         self.undo_refusal = ""
         self.has_command_line = cluster.has_terminal
         self.downloads = self.is_task = False
-        self.screen = self.last_command = self.last_output = ""
+        self.screen = self.last_command = self.last_output = self.last_error = ""
         self.prompt, self.saved_as = "$ ", ""
         # The path and the text of the file that a typed command wants to edit.
         self.editor: tuple[str, str] | None = None
@@ -206,18 +209,25 @@ class Journal:
             self.last_command, self.last_output = line, "\n".join(outputs)
         return ""
 
-    def type(self, kind: str, text: str | None) -> None:
-        """Handle a key or a line from the command line."""
+    def type(self, kind: str, text: str | None, *, in_notebook: bool = False) -> None:
+        """Handle a key or a line from the command line, which in a notebook can name its files."""
         session = self.get_session()
         if kind not in KEYBOARD_INPUTS or not self.has_command_line or session is None:
             raise Refused("This view does not accept typed commands.")
+        line = text if in_notebook and kind == "feed" else None
         if kind == "feed" and session.is_idle and (text or "").strip():
             with self._record_action(text or "", None):
+                self._copy_named_files(session, line)
                 self.perform(kind, text)
         else:
+            self._copy_named_files(session, line)
             self.perform(kind, text)
             self._forget_look()
             self.on_change()
+
+    def _copy_named_files(self, session: TerminalLike, line: str | None) -> None:
+        if line is not None and (copies := session.read_notebook_files(line)):
+            self.perform(FILES, json.dumps(copies))
 
     def perform(self, kind: str, text: str | None) -> tuple[str, int]:
         """Apply and record one input, and return its output and exit status."""
@@ -226,13 +236,16 @@ class Journal:
         if kind == "run":
             output, status = run_command(self.cluster, session, text or "")
             self.prompt, self.editor = "$ ", None
-            self.show_command(text or "", output)
+            self.show_command(text or "", output, session.last_error if session else "")
             is_whole = True
         elif kind in KEYBOARD_INPUTS and session is not None:
             # A script would lose the indentation that all its lines share.
             is_command = kind == "feed" and session.is_idle and not (text or "")[:1].isspace()
             output, status = self._press(session, kind, text)
             is_whole = is_command and session.acts_like_script
+        elif kind == FILES and session is not None:
+            session.receive_files(json.loads(text or ""))
+            output, status, is_whole = "", 0, False
         else:
             raise ValueError(f"unknown kind of input {kind!r}")
         end = self.mark()
@@ -255,9 +268,9 @@ class Journal:
             action = self.done.pop()
             self.done.append(action._replace(checkpoint=action.checkpoint._replace(label=label)))
 
-    def show_command(self, command: str, output: str) -> None:
-        """Show a command that has run, and its output."""
-        self.last_command, self.last_output = command, output
+    def show_command(self, command: str, output: str, error: str = "") -> None:
+        """Show a command that has run and its output, of which `error` is a part."""
+        self.last_command, self.last_output, self.last_error = command, output, error
         self._print(f"$ {command}\n{output}")
 
     def observe(self, kind: str, text: str | None, start: Mark) -> None:
@@ -275,6 +288,7 @@ class Journal:
         self.editor, self.last_command = update.editor, (text or "") if kind == "feed" else ""
         # The terminal echoes a line before its output.
         self.last_output = update.output.partition("\n")[2] if kind == "feed" else update.output
+        self.last_error = session.last_error
         self.screen = "" if update.clear else self.screen
         self._print(update.output)
         return update.output, update.status
@@ -375,14 +389,18 @@ class Journal:
     def forget_rewound(self) -> None:
         """Drop the actions that a rewind has removed from the cluster's history."""
         while self.entries and self._is_rewound(self.entries[-1].end):
-            self.entries.pop()
+            self._forget_entry(self.entries.pop())
             self._forget_later_starts()
         while self.observed and self._is_rewound(self.observed[-1].end):
-            self.observed.pop()
+            self._forget_entry(self.observed.pop())
         while self.done and self.done[-1].first >= len(self.entries):
             self.done.pop()
         if self.undone and self._is_rewound(self.undone[-1].start):
             self.undone.clear()
+
+    def _forget_entry(self, entry: Entry) -> None:
+        if entry.kind == FILES and (session := self.get_session()):
+            session.expire_copies()
 
     def _is_rewound(self, mark: Mark) -> bool:
         trace, event = self.cluster.trace, mark.last_event

@@ -64,7 +64,9 @@ def on_type(live: LiveView, content: Content) -> None:
     view = dispatch.choose_target(view, str(content.get("where", dispatch.NOW)))
     start, view.has_acted = len(view.cluster.trace), True
     journal = dispatch.open_journal(view)
-    journal.type(str(content.get("kind")), None if text is None else str(text))
+    journal.type(
+        str(content.get("kind")), None if text is None else str(text), in_notebook=live.in_notebook
+    )
     # A command that never reaches the cluster leaves the picture and the open output in place.
     if has_effect := len(view.cluster.trace) != start:
         dispatch.show_action(view, start)

@@ -44,6 +44,7 @@ export function createConsole(send) {
     line.textContent = text.replace(/\s*\n\s*/g, " ↵ ") || invitation;
     screen.title = text;
     if (note.textContent !== remark) note.textContent = remark;
+    note.classList.toggle("kl-command-error", Boolean(state.error) && remark === state.output);
     overlay.dataset.shows = hint ? "hint" : text ? "command" : "invitation";
   }
   function show(head) {
@@ -58,10 +59,17 @@ export function createConsole(send) {
     hint = text ?? "";
     paint();
   }
+  function printScreen(text) {
+    const errors = new Set(state?.error ? state.error.split("\n") : []);
+    editor.clear();
+    const start = errors.size ? text.lastIndexOf([...errors][0]) : -1;
+    editor.print(start < 0 ? text : text.slice(0, start));
+    for (const row of start < 0 ? [] : text.slice(start).match(/[^\n]*\n?/g))
+      editor.print(row, errors.has(row.replace("\n", "")) ? "kl-command-error" : "");
+  }
   function receive(message) {
     if (message.screen !== undefined) {
-      editor.clear();
-      editor.print(message.screen);
+      printScreen(message.screen);
       if (state?.command) editor.remember(state.command);
     }
     if (message.shows_output !== undefined) (message.shows_output ? expand : collapse)();

@@ -1,0 +1,162 @@
+"""Read typed text without running it: its commands, their words, and the paths that they name."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Callable, Iterable, Iterator
+from itertools import dropwhile, islice, product, takewhile
+from typing import NamedTuple
+
+from kubelab.node.programs.shell.language.lexer import Lexer, ShellSyntaxError, Token, Word
+from kubelab.node.programs.shell.language.parser import CommandBuffer
+from kubelab.tools.kubectl import options
+from kubelab.tools.terminal import editor
+
+# How a command uses a path. The first five differ in what they read of a folder: nothing, its
+# manifests, those of its subfolders too, all its files, or its kustomization.
+FILE, MANIFESTS, TREE, DATA, KUSTOMIZATION = "file", "manifests", "tree", "data", "kustomization"
+ENTER, LIST, WRITE = "enter", "list", "write"
+KUBECTL_FLAGS = {
+    **dict.fromkeys(("-f", "--filename"), MANIFESTS),
+    **dict.fromkeys(("-k", "--kustomize"), KUSTOMIZATION),
+    **dict.fromkeys(("--from-env-file", "--patch-file", "--cert", "--key", "--custom"), FILE),
+    "--from-file": DATA,
+}
+# The commands whose operands are files to read, and those that take a pattern or a program first.
+READERS = (
+    *("cat", "less", "more", "head", "tail", "wc", "sort", "uniq", "cut", "nl", "tac", "diff"),
+    *("base64", "md5sum", "sha256sum", "stat", "test", "[", "[[", "source", ".", "bash", "sh"),
+    *("chmod", *editor.NAMES),
+)
+FILTERS = ("grep", "egrep", "sed", "awk", "jq")
+# The words that can precede the name of a command, with the options of `watch` and `timeout`.
+PREFIX = re.compile(r"[!{]|if|then|elif|else|while|until|do|time|sudo|env|watch|timeout|[-\d].*")
+ASSIGNMENT = re.compile(r"([A-Za-z_]\w*)=(.*)", re.S)
+MAX_VALUES, MAX_DEPTH, MAX_PATH_LENGTH = 100, 10, 1_000
+
+
+class NamedPath(NamedTuple):
+    """A path as a command gives it, which may be a pattern, and how the command uses it."""
+
+    path: str
+    use: str
+
+
+def split_commands(lines: Iterable[str]) -> Iterator[tuple[int, str, bool]]:
+    """Yield the index of each command's first line, its text, and whether it is complete."""
+    buffer, first = CommandBuffer(), 0
+    for index, line in enumerate(lines):
+        if not buffer.lines:
+            first, line = index, line.removeprefix("$ ")
+        if (command := buffer.add_line(line)) is not None:
+            yield first, command, True
+    if buffer.lines:
+        yield first, buffer.take(), False
+
+
+def tokenize(command: str) -> list[Token]:
+    """Return the tokens of a command, or none if it has a syntax error."""
+    try:
+        return Lexer(command).tokenize()
+    except (ShellSyntaxError, RecursionError):
+        return []
+
+
+class PathReader:
+    """Finds the paths in consecutive commands, and follows the variables that they assign."""
+
+    def __init__(self, get_variable: Callable[[str], str]) -> None:
+        self.get_variable = get_variable
+        self.values: dict[str, list[str]] = {}
+
+    def iter_paths(self, command: str, depth: int = 0) -> Iterator[NamedPath]:
+        """Yield the paths that a command names, in the order in which it uses them."""
+        words: list[str] = []
+        redirected: list[NamedPath] = []
+        use = ""
+        for token in [*tokenize(command), Token("operator", "\n")]:
+            for part in token.word:
+                if part.kind in ("output", "file") and depth < MAX_DEPTH:
+                    yield from self.iter_paths(part.text, depth + 1)
+            if token.kind == "operator":
+                yield from self._read_simple_command(words)
+                yield from redirected
+                words, redirected, use = [], [], ""
+            elif token.kind == "redirect" and token.text != "<<":
+                use = FILE if token.text in ("<", ">>") else WRITE
+            elif token.kind == "word" and use:
+                redirected += [NamedPath(path, use) for path in self._expand(token.word)]
+                use = ""
+            elif token.kind == "word":
+                # In a loop, a flag such as `-f $name` stands for one flag with each value.
+                flag = [word for word in words[-1:] if word in KUBECTL_FLAGS]
+                first, *others = self._expand(token.word)
+                words += [first, *(word for other in others for word in (*flag, other))]
+
+    def _expand(self, word: Word) -> list[str]:
+        """Return the values that a word can have, or an empty one if only running it can tell."""
+        choices = []
+        for part in word:
+            if part.kind == "text":
+                choices.append([part.text])
+            elif part.kind == "variable" and not part.operation:
+                choices.append(self.values.get(part.text) or [self.get_variable(part.text)])
+            else:
+                return [""]
+        values = map("".join, islice(product(*choices), MAX_VALUES))
+        return [value if len(value) <= MAX_PATH_LENGTH else "" for value in values]
+
+    def _read_simple_command(self, words: list[str]) -> Iterator[NamedPath]:
+        words = list(dropwhile(lambda word: PREFIX.fullmatch(word) or word == "export", words))
+        while words and (assignment := ASSIGNMENT.fullmatch(words[0])):
+            self.values[assignment[1]], words = [assignment[2]], words[1:]
+        name, *args = words or [""]
+        operands = [word for word in args if not word.startswith("-")]
+        use = TREE if any(re.match(r"-[a-z]?[rR]", word) for word in args) else FILE
+        if name == "for" and args:
+            self.values[args[0]] = args[2:]
+        elif name in ("kubectl", "k"):
+            yield from _iter_kubectl_paths(list(takewhile(lambda word: word != "--", args)))
+        elif name == "kustomize":
+            yield from _iter_kubectl_paths([name, *args[1:]])
+        elif name == "cd":
+            yield NamedPath(operands[0] if operands else "~", ENTER)
+        elif name == "ls":
+            yield from (NamedPath(path, LIST) for path in operands or ["."])
+        elif name in ("cp", "mv", "tee"):
+            yield from (NamedPath(path, use) for path in operands[:-1])
+            yield from (NamedPath(path, FILE if "-a" in args else WRITE) for path in operands[-1:])
+        elif name in READERS or name in FILTERS:
+            has_program = name in FILTERS and "-f" not in args
+            yield from (NamedPath(path, use) for path in operands[has_program:])
+        elif "/" in name and not name.startswith("/"):
+            yield NamedPath(name, FILE)
+
+
+def split_flags(words: Iterable[str]) -> Iterator[str]:
+    """Yield the words of a kubectl command, with each flag apart from its value."""
+    for word in words:
+        if match := re.fullmatch(r"-(R?)([fk])=?(.*)", word, re.S):
+            yield from filter(None, [match[1] and "-R", f"-{match[2]}", match[3]])
+        else:
+            yield from word.split("=", 1) if word.startswith("-") else [word]
+
+
+def _iter_kubectl_paths(args: list[str]) -> Iterator[NamedPath]:
+    verb, words = options.find_command(args)[0], list(split_flags(args))
+    if verb == "logs":
+        return
+    is_recursive = "-R" in words or "--recursive" in words
+    for flag, value in zip(words, [*words[1:], ""], strict=False):
+        if flag == verb == "kustomize":
+            yield NamedPath(value or ".", KUSTOMIZATION)
+        elif flag == verb == "cp" and ":" not in value:
+            yield NamedPath(value, DATA)
+        elif template := re.fullmatch(r"[\w-]+-file=(.+)", value):
+            yield NamedPath(template[1], FILE)
+        elif (use := KUBECTL_FLAGS.get(flag)) and value != "-" and "://" not in value:
+            for path in value.split(","):
+                yield NamedPath(
+                    path.rpartition("=")[2] if use == DATA else path,
+                    TREE if is_recursive and use == MANIFESTS else use,
+                )

@@ -1,0 +1,295 @@
+"""Copy the files that a typed command names from the notebook's folder into the terminal.
+
+The folder appears as the home directory. `FolderReader` only reads it, before the command runs. Its
+result is recorded and passed to `store_copies`, so a replay needs nothing but the record.
+"""
+
+from __future__ import annotations
+
+import os
+import re
+from collections.abc import Iterator, Mapping
+from contextlib import suppress
+from fnmatch import fnmatchcase
+from pathlib import Path
+
+from kubelab.api import manifests
+from kubelab.node.runtime.filesystem.disk import normalize_path
+from kubelab.node.runtime.filesystem.files import DiskFull
+from kubelab.tools.terminal import command_text as uses
+from kubelab.tools.terminal.computer import HOME, Computer
+from kubelab.tools.terminal.files import TerminalFiles, decode_file
+from kubelab.tools.terminal.remarks import Remarks
+
+# The limits of one input: the size of its files, and the number of paths that are examined.
+MAX_BYTES, MAX_PATHS = 1_000_000, 2_000
+MAX_LISTED = 3
+MANIFEST_SUFFIXES = (".yaml", ".yml", ".json")
+KUSTOMIZATIONS = ("kustomization.yaml", "kustomization.yml", "Kustomization")
+# The fields of a kustomization whose values are paths.
+PATH_FIELDS = (
+    *("resources", "bases", "components", "crds", "configurations", "generators", "transformers"),
+    *("patches", "patchesStrategicMerge", "path", "files", "env", "envs"),
+)
+OUTSIDE = "is outside the notebook's folder. Move it there, and use a relative path"
+HIDDEN = "is a hidden path"
+TOO_LARGE = f"is over the limit of {MAX_BYTES // 10**6} MB for the files of one command"
+TOO_MANY = f"is over the limit of {MAX_PATHS:,} files and folders for one command"
+
+# The text of each file by its relative path, or None to remove its copy. A folder ends in a slash.
+Copies = Mapping[str, str | None]
+
+
+class RefusedPathError(Exception):
+    """Raised with a path that must not be copied, and the reason."""
+
+
+class FolderReader:
+    """Works out the `copies` that the commands of one input need."""
+
+    def __init__(self, computer: Computer, folder: Path) -> None:
+        self.computer, self.files = computer, computer.process.files
+        self.root = Path(os.path.realpath(folder))
+        self.copies: dict[str, str | None] = {}
+        self._paths = uses.PathReader(computer.shell.variable)
+        self._directory = computer.shell.directory
+        self._written: set[str] = set()
+        self._sizes: dict[str, int] = {}
+        self._visited: set[tuple[str, str]] = set()
+        self._remarks = Remarks()
+
+    def read_command(self, command: str) -> Remarks:
+        """Add the files that a command names, and return what to tell the user about them."""
+        remarks = self._remarks = Remarks()
+        earlier = set(self.copies)
+        for word, use in self._paths.iter_paths(command):
+            path = normalize_path(re.sub(r"^~(?=/|$)", HOME, word), self._directory)
+            if use == uses.WRITE:
+                self._written.add(path)
+            elif word and path not in self._written and not path.startswith("/dev/"):
+                self._add_path(word, path, use)
+            if use == uses.ENTER:
+                self._directory = path
+        new = [name for name, text in self.copies.items() if text and name not in earlier]
+        if new:
+            remarks.notices.append(
+                f"copied {_format_names(new, MAX_LISTED)} from the notebook's folder. "
+                f"Work that you save or hand in includes {'them' if new[1:] else 'it'}."
+            )
+        return remarks
+
+    def _add_path(self, word: str, path: str, use: str) -> None:
+        is_known = self.files.is_file(path) or self.files.is_directory(path)
+        sizes, self._visited = dict(self._sizes), set()
+        try:
+            matches = self._match(path)
+            texts = {name: text for one in matches for name, text in self._iter_files(one, use)}
+        except RefusedPathError as error:
+            culprit, reason = error.args
+            subject = "it" if culprit == path or reason in (TOO_LARGE, TOO_MANY) else culprit
+            remark = f"{word} was not copied, because {_get_name(subject)} {reason}."
+            self._sizes = sizes
+            # The command must not quietly use an earlier version.
+            if self._remove_copies(path) or reason not in (OUTSIDE, HIDDEN) or culprit != path:
+                self._remarks.notices.append(remark)
+            elif not is_known:
+                self._remarks.hints.append(remark)
+            return
+        if not (texts or is_known) and (use != uses.FILE or "." in word):
+            self._remarks.hints.append(f"there is no {word} in the notebook's folder.")
+        for name, text in texts.items():
+            self._add_copy(name, text)
+
+    def _add_copy(self, path: str, text: str) -> None:
+        name, own = _get_name(path), self.files.text(path)
+        if path in self._written or _is_blocked(self.computer, path):
+            return
+        copied = self.computer.copied_files.get(path)
+        is_unrecorded = path in self.computer.unrecorded_copies
+        if path.endswith("/"):
+            if is_unrecorded or not self.files.is_directory(path.rstrip("/")):
+                self.copies[name] = ""
+        elif copied is None and own not in (None, text):
+            self._remarks.notices.append(
+                f"used the terminal's own {name}. To use the one in the notebook's folder, "
+                f"remove this one with `rm ~/{name}`."
+            )
+        elif own is None or copied != text or (is_unrecorded and own == text):
+            self.copies[name] = text
+
+    def _remove_copies(self, path: str, *, if_deleted: bool = False) -> bool:
+        """Remove the unedited copies at or below a path, and return whether there are any."""
+        names = [
+            _get_name(copy)
+            for copy, text in self.computer.copied_files.items()
+            if f"{copy}/".startswith(f"{path}/") and not copy.endswith("/")
+            if self.files.text(copy) == text and _is_in_home(path)
+        ]
+        for name in names:
+            if not (if_deleted and os.path.exists(self.root / name)):
+                self.copies[name] = None
+        return bool(names)
+
+    # The real folder.
+
+    def _locate(self, path: str) -> Path:
+        """Return the real place of one of the terminal's paths. Raises RefusedPathError."""
+        # Backslashes and colons separate folders, drives and streams on Windows.
+        if not _is_in_home(path) or re.search(r"[\\:\x00\ud800-\udfff]", path):
+            raise RefusedPathError(path, OUTSIDE)
+        if "/." in path:
+            raise RefusedPathError(path, HIDDEN)
+        real = Path(os.path.realpath(self.root / path[len(HOME) + 1 :]))
+        # A second pass changes the result only if the first one stopped at a loop of links.
+        if not real.is_relative_to(self.root) or os.path.realpath(real) != str(real):
+            raise RefusedPathError(path, OUTSIDE)
+        if any(part.startswith(".") for part in real.relative_to(self.root).parts):
+            raise RefusedPathError(path, HIDDEN)
+        return real
+
+    def _list_folder(self, path: str) -> list[str]:
+        try:
+            names = sorted(os.listdir(self._locate(path)))
+        except OSError:
+            return []
+        return [f"{path}/{name}" for name in names if not name.startswith(".")]
+
+    def _match(self, pattern: str) -> list[str]:
+        """Return the paths that a pattern such as `*.yaml` matches, or a plain path itself."""
+        if os.path.exists(self._locate(pattern)) or not re.search(r"[*?[]", pattern):
+            return [pattern]
+        paths = [HOME]
+        for part in _get_name(pattern).split("/"):
+            for folder in paths:
+                self._remove_copies(folder, if_deleted=True)
+            children = (child for folder in paths for child in self._list_folder(folder))
+            paths = [child for child in children if fnmatchcase(child.rpartition("/")[2], part)]
+            if len(paths) > MAX_PATHS:
+                raise RefusedPathError(pattern, TOO_MANY)
+        return paths
+
+    def _iter_files(self, path: str, use: str) -> Iterator[tuple[str, str]]:
+        """Yield the path and text of all that a command reads there. Raises RefusedPathError."""
+        real = self._locate(path)
+        if len(self._visited) > MAX_PATHS or len(self._sizes) > MAX_PATHS:
+            raise RefusedPathError(path, TOO_MANY)
+        if os.path.isfile(real):
+            yield path, self._read(path)
+        elif os.path.isdir(real) and (str(real), use) not in self._visited:
+            self._visited.add((str(real), use))
+            yield f"{path}/", ""
+            yield from self._iter_folder(path, use)
+
+    def _iter_folder(self, path: str, use: str) -> Iterator[tuple[str, str]]:
+        if use == uses.LIST:
+            self._announce_manifests(path)
+        if use in (uses.LIST, uses.ENTER, uses.FILE):
+            return
+        self._remove_copies(path, if_deleted=True)
+        for child in self._list_folder(path):
+            if use == uses.KUSTOMIZATION:
+                if child.rpartition("/")[2] in KUSTOMIZATIONS:
+                    yield from self._iter_kustomization(child)
+            elif os.path.isdir(self.root / _get_name(child)):
+                if use == uses.TREE:
+                    yield from self._iter_files(child, use)
+            elif use == uses.DATA or self._is_manifest(child):
+                yield from self._iter_files(child, uses.FILE)
+
+    def _iter_kustomization(self, path: str) -> Iterator[tuple[str, str]]:
+        for name, text in self._iter_files(path, uses.FILE):
+            yield name, text
+            # kubectl reports an invalid kustomization.
+            with suppress(ValueError, RecursionError):
+                for reference in _iter_references(manifests.load_documents(text)):
+                    target = normalize_path(reference, path.rpartition("/")[0])
+                    yield from self._iter_files(target, uses.KUSTOMIZATION)
+
+    def _is_manifest(self, path: str) -> bool:
+        """Tell a manifest from the other JSON beside a notebook, such as the progress file."""
+        if not path.endswith(".json") or not os.path.isfile(self._locate(path)):
+            return path.endswith(MANIFEST_SUFFIXES)
+        return '"apiVersion"' in decode_file(self._read_bytes(path))
+
+    def _read_bytes(self, path: str) -> bytes:
+        try:
+            with self._locate(path).open("rb") as file:
+                return file.read(MAX_BYTES + 1)
+        except OSError as error:
+            raise RefusedPathError(path, f"cannot be read ({error.strerror})") from None
+
+    def _read(self, path: str) -> str:
+        data = self._read_bytes(path)
+        self._sizes[path] = len(data)
+        if sum(self._sizes.values()) > MAX_BYTES:
+            raise RefusedPathError(path, TOO_LARGE)
+        return decode_file(data)
+
+    def _announce_manifests(self, path: str) -> None:
+        """Complete the output of `ls`, which shows only what has been copied."""
+        names, shown = [], self.files.names(path)
+        for child in self._list_folder(path):
+            name, is_folder = child.rpartition("/")[2], os.path.isdir(self.root / _get_name(child))
+            if name not in shown and (is_folder or name.endswith((".yaml", ".yml"))):
+                names.append(f"{name}/" if is_folder else name)
+        if names:
+            self._remarks.notices.append(
+                f"the notebook's folder also has {_format_names(names, 10 * MAX_LISTED)}. "
+                "A file is copied here when a command names it."
+            )
+
+
+def store_copies(computer: Computer, copies: object) -> None:
+    """Put copies into the home directory. Raises ValueError if they are damaged or do not fit."""
+    if not isinstance(copies, dict) or not all(isinstance(t, str | None) for t in copies.values()):
+        raise ValueError("the copied files must be a dictionary of paths and texts")
+    files = computer.process.files
+    for name, text in copies.items():
+        path = f"{HOME}/{name}"
+        if "/." in path or "//" in path or not name:
+            raise ValueError(f"a copied file needs a plain relative path, got {name!r:.80}")
+        computer.unrecorded_copies.pop(path, None)
+        try:
+            if text is None:
+                files.remove(path)
+                computer.copied_files.pop(path, None)
+                continue
+            folder, _, file = path.rpartition("/")
+            if not files.is_directory(folder):
+                files.make_directory(folder)
+                computer.copied_files[f"{folder}/"] = ""
+            if file:
+                TerminalFiles(computer.shell).create_file(path, text)
+                computer.copied_files[path] = text
+        except (OSError, DiskFull) as error:
+            raise ValueError(f"{name} cannot be copied into the terminal: {error}") from None
+
+
+def _is_blocked(computer: Computer, path: str) -> bool:
+    """Check whether the terminal has a file where a copy needs a folder, or the other way round."""
+    files = computer.process.files
+    parents = [path[: match.start()] for match in re.finditer("(?<=.)/", path)]
+    return any(map(files.is_file, parents)) or (path[-1] != "/" and files.is_directory(path))
+
+
+def _iter_references(value: object, field: str = "") -> Iterator[str]:
+    if isinstance(value, dict):
+        for key, inner in value.items():
+            yield from _iter_references(inner, key)
+    elif isinstance(value, list):
+        for inner in value:
+            yield from _iter_references(inner, field)
+    elif isinstance(value, str) and field in PATH_FIELDS and ":" not in value:
+        yield value.rpartition("=")[2]
+
+
+def _is_in_home(path: str) -> bool:
+    return f"{path}/".startswith(f"{HOME}/")
+
+
+def _get_name(path: str) -> str:
+    return path.removeprefix(f"{HOME}/")
+
+
+def _format_names(names: list[str], limit: int) -> str:
+    return ", ".join(names[:limit]) + (f" and {len(names) - limit} more" if names[limit:] else "")

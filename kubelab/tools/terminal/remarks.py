@@ -1,0 +1,73 @@
+"""What kubelab adds below a command's own output, such as the name of a pasted character."""
+
+from __future__ import annotations
+
+import re
+import unicodedata
+from dataclasses import dataclass, field
+
+from kubelab.tools.terminal import command_text
+from kubelab.tools.terminal.files import TerminalFiles
+
+# What slides, word processors and web pages put in the place of the shell's own characters.
+DASHES = "\u2010\u2011\u2012\u2013\u2014\u2015\u2212\ufe63\uff0d"
+SINGLE_QUOTES = "\u2018\u2019\u201a\u201b\u2032\u2039\u203a\u00b4\uff07"
+DOUBLE_QUOTES = "\u201c\u201d\u201e\u201f\u2033\u00ab\u00bb\uff02"
+SPACES = "\u00a0\u202f\u205f\u3000" + "".join(map(chr, range(0x2000, 0x200B)))
+INVISIBLE = "\u00ad\u200b\u200c\u200d\u200e\u200f\u2028\u202a\u202c\u2060\ufeff"
+REMEDIES = {
+    **dict.fromkeys(DASHES, "Type - or -- instead."),
+    **dict.fromkeys(SINGLE_QUOTES, "Type ' instead."),
+    **dict.fromkeys(DOUBLE_QUOTES, 'Type " instead.'),
+    **dict.fromkeys(SPACES, "Type an ordinary space instead."),
+    **dict.fromkeys(INVISIBLE, "It is invisible, so type that word again."),
+}
+PASTED = re.compile(f"[{''.join(REMEDIES)}]")
+# A comment, and the apostrophes and dashes of ordinary prose.
+PROSE = re.compile(r"(?:^| )#.*|(?<=\w)\u2019(?=\w)|(?<=\w )[\u2013\u2014](?= \w)")
+CONTEXT_LENGTH = 12
+
+
+@dataclass
+class Remarks:
+    """The lines to print after a command. The hints appear only if it fails."""
+
+    notices: list[str] = field(default_factory=list)
+    hints: list[str] = field(default_factory=list)
+
+
+def name_pasted_characters(text: str, file: str = "") -> list[str]:
+    """Return a sentence for each kind of pasted character in a command, or in the named file."""
+    sentences: dict[str, str] = {}
+    lines = text.split("\n") if PASTED.search(text) else []
+    for number, whole in enumerate(lines, 1):
+        line = PROSE.sub("", whole) if file else re.sub(r"(?:^| )#.*", "", whole)
+        for match in PASTED.finditer(line):
+            character, at = match[0], match.start()
+            if (remedy := REMEDIES[character]) in sentences:
+                continue
+            before = line[max(0, at - CONTEXT_LENGTH) : at].rpartition(" ")[2]
+            after = line[at : at + CONTEXT_LENGTH].partition(" ")[0].rstrip("\r")
+            place = f"line {number} of {file}" if file else f"`{before}{after}`"
+            name = f"{unicodedata.name(character).lower()} (U+{ord(character):04X})"
+            sentences[remedy] = f"{place} has a pasted {name}. {remedy}"
+    return list(sentences.values())
+
+
+def has_pasted_syntax(command: str) -> bool:
+    """Check for a pasted character outside quotes, which can mislead a command that succeeds."""
+    tokens = command_text.tokenize(command) if PASTED.search(command) else []
+    if not tokens or tokens[0].text in ("echo", "printf"):
+        return False
+    return any(not part.quoted and PASTED.search(part.text) for one in tokens for part in one.word)
+
+
+def explain_failure(command: str, files: TerminalFiles) -> list[str]:
+    """Name the pasted characters in a command that has failed, and in the manifests it names."""
+    sentences = name_pasted_characters(command)
+    for path, use in command_text.PathReader(files.script.variable).iter_paths(command):
+        if path and use in (command_text.MANIFESTS, command_text.TREE, command_text.KUSTOMIZATION):
+            names = files.list_names(path) if files.is_directory(path) else []
+            for file in [f"{path.rstrip('/')}/{name}" for name in names] or [path]:
+                sentences += name_pasted_characters(files.text(file) or "", file)
+    return sentences

@@ -111,9 +111,8 @@ class Runner:
 
         steps = []
         for step in script.steps:
-            steps.append(
-                replace(step, rest=ROLE.sub(find_member, step.rest)) if has_roles(step) else step
-            )
+            rest = ROLE.sub(find_member, step.rest) if has_roles(step) else step.rest
+            steps.append(replace(step, rest=rest))
         return steps
 
     def limit_events(self) -> None:

@@ -52,9 +52,9 @@ def open_question(
         stage = _fork_start(item, seed)
         text = "\n".join(command.text for command in cell or ())
         copies = stage.cluster.terminal_session.read_notebook_files(text) if text else {}
-        is_edited = cell is not None and not is_question(cell, copies, item)
-        experiment = QuestionExperiment(stage, cell, is_edited=is_edited)
         handouts = stage.read_handouts() if item.files else {}
+        is_edited = cell is not None and not is_question(cell, {**handouts, **copies}, item)
+        experiment = QuestionExperiment(stage, cell, is_edited=is_edited)
         if files := {name: one for name, one in handouts.items() if name not in copies}:
             session = get_journal(stage.cluster).get_session()
             assert isinstance(session, TerminalSession)

@@ -68,7 +68,7 @@ def finish(page):
 
 @pytest.mark.parametrize(
     "text",
-    [APPLY, f"# Mine\r\n  {APPLY.replace('-f ', '-f=./')}  # big\r\n\r\n", f"{APPLY}\nsettle"],
+    [APPLY, f"# Mine\r\n  {APPLY.replace('-f ', '-f=./')}  # big\r\n\r\n", f"{APPLY}\nsettle", "$ k\tapply \\\n -f 'manifests/mine.yaml'"],
 )
 def test_the_same_commands_and_files_get_the_verdict_however_they_are_saved(folder, text):
     saved = f"# A comment\n{BIG}".replace("\n", "\r\n").encode("utf-8-sig")
@@ -94,8 +94,9 @@ def test_an_edited_file_shows_what_happens_without_a_verdict(folder, name):
 
 
 def test_a_failing_command_shows_kubectls_error():
-    page = Page(open_cell("scheduler/too-big", "kubectl apply -f big.yaml"))
-    assert '"big.yaml" does not exist' in page.head["console"]["output"]
+    page = Page(open_cell("scheduler/too-big", "kubectl apply -f lost.yaml"))
+    assert '"lost.yaml" does not exist' in page.head["console"]["output"]
+    assert "line 2 of this cell: there is no lost.yaml in the notebook's" in page.head["alert"]
     assert finish(page) == {}
 
 
@@ -106,7 +107,11 @@ def test_a_failing_command_shows_kubectls_error():
         ("scheduler/to-big", APPLY, "did you mean 'scheduler/too-big'"),
         ("cka/refused", APPLY, "is not a question"),
         ("scheduler/too-big", f"{APPLY}\nkubctl get pods", "3.*did you mean `kubectl`"),
-        ("scheduler/too-big", "kubectl get pods | wc", "pipes are not supported"),
+        ("scheduler/too-big", "\n\nkubectl get pods | | wc", "^In line 4 .* syntax error"),
+        ("scheduler/too-big", "ls\ncat <<END\na", "^In line 3 .* only END"),
+        ("scheduler/too-big", "ls\n\u200bkubectl get pods", "^In line 3 .* zero width space"),
+        ("scheduler/too-big", "echo 'a\u2019\nls", "^In line 2 .* right single quotation mark"),
+        ("scheduler/too-big", "ls\nstop $follower2", "^In line 3 .* etcd has no follower2"),
     ],
 )
 def test_an_invalid_cell_says_what_is_wrong(id, text, message):

@@ -12,7 +12,7 @@ from kubelab.learn.whatif.cell import open_cell
 from kubelab.views.core.controls.journal import FILES, get_journal
 from tests.views.test_controls import Page, read_state
 
-TASK = "cka/refused"
+TASK = "07/pending"
 APPLY = "kubectl apply -f a.yaml"
 NOTICE = "from the notebook's folder. Work that you save or hand in includes"
 
@@ -207,7 +207,9 @@ def test_the_terminal_widget_copies_and_records_files(c, settled, folder):
     assert read_values(twin) == {"a": "first"}
 
 
-@pytest.mark.parametrize("text", [None, "{", "[]", '{"a": 1}', '{"../a": ""}', "[" * 100_000], ids=range(6))
+@pytest.mark.parametrize(
+    "text", [None, "{", "[]", '{"a": 1}', '{"../a": ""}', "[" * 100_000], ids=range(6)
+)
 def test_a_damaged_record_is_refused(c, text):
     with pytest.raises(ValueError, match=r"damaged|copied file"):
         actions.repeat_actions(get_journal(c), [json.dumps([FILES, text])])

@@ -124,7 +124,7 @@ def repeat_actions(journal: Journal, actions: Iterable[str]) -> None:
                 _repeat_action(journal, json.loads(action))
     except EventLimitReached:
         raise ValueError(f"a replay is limited to {MAX_REPLAY_EVENTS:,} events") from None
-    except (TypeError, LookupError, json.JSONDecodeError):
+    except (TypeError, LookupError, json.JSONDecodeError, RecursionError):
         raise ValueError("the recorded actions are damaged") from None
     finally:
         history.end = float("inf")

@@ -135,7 +135,7 @@ class TaskTerminal:
     def enter(self, text: str) -> None:
         """Handle one input, and let time pass until the terminal needs the next.
 
-        Raises ValueError if it is a view's action that cannot be repeated.
+        Raises ValueError if it is a view's action or a copy of files that cannot be repeated.
         """
         self.reply, self.requests, self.page, problem = "", [], None, ""
         if text.startswith(VIEW_ACTION):
@@ -144,7 +144,10 @@ class TaskTerminal:
         self.journal.forget_rewound()
         start = self.journal.mark()
         if text.startswith(COPIES):
-            self.session.receive_files(json.loads(text[1:]))
+            try:
+                self.session.receive_files(json.loads(text[1:]))
+            except (json.JSONDecodeError, RecursionError):
+                raise ValueError("the recorded files are damaged") from None
             self.journal.observe(TASK_INPUT, text, start)
             self._last_copy = self.journal.observed[-1]
             return

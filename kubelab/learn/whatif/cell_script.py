@@ -76,7 +76,8 @@ def run_commands(runner: Runner, commands: Sequence[CellCommand]) -> CellResult:
                 results.append(_run_command(runner, command))
             except EventLimitReached:
                 error = f"the cell was stopped because it took more than {MAX_EVENTS:,} events"
-                results.append(CellResult(error, error, _describe_problem(command, error)))
+                output = f"{session.poll().output}{error}\n"
+                results.append(CellResult(output, error, _describe_problem(command, error)))
                 cluster.history.end = float("inf")
                 break
             if session.has_exited:

@@ -51,7 +51,7 @@ def parse_cell(text: str, known: Sequence[str]) -> list[CellCommand]:
     text = re.sub(r"\r\n?", "\n", text.removeprefix("\ufeff"))
     try:
         return [quote_step(step) for step in scripts.parse(f"\n{text}").steps]
-    except PackError:
+    except (PackError, RecursionError):
         return _parse_shell_script(text, known)
 
 
@@ -100,7 +100,7 @@ def quote_step(step: ScriptCommand) -> CellCommand:
 
     That language has no variables, so it leaves `$NAME` and `*` to a pod, a node or a template.
     """
-    rest = "" if step.word == "settle" else _quote_arguments(step.rest, step)
+    rest = "" if step.word == "settle" else _quote_arguments(step)
     text = f"{step.word} {rest}".rstrip()
     if step.stdin:
         is_filled = step.filled and step.word not in scripts.VERBS
@@ -109,7 +109,8 @@ def quote_step(step: ScriptCommand) -> CellCommand:
     return CellCommand(step.line, text, shown, step.fails)
 
 
-def _quote_arguments(text: str, step: ScriptCommand) -> str:
+def _quote_arguments(step: ScriptCommand) -> str:
+    text = step.rest
     spans, pieces, skipped = scripts.find_substitutions(text), [], 0
     # Patterns and lists such as `web-{1,2}` are of no use to kubectl itself, except in a value.
     own_end = len(text.partition(" -- ")[0]) if step.word == "kubectl" else 0
@@ -120,7 +121,7 @@ def _quote_arguments(text: str, step: ScriptCommand) -> str:
             continue
         if spans and at == spans[0][0]:
             skipped = spans.pop(0)[1]
-            pieces.append(text[at:skipped])
+            pieces.append(_quote_substitution(text[at:skipped]))
         elif has_roles(step) and (role := ROLE.match(text, at)):
             pieces.append(f"'{role[0]}'" if quote == "'" else role[0])
             skipped = role.end()
@@ -129,6 +130,13 @@ def _quote_arguments(text: str, step: ScriptCommand) -> str:
             is_pattern = letter in "{*?[~" and not quote and (is_value or at >= own_end)
             pieces.append(f"\\{letter}" if is_expansion or is_pattern else letter)
     return "".join(pieces)
+
+
+def _quote_substitution(text: str) -> str:
+    word, _, rest = text[2:-1].strip().partition(" ")
+    if word not in ("kubectl", "ssh"):
+        return text
+    return f"$({word} {_quote_arguments(ScriptCommand(0, word, rest))})"
 
 
 def _format_here_document(text: str, *, is_filled: bool) -> str:
@@ -140,6 +148,6 @@ def _format_here_document(text: str, *, is_filled: bool) -> str:
         return f" <<'{delimiter}'\n{text}{delimiter}"
     body, at = "", 0
     for begin, end, _ in [*spans, (len(text), len(text), "")]:
-        body += re.sub(r"[$`\\]", r"\\\g<0>", text[at:begin]) + text[begin:end]
+        body += re.sub(r"[$`\\]", r"\\\g<0>", text[at:begin]) + _quote_substitution(text[begin:end])
         at = end
     return f" <<{delimiter}\n{body}{delimiter}"

@@ -125,6 +125,13 @@ class TerminalScript(ShellScript):
     allows_busy_loops = False
     # Set when the shell has been told to exit. It keeps running, because it is the whole terminal.
     has_exited = False
+    # Set when a stage of a pipeline has failed, which the pipeline's own status can hide.
+    has_failed_stage = False
+
+    def do_end_pipeline(self) -> None:
+        super().do_end_pipeline()
+        statuses = self.arrays.get("PIPESTATUS", {}).values()
+        self.has_failed_stage |= any(status != "0" for status in statuses)
 
     def finish(self, status: int) -> None:
         if self.key != MAIN:

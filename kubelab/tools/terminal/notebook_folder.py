@@ -93,10 +93,10 @@ class FolderReader:
             if self._remove_copies(path) or reason not in (OUTSIDE, HIDDEN) or culprit != path:
                 self._remarks.notices.append(remark)
             elif not is_known:
-                self._remarks.hints.append(remark)
+                self._remarks.hints[word] = remark
             return
-        if not (texts or is_known) and (use != uses.FILE or "." in word):
-            self._remarks.hints.append(f"there is no {word} in the notebook's folder.")
+        if not (texts or is_known):
+            self._remarks.hints[word] = f"there is no {word} in the notebook's folder."
         for name, text in texts.items():
             self._add_copy(name, text)
 

@@ -5,6 +5,7 @@ from __future__ import annotations
 import re
 import unicodedata
 from dataclasses import dataclass, field
+from posixpath import basename
 
 from kubelab.tools.terminal import command_text
 from kubelab.tools.terminal.files import TerminalFiles
@@ -30,10 +31,13 @@ CONTEXT_LENGTH = 12
 
 @dataclass
 class Remarks:
-    """The lines to print after a command. The hints appear only if it fails."""
+    """The lines to print after a command. A hint appears only if the error names its path."""
 
     notices: list[str] = field(default_factory=list)
-    hints: list[str] = field(default_factory=list)
+    hints: dict[str, str] = field(default_factory=dict)
+
+    def list_hints(self, error: str) -> list[str]:
+        return [hint for path, hint in self.hints.items() if basename(path.rstrip("/")) in error]
 
 
 def name_pasted_characters(text: str, file: str = "") -> list[str]:

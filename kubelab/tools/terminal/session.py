@@ -337,7 +337,7 @@ class TerminalSession:
         if command is not None:
             if command.strip() and computer.history[-1:] != [command]:
                 computer.history[:] = [*computer.history[1 - MAX_HISTORY :], command]
-            self._running = command
+            self._running, shell.has_failed_stage = command, False
             shell.errors.clear()
             self._run_command(command)
         elif computer.is_interactive and self._buffer.delimiter is None and line[-1:] != "\\":
@@ -352,10 +352,9 @@ class TerminalSession:
             return
         command, self._running = self._running, ""
         added = self._remarks.pop(command, remarks.Remarks())
-        statuses = shell.arrays.get("PIPESTATUS", {}).values()
-        if shell.status or (shell.errors and any(status != "0" for status in statuses)):
+        if shell.status or (shell.errors and shell.has_failed_stage):
             self.last_error = make_printable("".join(shell.errors)).strip()
-            self.last_hints = self._explain_failure(command) or added.hints
+            self.last_hints = self._explain_failure(command) or added.list_hints(self.last_error)
         elif computer.is_interactive or not self._has_keyboard:
             if remarks.has_pasted_syntax(command):
                 self.last_hints = remarks.name_pasted_characters(command)
@@ -665,10 +664,8 @@ class TerminalSession:
                 prompt = self.prompt
             self._submit(line)
             self._wait_for_command(timeout)
-            if not self._has_keyboard and not computer.shell.paused:
-                self._abort_command()
-                self._finish_line()
-                computer.shell.write_error(f"kubelab: {NO_KEYBOARD}\n")
+            if not self._has_keyboard:
+                self._refuse_interaction()
         if computer.remote is not None and computer.remote.prompt not in (None, "", "> ", prompt):
             # The last command only led to a new prompt, so the user expects to continue there.
             self._report(
@@ -681,6 +678,18 @@ class TerminalSession:
                 self._wait_for_command(timeout)
         if computer.process.jobs:
             computer.run_to(self.elapsed_ns + JOB_START_NS, bool)
+
+    def _refuse_interaction(self) -> None:
+        """End the command or the nested shell that waits for the keyboard, if there is one."""
+        shell = self._computer.shell
+        if shell.paused and not shell.shells:
+            return
+        if shell.paused:
+            shell.end_input()
+        self._abort_command()
+        self._finish_line()
+        shell.errors.clear()
+        shell.write_error(f"kubelab: {NO_KEYBOARD}\n")
 
     def _wait_for_command(self, timeout: float) -> None:
         """Advance until the terminal wants another line, interrupting a command at its limit."""

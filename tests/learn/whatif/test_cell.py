@@ -68,7 +68,12 @@ def finish(page):
 
 @pytest.mark.parametrize(
     "text",
-    [APPLY, f"# Mine\r\n  {APPLY.replace('-f ', '-f=./')}  # big\r\n\r\n", f"{APPLY}\nsettle", "$ k\tapply \\\n -f 'manifests/mine.yaml'"],
+    [
+        APPLY,
+        f"# Mine\r\n  {APPLY.replace('-f ', '-f=./')}  # big\r\n\r\n",
+        f"{APPLY}\nsettle",
+        "$ k\tapply \\\n -f 'manifests/mine.yaml'",
+    ],
 )
 def test_the_same_commands_and_files_get_the_verdict_however_they_are_saved(folder, text):
     saved = f"# A comment\n{BIG}".replace("\n", "\r\n").encode("utf-8-sig")

@@ -64,7 +64,7 @@ def test_a_lessons_cell_asks_its_question_and_prints_the_same_in_the_shell(id, m
         "write_file node-1 /tmp/a <<EOF\n$(kubectl get ns) $a\nEOF\nssh node-1 cat /tmp/a",
         "! kubectl get pod lost\nanswer a\nsettle now\nkubectl get pod cli\\\n  ent -o name # it",
         "kubectl exec -it client -- hostname",
-        "kubectl get $(kubectl get ns -o go-template=\"{{range $n := .items}} ns/default{{end}}\") -o name",
+        'kubectl get $(kubectl get ns -o go-template="{{range $n := .items}} ns/default{{end}}") -o name',
     ],
 )
 def test_a_cell_in_the_language_of_packs_keeps_its_meaning(text):
@@ -89,7 +89,10 @@ def test_the_cell_and_the_command_line_share_a_language_variables_and_files(fold
 @pytest.mark.parametrize(
     ("line", "reason"),
     [
-        *((f"{name} version", "cannot run in an") for name in ("docker", "minikube", "kind", "k3d")),
+        *(
+            (f"{name} version", "cannot run in an")
+            for name in ("docker", "minikube", "kind", "k3d")
+        ),
         ("bash -c 'env docker ps'", "cannot run in an"),
         ("ssh node-1", "interactive"),
         ("kubectl exec -it client -- sh", "interactive"),

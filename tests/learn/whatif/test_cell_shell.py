@@ -14,7 +14,7 @@ from kubelab.views.core.controls.journal import get_journal
 from tests.learn.core.lesson import NOTEBOOKS, find_experiments
 from tests.views.test_controls import Page
 
-CELLS = {id: text for lesson in CORE_LESSONS for id, text in find_experiments(lesson).items()}
+CELLS = dict(cell for lesson in CORE_LESSONS for cell in find_experiments(lesson).items())
 SAMPLE = ["etcd/five-members", "etcd/watch", *random.Random(0).sample(sorted(CELLS), 4)]
 DNS = "dns/service-name"
 MAP = "apiVersion: v1\nkind: ConfigMap\nmetadata: {name: a}\ndata:\n  a: "
@@ -60,11 +60,11 @@ def test_a_lessons_cell_asks_its_question_and_prints_the_same_in_the_shell(id, m
         f"  kubectl apply -f - <<END\n{MAP}$HOME `x` \\\\ EOF\n  END\n{SHOW}",
         f"kubectl apply -f - <<EOF\n{MAP}$HOME \\$ $(kubectl get pod client -o name)\nEOF\n{SHOW}",
         "etcdctl put /a '$leader $x'\netcdctl get /a",
-        "etcdctl put /a b --lease=$(etcdctl lease grant 8 | cut -d' ' -f2)\nskip 1m\netcdctl get /a",
+        "etcdctl put a b --lease=$(etcdctl lease grant 8 | cut -d' ' -f2)\nskip 1m\netcdctl get a",
         "write_file node-1 /tmp/a <<EOF\n$(kubectl get ns) $a\nEOF\nssh node-1 cat /tmp/a",
         "! kubectl get pod lost\nanswer a\nsettle now\nkubectl get pod cli\\\n  ent -o name # it",
         "kubectl exec -it client -- hostname",
-        'kubectl get $(kubectl get ns -o go-template="{{range $n := .items}} ns/default{{end}}") -o name',
+        'kubectl get $(kubectl get ns -o go-template="{{$n := 1}}ns/default") -o name',
     ],
 )
 def test_a_cell_in_the_language_of_packs_keeps_its_meaning(text):

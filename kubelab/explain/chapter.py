@@ -2,12 +2,18 @@
 
 from __future__ import annotations
 
-from typing import NamedTuple
+from typing import TYPE_CHECKING, NamedTuple
 
+from kubelab.explain.milestone_kinds import ESSENTIAL
+from kubelab.explain.milestones import Milestone
 from kubelab.explain.waits import Wait
+from kubelab.sim.reasons import Subject
 from kubelab.sim.tables import Table, Tabular
 from kubelab.sim.times import to_datetime
 from kubelab.sim.trace import format_time_of_day
+
+if TYPE_CHECKING:
+    from kubelab.explain.endings.record import Ending
 
 ACTION, CHANGE, REPEAT, WAIT, ENDING = "action", "change", "repeat", "wait", "ending"
 
@@ -31,6 +37,12 @@ class Chapter(NamedTuple):
         wait: The timer that is running, for a wait or an ending.
         part: The part of the last event, in a view that divides events.
         events: The IDs of the events that the title tells.
+        milestones: The facts that the title tells.
+        subject: The first object that the chapter is about, if any.
+        actor: The component or controller that acts or waits, or `you`.
+        is_failure: Whether the title tells of something that went wrong.
+        importance: The least important chapters are the first to be dropped from a long story.
+        ending: The record that an ending puts into words.
     """
 
     title: str
@@ -43,6 +55,16 @@ class Chapter(NamedTuple):
     wait: Wait | None = None
     part: int = 0
     events: tuple[int, ...] = ()
+    milestones: tuple[Milestone, ...] = ()
+    subject: Subject | None = None
+    actor: str = ""
+    is_failure: bool = False
+    importance: int = ESSENTIAL
+    ending: Ending | None = None
+
+    def __hash__(self) -> int:
+        # The values in the records cannot be hashed.
+        return hash(self.position)
 
     @property
     def position(self) -> Position:

@@ -15,10 +15,10 @@ from kubelab.explain import outcomes
 from kubelab.explain.actions import is_action
 from kubelab.explain.holds import find_subject, format_duration, name_subject
 from kubelab.explain.inference import get_subject, is_active, is_deleted
+from kubelab.explain.milestone_kinds import MilestoneKind
 from kubelab.explain.milestones import Milestone, get_workload
 from kubelab.explain.outcomes import App, name_app
 from kubelab.explain.problems import Problem, Problems
-from kubelab.explain.transitions import USER
 from kubelab.sim.kernel import SECOND, parse_timestamp
 from kubelab.sim.plurals import format_count
 from kubelab.sim.reasons import Subject
@@ -65,9 +65,9 @@ class Comparison:
         self.apps = outcomes.read_apps(self.problems)
         # The label of the user's last write to each object, by its kind and name.
         self.written = {
-            one.subject: one.transition.label
+            (one.subject.kind, one.name): one.kind
             for one in milestones
-            if one.transition.topic == USER and one.kind
+            if one.is_user and one.subject.kind
         }
 
     def is_written(self, subject: Subject) -> bool:
@@ -77,11 +77,7 @@ class Comparison:
     def changed(self) -> dict[Subject, App]:
         """The apps that the story has touched. Those that the user wrote come first."""
         # A pod that was not Ready for a while ends as it began, but the story has told of it.
-        told = {
-            one.name
-            for one in self.milestones
-            if one.subject[0] == "Pod" and one.transition.topic != USER
-        }
+        told = {one.name for one in self.milestones if one.subject[0] == "Pod" and not one.is_user}
         changed = [
             subject
             for subject, app in (self.apps.items() if self.action else ())
@@ -149,7 +145,7 @@ class Comparison:
         return text + self._describe_delay(times, ", which took" if " now " in text else " after")
 
     def _list_times(self, name: str) -> list[int]:
-        return [one.ns for one in self.milestones if name in (one.group, one.name)]
+        return [one.ns for one in self.milestones if name in (one.workload, one.name)]
 
     def _describe_delay(self, times: list[int], words: str = " after") -> str:
         if not (self.action and times) or times[-1] - self.action.ns < SECOND // 2:
@@ -179,7 +175,7 @@ class Comparison:
     def iter_recreated(self) -> Iterator[str]:
         """Name the objects other than pods that the user deleted, and that exist again."""
         for (kind, name), label in self.written.items():
-            if label == "Delete" and kind != "Pod":
+            if label is MilestoneKind.USER_DELETED and kind != "Pod":
                 with suppress(ApiError):
                     objects = self.problems.stored.list_kind(kind)
                     if any(name_of(one) == name and not is_deleted(one) for one in objects):
@@ -196,7 +192,7 @@ class Comparison:
         return f"{text}, along with its {format_count(len(pods), 'pod')}" if pods else text
 
     def _iter_removed_job(self, name: str) -> Iterator[str]:
-        last = [one for one in self.milestones if one.subject == ("Job", name)][-1]
+        last = [one for one in self.milestones if (one.subject.kind, one.name) == ("Job", name)][-1]
         for job in self.cluster.at(event=last.event - 1).list("Job"):
             if name_of(job) == name:
                 pods = format_count(get(job, "status", "succeeded", default=0), "successful pod")

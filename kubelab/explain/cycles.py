@@ -5,20 +5,19 @@ from __future__ import annotations
 from collections import Counter
 
 from kubelab.api.clusterlike import ClusterLike
-from kubelab.explain.milestones import HOLD, Milestone
+from kubelab.explain.milestone_kinds import NETWORK, MilestoneKind
+from kubelab.explain.milestones import NEW, Milestone
 from kubelab.explain.problems import Problems
 from kubelab.explain.sentences import to_lower
 from kubelab.explain.titles import write_title
-from kubelab.explain.transitions import NETWORK, USER, Transition
 
 # The same thing happens to the same object this often, with nothing new in between.
 MAX_ROUNDS = 6
 
 
-def _is_round(transition: Transition) -> bool:
+def _is_round(milestone: Milestone) -> bool:
     """Check for a change that counts as a round. Retries do not, because they slow down."""
-    is_echo = transition.topic == NETWORK or transition.topic.startswith(HOLD)
-    return not is_echo and not transition.is_minor
+    return milestone.row.topic != NETWORK and not milestone.row.is_minor
 
 
 class CycleDetector:
@@ -34,13 +33,14 @@ class CycleDetector:
         self._next_check = MAX_ROUNDS
 
     def add(self, milestone: Milestone) -> None:
-        self._failed_pods += (milestone.kind, milestone.transition.label) == ("new Pod", "Failed")
-        key = milestone.subject, milestone.transition.label, milestone.transition.note
-        if key not in self._known or milestone.transition.topic == USER:
+        self._failed_pods += (milestone.age, milestone.kind) == (NEW, MilestoneKind.POD_FAILED)
+        rule = milestone.hold and (milestone.hold.reason, milestone.hold.on)
+        key = milestone.subject, milestone.case, milestone.note, rule
+        if key not in self._known or milestone.is_user:
             self._known.add(key)
             self._rounds.clear()
             self.began, self._repeated = milestone.event, None
-        elif _is_round(milestone.transition):
+        elif _is_round(milestone):
             self._rounds[key] += 1
             if self._rounds[key] >= MAX_ROUNDS:
                 self._repeated = self._repeated or milestone

@@ -27,6 +27,9 @@ class DecisionText(NamedTuple):
 
 def describe_actor(actor: str) -> str:
     """Name a controller or a component to start a sentence."""
+    if actor.startswith("door/"):
+        # The API server's gateway only passes on the request of a program on a node or in a pod.
+        return "an API client"
     return format_controller_subject(actor) if actor in ACTORS else format_subject(actor)
 
 

@@ -19,13 +19,14 @@ from kubelab.explain.faults import name_component
 from kubelab.explain.holds import describe_hold, find_subject
 from kubelab.explain.inference import get_subject
 from kubelab.explain.logs import read_errors
-from kubelab.explain.milestones import UNREPORTED, Milestone
+from kubelab.explain.milestone_kinds import MilestoneKind
+from kubelab.explain.milestones import Milestone
 from kubelab.explain.outages import PERMANENT, Outages
 from kubelab.explain.problems import Problem
 from kubelab.explain.sentences import join_sentences, shorten_note, split_title, to_upper
 from kubelab.explain.summary import describe_counts, list_troubles
-from kubelab.explain.titles import MAX_REASON_LENGTH
-from kubelab.explain.transitions import DROPPED, USER, describe_memory_limit, get_container
+from kubelab.explain.titles import MAX_REASON_LENGTH, describe_reason
+from kubelab.explain.transitions import describe_memory_limit, get_container
 from kubelab.sim.kernel import Event
 from kubelab.sim.plurals import format_count, join_names
 from kubelab.sim.reasons import Subject
@@ -138,13 +139,16 @@ def _has_lost_dns(story: Comparison) -> bool:
 def describe_restart(milestones: Sequence[Milestone]) -> list[str]:
     """Tell of a restart and its cause, if the milestones are about one pod that had one."""
     own = [one for one in milestones if one.subject[0] == "Pod" and not one.is_system]
-    labels = {one.transition.label: one for one in own}
-    if len({one.name for one in own}) != 1 or labels.keys().isdisjoint(("Restart", UNREPORTED)):
+    labels = {one.kind: one for one in own}
+    if len({one.name for one in own}) != 1 or MilestoneKind.RESTARTED not in labels:
         return []
-    causes = [labels[label] for label in (UNREPORTED, "Killed", "Exit") if label in labels]
+    causes = [one for one in own if one.values.get("is_unreported")]
+    causes += [
+        labels[label] for label in (MilestoneKind.KILLED, MilestoneKind.EXITED) if label in labels
+    ]
     return [
         f"the kubelet has restarted the container in pod {own[0].name}",
-        *(one.reason or one.transition.why for one in causes[:1]),
+        *(describe_reason(one) for one in causes[:1]),
         "The pod keeps its name and its node",
     ]
 
@@ -154,10 +158,10 @@ def _list_evidence(story: Comparison, root: Problem) -> list[str]:
     name = root.subject.key.rpartition("/")[2]
     obj = find_subject(story.problems.stored.moment, root.subject)
     for one in story.milestones if root.subject.kind == "Pod" else ():
-        if one.transition.label == "Refused" and one.actor.endswith(f"/{name}"):
-            return [f"The API server refuses its requests: {one.transition.why}"]
-        if one.transition.label == DROPPED:
-            return [f"A NetworkPolicy drops connections: {one.transition.why}"]
+        if one.kind is MilestoneKind.REFUSED and one.actor.endswith(f"/{name}"):
+            return [f"The API server refuses its requests: {describe_reason(one)}"]
+        if one.kind is MilestoneKind.DROPPED:
+            return [f"A NetworkPolicy drops connections: {describe_reason(one)}"]
     if obj and root.reason == "crash back-off":
         container = get_container(obj, root.values["container"])
         if root.values["exit_reason"] == "OOMKilled":
@@ -175,13 +179,13 @@ def _list_evidence(story: Comparison, root: Problem) -> list[str]:
 def _describe_refusal(story: Comparison) -> list[str]:
     """Tell the API server's refusal of the user's last request, and any budget behind it."""
     for one in reversed(story.milestones):
-        if one.transition.label == "Refused" and one.actor == "you":
-            message = one.transition.why
+        if one.kind is MilestoneKind.REFUSED and one.actor == "you":
+            message = describe_reason(one)
             holds = [hold for holds in story.problems.holds.values() for hold in holds]
             budgets = [hold for hold in holds if hold.reason == "budget" and "budget" in message]
             text = f"the API server refused your request: {message}"
             return [text, *map(describe_hold, budgets[:1])]
-        if one.transition.topic == USER:
+        if one.is_user:
             break
     return []
 
@@ -190,8 +194,8 @@ def _describe_other_change(story: Comparison, endpoints: EndpointHistory) -> lis
     """Answer a story in which no app has changed."""
     problems, action, counts = story.problems, story.action, describe_counts(story.problems)
     for one in reversed(story.milestones):
-        if one.transition.label in ("Response", "DNS"):
-            return [one.transition.note]
+        if one.kind in (MilestoneKind.RESPONSE, MilestoneKind.RESOLVED):
+            return [one.narration.rstrip(".")]
     is_headless = problems.has_api and any(map(problems.find_outage, OUTAGES))
     spared = [KEEPS_RUNNING] if is_headless and not all(map(is_system, story.apps)) else []
     if clauses := _describe_components(story):
@@ -205,13 +209,13 @@ def _describe_other_change(story: Comparison, endpoints: EndpointHistory) -> lis
         for fault in problems.faults:
             if fault.subject.key == name and fault.reason == "paused":
                 return [fault.text]
-        if label == "Delete":
+        if label is MilestoneKind.USER_DELETED:
             effect = "Its name and address no longer lead to the pods" * (kind == "Service")
             return [f"{kind} {name} is deleted, and no pod changed", effect]
         if kind == "Ingress" and not any(
-            one.transition.label == "Address" for one in story.milestones
+            one.kind is MilestoneKind.ADDRESS for one in story.milestones
         ):
-            if label == "Create":
+            if label is MilestoneKind.USER_CREATED:
                 return [
                     f"Ingress {name} has no address, because no ingress controller serves it yet"
                 ]

@@ -9,7 +9,22 @@ above a row lists the values that its texts leave out, and what the hold waits o
 
 from __future__ import annotations
 
+from enum import Enum, auto
 from typing import NamedTuple
+
+
+class Telling(Enum):
+    """When the start of a hold is a milestone. Any hold can also explain a long pause."""
+
+    # It shapes a story, however briefly it lasts. The others must outlast their wave.
+    ALWAYS = auto()
+    IF_LASTING = auto()
+    # It blocks, and has no end that a countdown could show.
+    IF_OPEN = auto()
+    # It is too short for a countdown. Its sentence includes its rule.
+    IF_SHORT = auto()
+    # A pod's status or a rejected request already tells it, or it only restates another hold.
+    NEVER = auto()
 
 
 class HoldReason(NamedTuple):
@@ -24,6 +39,8 @@ class HoldReason(NamedTuple):
         blocks: Whether the subject falls short of its desired state. A schedule does not block.
         recurs: Whether its time can be set again forever, so that a story can end on it.
         is_retry: Whether it is a back-off after a failure.
+        telling: When it gets a chapter of its own.
+        setting: The value that its rule quotes. A wait with another such value is told again.
     """
 
     label: str
@@ -34,25 +51,40 @@ class HoldReason(NamedTuple):
     blocks: bool = True
     recurs: bool = False
     is_retry: bool = False
+    telling: Telling = Telling.IF_OPEN
+    setting: str = ""
 
 
-def _retry(sentence: str, rule: str = "Repeated failures are retried slowly.") -> HoldReason:
+def _retry(
+    sentence: str,
+    rule: str = "Repeated failures are retried slowly.",
+    *,
+    telling: Telling = Telling.IF_OPEN,
+) -> HoldReason:
     purpose = "before it tries again"
-    return HoldReason("Back-off", sentence, purpose, rule, recurs=True, is_retry=True)
+    return HoldReason(
+        "Back-off", sentence, purpose, rule, recurs=True, is_retry=True, telling=telling
+    )
 
 
 def _timer(
-    label: str, sentence: str, purpose: str, rule: str = "", *, recurs: bool = False
+    label: str,
+    sentence: str,
+    purpose: str,
+    rule: str = "",
+    *,
+    recurs: bool = False,
+    setting: str = "",
 ) -> HoldReason:
-    return HoldReason(label, sentence, purpose, rule, blocks=False, recurs=recurs)
+    return HoldReason(label, sentence, purpose, rule, blocks=False, recurs=recurs, setting=setting)
 
 
 HOLD_REASONS = {
     # Any controller. The subject is the object that it reconciles.
     # `code` is the HTTP status.
-    "refused": _retry("a request for {subject} is refused: {message:…}"),
+    "refused": _retry("a request for {subject} is refused: {message:…}", telling=Telling.NEVER),
     # `message` and `code` describe the failed request, if there was one.
-    "retry": _retry("{who} keeps failing to reconcile {subject}"),
+    "retry": _retry("{who} keeps failing to reconcile {subject}", telling=Telling.NEVER),
     "requeue": _timer(
         "Requeue", "{who} will reconcile {subject} again", "before it reconciles again", recurs=True
     ),
@@ -63,6 +95,7 @@ HOLD_REASONS = {
         "{subject} keeps its remaining old pods, because {least} must stay available "
         "(maxUnavailable is {unavailable}, maxSurge is {surge})",
         "for new pods to become available",
+        telling=Telling.ALWAYS,
     ),
     # On an old pod.
     "Recreate": HoldReason(
@@ -70,6 +103,7 @@ HOLD_REASONS = {
         "{subject} starts no new pod until all the old ones have stopped (Recreate)",
         "for the old pods to stop",
         "With the Recreate strategy, old and new pods never run together.",
+        telling=Telling.ALWAYS,
     ),
     "paused": HoldReason(
         "Paused",
@@ -88,18 +122,21 @@ HOLD_REASONS = {
         "a pod of {subject} is available only after it has been Ready for {seconds} s",
         "for new pods to stay Ready (minReadySeconds)",
         "A pod counts as available after it has been Ready for {seconds} s.",
+        setting="seconds",
     ),
     "ordered": HoldReason(
         "In order",
         "{subject} goes no further until {on} is Ready",
         "for the previous pod to be Ready",
         "A StatefulSet handles its pods in order, one at a time.",
+        telling=Telling.ALWAYS,
     ),
     "ordered removal": HoldReason(
         "In order",
         "{subject} goes no further until {on} is gone",
         "for the previous pod to be gone",
         "A StatefulSet removes its pods one at a time, starting with the last.",
+        telling=Telling.ALWAYS,
     ),
     "name taken": HoldReason(
         "Name taken",
@@ -124,6 +161,7 @@ HOLD_REASONS = {
         "{subject} may run for {seconds} s (activeDeadlineSeconds)",
         "for the Job's deadline",
         "The Job may run for {seconds} s (activeDeadlineSeconds).",
+        setting="seconds",
     ),
     # A Job or a CronJob.
     "suspended": _timer("Suspended", "{subject} is suspended", "to be resumed"),
@@ -143,13 +181,16 @@ HOLD_REASONS = {
         "{subject} is kept for {seconds} s after it finished (ttlSecondsAfterFinished)",
         "for the finished Job's TTL to expire",
         "Its ttlSecondsAfterFinished is {seconds}.",
+        setting="seconds",
     ),
     # On a pod that is not Ready, if there is one. It blocks only a client that wants to evict.
-    "budget": _timer(
+    "budget": HoldReason(
         "Budget",
         "{subject} allows no eviction, because it requires {least:healthy pod} and has {healthy}",
         "for more healthy pods",
         "An eviction is refused if it would leave too few healthy pods.",
+        blocks=False,
+        telling=Telling.ALWAYS,
     ),
     # Services.
     "no matching pods": HoldReason(
@@ -331,12 +372,16 @@ HOLD_REASONS = {
     ),
     # `plugins` rejected it. On a claim, if that is what it lacks.
     "unschedulable": HoldReason(
-        "No node", "no node fits {subject}: {message:…}", "for a node that fits"
+        "No node",
+        "no node fits {subject}: {message:…}",
+        "for a node that fits",
+        telling=Telling.NEVER,
     ),
     "volume binding": HoldReason(
         "Binding",
         "{subject} is not bound to {node} until {on} has a volume",
         "for the pod's claims to be bound",
+        telling=Telling.NEVER,
     ),
     "permit": HoldReason(
         "Permit", "the plugin {plugin} has not permitted {subject} yet", "for a Permit plugin"
@@ -354,21 +399,30 @@ HOLD_REASONS = {
         "for the container runtime to come back",
     ),
     # `volume`. On the claim, or on the ConfigMap or Secret that is missing.
-    "mount": _retry("{subject} cannot mount volume {volume}: {message:…}"),
+    "mount": _retry("{subject} cannot mount volume {volume}: {message:…}", telling=Telling.NEVER),
     "sandbox": _retry("{subject} gets no sandbox: {message:…}"),
     "devices": _retry("the devices of {subject} cannot be prepared: {message:…}"),
     "pulling": HoldReason(
-        "Download", "{subject} waits for {image} to be pulled", "for an image to download"
+        "Download",
+        "{subject} waits for {image} to be pulled",
+        "for an image to download",
+        telling=Telling.NEVER,
     ),
     # `state` is the waiting reason in the pod's status.
-    "pull failed": _retry("{subject} cannot start, because {image} cannot be pulled: {message:…}"),
+    "pull failed": _retry(
+        "{subject} cannot start, because {image} cannot be pulled: {message:…}",
+        telling=Telling.NEVER,
+    ),
     # `state` as above. On the ConfigMap or Secret, if one is missing.
-    "cannot start": _retry("container {container} of {subject} cannot start: {message:…}"),
+    "cannot start": _retry(
+        "container {container} of {subject} cannot start: {message:…}", telling=Telling.NEVER
+    ),
     # `exit_reason` is Error, Completed or OOMKilled. `seconds` is the whole delay. If the kubelet
     # ended the container, it also has the values of "killed".
     "crash back-off": _retry(
         "container {container} of {subject} keeps exiting, most recently with code {exit_code}",
         "The delay before a restart doubles each time, up to 5 minutes.",
+        telling=Telling.NEVER,
     ),
     # `killed_by` is liveness, startup or postStart. It lasts until an exit has another reason.
     "killed": _timer(
@@ -386,6 +440,7 @@ HOLD_REASONS = {
         "Hook",
         "the {hook} hook of {subject} is running",
         "for the {hook} hook to finish",
+        telling=Telling.IF_LASTING,
     ),
     "probe delay": HoldReason(
         "Probe delay",
@@ -393,12 +448,15 @@ HOLD_REASONS = {
         "(initialDelaySeconds)",
         "before the first {probe} probe",
         "Probes run at fixed intervals, but not in the first {seconds} s (initialDelaySeconds).",
+        telling=Telling.IF_SHORT,
+        setting="seconds",
     ),
     "liveness delay": _timer(
         "Probe delay",
         "{subject} gets no liveness probe in its first {seconds} s (initialDelaySeconds)",
         "before the first liveness probe",
         "Probes run at fixed intervals, but not in the first {seconds} s (initialDelaySeconds).",
+        setting="seconds",
     ),
     # The container is not ready or has not started, and stays so until a probe succeeds.
     "probe fails": HoldReason(
@@ -406,6 +464,7 @@ HOLD_REASONS = {
         "{subject} fails its {probe} probe: {message:…}",
         "for the {probe} probe to succeed",
         "A pod is not Ready until its probes succeed.",
+        telling=Telling.NEVER,
     ),
     # The failures so far have had no effect.
     "failure threshold": HoldReason(
@@ -413,6 +472,7 @@ HOLD_REASONS = {
         "{subject} has begun to fail its {probe} probe: {message:…}",
         "for more results of the {probe} probe",
         "It acts only after {threshold:failure} in a row (failureThreshold).",
+        setting="threshold",
     ),
     "next probe": _timer(
         "Probe",
@@ -456,7 +516,10 @@ HOLD_REASONS = {
         "It checks every 15 s, and scales down only after a stable period.",
     ),
     "no metrics": HoldReason(
-        "No metrics", "{subject} cannot scale: {message:…}", "for usable metrics"
+        "No metrics",
+        "{subject} cannot scale: {message:…}",
+        "for usable metrics",
+        telling=Telling.NEVER,
     ),
     # The subject has no kind.
     "scan": _timer(

@@ -3,89 +3,130 @@
 from __future__ import annotations
 
 import json
-import re
 from typing import NamedTuple
 
 from kubelab.api.clusterlike import ClusterLike
 from kubelab.api.objects import Obj, freeze, get
-from kubelab.explain.actions import NODE_COMMAND_VERBS
-from kubelab.explain.past import read_key_at
-from kubelab.explain.transitions import USER, Transition
-from kubelab.sim.kernel import SECOND, Event
+from kubelab.explain.milestone_kinds import USER, MilestoneKind, Row, choose_case
+from kubelab.explain.past import read_key_at, split_name
+from kubelab.sim.kernel import SECOND
+from kubelab.sim.reasons import Decision, Hold, Subject
+from kubelab.sim.tree import EMPTY
 
 # A cycle does not produce these, so a change to one never repeats the change to another.
 UNIQUE_KINDS = ("Pod", "Deployment", "StatefulSet", "DaemonSet", "Service")
 # Each node has one of these, and they can share a chapter.
 NODE_ROLES = ("kubelet", "kube-proxy")
+# The names of users' own controllers begin with these.
+OWN_CONTROLLERS = ("operator/", "outside/")
+SYSTEM = "kube-system"
 # A new cluster starts its own workloads within this time.
 BOOT_NS = 10 * SECOND
-# The label of a restart that the kubelet cannot report.
-UNREPORTED = "Restarted"
-# A fault calls the first replica of these "the scheduler", as if there were no other.
-REPLICATED_COMPONENTS = {
-    "apiserver": "API server",
-    "controller-manager": "controller manager",
-    "scheduler": "scheduler",
-}
-# The holds that shape a story however briefly they last. Others are told if they outlast a wave.
-ORDER_RULES = ("maxUnavailable", "Recreate", "ordered", "ordered removal", "budget")
 # Milestones that are further apart than this never compete for a place in the same chapter.
 MAX_WAVE_NS = 5 * SECOND
-# The topic of a hold's milestone is this prefix and the hold's reason.
-HOLD = "hold/"
-ACTION_LABELS = {"halt": "Stop", "begin": "Start", "curl": "Request", "resolve": "Lookup"}
+NO_SUBJECT = Subject("", "")
+# A pod is new if the story has created it, and old if the story is replacing its revision.
+NEW, OLD = "new", "old"
+
+
+class Transition(NamedTuple):
+    """What a write does to an object. These become the same fields of a `Milestone`."""
+
+    kind: MilestoneKind
+    note: str = ""
+    values: Obj = EMPTY
 
 
 class Milestone(NamedTuple):
-    """A transition of one subject.
+    """One fact of a story. `titles.py` puts it into words.
 
     Attributes:
         event: The event after which a picture shows it.
-        kind: The subject's kind. It is empty for a component and for an action without an object.
-        group: The subject's workload.
+        note: The value that tells it from others of its kind, such as an image or a node.
+        values: The other values that its row refers to.
+        subject: An object, a key in etcd (of the kind `Key`), or a component (without a kind).
         actor: The component or controller that brought it about.
+        workload: The name of the subject's workload.
+        age: `NEW`, `OLD` or nothing.
         decided: The event in which it was requested, if that is an earlier one.
         cause: The event of the nearest milestone among its causes, or 0.
-        source: The kind and name of the object that its actor was looking at.
+        source: The object that its actor was looking at, or that its hold waits on.
         is_system: Whether the subject is one of the cluster's own, in kube-system.
-        reason: The reason that its actor recorded, if any.
+        decision: The decision that its actor recorded, if any.
+        hold: The hold that it tells, if any.
+        effects: What the API server added to the request, by the keys of `SERVER_EFFECTS`.
+        narration: What `c.tell` says about the event, for a row that has no text of its own.
     """
 
     event: int
     ns: int
-    transition: Transition
-    kind: str = ""
-    name: str = ""
-    group: str = ""
+    kind: MilestoneKind
+    note: str = ""
+    values: Obj = EMPTY
+    subject: Subject = NO_SUBJECT
     actor: str = ""
+    workload: str = ""
+    age: str = ""
     decided: int = 0
     cause: int = 0
-    source: tuple[str, str] | None = None
+    source: Subject | None = None
     is_system: bool = False
-    reason: str = ""
+    decision: Decision | None = None
+    hold: Hold | None = None
+    effects: Obj = EMPTY
+    narration: str = ""
 
     @property
-    def key(self) -> tuple[str, str, str, str]:
-        """What milestones must have in common to be told in one clause."""
-        text = self.transition.text
+    def row(self) -> Row:
+        return self.kind.row
+
+    @property
+    def name(self) -> str:
+        """The subject's name without its namespace."""
+        kind, key = self.subject
+        return key if kind in ("", "Key") else split_name(key)[1]
+
+    @property
+    def is_user(self) -> bool:
+        return self.row.topic == USER
+
+    @property
+    def is_pod(self) -> bool:
+        return self.subject.kind == "Pod"
+
+    @property
+    def is_failure(self) -> bool:
+        return self.row.is_failure and not self.values.get("is_success")
+
+    @property
+    def importance(self) -> int:
+        return self.row.importance_for.get(self.subject.kind, self.row.importance)
+
+    @property
+    def role(self) -> str:
+        """The actor without its node, or the rule behind a hold."""
+        if self.hold:
+            return self.hold.reason
         role = self.actor.partition("/")[0]
-        note = "" if "{notes}" in text or "{total}" in text else self.transition.note
+        return role if role in NODE_ROLES else self.actor
+
+    @property
+    def case(self) -> tuple[MilestoneKind, str]:
+        """The kind and the case of its title, such as endpoints that are added or removed."""
+        return self.kind, choose_case(self.row.text, self.values)
+
+    @property
+    def key(self) -> tuple[object, ...]:
+        """What milestones must have in common to be told in one clause."""
         # The same verb can take objects of several kinds, but pods have chapters of their own.
-        noun = "Pod" if self.subject[0] == "Pod" else ""
-        return role if role in NODE_ROLES else self.actor, text, noun, note
+        return self.role, self.case, self.is_pod, "" if self.row.lists_notes else self.note
 
     @property
-    def subject(self) -> tuple[str, str]:
-        return self.kind.rpartition(" ")[2], self.name
-
-    @property
-    def step(self) -> tuple[str, ...]:
+    def step(self) -> tuple[object, ...]:
         """What a milestone has in common with the same step in another round of a cycle."""
-        label, note = self.transition.label, self.key[-1]
-        # Each round of scaling reaches another size, but another image is news.
-        note = self.transition.note if label == "Image pull" else note
-        series = self.group or (self.name if self.subject[0] in UNIQUE_KINDS else "")
-        return *self.key[:2], self.subject[0], "" if label.startswith("Scaled") else note, series
+        note = self.note if self.row.note_is_news else ""
+        name = self.name if self.subject.kind in UNIQUE_KINDS else ""
+        return self.role, self.case, self.subject.kind, note, self.workload or name
 
 
 def get_workload(pod: Obj) -> str:
@@ -98,26 +139,6 @@ def get_workload(pod: Obj) -> str:
     is_scheduled = owners[0].get("kind") == "Job" and suffix.isdigit() and len(suffix) >= 8
     is_revision = suffix == get(pod, "metadata", "labels", "pod-template-hash")
     return stem if is_scheduled or is_revision else name
-
-
-def describe_action(cluster: ClusterLike, event: Event) -> Milestone:
-    """Return the milestone for an action that is not told by what it writes."""
-    label = ACTION_LABELS.get(event.verb, event.verb.replace("_", " ").capitalize())
-    if event.verb in ("halt", "begin") and event.detail.get("node"):
-        label = "Power cut" if event.verb == "halt" else "Power on"
-    elif event.verb in ("act", "ask", "call", "relay"):
-        label = "Your action"
-    elif event.target == "load" and event.verb == "end":
-        label = "Load stopped"
-    elif event.verb in NODE_COMMAND_VERBS:
-        label = "Command"
-    text = "You enlarge the cluster" if event.verb == "join" else cluster.tell(event)
-    if event.target == "faults":
-        for role, name in REPLICATED_COMPONENTS.items():
-            if f"{role}-2" in cluster.world.components:
-                text = text.replace(f"the {name}", f"{name} 1")
-    text = re.sub("`(.*?)`", r"“\1”", text).rstrip(".")
-    return Milestone(event.id, event.ns, Transition(label, "{note}", text, USER))
 
 
 def read_object(cluster: ClusterLike, revision: int, key: str) -> Obj | None:

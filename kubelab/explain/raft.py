@@ -14,11 +14,12 @@ from kubelab.api.clusterlike import ClusterLike
 from kubelab.explain.captions import Caption
 from kubelab.explain.chapter import ACTION, CHANGE, ENDING, Chapter
 from kubelab.explain.ending import describe_etcd
+from kubelab.explain.event_reader import read_action
 from kubelab.explain.index import Index, index_of
-from kubelab.explain.milestones import describe_action
 from kubelab.explain.outline import MAX_CHAPTERS
 from kubelab.explain.past import read_key_at
 from kubelab.explain.story import Story, get_story
+from kubelab.explain.titles import write_label
 from kubelab.sim.kernel import SECOND, Event
 from kubelab.sim.plurals import format_count
 
@@ -214,7 +215,7 @@ def _build_chapter(cluster: ClusterLike, steps: list[Event]) -> Chapter:
     event = steps[-1]
     label = step = classify(event)
     if step == FAULT:
-        label = FAULT_LABELS.get(event.verb) or describe_action(cluster, event).transition.label
+        label = FAULT_LABELS.get(event.verb) or write_label(read_action(cluster, event))
     elif event.actor == USER_CLIENT and event.verb in CALLS:
         label = f"Your {CALLS[event.verb]}"
     title, why = describe_step(cluster, event) or (cluster.tell(event).rstrip("."), "")

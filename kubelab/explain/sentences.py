@@ -25,6 +25,11 @@ def to_upper(text: str) -> str:
     return text[0].upper() + text[1:] if text.partition(" ")[0] in COMMON_WORDS else text
 
 
+def name_object(kind: str, name: str) -> str:
+    """Name an object by itself, unless its name would be taken for a word and capitalized."""
+    return f"{kind} {name}" if name in COMMON_WORDS else name
+
+
 def to_lower(text: str) -> str:
     """Continue a sentence with a clause."""
     return text[0].lower() + text[1:] if f"{text} ".startswith(SENTENCE_STARTS) else text

@@ -12,17 +12,17 @@ from kubelab.explain.clients import EndpointHistory
 from kubelab.explain.comparison import Baseline, Comparison, is_system
 from kubelab.explain.cycles import CycleDetector
 from kubelab.explain.ending import write_ending
-from kubelab.explain.holds import list_hold_changes
+from kubelab.explain.event_reader import read_action
+from kubelab.explain.hold_reasons import Telling
+from kubelab.explain.holds import get_reason, list_hold_changes
 from kubelab.explain.index import MAX_SCANNED_EVENTS, get_readings
 from kubelab.explain.invocations import is_same_invocation
+from kubelab.explain.milestone_kinds import NODE, MilestoneKind
 from kubelab.explain.milestone_reader import MilestoneReader
 from kubelab.explain.milestones import (
     BOOT_NS,
-    HOLD,
     MAX_WAVE_NS,
-    ORDER_RULES,
     Milestone,
-    describe_action,
 )
 from kubelab.explain.outages import Outages
 from kubelab.explain.outline import (
@@ -32,7 +32,6 @@ from kubelab.explain.outline import (
     Wave,
     build_wait_chapter,
 )
-from kubelab.explain.transitions import NODE, USER
 from kubelab.explain.waits import MIN_WAIT_NS, Wait
 from kubelab.sim.hold_log import HoldChange
 from kubelab.sim.kernel import SECOND, Event
@@ -80,7 +79,7 @@ class Story:
         # The time of the latest milestone.
         self.quiet_ns = trace[start - 1].ns if start <= len(trace) else cluster.world.now
         if start <= len(trace) and is_action(cluster, trace[start - 1]):
-            self._action = describe_action(cluster, trace[start - 1])
+            self._action = read_action(cluster, trace[start - 1])
 
     def is_valid(self, trace: Trace) -> bool:
         """Check whether the trace still has the events that were read. A rewind removes them."""
@@ -120,9 +119,9 @@ class Story:
     def _add(self, cluster: ClusterLike, milestone: Milestone) -> None:
         trace = cluster.trace
         gap, pause = milestone.ns - self.quiet_ns, None
-        if milestone.transition.topic == USER:
+        if milestone.is_user:
             self._action = None
-        elif milestone.kind == "Node" and milestone.transition.topic == NODE:
+        elif milestone.row.topic == NODE:
             self._possible_fix = milestone.event
         if gap >= MIN_WAIT_NS:
             wait = waits.find_past_wait(cluster, self.quiet_ns, trace[milestone.event - 1])
@@ -131,16 +130,16 @@ class Story:
             self.waves.append(Wave([], milestone.event, pause))
         self.waves[-1].milestones.append(milestone)
         self.cycles.add(milestone)
-        if milestone.kind == "Service":
+        if milestone.subject.kind == "Service":
             self._endpoints.read(cluster, trace[milestone.event - 1])
         self.quiet_ns, self._outline = milestone.ns, None
 
     def _forget(self, hold: Hold) -> None:
         """Drop the milestone of a hold that has ended within the wave in which it began."""
-        if hold.reason in ORDER_RULES or not self.waves:
+        if get_reason(hold).telling is Telling.ALWAYS or not self.waves:
             return
-        wave, mark = self.waves[-1], (HOLD + hold.reason, hold.subject.key.rpartition("/")[2])
-        kept = [one for one in wave.milestones if (one.transition.topic, one.name) != mark]
+        wave, mark = self.waves[-1], (MilestoneKind.HOLD, hold.reason, hold.subject)
+        kept = [one for one in wave.milestones if (one.kind, one.role, one.subject) != mark]
         if kept and len(kept) < len(wave.milestones):
             wave.milestones, self._outline = kept, None
 
@@ -157,7 +156,7 @@ class Story:
 
     @property
     def has_effects(self) -> bool:
-        return any(one.transition.topic != USER for wave in self.waves for one in wave.milestones)
+        return any(not one.is_user for wave in self.waves for one in wave.milestones)
 
     @property
     def outline(self) -> Outline:

@@ -1,104 +1,110 @@
-"""Put milestones into words: a title that says who does what, and the reason for it."""
+"""Put milestones into words: a label, a title that says who does what, and the reason for it."""
 
 from __future__ import annotations
 
 import re
-from collections.abc import Container, Iterable, Sequence
+from collections.abc import Callable, Container, Iterable, Sequence
 
-from kubelab.explain.decisions import describe_actor
-from kubelab.explain.milestones import HOLD, Milestone
-from kubelab.explain.sentences import join_sentences, shorten_note, to_lower, to_upper
-from kubelab.explain.transitions import NETWORK
+from kubelab.api.client.reasons import REASONS, fill_decision
+from kubelab.control_plane.scheduler.whatif.closest_miss import format_amount
+from kubelab.explain.decisions import describe_decision
+from kubelab.explain.field_changes import describe_changes
+from kubelab.explain.hold_reasons import Telling
+from kubelab.explain.holds import describe_hold, fill_hold_text, get_reason
+from kubelab.explain.milestone_kinds import (
+    ESSENTIAL,
+    NETWORK,
+    SERVER_EFFECTS,
+    MilestoneKind,
+    Text,
+    choose_case,
+)
+from kubelab.explain.milestones import NEW, Milestone
+from kubelab.explain.naming import name_actors, name_subjects
+from kubelab.explain.sentences import (
+    join_sentences,
+    shorten_message,
+    shorten_note,
+    to_lower,
+    to_upper,
+)
 from kubelab.sim.plurals import format_count, get_natural_sort_key, join_names
+from kubelab.sim.reasons import Hold
+from kubelab.sim.templates import ROLE_NAMES, fill_template, get_placeholders
 
 # The space below a title, in characters.
 MAX_REASON_LENGTH = 210
-# A crowded story leaves out the steps with these labels, in this order.
-MINOR_DETAILS = (
-    "Rules", "VolumeAttachment created", "VolumeAttachment removed", "VolumeAttachment deleted",
-    "Running", "Image pull", "Released", "Pods removed", "PersistentVolume created",
-)  # fmt: skip
-DETAILS = (
-    *MINOR_DETAILS, "Repeats", "CrashLoopBackOff", "ImagePullBackOff", "Endpoints", "Scheduled",
-)  # fmt: skip
-# If one of these repeats for the same pods, it stands for the whole round.
-FAILURES = ("Killed", "Exit", "Pull fails")
-# If the recorded reasons for these differ from pod to pod, their rule says more than an example.
-GENERAL_REASONS = ("Scheduled", "Pods removed")
-# In these steps, it adds nothing to call a pod new.
-AGELESS_STEPS = (
-    "Create", "Killed", "Exit", "Restart", "Completed", "Terminating", "Pods removed",
-    "Pods deleted",
-)  # fmt: skip
-SHORT_NAME = r"\1…"
-COMMON_NOUNS = {
-    "Pod": "pod",
-    "Node": "node",
-    "Key": "key",
-    "PersistentVolumeClaim": "claim",
-    "PersistentVolume": "volume",
-}
+
+# Milestones that have the same key.
+Group = Sequence[Milestone]
 
 
-def write_title(group: Sequence[Milestone], more: str = "") -> str:
-    """Write one clause for milestones that have the same key."""
-    transition = group[0].transition
-    if transition.topic.startswith(HOLD):
-        return to_upper(shorten_note(transition.note))
-    is_plural = len({one.subject for one in group}) > 1
-    actors = sorted({one.actor for one in group}, key=get_natural_sort_key)
-    actor = describe_actor(actors[0])
-    if actors[1:]:
-        nodes = [one.partition("/")[2] for one in actors]
-        actor = f"The kubelets on {join_names(nodes) if len(nodes) < 3 else f'{len(nodes)} nodes'}"
-    notes = sorted({one.transition.note for one in group}, key=get_natural_sort_key)
-    total = sum(int(one.transition.note) for one in group if one.transition.note.isdecimal())
-    text = transition.text
-    if is_plural:
-        # Each kind of component elects its leader with a Lease of its own.
-        text = text.replace("the leader Lease", "their leader Leases")
-        text = text.replace("{total}", "a total of {total}")
-    if notes[1:]:
-        text = text.replace("its manifest", "their manifests")
-        # "a and b go to x and y" would read as if a went to x.
-        text = text.replace("assign{v} {who} to", "spread{v} {who} across")
-        actor = "The kubelets" if actors[1:] else actor
-    if group[0].kind == "Node" and "{who}" in text and actors[0].startswith("kubelet/"):
-        actor = "The kubelets" if actors[1:] else "The kubelet"
-    is_nodes = transition.label in ("Scheduled", "Rules")
-    words = {
-        "actor": actor if text.startswith("{actor}") else to_lower(actor),
-        "v": "" if actors[1:] else "s",
-        "who": _name_subjects(group, more),
-        "is": "are" if is_plural else "is",
-        "s": "" if is_plural else "s",
-        "note": shorten_note(transition.note),
-        "notes": f"{len(notes)} nodes" if is_nodes and len(notes) > 3 else join_names(notes, 4),
-        "total": format_count(total, "ready endpoint"),
-    }
-    return to_upper(text.format_map(words))
+def write_label(milestone: Milestone) -> str:
+    return _fill(milestone.row.label, [milestone])
 
 
-def write_reason(group: Sequence[Milestone]) -> str:
-    """Give the reason for milestones that have the same key. One must not stand for the others."""
+def write_title(group: Group, more: str = "") -> str:
+    """Write one clause for a group. `more` goes between a number of subjects and their noun."""
+    return to_upper(_fill(group[0].row.text, group, more))
+
+
+def describe_reason(milestone: Milestone, *, is_plural: bool = False) -> str:
+    """Give the reason that a milestone's actor recorded, or else the rule in its row."""
+    if milestone.hold:
+        return _describe_hold(milestone.hold)[1]
+    rule = _fill(milestone.row.why, [milestone])
+    recorded = _describe_decision(milestone, has_rule=bool(rule), is_plural=is_plural)
+    effects = [
+        fill_template(SERVER_EFFECTS[name], {"value": value, "name": milestone.name})
+        for name, value in milestone.effects.items()
+    ]
+    return join_sentences([recorded, *effects]) if effects else recorded or rule
+
+
+def _describe_decision(milestone: Milestone, *, has_rule: bool, is_plural: bool) -> str:
+    decision = milestone.decision
+    if decision is None or not milestone.row.uses_decision:
+        return ""
+    if is_plural and (plural := REASONS[decision.reason].plural):
+        return fill_decision(plural, decision)
+    text = describe_decision(decision)
+    is_obvious = decision.reason.startswith("report-") or milestone.kind is MilestoneKind.DECIDED
+    return text.reason if text.reason or has_rule or is_obvious else f"It {text.action}"
+
+
+def _describe_hold(hold: Hold) -> tuple[str, str]:
+    row = get_reason(hold)
+    state, _, cause = describe_hold(hold).partition(", because ")
+    rule = "" if row.telling is Telling.IF_SHORT else fill_hold_text(row.rule, hold)
+    return shorten_note(state), join_sentences([cause, rule])
+
+
+def write_reason(group: Group) -> str:
+    """Give the reason for a group. One milestone's reason must not stand for the others."""
     first = group[0]
-    reasons = list(dict.fromkeys(one.reason or one.transition.why for one in group))
-    is_plural = any(one.subject != first.subject for one in group)
-    has_pronoun = is_plural and to_lower(reasons[0]).startswith(("it ", "its "))
-    if (reasons[1:] or has_pronoun) and first.transition.label in GENERAL_REASONS:
-        return join_sentences([first.transition.why])
-    reasons = [shorten_note(one, MAX_REASON_LENGTH) for one in reasons if one]
-    if first.transition.topic.startswith(HOLD):
-        others = [one for one in group if one.subject != first.subject]
-        also = f"The same goes for {_name_subjects(others, 'more ')}" if others else ""
+    others = [one for one in group if one.subject != first.subject]
+    distinct = dict.fromkeys(describe_reason(one, is_plural=bool(others)) for one in group)
+    reasons = [shorten_note(one, MAX_REASON_LENGTH) for one in distinct if one]
+    if first.hold:
+        also = f"The same goes for {name_subjects(others, 'more ')}" if others else ""
         return join_sentences([*reasons[:1], also])
-    if len(reasons) < 2:
-        return join_sentences(
-            f"In each case, {to_lower(one)}" if has_pronoun else one for one in reasons
-        )
-    if len(reasons) == 2 and len("".join(reasons)) < MAX_REASON_LENGTH:
-        if first.source and all(one.source == first.source for one in group):
-            return join_sentences([reasons[0], f"Then {to_lower(reasons[1])}"])
+    if reasons[1:]:
+        return _join_reasons(group, reasons)
+    return join_sentences(map(_apply_to_each, reasons) if others else reasons)
+
+
+def _apply_to_each(reason: str) -> str:
+    has_pronoun = to_lower(reason).startswith(("it ", "its "))
+    return f"In each case, {to_lower(reason)}" if has_pronoun else reason
+
+
+def _join_reasons(group: Group, reasons: list[str]) -> str:
+    first = group[0]
+    if first.row.is_general:
+        return join_sentences([_fill(first.row.why, group)])
+    is_sequence = first.source and all(one.source == first.source for one in group)
+    if is_sequence and len(reasons) == 2 and len("".join(reasons)) < MAX_REASON_LENGTH:
+        return join_sentences([reasons[0], f"Then {to_lower(reasons[1])}"])
     return join_sentences([f"For example, {to_lower(reasons[0])}"])
 
 
@@ -107,77 +113,143 @@ def describe_repeats(milestones: Sequence[Milestone], known: Container[object]) 
 
     `known` has each earlier milestone's step, paired with its subject.
     """
-    groups = group_by_key(one for one in milestones if one.transition.topic != NETWORK)
+    groups = _group_by_key(one for one in milestones if one.row.topic != NETWORK)
     # Endpoints that both come and go, as in a rollout, add nothing to the story.
-    endpoints = group_by_key(one for one in milestones if one.transition.topic == NETWORK)
+    endpoints = _group_by_key(one for one in milestones if one.row.topic == NETWORK)
     effect = write_title(endpoints[0]) if groups and len(endpoints) == 1 else ""
-    groups = groups or endpoints
     # Of several rounds of scaling, only the last one is still true.
-    groups = list({(one[0].step, one[0].subject): one for one in groups}.values())
-    clauses: list[tuple[str, str]] = []
+    groups = list({(one[0].step, one[0].subject): one for one in groups or endpoints}.values())
     for group in groups:
-        is_known = [(one.step, one.subject) in known for one in group]
-        title = write_title(group, "" if any(is_known) else "more ")
-        # These say something new even about the same subject.
-        is_new = group[0].transition.label.startswith(("Scaled", "Endpoints"))
-        title = f"{title} again" if all(is_known) and not is_new else title
-        clauses.append((group[0].transition.label, title))
-    for group, (label, title) in zip(groups, clauses, strict=True):
-        if len(groups) == 1 or (label in FAILURES and title.endswith(" again")):
-            return title, join_sentences([write_reason(group), effect])
+        if len(groups) == 1 or (group[0].row.sums_up_round and all(_check_known(group, known))):
+            return _write_repeat(group, known), join_sentences([write_reason(group), effect])
+    return _write_round_title(groups, known), _write_round(groups, known)
+
+
+def _check_known(milestones: Iterable[Milestone], known: Container[object]) -> list[bool]:
+    return [(one.step, one.subject) in known for one in milestones]
+
+
+def _write_repeat(group: Group, known: Container[object]) -> str:
+    is_known = _check_known(group, known)
+    title = write_title(group, "" if any(is_known) else "more ")
+    return f"{title} again" if all(is_known) and not group[0].row.is_cumulative else title
+
+
+def _write_round_title(groups: list[Group], known: Container[object]) -> str:
+    steps = [one for group in groups for one in group if one.name]
+    pods = [one for one in steps if one.is_pod]
+    subjects = [one for one in pods if one.age == NEW] or pods or steps
+    who = name_subjects(subjects, "" if any(_check_known(subjects, known)) else "more ")
+    return f"The same steps repeat for {who}" if who else "The same steps repeat"
+
+
+def _write_round(groups: list[Group], known: Container[object]) -> str:
+    """List the steps of a round. If they do not fit, the least important ones are left out."""
+    clauses = [(group[0].importance, _write_repeat(group, known)) for group in groups]
     while len(clauses) > 2 and sum(len(text) for _, text in clauses) > MAX_REASON_LENGTH:
-        details = (one for label in (*DETAILS, "Ready") for one in clauses if one[0] == label)
-        clauses.remove(next(details, clauses[-2]))
-    steps = [one for group in groups for one in group]
-    pods = [one for one in steps if one.subject[0] == "Pod"]
-    subjects = [one for one in pods if one.kind == "new Pod"] or pods or steps
-    is_more = not any((one.step, one.subject) in known for one in subjects)
-    who = _name_subjects([one for one in subjects if one.name], "more " if is_more else "")
-    return f"The same steps repeat{f' for {who}' if who else ''}", join_sentences(
-        text for _, text in clauses
-    )
+        least = min(clauses, key=lambda clause: clause[0])
+        clauses.remove(least if least[0] < ESSENTIAL else clauses[-2])
+    return join_sentences(text for _, text in clauses)
 
 
-def group_by_key(milestones: Iterable[Milestone]) -> list[list[Milestone]]:
-    groups: dict[tuple[str, ...], list[Milestone]] = {}
+def _group_by_key(milestones: Iterable[Milestone]) -> list[Group]:
+    groups: dict[object, list[Milestone]] = {}
     for one in milestones:
         groups.setdefault(one.key, []).append(one)
     return list(groups.values())
 
 
-def _name_subjects(group: Sequence[Milestone], more: str = "") -> str:
-    """Name the subjects of milestones, kind by kind. A pod without an owner is not a workload."""
-    kinds: dict[tuple[str, bool], list[Milestone]] = {}
-    for one in group:
-        kinds.setdefault((one.subject[0], bool(one.group)), []).append(one)
-    return join_names([_name_kind(part, more) for part in kinds.values()], 4, empty="")
+def _fill(text: Text, group: Group, more: str = "") -> str:
+    """Fill in the case of a row's text that applies to a group."""
+    first = group[0]
+    values = {
+        **_get_record_values(first),
+        **first.values,
+        "note": shorten_note(first.note),
+        "several_subjects": _has_several_subjects(group),
+        "several_notes": len(_list_notes(group)) > 1,
+    }
+    template = text if isinstance(text, str) else text[choose_case(text, values)]
+    for name in get_placeholders(template):
+        if name == "who":
+            values[name] = name_subjects(group, more)
+        elif name in PHRASES:
+            values[name] = PHRASES[name](group)
+    return fill_template(template, values)
 
 
-def _name_kind(group: list[Milestone], more: str) -> str:
-    first, names = group[0], sorted({one.name for one in group}, key=get_natural_sort_key)
-    kind = first.subject[0]
-    if not kind or (kind == "Node" and len(names) < 3):
-        return join_names(map(to_lower, names))
-    noun = COMMON_NOUNS.get(kind, kind)
-    # Some of the pods may be old or new, and others not.
-    age = first.kind.removesuffix(kind) if all(one.kind == first.kind for one in group) else ""
-    if age == "new " and (more or first.transition.label in AGELESS_STEPS):
-        age = ""
-    # A StatefulSet's pods are known by their names, and other pods by their workload.
-    is_named = not first.group or names[0].removeprefix(f"{first.group}-").isdigit()
-    if len(names) == 1 and kind != "Pod":
-        # A provisioned volume is named after the UID of its claim.
-        return f"{age}{noun} {re.sub('^(pvc-.{8})-.{27}$', SHORT_NAME, names[0])}"
-    if len(names) == 1 and is_named:
-        return f"pod {names[0]}"
-    counted = format_count(len(names), more + age + noun)
-    if first.transition.label == "Blocked":
-        # One failed read can hold up several pods on a node, but the trace names only one.
-        counted = f"at least {counted}"
-    if first.group:
-        owners = list(dict.fromkeys(one.group for one in group))
-        whose = join_names(owners) if len(owners) <= 3 else format_count(len(owners), "workload")
-        # "2 pods of a and b" would read as if a had both.
-        return f"{counted} (of {whose})" if 1 < len(owners) <= 3 else f"{counted} of {whose}"
-    is_short = kind != "Node" and len("".join(names)) <= 24
-    return f"{counted} ({join_names(names)})" if is_short else counted
+def _get_record_values(milestone: Milestone) -> dict[str, object]:
+    """Return what a milestone's hold or decision contributes to its texts."""
+    hold, decision = milestone.hold, milestone.decision
+    if hold:
+        return {"label": get_reason(hold).label, "state": _describe_hold(hold)[0]}
+    if decision and milestone.kind is MilestoneKind.DECIDED:
+        row = REASONS[decision.reason]
+        return {"label": row.label, "action": fill_decision(row.action, decision)}
+    return decision.values if decision else {}
+
+
+def _has_several_subjects(group: Group) -> bool:
+    return any(one.subject != group[0].subject for one in group)
+
+
+def _list_notes(group: Group) -> list[str]:
+    return sorted({one.note for one in group}, key=get_natural_sort_key)
+
+
+def _name_nodes(group: Group) -> str:
+    nodes = _list_notes(group)
+    return f"{len(nodes)} nodes" if len(nodes) > 3 else join_names(nodes)
+
+
+def _count_endpoints(group: Group) -> str:
+    total = format_count(sum(int(one.note) for one in group), "ready endpoint")
+    return f"a total of {total}" if _has_several_subjects(group) else total
+
+
+def _name_request(group: Group) -> str:
+    if group[0].actor == "you":
+        return "your request"
+    return f"a request from {to_lower(name_actors(group))}"
+
+
+def _describe_rejections(group: Group) -> str:
+    """Give the scheduler's message, with the requests and the labels that it refers to."""
+    text, values, decision = group[0].note, group[0].values, group[0].decision
+    demands = [f"{format_amount(name, size)} {name}" for name, size in values["requests"].items()]
+    demands += [f"the label {name}={value}" for name, value in values["labels"].items()]
+    if demands:
+        text += f" (the pod asks for {join_names(demands)})"
+    if decision and decision.values.get("is_reserved"):
+        # A nomination takes up room on a node where no picture shows a pod.
+        text += ", counting the room reserved for higher-priority pods"
+    return text
+
+
+def _quote_narration(group: Group) -> str:
+    """Fit the sentence of `c.tell` into a title."""
+    first = group[0]
+    text = re.sub("`(.*?)`", r"“\1”", first.narration) if first.is_user else first.narration
+    if first.kind is MilestoneKind.NOT_DELIVERED:
+        # Without the source address, the title has room for the reason.
+        text = re.sub(r"packet \S+ > ", "a packet to ", text)
+    for role in first.values.get("replicated", ()):
+        text = text.replace(ROLE_NAMES[role], f"{ROLE_NAMES[role].removeprefix('the ')} 1")
+    return shorten_note(text.rstrip("."))
+
+
+# The placeholders that are made from a whole group, or that need more than a value's plain text.
+PHRASES: dict[str, Callable[[Group], str]] = {
+    "actor": name_actors,
+    "v": lambda group: "s" if len({one.actor for one in group}) == 1 else "",
+    "s": lambda group: "" if _has_several_subjects(group) else "s",
+    "noun": lambda group: "Pods" if group[0].is_pod else group[0].subject.kind,
+    "notes": lambda group: join_names(_list_notes(group), 4),
+    "nodes": _name_nodes,
+    "total": _count_endpoints,
+    "changes": lambda group: shorten_note(describe_changes(group[0].values["changes"])),
+    "error": lambda group: shorten_message(group[0].values["message"]),
+    "request": _name_request,
+    "rejections": _describe_rejections,
+    "narration": _quote_narration,
+}

@@ -2,10 +2,12 @@
 
 from __future__ import annotations
 
+from dataclasses import dataclass, field, replace
 from itertools import takewhile
 from typing import NamedTuple
 
 from kubelab.api.clusterlike import ClusterLike
+from kubelab.control_plane.controllers.narration import ACTORS
 from kubelab.explain.hold_reasons import HOLD_REASONS, HoldReason
 from kubelab.explain.holds import (
     fill_hold_text,
@@ -26,24 +28,29 @@ WRITE_NS = SECOND // 10
 PROBE_TIMERS, SYSTEM = ("probe delay", "liveness delay", "next probe"), "kube-system/"
 
 
-class Timer(NamedTuple):
+@dataclass(frozen=True)
+class Timer:
     """A type of wait. One that `recurs` can be set again forever, so a story can end on it."""
 
-    label: str
-    purpose: str
-    why: str = ""
+    reason: str
+    label: str = field(compare=False)
+    purpose: str = field(compare=False)
+    why: str = field(default="", compare=False)
     recurs: bool = False
+    setting: object = None
 
 
-def _build_timer(reason: HoldReason) -> Timer:
-    return Timer(reason.label, reason.purpose, reason.rule, reason.recurs)
+def _build_timer(reason: str, row: HoldReason) -> Timer:
+    return Timer(reason, row.label, row.purpose, row.rule, row.recurs)
 
 
 # A story tells all back-offs as one type of wait.
-RETRY = _build_timer(HOLD_REASONS["retry"])
-TIMERS = {name: RETRY if row.is_retry else _build_timer(row) for name, row in HOLD_REASONS.items()}
+RETRY = _build_timer("retry", HOLD_REASONS["retry"])
+TIMERS = {
+    name: RETRY if row.is_retry else _build_timer(name, row) for name, row in HOLD_REASONS.items()
+}
 DEADLINE, EVICTION = TIMERS["progress deadline"], TIMERS["next eviction"]
-SCHEDULE, UNNAMED = TIMERS["schedule"], Timer("Pause", "")
+SCHEDULE, UNNAMED = TIMERS["schedule"], Timer("", "Pause", "")
 
 
 class Wait(NamedTuple):
@@ -56,6 +63,12 @@ class Wait(NamedTuple):
     until_ns: int
     cause: int = 0
     hold: Hold | None = None
+
+    @property
+    def actor(self) -> str:
+        """The built-in controller that waits, or else the component."""
+        is_built_in = self.controller in ACTORS and not self.holder.startswith("operator/")
+        return self.controller if is_built_in else self.holder
 
     @property
     def is_background(self) -> bool:
@@ -91,9 +104,10 @@ def _build_wait(hold: Hold, others: list[Hold], since_ns: int, until_ns: int) ->
         hold = next(hooks, hold)
     # The fault's timer stands for the operating system of the node that shuts down.
     holder = f"kernel/{hold.subject.key}" if hold.reason == "power-off" else hold.holder
-    timer = TIMERS.get(hold.reason) or _build_timer(get_reason(hold))
-    if "{" in timer.why:
-        timer = timer._replace(why=fill_hold_text(timer.why, hold))
+    row = get_reason(hold)
+    timer = TIMERS.get(hold.reason) or _build_timer(hold.reason, row)
+    if row.setting:
+        timer = replace(timer, why=fill_hold_text(row.rule, hold), setting=hold.values[row.setting])
     return Wait(timer, holder, hold.controller, since_ns, until_ns, 0, hold)
 
 

@@ -5,9 +5,10 @@ import re
 import pytest
 
 from kubelab import Cluster, views
+from kubelab.explain.milestone_kinds import MilestoneKind
 from kubelab.explain.milestones import Milestone
 from kubelab.explain.outline import Outline, Wave
-from kubelab.explain.transitions import Transition
+from kubelab.sim.reasons import Subject
 from kubelab.views.architecture_view.frame import build_frame
 from kubelab.views.core.fonts import clip_text
 from tests.views.test_chapters import assert_tells, begin, get_sentence, step_until
@@ -171,14 +172,14 @@ def test_an_operator_that_keeps_failing_is_stuck(program):
 
 
 def test_a_count_of_pods_is_finished():
-    init, ready = (
-        Transition("Init done", "{who} initialize{s}"),
-        Transition("Ready", "{who} start{s}"),
-    )
+    init, ready = MilestoneKind.RUNNING, MilestoneKind.POD_COMPLETED
     steps = [(init, "a"), (init, "b"), (init, "c"), (ready, "a"), (ready, "b"), (ready, "c")]
-    events = [Milestone(n, n, step, "Pod", pod, "web") for n, (step, pod) in enumerate(steps, 1)]
+    events = [
+        Milestone(n, n, step, subject=Subject("Pod", pod), actor="kubelet/node-1", workload="web")
+        for n, (step, pod) in enumerate(steps, 1)
+    ]
     outline = Outline(1, [Wave(events[:1], 1), Wave(events[1:2], 2), Wave(events[2:], 6)])
-    assert outline.chapters[1].title == "2 more pods of web initialize"
+    assert outline.chapters[1].title == "The kubelet on node-1 starts 2 more pods of web"
 
 
 def test_a_clipped_pod_keeps_the_name_of_its_workload():

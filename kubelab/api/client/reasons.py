@@ -23,6 +23,9 @@ class Reason(NamedTuple):
         because: Why it does so, as a clause. It is empty if the action says it all.
         link: What joins the action and the clause in one sentence.
         detail: A fuller clause that replaces `because` in a chapter, which has a line for it.
+        plural: The clause for a chapter about several subjects, if it differs.
+        label: The label of a chapter of its own, for a decision that leads to no write.
+        noun: What the `{count}` in `act` counts, for a caption.
     """
 
     act: str
@@ -30,12 +33,16 @@ class Reason(NamedTuple):
     because: str = ""
     link: str = " because "
     detail: str = ""
+    plural: str = ""
+    label: str | None = None
+    noun: str = ""
 
     @property
     def sentence(self) -> str:
         return f"{{who}} {self.action}{self.link if self.because else ''}{self.because}."
 
 
+PODS = "{count:pod|pods}"
 ELIGIBLE_NODES = (
     "{resource} wants a pod on each node whose labels and taints allow it, which makes "
     "{desired}, and has {current}"
@@ -63,27 +70,41 @@ REASONS = {
     "report-status": Reason("", "updates the status of {resource}"),
     # Controllers that maintain a number of pods.
     "create-pods": Reason(
-        "create {count}", "creates {count:pod}", "{resource} wants {desired} and has {current}"
+        "create {count}",
+        "creates {count:pod}",
+        "{resource} wants {desired} and has {current}",
+        noun=PODS,
     ),
     "create-remaining-pods": Reason(
         "create {count}",
         "continues creating pods for {resource}, with {count} to go,",
         "the previous batch succeeded",
+        noun="remaining",
     ),
     "delete-pods": Reason(
-        "delete {count}", "deletes {count:pod}", "{resource} wants {desired} and has {current}"
+        "delete {count}",
+        "deletes {count:pod}",
+        "{resource} wants {desired} and has {current}",
+        noun=PODS,
     ),
     "save-revision": Reason(
         "save template as revision {number}",
         "saves the pod template of {resource} as revision {number}",
     ),
-    "create-daemon-pods": Reason("create {count}", "creates {count:pod}", ELIGIBLE_NODES),
-    "delete-daemon-pods": Reason("delete {count}", "deletes {count:pod}", ELIGIBLE_NODES),
+    "create-daemon-pods": Reason(
+        "create {count}", "creates {count:pod}", ELIGIBLE_NODES, noun=PODS
+    ),
+    "delete-daemon-pods": Reason(
+        "delete {count}", "deletes {count:pod}", ELIGIBLE_NODES, noun=PODS
+    ),
     "delete-old-daemon-pods": Reason(
-        "delete {count}", "deletes {count:old pod} of {resource}", "the pod template changed"
+        "delete {count}",
+        "deletes {count:old pod} of {resource}",
+        "the pod template changed",
+        noun=PODS,
     ),
     "delete-terminated-daemon-pods": Reason(
-        "delete {count}", "deletes {count:pod} of {resource}", "a pod has terminated"
+        "delete {count}", "deletes {count:pod} of {resource}", "a pod has terminated", noun=PODS
     ),
     "move-daemon-pods": Reason(
         "create {new}, delete {old}",
@@ -103,14 +124,16 @@ REASONS = {
         "{resource} wants {desired} and has {current} active",
         detail="{resource} wants {desired} and has {current} active. Its parallelism and its "
         "missing completions set that number",
+        noun=PODS,
     ),
     "delete-job-pods": Reason(
         "delete {count}",
         "deletes {count:pod}",
         "{resource} wants {desired} and has {current} active",
+        noun=PODS,
     ),
     "delete-pods-of-ending-job": Reason(
-        "delete {count}", "deletes {count:pod}", "Job {key} is ending ({why})"
+        "delete {count}", "deletes {count:pod}", "Job {key} is ending ({why})", noun=PODS
     ),
     "back-off-job": Reason(
         "wait {seconds} s after a failure",
@@ -623,16 +646,23 @@ REASONS = {
         "type-check the expressions", "type-checks the CEL expressions in policy {key}"
     ),
     # The scheduler.
-    "bind-to-only-node": Reason("", "assigns pod {key} to {node}", "it is the only node that fits"),
+    "bind-to-only-node": Reason(
+        "",
+        "assigns pod {key} to {node}",
+        "it is the only node that fits",
+        detail="{node} is the only node that fits",
+    ),
     "bind-to-best-node": Reason(
         "",
         "assigns pod {key} to {node}",
         "it has the highest score of the {fitting} nodes that passed the filters",
+        detail="{node} has the highest score of the {fitting} nodes that passed the filters",
     ),
     "bind-to-tied-node": Reason(
         "",
         "assigns pod {key} to {node}",
         "it is a random choice among the {tied} nodes with the highest score",
+        detail="{node} is a random choice among the {tied} nodes with the highest score",
     ),
     "bind-to-nominated-node": Reason(
         "", "assigns pod {key} to {node}", "the pod was nominated for that node and now fits"
@@ -680,7 +710,12 @@ REASONS = {
     ),
     "terminate-pod": Reason("", "stops pod {key}", "{why}"),
     "evict-pod": Reason("", "evicts pod {key}", "{message:…}", ": "),
-    "remove-pod": Reason("", "removes pod {key}", "it was deleted and its containers have stopped"),
+    "remove-pod": Reason(
+        "",
+        "removes pod {key}",
+        "it was deleted and its containers have stopped",
+        plural="a deleted pod stays Terminating until its containers have stopped",
+    ),
     "create-mirror-pod": Reason("", "creates mirror pod {key}", "it runs that static pod"),
     "delete-mirror-pod": Reason("", "deletes mirror pod {key}", "its static pod is gone"),
     # Add-ons.
@@ -688,7 +723,10 @@ REASONS = {
     "publish-devices": Reason("", "publishes the {count:device} of {key}"),
     "publish-ingress-address": Reason("", "publishes its address in the status of Ingress {key}"),
     "add-nodes": Reason(
-        "", "adds {count:node} to group {key}", "{pods:pending pod} would then fit"
+        "",
+        "adds {count:node} to group {key}",
+        "{pods:pending pod} would then fit",
+        label="Scale-up",
     ),
     "remove-node": Reason("", "removes {key}", "the cluster has not needed it for a while"),
     "mark-unneeded-node": Reason(

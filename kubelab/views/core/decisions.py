@@ -6,7 +6,7 @@ a component compares states and acts. Views stop at these events when `by="decis
 
 from __future__ import annotations
 
-from kubelab.api.client.reasons import IDLE
+from kubelab.api.client.reasons import IDLE, REASONS, fill_decision
 from kubelab.explain.actions import REJECTION_CODES
 from kubelab.explain.writers import get_decision
 from kubelab.sim.kernel import Event
@@ -27,18 +27,7 @@ RUNTIME_WORDS = {
 # The reasons for which a container waits or ends without having failed.
 ROUTINE_REASONS = ("", "ContainerCreating", "PodInitializing", "Completed")
 METHOD_VERBS = {"POST": "create", "PUT": "change", "PATCH": "change", "DELETE": "delete"}
-# The decisions whose act counts pods, and the noun for what other controllers count.
-POD_COUNT_REASONS = (
-    "create-pods",
-    "delete-pods",
-    "create-job-pods",
-    "delete-job-pods",
-    "delete-pods-of-ending-job",
-    "create-daemon-pods",
-    "delete-daemon-pods",
-    "delete-old-daemon-pods",
-    "delete-terminated-daemon-pods",
-)
+# These controllers share their reasons, but count different objects.
 COUNTED_NOUNS = {
     "endpointslice": "slice",
     "endpoints": "object",
@@ -173,9 +162,6 @@ def _get_counted_noun(event: Event) -> str:
     decision = get_decision(event)
     if decision is None:
         return ""
-    if decision.reason == "create-remaining-pods":
-        # A later batch is part of the number that the reconciliation has already announced.
-        return "remaining"
-    if decision.reason in POD_COUNT_REASONS:
-        return "pod" if decision.values["count"] == 1 else "pods"
+    if noun := REASONS[decision.reason].noun:
+        return fill_decision(noun, decision)
     return COUNTED_NOUNS.get(decision.actor, "")

@@ -11,7 +11,7 @@ from kubelab.explain.outages import find_last_link_change, list_faults_until
 from kubelab.explain.sentences import join_sentences, split_title, to_lower, to_upper
 from kubelab.explain.story import get_story
 from kubelab.explain.summary import summarize
-from kubelab.explain.titles import DETAILS, MAX_REASON_LENGTH
+from kubelab.explain.titles import MAX_REASON_LENGTH
 from kubelab.explain.waits import Wait, format_duration, list_pending_waits
 from kubelab.sim.kernel import SECOND
 from kubelab.views.core import by_chapter
@@ -181,9 +181,8 @@ def _describe_stop(chapter: Chapter, start_ns: int) -> list[object]:
         name = wait.timer.label
         name = name.lower() if name == name.capitalize() else name
         label = f"{format_duration(wait.until_ns - wait.since_ns)}: {name}"
-    weight = DETAILS.index(label) if label in DETAILS else len(DETAILS)
     seconds = (chapter.ns - start_ns) / SECOND
-    return [label, chapter.title, chapter.kind, chapter.start, seconds, weight]
+    return [label, chapter.title, chapter.kind, chapter.start, seconds, chapter.importance]
 
 
 def _list_failures(view: View, start_ns: int, last_event: int) -> list[list[float]]:

@@ -8,8 +8,8 @@ from typing import Any
 from kubelab.api.clusterlike import ClusterLike
 from kubelab.explain.captions import Caption, join_sentences
 from kubelab.explain.ending import describe_etcd
-from kubelab.explain.milestone_reader import HEARTBEAT_KEYS
 from kubelab.explain.story import get_story
+from kubelab.explain.write_reader import HEARTBEAT_KEYS
 from kubelab.explain.writes import describe_woken
 from kubelab.sim.plurals import join_names
 from kubelab.sim.templates import describe_component, format_subject

@@ -7,9 +7,11 @@ from kubelab.api.objects import get
 from kubelab.explain.actions import is_action
 from kubelab.explain.chapter import ENDING, Chapter
 from kubelab.explain.ending import describe_restart
+from kubelab.explain.event_reader import read_action
 from kubelab.explain.holds import find_subject
 from kubelab.explain.index import index_of
-from kubelab.explain.milestones import Milestone, describe_action
+from kubelab.explain.milestone_kinds import NETWORK, MilestoneKind
+from kubelab.explain.milestones import Milestone
 from kubelab.explain.outcomes import App, describe_success
 from kubelab.explain.outline import Outline, Wave
 from kubelab.explain.past import find_object
@@ -17,7 +19,6 @@ from kubelab.explain.problems import Problems
 from kubelab.explain.sentences import to_upper
 from kubelab.explain.story import Story, get_story
 from kubelab.explain.summary import explain
-from kubelab.explain.transitions import NETWORK, USER
 from kubelab.explain.writers import iter_causes
 from kubelab.sim.kernel import Event
 from kubelab.sim.reasons import Subject
@@ -44,12 +45,12 @@ def list_pod_chapters(cluster: ClusterLike, story: Story, pod: str) -> list[Chap
 def _select_waves(cluster: ClusterLike, story: Story, pod: str, node: str) -> list[Wave]:
     trace, waves = cluster.trace, []
     if story.start <= len(trace) and is_action(cluster, action := trace[story.start - 1]):
-        if not any(one.transition.topic == USER for wave in story.waves for one in wave.milestones):
-            waves.append(Wave([describe_action(cluster, action)], story.start))
+        if not any(one.is_user for wave in story.waves for one in wave.milestones):
+            waves.append(Wave([read_action(cluster, action)], story.start))
     for wave in story.waves:
         # Without its workload, the pod is called by its name.
         own = [
-            one if one.transition.topic == USER else one._replace(group="")
+            one if one.is_user else one._replace(workload="")
             for one in wave.milestones
             if _concerns_pod(trace, one, pod, node)
         ]
@@ -81,21 +82,16 @@ def find_causing_pod(trace: Trace, event: Event) -> str:
 
 
 def _concerns_pod(trace: Trace, milestone: Milestone, pod: str, node: str) -> bool:
-    transition, event = milestone.transition, trace[milestone.event - 1]
-    if transition.topic == USER:
+    event = trace[milestone.event - 1]
+    if milestone.is_user:
         return True
-    if transition.label == "Image pull":
+    if milestone.kind is MilestoneKind.IMAGE_PULL:
         return find_causing_pod(trace, event) == pod
-    if transition.label == "Refused":
+    if milestone.kind is MilestoneKind.REFUSED:
         return event.target == "you" or get_pod(event) == pod
-    if milestone.kind == "Node":
-        return milestone.name == node
-    if milestone.subject[0].endswith("Pod"):
-        namespace, _, name = pod.partition("/")
-        path = get_pod(event) or str(event.detail.get("key"))
-        is_namesake = path.endswith(f"/{name}") and path.split("/")[-2] != namespace
-        return milestone.name == name and not is_namesake
-    return not milestone.kind and transition.topic != NETWORK
+    if milestone.subject.kind and milestone.kind is not MilestoneKind.DECIDED:
+        return milestone.subject in (Subject("Node", node), Subject("Pod", pod))
+    return milestone.row.topic != NETWORK
 
 
 def _may_hold_up(trace: Trace, pause: Chapter, pod: str, node: str) -> bool:

@@ -1,0 +1,110 @@
+"""Find the fields in which two versions of an object differ."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Iterator
+from typing import NamedTuple, TypeGuard
+
+from kubelab.api.objects import Obj, get
+from kubelab.sim.plurals import join_names
+
+SET, ADDED, REMOVED = "set", "added", "removed"
+# A new block with more values than this is named as a whole, because most of them are defaults.
+MAX_ADDED_VALUES = 3
+MAX_VALUE_LENGTH = 24
+
+
+class FieldChange(NamedTuple):
+    """A field that is `SET`, `ADDED` or `REMOVED`. A long or secret `value` is None."""
+
+    path: str
+    value: str | None = None
+    verb: str = SET
+
+
+def describe_changes(changes: Iterable[FieldChange], most: int = 2, form: str = "{} is {}") -> str:
+    """List some changes. `form` joins the path and the verb of a field that came or went."""
+    return join_names((_describe_change(one, form) for one in changes), most)
+
+
+def _describe_change(change: FieldChange, form: str) -> str:
+    if change.verb != SET:
+        return form.format(change.path, change.verb)
+    return change.path if change.value is None else f"{change.path}={change.value}"
+
+
+def has_changed(old: Obj, new: Obj, *path: str) -> bool:
+    return bool(get(old, *path) != get(new, *path))
+
+
+def list_changed_fields(old: Obj, new: Obj) -> list[FieldChange]:
+    """Return the changes to what an object asks for, and to its labels and the like."""
+    paths = [(name,) for name in {**old, **new} if name not in ("metadata", "status")]
+    metadata = [("metadata", name) for name in ("labels", "annotations", "finalizers")]
+    changes = [
+        change
+        for path in (*paths, *metadata)
+        for change in _iter_differences(get(old, *path), get(new, *path), path[-1])
+        if "last-applied-configuration" not in change.path
+    ]
+    return [one._replace(value=None) for one in changes] if new["kind"] == "Secret" else changes
+
+
+def list_status_changes(old: Obj, new: Obj) -> list[FieldChange]:
+    return list(_iter_differences(old.get("status"), new.get("status"), "status"))
+
+
+def _iter_differences(old: object, new: object, path: str) -> Iterator[FieldChange]:
+    if old == new:
+        return
+    if path == "status.conditions" and _is_condition_list(old) and _is_condition_list(new):
+        yield from _iter_condition_differences(old or [], new or [])
+    elif isinstance(old, list) and isinstance(new, list) and len(old) == len(new):
+        for before, after in zip(old, new, strict=True):
+            yield from _iter_differences(before, after, path)
+    elif isinstance(old, dict | None) and isinstance(new, dict | None):
+        yield from _list_block_differences(old, new, path)
+    else:
+        yield _build_change(path, new)
+
+
+def _list_block_differences(
+    old: dict[str, object] | None, new: dict[str, object] | None, path: str
+) -> list[FieldChange]:
+    changes: list[FieldChange] = []
+    for name in {**(old or {}), **(new or {})}:
+        inner = f"{path}.{name}".removeprefix("spec.template.spec.")
+        changes += _iter_differences(get(old, name), get(new, name), inner)
+    if len(changes) > MAX_ADDED_VALUES and None in (old, new):
+        return [FieldChange(path, verb=ADDED if new else REMOVED)]
+    return changes
+
+
+def _build_change(path: str, value: object) -> FieldChange:
+    if value is None:
+        return FieldChange(path, verb=REMOVED)
+    if isinstance(value, bool):
+        return FieldChange(path, str(value).lower())
+    if isinstance(value, str | int) and len(str(value)) <= MAX_VALUE_LENGTH:
+        return FieldChange(path, str(value))
+    return FieldChange(path)
+
+
+def _is_condition_list(value: object) -> TypeGuard[list[Obj] | None]:
+    return value is None or (
+        isinstance(value, list)
+        and all(isinstance(one, dict) and isinstance(one.get("type"), str) for one in value)
+    )
+
+
+def _iter_condition_differences(old: list[Obj], new: list[Obj]) -> Iterator[FieldChange]:
+    """Match conditions by type, because their order changes. A new status comes first."""
+    before, after = ({one["type"]: one for one in rows} for rows in (old, new))
+    details: list[FieldChange] = []
+    for name in {**before, **after}:
+        path, status = f"status.conditions[{name}]", get(after, name, "status")
+        if status != get(before, name, "status"):
+            yield _build_change(path, status)
+        else:
+            details += _iter_differences(before.get(name), after.get(name), path)
+    yield from details

@@ -206,6 +206,9 @@ class Session:
             body = self.with_change_cause(body)
         response = self.cluster.request(method, path, body, sent)
         self.warnings.read_header(str(response.headers.get("Warning") or ""))
+        if self.flags.on("stdin") or self.flags.on("attach"):
+            # The user is about to talk to the container.
+            self.warnings.flush()
         if not response.ok:
             raise ApiError(_extract_error_status(response))
         return response.body

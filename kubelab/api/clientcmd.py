@@ -30,6 +30,8 @@ SIMULATED_FIELDS = (
     *(f"{field}-data" for field in PEM_FIELDS),
     *("server", "insecure-skip-tls-verify", "tls-server-name", "token", "tokenFile", "extensions"),
 )
+# The settings that can make a request fail.
+CONNECTION_FIELDS = ("server", "tls-server-name", "token", "tokenFile", *PEM_FIELDS)
 ReadFile = Callable[[str], str | None]
 
 

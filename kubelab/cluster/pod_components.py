@@ -9,19 +9,16 @@ from __future__ import annotations
 from collections.abc import Mapping
 
 from kubelab.api.client.client import Client
-from kubelab.api.ignored_settings import describe_ignored_setting
-from kubelab.network.dns.corefile import DEFAULT_COREFILE, CorefileError, parse
-from kubelab.network.dns.corefile import PATH as COREFILE
-from kubelab.network.dns.server import CoreDNS
+from kubelab.api.objects import EMPTY, Obj
+from kubelab.cluster.pod_coredns import DnsStartup
 from kubelab.network.load_balancer import is_manual
 from kubelab.node.kubelet.kubelet import Kubelet
 from kubelab.node.programs.coredns import CoreDns
-from kubelab.node.proxy import config as proxy_config
 from kubelab.node.proxy.proxy import KubeProxy
 from kubelab.node.runtime.arguments import PORT
 from kubelab.node.runtime.host_shell import Command
 from kubelab.node.runtime.hosted import HostedProgram, Maker, StatefulHostedProgram
-from kubelab.node.runtime.process import ANONYMOUS, TOKEN_PATH, Process
+from kubelab.node.runtime.process import Process
 
 
 def start_coredns(process: Process) -> str:
@@ -29,25 +26,17 @@ def start_coredns(process: Process) -> str:
 
     It exits immediately if its Corefile is invalid, or needs a token that the pod does not have.
     """
-    mounted = process.files.text(COREFILE)
-    corefile = DEFAULT_COREFILE if mounted is None else mounted
-    try:
-        blocks = parse(corefile)
-        if process.account() == ANONYMOUS and any(block.kubernetes for block in blocks):
-            raise CorefileError(f"plugin/kubernetes: open {TOKEN_PATH}: no such file or directory")
-    except CorefileError as error:
-        process.log(str(error))
-        process.exit(1)
-        return ""
-    server = CoreDNS(
-        f"coredns/{process.pod_name}",
-        node=process.runtime.node,
-        address=process.ip,
-        servers=_get_apiservers(process),
-        corefile=corefile,
-        user=process.account(),
-    )
-    return _add_component(process, server)
+    server = DnsStartup(process, *_find_specs(process)).create_server(_get_apiservers(process))
+    return _add_component(process, server) if server else ""
+
+
+def _find_specs(process: Process) -> tuple[Obj, Obj]:
+    """Return the specs of a process's pod and container. While a cluster opens, they are empty."""
+    kubelet = process.runtime.world.components[f"kubelet/{process.runtime.node}"]
+    worker = getattr(kubelet, "workers", EMPTY).get(process.sandbox.config.uid)
+    spec = worker.pod["spec"] if worker else EMPTY
+    containers = (one for one in spec.get("containers", ()) if one["name"] == process.config.name)
+    return spec, next(containers, EMPTY)
 
 
 def get_kube_proxy_name(process: Process) -> str:
@@ -129,7 +118,9 @@ def _add_component(process: Process, component: Client) -> str:
 
 
 def make_coredns(process: Process) -> HostedProgram:
-    return CoreDns(start_coredns, f"--?conf[ =]{COREFILE}")
+    if process.config.command:
+        DnsStartup(process, *_find_specs(process)).check_command()
+    return CoreDns(start_coredns)
 
 
 def make_ingress_nginx(process: Process) -> HostedProgram:
@@ -168,20 +159,22 @@ def make_metrics_adapter(process: Process) -> HostedProgram:
 
 
 def start_kube_proxy(process: Process) -> str:
-    """Log the settings that have no effect, and return the name of kube-proxy's component."""
-    path = f"/var/lib/kube-proxy/{proxy_config.FILE}"
-    try:
-        for setting in proxy_config.find_ignored(str(process.files.text(path) or "")):
-            process.log(describe_ignored_setting(setting, path))
-    except ValueError as error:
-        process.log(f"kubelab: {path} was not applied: {error}")
-    return get_kube_proxy_name(process)
+    """Configure the node's kube-proxy, and return the name of its component unless it exits."""
+    from kubelab.cluster.pod_proxy import ProxyStartup
+
+    program = process.runtime.containers[process.container_id].program
+    was_serving = isinstance(program, HostedProgram) and program.was_serving
+    return ProxyStartup(process, *_find_specs(process)).run(was_serving=was_serving)
 
 
 def make_kube_proxy(process: Process) -> HostedProgram | None:
     """Return the kube-proxy program, or None if the node runs kube-proxy outside of a pod."""
-    used = r"--(config|hostname-override)[ =]\S+"
-    return StatefulHostedProgram(start_kube_proxy, used) if get_kube_proxy_name(process) else None
+    if not get_kube_proxy_name(process):
+        return None
+    from kubelab.cluster.pod_proxy import ProxyStartup
+
+    ProxyStartup(process, *_find_specs(process)).check_command()
+    return StatefulHostedProgram(start_kube_proxy)
 
 
 def make_control_plane_program(process: Process) -> HostedProgram | None:

@@ -8,10 +8,19 @@ from __future__ import annotations
 import json
 import re
 from collections.abc import Mapping
+from functools import lru_cache
 from ipaddress import IPv4Network
 from typing import NamedTuple
 
 DIRECTORY = "/etc/cni/net.d"
+BUILT_IN_FILE = "10-kubelab.conf"
+# The reference plugins, and those of the add-ons that kubelab can install.
+PLUGINS = (
+    "bandwidth", "bridge", "calico", "calico-ipam", "dhcp", "dummy", "firewall", "flannel",
+    "host-device", "host-local", "ipvlan", "loopback", "macvlan", "portmap", "ptp", "sbr", "static",
+    "tap", "tuning", "vlan", "vrf",
+)  # fmt: skip
+NOT_INITIALIZED = "cni plugin not initialized"
 NO_FLANNEL_SUBNET = (
     'plugin type="flannel" failed (add): loadFlannelSubnetEnv failed: open '
     "/run/flannel/subnet.env: no such file or directory"
@@ -31,13 +40,33 @@ def format_config(plugin: str, subnet: str) -> str:
     return json.dumps({"cniVersion": "1.0.0", "name": "pods", "plugins": plugins}, indent=2) + "\n"
 
 
+def format_built_in_config(subnet: str) -> str:
+    return json.dumps({"type": "bridge", "subnet": subnet})
+
+
+def find_active_file(files: Mapping[str, str]) -> str:
+    """Return the name of the file that the runtime uses, or an empty string."""
+    names = (name for name in files if name.endswith((".conf", ".conflist", ".json")))
+    return min((name for name in names if "/" not in name), default="")
+
+
 def load_config(files: Mapping[str, str]) -> NetworkConfig | None:
     """Read the directory's files. Returns None if no plugin is configured."""
-    names = [name for name in files if name.endswith((".conf", ".conflist", ".json"))]
+    return _parse_config(str(files.get(find_active_file(files), "")))
+
+
+@lru_cache(maxsize=256)
+def _parse_config(text: str) -> NetworkConfig | None:
     try:
-        text = json.dumps(json.loads(files[min(names)]))
-    except (ValueError, RecursionError):
+        document = json.loads(text)
+        types = [plugin["type"] for plugin in document.get("plugins") or [document]]
+        text = json.dumps(document)
+    except (ValueError, RecursionError, AttributeError, LookupError, TypeError):
         return None
+    for name in types:
+        if name not in PLUGINS:
+            missing = f'failed to find plugin "{name}" in path [/opt/cni/bin]'
+            return NetworkConfig("", f'plugin type="{name}" failed (add): {missing}')
     match = re.search(r'"subnet": "([^"]*)"', text)
     if match is None:
         return NetworkConfig(

@@ -62,3 +62,13 @@ def resolve_api_servers(world: World, url: str, node: str, hosts_file: str) -> t
     if is_manual(world) and door != NAME:
         return (components[door].server,)
     return tuple(name for name in components if name.startswith("apiserver-"))
+
+
+def find_right_url(world: World, url: str, node: str, hosts_file: str) -> str:
+    """Return a valid URL if it leads a node to an API server, and otherwise one that does."""
+    parts = urlsplit(url)
+    same_host = f"https://{parts.hostname}:{PORT}"
+    if resolve_api_servers(world, same_host, node, hosts_file)[0] in world.components:
+        return same_host
+    door = next(name for name in world.components if name.startswith("door/"))
+    return f"https://{door.partition('/')[2]}:{PORT}"

@@ -15,6 +15,8 @@ from typing import NamedTuple
 CONTENTS = "contents"
 # The setting of an etcd member that has lost its data and started empty. The file is its directory.
 EMPTY_DATA = "empty-data"
+# The node of kube-proxy and CoreDNS, whose replicas share their settings.
+ALL_NODES = ""
 
 
 class Difference(NamedTuple):
@@ -147,6 +149,22 @@ class DifferenceLog:
             valid = list_notices(self.list_all())
             self.unread = [line for line in dict.fromkeys(self.unread + added) if line in valid]
         return list_notices(current)
+
+    def record_file(
+        self, event: int | None, component: str, node: str, file: str, rows: list[Difference]
+    ) -> list[str]:
+        """Replace the differences in one file that a component reloads, and return its notices."""
+        others = [one for one in self.get(component, node) if one.file != file]
+        self.record(event, component, node, others + rows)
+        return list_notices(rows)
+
+    def record_error(
+        self, event: int | None, component: str, node: str, error: str, *sources: str
+    ) -> None:
+        """Blame a running component's differences for an error, unless one has failed already."""
+        rows = self.get(component, node)
+        if not any(one.is_failure and one.setting in sources for one in rows):
+            self.record(event, component, node, blame(rows, error, *sources))
 
     def list_all(self, event: int | None = None) -> list[Difference]:
         """Return the differences of all components, now or just after an event."""

@@ -53,7 +53,9 @@ ERROR_FIELDS = frozenset(
 )
 ETCD_FIELDS = frozenset(("role", "compacted", "installed", "snapshot_to", "alarm"))
 ETCD_VERBS = ("start", "member_add", "member_remove", "member_promote", "snapshot", "defragment")
-CLIENT_FIELDS = frozenset(("bound", "ignored", "before", "reloaded", "listed", "volume_errors"))
+CLIENT_FIELDS = frozenset(
+    ("bound", "ignored", "before", "reloaded", "listed", "notices", "volume_errors")
+)
 SLOW_FSYNC_MS = 100
 IDLE_ACTS = ("", "—")
 
@@ -146,6 +148,7 @@ def format_entries(
             fields = {"level": level, "ts": format_micro_timestamp(ns), "msg": text}
             yield ns, json.dumps(fields, ensure_ascii=False, separators=(",", ":"))
             continue
+        yield from ((ns, notice) for notice in detail.get("notices", ()))
         # Users search for this line, so it has upstream's wording.
         if role == "kube-proxy" and detail.get("full") and "mode" in detail:
             yield ns, format_klog(ns, "I", "server_linux.go:1", f'"Using {detail["mode"]} Proxier"')

@@ -272,7 +272,7 @@ class Client(Component):
         if call is None:
             return
         self._count_response(0, call.request.method)
-        server = self.servers[self.server]
+        server = self.client_config.server if self.client_config else self.servers[self.server]
         self.server = (self.server + 1) % len(self.servers)
         can_retry = reason == "refused" or call.request.method == "GET"
         if can_retry and call.failures + 1 < len(self.servers):

@@ -220,7 +220,7 @@ class WorldRestorer:
             systemd.enabled = machine.unit.is_enabled
             systemd.unit = machine.unit.loaded_text or systemd.unit
             if systemd.running:
-                systemd.load_certificates()
+                systemd.resume()
 
     def _runs_in_pod(self, name: str) -> bool:
         in_pod = getattr(self.world.components[name], "in_pod", False)

@@ -13,14 +13,18 @@ from __future__ import annotations
 
 import re
 from collections.abc import Iterator
+from functools import lru_cache
 from typing import NamedTuple
 
 from kubelab.api.regexp.machine import RegexpError, compile_regexp
 from kubelab.network.addresses import is_address
 from kubelab.network.dns import templates
 from kubelab.network.dns.names import KubernetesPluginOptions, to_fqdn
+from kubelab.sim.differences import ALL_NODES, CONTENTS, Difference, compare_settings
 
-PATH = "/etc/coredns/Corefile"
+NAME, PATH = "coredns", "/etc/coredns/Corefile"
+# The plugins that serve HTTP, and their default ports.
+HTTP_PLUGINS = {"health": 8080, "ready": 8181, "prometheus": 9153}
 HOSTS_TTL = 3600
 CACHE_SECONDS, MIN_TTL_SECONDS = 3600, 5
 
@@ -51,8 +55,6 @@ DEFAULT_COREFILE = """.:53 {
 
 # Plugins that are accepted but have no effect on responses in the simulation.
 IGNORED_PLUGINS = (
-    "ready",
-    "prometheus",
     "bufsize",
     "bind",
     "debug",
@@ -172,6 +174,10 @@ class ServerBlock(NamedTuple):
     max_concurrent: int = 0
     # How long the server keeps responding after it is asked to shut down.
     lameduck_seconds: float = 0.0
+    # The HTTP plugins that can be reached from outside of the pod, with their ports.
+    http_ports: tuple[tuple[str, int], ...] = ()
+    # The text of each directive, by plugin.
+    directives: tuple[tuple[str, str], ...] = ()
     # The plugins and settings that have no effect.
     ignored: tuple[str, ...] = ()
 
@@ -192,6 +198,7 @@ class Directive(NamedTuple):
     inner: tuple[tuple[str, ...], ...] = ()
 
 
+@lru_cache(maxsize=16)
 def parse(text: str) -> tuple[ServerBlock, ...]:
     """Parse a Corefile into server blocks. Raises CorefileError if it is invalid."""
     tokens = _tokenize(text)
@@ -199,6 +206,10 @@ def parse(text: str) -> tuple[ServerBlock, ...]:
     position = 0
     while position < len(tokens):
         number, words = tokens[position]
+        if words[0] == "import":
+            blocks.append(ServerBlock((), ignored=(f"`{' '.join(words)}`",)))
+            position += 1
+            continue
         if words[-1] != "{":
             raise CorefileError(f"{PATH}:{number} - Error during parsing: Expected '{{'")
         position, lines = _parse_block(tokens, position + 1)
@@ -206,8 +217,59 @@ def parse(text: str) -> tuple[ServerBlock, ...]:
         block = _build_block(zones, lines)
         ports = [f"the port of {word}" for word in words if re.search(r":(?!53\b)\d+", word)]
         ignored = [setting for line in lines for setting in _find_ignored(line)]
-        blocks.append(block._replace(ignored=(*ports, *ignored)))
+        directives = tuple((line.words[0], _format_directive(line)) for line in lines)
+        blocks.append(block._replace(ignored=(*ports, *ignored), directives=directives))
     return tuple(blocks)
+
+
+def compare(text: str | None, path: str) -> list[Difference]:
+    """Compare a Corefile with the default one. A setting is a plugin, after its zone if any."""
+    if text == DEFAULT_COREFILE:
+        return []
+    if text is None:
+        return [Difference(NAME, ALL_NODES, path, CONTENTS, "valid", None)]
+    try:
+        blocks = parse(text)
+    except CorefileError as error:
+        return [Difference(NAME, ALL_NODES, path, CONTENTS, "valid", "invalid", error=str(error))]
+    old, new = _list_plugins(parse(DEFAULT_COREFILE)), _list_plugins(blocks)
+    return compare_settings(NAME, ALL_NODES, path, old, new, old | new) + [
+        Difference(NAME, ALL_NODES, path, setting, None, "set", is_simulated=False)
+        for block in blocks
+        for setting in block.ignored
+    ]
+
+
+def _list_plugins(blocks: tuple[ServerBlock, ...]) -> dict[str, str]:
+    plugins: dict[str, list[str]] = {}
+    for block in blocks:
+        zones = () if "." in block.zones else block.zones
+        for plugin, text in block.directives:
+            if plugin not in IGNORED_PLUGINS:
+                plugins.setdefault(" ".join((*zones, plugin)), []).append(text)
+    return {name: "; ".join(texts) for name, texts in plugins.items()}
+
+
+def _format_directive(line: Directive) -> str:
+    inner = "; ".join(sorted(map(" ".join, line.inner)))
+    return " ".join(line.words) + (f" {{ {inner} }}" if inner else "")
+
+
+def _parse_http_port(line: Directive) -> tuple[tuple[str, int], ...]:
+    """Return an HTTP plugin and its port, unless it listens only on the loopback interface."""
+    plugin, *words = line.words
+    default = "localhost" if plugin == "prometheus" else ""
+    address = words[0] if words else f"{default}:{HTTP_PLUGINS[plugin]}"
+    host, colon, port = address.rpartition(":")
+    if not (colon and re.fullmatch("[0-9]{1,5}", port)):
+        raise CorefileError(f"plugin/{plugin}: address {address}: missing port in address")
+    return () if host in ("localhost", "127.0.0.1") else ((plugin, int(port)),)
+
+
+def _parse_ttl(line: Directive, args: list[str]) -> int:
+    if not re.fullmatch("[0-9]{1,5}", " ".join(args)):
+        raise _make_parse_error(line, "ttl needs a number of seconds")
+    return int(args[0])
 
 
 def find_block(blocks: tuple[ServerBlock, ...], name: str) -> ServerBlock | None:
@@ -272,7 +334,9 @@ def _parse_zone(word: str) -> str:
 def _build_block(zones: tuple[str, ...], lines: list[Directive]) -> ServerBlock:
     block = ServerBlock(zones)
     for line in lines:
-        plugin, *words = line.words
+        plugin, *words = line.words or ("{",)
+        if plugin in HTTP_PLUGINS:
+            block = block._replace(http_ports=block.http_ports + _parse_http_port(line))
         if plugin == "kubernetes":
             block = block._replace(kubernetes=_parse_kubernetes_plugin(line, zones))
         elif plugin == "forward":
@@ -317,7 +381,7 @@ def _build_block(zones: tuple[str, ...], lines: list[Directive]) -> ServerBlock:
         elif plugin == "health":
             ends = [inner[1] for inner in line.inner if inner[0] == "lameduck" and inner[1:]]
             block = block._replace(lameduck_seconds=_parse_duration(ends[0]) if ends else 0.0)
-        elif plugin not in IGNORED_PLUGINS:
+        elif plugin not in IGNORED_PLUGINS and plugin not in HTTP_PLUGINS:
             raise _make_parse_error(line, f"Unknown directive '{plugin}'")
     return block
 
@@ -325,15 +389,15 @@ def _build_block(zones: tuple[str, ...], lines: list[Directive]) -> ServerBlock:
 def _find_ignored(line: Directive) -> Iterator[str]:
     """Yield the parts of a directive that have no effect."""
     plugin, *words = line.words
-    is_default = line.words in (("ready",), ("prometheus", ":9153"))
-    if (plugin in IGNORED_PLUGINS and not is_default) or (
-        plugin == "rewrite" and not _parse_rewrite_rule(line)
-    ):
+    if plugin in IGNORED_PLUGINS or (plugin == "rewrite" and not _parse_rewrite_rule(line)):
         yield f"`{' '.join(line.words)}`"
         return
     unused = {
         "hosts": words,
         "log": words,
+        "errors": words,
+        "loop": words,
+        "loadbalance": [word for word in words if word != "round_robin"],
         "reload": words,
         "forward": words[:1],
     }
@@ -394,7 +458,7 @@ def _parse_kubernetes_plugin(line: Directive, zones: tuple[str, ...]) -> Kuberne
                 )
             options = options._replace(pods=args[0])
         elif word == "ttl":
-            options = options._replace(ttl=int(args[0]))
+            options = options._replace(ttl=_parse_ttl(line, args))
         elif word == "fallthrough":
             through = tuple(to_fqdn(zone) for zone in args) or named
             options = options._replace(fallthrough=through)
@@ -435,7 +499,7 @@ def _parse_hosts_plugin(block: ServerBlock, line: Directive) -> ServerBlock:
         if word == "fallthrough":
             block = block._replace(hosts_fallthrough=True)
         elif word == "ttl":
-            block = block._replace(hosts_ttl=int(args[0]))
+            block = block._replace(hosts_ttl=_parse_ttl(line, args))
         elif is_address(word):
             entries += [(to_fqdn(name.lower()), word) for name in args]
     return block._replace(hosts=tuple(entries))

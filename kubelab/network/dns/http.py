@@ -11,13 +11,12 @@ from __future__ import annotations
 from collections.abc import Callable, Iterable
 
 from kubelab.network.dns.cache import CachedResponse
+from kubelab.network.dns.corefile import HTTP_PLUGINS
 from kubelab.network.dns.names import PluginReply
 from kubelab.network.payloads import HttpResponse
 from kubelab.sim.metrics import HEADERS, Family, Sample, counter, format_metrics, gauge
 
-HEALTH_PORT = 8080
-READY_PORT = 8181
-METRICS_PORT = 9153
+HEALTH_PORT, READY_PORT, METRICS_PORT = HTTP_PLUGINS.values()
 # The metrics that never change.
 METRICS = (gauge("coredns_build_info", "The version of CoreDNS.", [({"version": "1.14.2"}, 1)]),)
 

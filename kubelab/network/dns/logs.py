@@ -8,7 +8,6 @@ from __future__ import annotations
 import hashlib
 from typing import Any
 
-from kubelab.api.ignored_settings import describe_ignored_setting
 from kubelab.network.addresses import join_host_port
 from kubelab.network.dns.corefile import ServerBlock
 from kubelab.network.dns.forwarding import DNS_PORT, PendingQuery
@@ -28,16 +27,7 @@ def format_startup_lines(corefile: str, blocks: tuple[ServerBlock, ...]) -> list
     lines = [f"{zone}:{DNS_PORT}" for block in blocks for zone in block.zones]
     if any(block.reloads for block in blocks):
         lines.append(format_config_checksum(corefile))
-    return [*lines, f"CoreDNS-{VERSION}", BUILD, *format_notices(blocks)]
-
-
-def format_notices(blocks: tuple[ServerBlock, ...]) -> list[str]:
-    """Return a line for each plugin or setting that has no effect."""
-    return [
-        describe_ignored_setting(setting, "the Corefile")
-        for block in blocks
-        for setting in block.ignored
-    ]
+    return [*lines, f"CoreDNS-{VERSION}", BUILD]
 
 
 def format_query_log(job: PendingQuery, flow: Any, rcode: str, message: bytes, now: int) -> str:

@@ -22,16 +22,25 @@ from kubelab.api.objects import Obj
 from kubelab.network.addresses import join_host_port
 from kubelab.network.dns import http, logs, names, narration, records, templates, transfer, wire
 from kubelab.network.dns.cache import CachedResponse, ResponseCache
-from kubelab.network.dns.corefile import DEFAULT_COREFILE, PATH, CorefileError, find_block
+from kubelab.network.dns.corefile import (
+    DEFAULT_COREFILE,
+    HTTP_PLUGINS,
+    NAME,
+    PATH,
+    CorefileError,
+    compare,
+    find_block,
+)
 from kubelab.network.dns.corefile import parse as read_corefile
 from kubelab.network.dns.forwarding import DNS_PORT, ForwardingMixin, PendingQuery
 from kubelab.network.dns.hosts import look_up_hosts
-from kubelab.network.dns.http import HEALTH_PORT, METRICS_PORT, READY_PORT, handle_http_request
+from kubelab.network.dns.http import handle_http_request
 from kubelab.network.dns.names import KubernetesPluginOptions, LookupCaches, PluginReply
 from kubelab.network.dns.slices import EndpointSliceIndex
 from kubelab.network.dns.sources import describe_source
 from kubelab.network.kernel import Kernel
 from kubelab.network.payloads import HttpRequest, ResourceRecord
+from kubelab.sim.differences import ALL_NODES, list_notices
 from kubelab.sim.kernel import SECOND, Event, RoutineTimer
 from kubelab.sim.metrics import Family
 
@@ -51,6 +60,9 @@ class UpstreamLookupRequired(Exception):
 
 class CoreDNS(ForwardingMixin):
     """One CoreDNS process, named `coredns/<pod name>`."""
+
+    # The path of its Corefile, and whether it is the cluster's own DNS server.
+    path, is_addon = PATH, False
 
     def __init__(
         self,
@@ -81,20 +93,26 @@ class CoreDNS(ForwardingMixin):
         self.modified_seconds = self.now // SECOND
         self.ready = False
         self._start_informers()
-        if self.container[1] and "reload" in self.corefile.split():
+        if self.container[1] and any(block.reloads for block in self.blocks):
             self.after(RELOAD_SECONDS, "reload", background=True)
+        self.ports: dict[tuple[str, int], int] = {}
+        self._open_ports()
+
+    def _open_ports(self) -> None:
+        """Listen on the ports that the Corefile asks for. A token names the default port."""
         kernel = self._get_kernel()
         if kernel is None:
             return
-        for protocol, port in (
-            ("UDP", DNS_PORT),
-            ("TCP", DNS_PORT),
-            ("TCP", HEALTH_PORT),
-            ("TCP", READY_PORT),
-            ("TCP", METRICS_PORT),
-        ):
-            kernel.close(self.address, protocol, port)
-            kernel.listen(self.address, protocol, port, self.name, (protocol, port))
+        ports = {("UDP", DNS_PORT): DNS_PORT, ("TCP", DNS_PORT): DNS_PORT}
+        for block in self.blocks:
+            for plugin, port in block.http_ports:
+                ports.setdefault(("TCP", port), HTTP_PLUGINS[plugin])
+        for key in self.ports | ports:
+            if ports.get(key) != self.ports.get(key):
+                kernel.close(self.address, *key)
+                if key in ports:
+                    kernel.listen(self.address, *key, self.name, (key[0], ports[key]))
+        self.ports = ports
 
     def _get_kernel(self) -> Kernel | None:
         kernel = self.world.components.get(f"kernel/{self.node}")
@@ -121,13 +139,20 @@ class CoreDNS(ForwardingMixin):
 
     def reload(self) -> None:
         """Apply a changed Corefile, as the `reload` plugin does. An invalid one is only logged."""
+        if not any(block.reloads for block in self.blocks):
+            return
         self.after(RELOAD_SECONDS, "reload", background=True)
         process = self.process()
-        text = process.files.text(PATH) if process is not None else None
+        text = process.files.text(self.path) if process is not None else None
         if text is None or text == self.corefile:
             return
         self.corefile = text
         self.log("[INFO] Reloading")
+        differences = compare(str(text), self.path)
+        if self.is_addon:
+            self.world.differences.record_file(
+                self.world.current, NAME, ALL_NODES, self.path, differences
+            )
         try:
             self.blocks = read_corefile(text)
         except CorefileError as error:
@@ -135,11 +160,12 @@ class CoreDNS(ForwardingMixin):
             self.log(f"[ERROR] Restart failed: {error}")
             self.log(f"[ERROR] plugin/reload: Corefile changed but reload failed: {error}")
             return
-        self.note(reloaded=PATH)
+        self.note(reloaded=self.path)
         self.log(logs.format_config_checksum(text))
         self.log("[INFO] Reloading complete")
-        for line in logs.format_notices(self.blocks):
+        for line in list_notices(differences):
             self.log(line)
+        self._open_ports()
         self.cache = ResponseCache()
         self._start_informers()
         self.schedule_loop_probes()

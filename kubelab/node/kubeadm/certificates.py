@@ -12,6 +12,7 @@ import base64
 import re
 from collections.abc import Callable
 from datetime import datetime, timedelta
+from functools import lru_cache
 from typing import NamedTuple
 
 from kubelab.api import signing, x509, yamltext
@@ -36,6 +37,8 @@ class CertificateSpec(NamedTuple):
 
 # The SANs of the API server and etcd certificates depend on the node (see `get_subject_alt_names`).
 AUTHORITIES = {"ca": "kubernetes", "front-proxy-ca": "front-proxy-ca", "etcd/ca": "etcd-ca"}
+# The cluster's CA, as `x509.describe_certificates` names it.
+CLUSTER_CA = "CN=kubernetes issued by kubernetes"
 CERTIFICATE_SPECS = {
     "apiserver": CertificateSpec("kube-apiserver", "ca", server=True),
     "apiserver-kubelet-client": CertificateSpec(
@@ -96,6 +99,7 @@ def issue_certificate(name: str, machine: ControlPlaneNode, now: datetime, seed:
     )
 
 
+@lru_cache(maxsize=16)
 def create_ca(name: str, now: datetime, seed: object) -> str:
     """Create the self-signed certificate of a CA."""
     common, key = AUTHORITIES[name], derive_private_key(name, seed)

@@ -38,6 +38,12 @@ def load_flag_types(program: str) -> dict[str, str]:
     return result
 
 
+def split_flags(program: str, words: Sequence[str]) -> dict[str, str]:
+    """Return the flags of a command line by name, including the invalid ones."""
+    parts = (word.partition("=") for word in join_values(program, words) if word.startswith("-"))
+    return {name.lstrip("-"): value if equals else "true" for name, equals, value in parts}
+
+
 def join_values(program: str, words: Sequence[str]) -> tuple[str, ...]:
     """Rewrite each `--flag value` as `--flag=value`."""
     known, joined, rest = load_flag_types(program), list[str](), list(words)

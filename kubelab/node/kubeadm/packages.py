@@ -142,7 +142,7 @@ def build_package_files(release: str = VERSION) -> dict[str, str]:
         for name, (version, description) in DEPENDENCY_PACKAGES.items()
     }
     return {
-        **{f"/usr/bin/{name}": "" for name in PROGRAMS},
+        **{f"/usr/bin/{name}": with_permissions("", 0o755) for name in PROGRAMS},
         DPKG: format_dpkg_status(packages),
         LISTS.format(minor): "",
         SOURCES: f"deb [signed-by={KEYRING}] {REPOSITORY.format(minor)} /\n",

@@ -116,10 +116,14 @@ class EvictionThreshold(NamedTuple):
         return quantity.to_whole_units(self.amount)
 
 
+def format_initial_file(cluster_dns: tuple[str, ...]) -> str:
+    return INITIAL_FILE + "".join(f"- {address}\n" for address in cluster_dns)
+
+
 def write_initial_file(disk: Disk, cluster_dns: tuple[str, ...]) -> None:
     """Create the configuration file, unless the node already has one."""
     if not disk.is_file(PATH):
-        disk.write(PATH, INITIAL_FILE + "".join(f"- {address}\n" for address in cluster_dns))
+        disk.write(PATH, format_initial_file(cluster_dns))
 
 
 def load_config(

@@ -25,7 +25,7 @@ from kubelab.api.objects import EMPTY, Obj, freeze, get, key_of, merge_fields, n
 from kubelab.api.rest import Response
 from kubelab.network.kernel import Kernel
 from kubelab.network.resolvconf import CLUSTER_DNS
-from kubelab.node.kubelet import config, narration
+from kubelab.node.kubelet import config, config_changes, narration
 from kubelab.node.kubelet.checkpoint import KubeletCheckpoint, restore_checkpoint
 from kubelab.node.kubelet.devices import DriverRegistry
 from kubelab.node.kubelet.eviction import EvictionManager
@@ -48,6 +48,7 @@ from kubelab.node.kubelet.server.server import LogStream
 from kubelab.node.kubelet.static_pods import StaticPods, is_mirror
 from kubelab.node.kubelet.usage import measure_machine
 from kubelab.node.kubelet.volume.volume_manager import RESYNC_SECONDS
+from kubelab.node.runtime import machine_files
 from kubelab.node.runtime.cri.api import DEADLINE_EXCEEDED, CallResult
 from kubelab.node.runtime.cri.runtime_service import Runtime
 from kubelab.node.runtime.filesystem.disk import MachineResources
@@ -80,6 +81,8 @@ class Kubelet(PortForwarder):
     version, config_file = node_status.VERSION, config.PATH
     # The flags with which systemd last started it.
     flags: Obj = EMPTY
+    # Whether the node has just joined, so that the built-in pod network sets it up again.
+    is_joining = False
     worker_class: type[PodWorker] = PodWorker
     prober_class: type[Prober] = Prober
 
@@ -129,7 +132,7 @@ class Kubelet(PortForwarder):
 
     def start(self) -> None:
         super().start()
-        if self.config_file == config.PATH:
+        if self.config_file == config.PATH and not self.incarnation:
             config.write_initial_file(self.runtime.disk, self.cluster_dns)
         defaults = Obj({**config.DEFAULTS, "clusterDNS": freeze(list(self.cluster_dns))})
         self.config, problem = config.load_config(
@@ -141,6 +144,9 @@ class Kubelet(PortForwarder):
             self.flags = self.checkpoint.flags
         if problem:
             self.note(error=problem)
+        if f"systemd/{self.node_name}" not in self.world.components:
+            if notices := config_changes.record_without_systemd(self):
+                self.note(notices=notices)
         node_ports.open_ports(self.kernel, self.name, self.address)
         self.workers: dict[str, PodWorker] = {}
         self.cri_calls: dict[int, RuntimeCall] = {}
@@ -554,6 +560,7 @@ class Kubelet(PortForwarder):
         """Rescan the static pods and the network plugin after a file on the node's disk changes."""
         self.note(file=path)
         self.node.sync_network_plugin()
+        machine_files.record_differences(self.runtime)
         self.static.scan()
 
     def reflect(self, key: str) -> None:

@@ -28,6 +28,7 @@ from kubelab.node.kubelet import config, static_pod_defaults
 from kubelab.node.kubelet.pod.pod_worker import PodWorker
 from kubelab.node.kubelet.static_pod_defaults import SOURCE, is_static
 from kubelab.node.runtime.filesystem.disk import normalize_path
+from kubelab.sim.differences import CONTENTS, Difference
 from kubelab.sim.reasons import Subject
 
 if TYPE_CHECKING:
@@ -38,6 +39,7 @@ HASH = "kubernetes.io/config.hash"
 MIRROR = "kubernetes.io/config.mirror"
 SEEN = "kubernetes.io/config.seen"
 RETRY_SECONDS = 10.0
+VALID_POD = "a valid Pod"
 
 
 def is_mirror(pod: Obj) -> bool:
@@ -156,8 +158,19 @@ class StaticPods:
                 self.pods.pop(name, None)
                 self.errors.pop(name, None)
         self.files = files
+        self.record_errors()
         for key, name in paths.items():
             self.reconcile(key, name)
+
+    def record_errors(self) -> None:
+        """Keep the invalid manifests among the kubelet's differences."""
+        world, node = self.kubelet.world, self.kubelet.node_name
+        rows = [one for one in world.differences.get("kubelet", node) if one.generated != VALID_POD]
+        for path, error in self.errors.items():
+            rows.append(
+                Difference("kubelet", node, path, CONTENTS, VALID_POD, "invalid", error=error)
+            )
+        world.differences.record(world.current, "kubelet", node, rows)
 
     def reconcile(self, key: str, path: str = "") -> None:
         """Start or stop the pod with a key so that it matches its manifest, which is at `path`."""

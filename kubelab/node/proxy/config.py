@@ -10,14 +10,17 @@ simulated are reported if they are changed.
 from __future__ import annotations
 
 from functools import lru_cache
+from ipaddress import ip_network
 from typing import NamedTuple
 
 from kubelab.api import manifests
-from kubelab.api.ignored_settings import find_ignored_settings
 from kubelab.api.objects import Obj, get
 from kubelab.network.addresses import is_address
+from kubelab.sim.differences import ALL_NODES, CONTENTS, Difference, compare_settings
 
 NAMESPACE, NAME, FILE = "kube-system", "kube-proxy", "config.conf"
+PATH, KUBECONFIG_PATH = f"/var/lib/kube-proxy/{FILE}", "/var/lib/kube-proxy/kubeconfig.conf"
+KUBECONFIG_FIELD = "clientConnection.kubeconfig"
 MODES = ("iptables", "ipvs", "nftables")
 SCHEDULERS = ("rr", "wrr", "lc", "wlc", "lblc", "lblcr", "sh", "dh", "sed", "nq", "mh")
 HEALTHZ_ADDRESS, METRICS_ADDRESS = ("0.0.0.0", 10256), ("127.0.0.1", 10249)
@@ -73,6 +76,13 @@ def parse(text: str) -> Config:
             "algorithm method (currently rr)"
         )
     cidrs = tuple(part for part in str(fields.get("clusterCIDR") or "").split(",") if part)
+    for cidr in cidrs:
+        try:
+            ip_network(cidr.strip(), strict=False)
+        except ValueError:
+            raise ValueError(
+                f'KubeProxyConfiguration.ClusterCIDR: Invalid value: "{cidr}": must be a valid CIDR'
+            ) from None
     return Config(
         mode,
         scheduler,
@@ -96,12 +106,39 @@ def _parse_bind_address(value: object, name: str, default: tuple[str, int]) -> t
 
 
 @lru_cache(maxsize=8)
-def find_ignored(text: str) -> tuple[str, ...]:
-    """Return the changed fields that have no effect. Raises ValueError for an invalid file."""
-    if text == render("", ",".join(parse(text).cluster_cidrs)):
+def compare(text: str | None, initial: Config, *, in_pod: bool) -> tuple[Difference, ...]:
+    """Compare a file with the one that has the mode and the CIDRs that the cluster began with.
+
+    Outside of a pod, kube-proxy has no kubeconfig and never exits.
+    """
+    cidrs = ",".join(initial.cluster_cidrs)
+    generated = render("" if initial.mode == "iptables" else initial.mode, cidrs)
+    if text in (generated, render(initial.mode, cidrs)):
         return ()
-    given, defaults = map(manifests.load_configuration, (text, render("", "")))
-    return tuple(find_ignored_settings(given, defaults, SIMULATED))
+    whole = Difference(NAME, ALL_NODES, PATH, CONTENTS, "valid", text and "invalid", in_pod)
+    if not text:
+        return (whole,)
+    try:
+        parse(text)
+    except ValueError as error:
+        return (whole._replace(error=str(error) if in_pod else ""),)
+    old, new = map(manifests.load_configuration, (generated, text))
+    has_kubeconfig = in_pod and get_kubeconfig_path(text)
+    simulated = (*SIMULATED, KUBECONFIG_FIELD) if has_kubeconfig else SIMULATED
+    # The other generated fields spell out the defaults, so removing one changes nothing.
+    required = ("apiVersion", "kind", KUBECONFIG_FIELD) if in_pod else ()
+    return tuple(
+        one
+        for one in compare_settings(NAME, ALL_NODES, PATH, old, new, simulated)
+        if one.actual is not None or one.setting in ("mode", *required)
+    )
+
+
+@lru_cache(maxsize=8)
+def get_kubeconfig_path(text: str) -> str:
+    """Return the kubeconfig that a valid file names, or an empty string."""
+    connection = manifests.load_configuration(text).get("clientConnection")
+    return str(connection.get("kubeconfig") or "") if isinstance(connection, dict) else ""
 
 
 def render(mode: str, cluster_cidr: str) -> str:

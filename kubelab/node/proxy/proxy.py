@@ -18,14 +18,18 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import Any
 
+from kubelab.api.client.client import InFlightRequest, get_component_identity
 from kubelab.api.client.sharedinformers import OnDemand
+from kubelab.api.clientcmd import CONNECTION_FIELDS
 from kubelab.api.objects import Obj, get, key_of, labels_of, namespace_of
 from kubelab.network.addresses import get_ip_version
 from kubelab.network.kernel import Kernel
 from kubelab.network.payloads import HttpRequest, HttpResponse
 from kubelab.node.proxy import config, endpoints, health, iptables, ipvs, narration, nftables, ports
 from kubelab.node.proxy.ports import Endpoint, RuleContext, ServicePort
+from kubelab.sim.differences import ALL_NODES
 from kubelab.sim.kernel import SECOND, Event
+from kubelab.sim.logbook import format_klog
 from kubelab.sim.metrics import HEADERS, Family, Histogram, counter, format_metrics, gauge
 
 MODES: dict[str, Any] = {"iptables": iptables, "ipvs": ipvs, "nftables": nftables}
@@ -41,6 +45,11 @@ MAX_LISTED_SERVICES = 20
 
 class KubeProxy(OnDemand):
     """The kube-proxy of a node, named `kube-proxy/<node>`."""
+
+    # The first configuration that it saw, with which later ones are compared.
+    initial_config: config.Config | None = None
+    # The configuration of a pod whose file does not come from the usual ConfigMap.
+    own_config: config.Config | None = None
 
     def __init__(
         self,
@@ -63,7 +72,7 @@ class KubeProxy(OnDemand):
         self.zone = ""
         self.ports: dict[str, tuple[ServicePort, ...]] = {}
         self.slices: dict[str, dict[str, endpoints.SlicePorts]] = {}
-        self.config = config.Config()
+        self.config = self.own_config or config.Config()
         # The rules that have been written to the kernel, by Service and port.
         self.written: dict[str, dict[str, tuple[ServicePort, Any]]] = {}
         # The Service that owns each health check port.
@@ -82,6 +91,20 @@ class KubeProxy(OnDemand):
             "on_config"
         )
         self._open_own_ports()
+
+    def _dispatch(self, call: InFlightRequest) -> int:
+        if self.in_pod and call.request.path.endswith("/configmaps"):
+            # This watch stands in for the mounted file, so the pod needs no permission for it.
+            user, groups = get_component_identity(self.name)
+            call = call._replace(request=call.request._replace(user=user, groups=groups))
+        return super()._dispatch(call)
+
+    def log_watch_error(self, error: str) -> None:
+        super().log_watch_error(error)
+        differences = self.world.differences
+        differences.record_error(
+            self.world.current, config.NAME, ALL_NODES, error, *CONNECTION_FIELDS
+        )
 
     def _open_own_ports(self) -> None:
         """Serve health and metrics at the configured addresses. A token names the default port."""
@@ -162,21 +185,35 @@ class KubeProxy(OnDemand):
 
     def on_config(self, old: Obj | None, new: Obj | None) -> None:
         """Reload the configuration, and resync everything if it has changed."""
-        if namespace_of(new or old or Obj()) != config.NAMESPACE:
+        if namespace_of(new or old or Obj()) != config.NAMESPACE or self.own_config:
             return
+        text = get(new, "data", config.FILE)
         try:
             new_config = config.read(new)
         except ValueError as error:
             self.note(mistake=str(error))
+            self._record_differences(text)
+            if process := self.process():
+                process.log(format_klog(self.now, "E", "run.go:72", f'"command failed" {error}'))
+                process.exit(1)
             return
-        if ignored := config.find_ignored(get(new, "data", config.FILE, default="")):
-            self.note(ignored=", ".join(ignored))
+        self.initial_config = self.initial_config or new_config
+        self._record_differences(text)
         if new_config != self.config:
             self.note(mode=new_config.mode, before=self.config.mode)
             self.config = new_config
             self._open_own_ports()
             self.everything = True
             self._schedule_sync()
+
+    def _record_differences(self, text: str | None) -> None:
+        world, initial = self.world, self.initial_config or self.config
+        rows = list(config.compare(text, initial, in_pod=self.in_pod))
+        if notices := world.differences.record_file(
+            world.current, config.NAME, ALL_NODES, config.PATH, rows
+        ):
+            ignored = ", ".join(one.setting for one in rows if not one.is_simulated)
+            self.note(notices=notices, ignored=ignored)
 
     def _mark_dirty(self, key: str) -> None:
         self.marked[key] = self.world.current

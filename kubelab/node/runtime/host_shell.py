@@ -11,7 +11,8 @@ from collections.abc import Callable, Mapping
 from typing import TYPE_CHECKING, Any, cast
 
 from kubelab.api.objects import Obj, merge_fields
-from kubelab.network import hosts, resolvconf
+from kubelab.network import cni, hosts, resolvconf
+from kubelab.node.runtime import machine_files
 from kubelab.node.runtime.cri.api import (
     RUNNING,
     CallResult,
@@ -71,6 +72,7 @@ class HostShellMixin(Component):
     # The static pod path and its files. The kubelet is notified immediately when they change.
     watched_path = MANIFESTS
     manifests: dict[str, str]
+    network_files: dict[str, str]
     machine_commands: Callable[[], Mapping[str, Command]]
 
     if TYPE_CHECKING:
@@ -120,6 +122,7 @@ class HostShellMixin(Component):
             self.disk.volumes |= pod_logs.build_log_volumes(self.containers.values())
         if HOST not in self.containers:
             self.manifests = self.disk.read_files(self.watched_path)
+            self.network_files = self.disk.read_files(cni.DIRECTORY)
             self.containers[HOST] = self._create_host_container()
         return self.containers[HOST]
 
@@ -211,6 +214,10 @@ class HostShellMixin(Component):
         if self.manifests != (files := self.disk.read_files(self.watched_path)):
             self.manifests = files
             self.send(f"kubelet/{self.node}", "file_changed", self.watched_path)
+        if self.network_files != (files := self.disk.read_files(cni.DIRECTORY)):
+            self.network_files = files
+            self.send(f"kubelet/{self.node}", "file_changed", cni.DIRECTORY)
+        machine_files.record_differences(cast("Runtime", self))
         self.reload_certificates()
 
     def reload_certificates(self) -> None:

@@ -59,7 +59,8 @@ class StatefulHostedProgram(HostedProgram):
 
     def start(self, process: Process) -> None:
         super().start(process)
-        process.runtime.world.begin(self.component)
+        if self.component:
+            process.runtime.world.begin(self.component)
 
     def end(self, world: Any) -> None:
         """Stop the component, keeping the state on its disk."""

@@ -32,6 +32,9 @@ def format_lines(event: Event, world: World, pid: int) -> Iterator[str]:
     """Yield the lines of one event."""
     detail = event.detail
     prefix = f"E{to_datetime(event.ns):%m%d %H:%M:%S.%f} {pid:7}"
+    yield from detail.get("notices", ())
+    if event.verb == "start" and "error" in detail:
+        yield f"kubelab: the kubelet uses its defaults, because it {detail['error']}"
     for path, error in detail.get("manifest_errors", EMPTY).items():
         fields = f"err={_quote(f'{path}: {error}')} path={_quote(path)}"
         yield f'{prefix} file.go:187] "Could not process manifest file" {fields}'
@@ -51,9 +54,12 @@ def _format_request_error(detail: Obj, world: World) -> str:
     source, message = next(
         row[2:] for row in REQUEST_ERRORS if row[0] in ("", method) and row[1] in path
     )
-    address = _get_server_address(world, server)
-    how = "connect: connection refused" if detail["why"] == "refused" else "i/o timeout"
-    error = f'{method.title()} "https://{address}{path}": dial tcp {address}: {how}'
+    url = server if "://" in server else f"https://{_get_server_address(world, server)}"
+    address = url.partition("://")[2]
+    dial_errors = {"refused": "connect: connection refused", "timeout": "i/o timeout"}
+    why = detail["why"]
+    cause = f"dial tcp {address}: {dial_errors[why]}" if why in dial_errors else why
+    error = f'{method.title()} "{url}{path}": {cause}'
     return f'{source}] "{message}" err={_quote(error)}'
 
 

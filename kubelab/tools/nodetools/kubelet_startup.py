@@ -4,24 +4,23 @@ The kubelet exits immediately if a flag is invalid or if its configuration or cr
 missing. The error messages match the real ones, because users search the journal for them.
 
 Upstream: cmd/kubelet/app/server.go, pkg/kubelet/certificate/bootstrap, and the unit files in
-kubernetes/release. The journal lists the flags and fields that have no effect.
+kubernetes/release.
 """
 
 from __future__ import annotations
 
-import posixpath
 import re
 import shlex
 from datetime import datetime
 from typing import Any, NamedTuple
-from urllib.parse import urlsplit
 
-from kubelab.api import manifests, x509
-from kubelab.api.ignored_settings import describe_ignored_setting, find_ignored_settings
+from kubelab.api import clientcmd, manifests, x509
 from kubelab.api.objects import EMPTY, Obj, get
-from kubelab.node.kubeadm import certificates, flags, objects
+from kubelab.node.kubeadm import certificates, flags
 from kubelab.node.kubelet import config as kubelet_config
+from kubelab.node.kubelet.config_changes import CLIENT_CA
 from kubelab.node.runtime.filesystem.disk import Disk
+from kubelab.node.runtime.machine_files import check_executable
 
 # The directories that contain unit files, in increasing order of precedence.
 UNIT_DIRECTORIES = ("/usr/lib/systemd/system", "/lib/systemd/system", "/etc/systemd/system")
@@ -61,28 +60,37 @@ JSON_TYPE_NAMES = {
     dict: "object",
 }
 CONFIG_API_VERSION = "kubelet.config.k8s.io/v1beta1"
+ENDPOINT_FIELD, ENDPOINT_FLAG = "containerRuntimeEndpoint", "container-runtime-endpoint"
+RUNTIME_SOCKETS = (
+    "/run/containerd/containerd.sock",
+    "/run/crio/crio.sock",
+    "/run/cri-dockerd.sock",
+)
 
 
 class StartupError(Exception):
-    """Raised when the kubelet exits at startup, with its error messages and exit status."""
+    """Raised when the kubelet exits at startup, with its error messages and exit status.
 
-    def __init__(self, *said: str, status: int = 1, program: str = "") -> None:
+    `sources` are the settings and the files that the failed step has read.
+    """
+
+    def __init__(
+        self, *said: str, status: int = 1, program: str = "", sources: tuple[str, ...] = ()
+    ) -> None:
         super().__init__(*said)
-        self.messages, self.status, self.program = said, status, program
+        self.messages, self.status, self.program, self.sources = said, status, program, sources
 
 
 class KubeletSettings(NamedTuple):
     """The settings that a kubelet starts with."""
 
     config: str
-    # The API server URL from the kubeconfig.
-    server: str = ""
-    # The contents of the bootstrap kubeconfig, if the kubelet has no valid certificate yet.
-    first: str = ""
+    # The kubeconfig in use, unless the command line names none.
+    client: clientcmd.ClientConfig | None = None
+    # Whether that is the bootstrap kubeconfig, because the kubelet has no valid certificate.
+    first: bool = False
     # The path of the kubelet's own kubeconfig.
     login: str = ""
-    # The journal's lines about flags and fields that have no effect.
-    notices: tuple[str, ...] = ()
     flags: Obj = EMPTY
 
 
@@ -99,14 +107,19 @@ def get_unit_files(disk: Disk, unit: str) -> list[str]:
     return paths + [drop_ins[name] for name in sorted(drop_ins)]
 
 
+def parse_unit(text: str) -> list[tuple[str, str]]:
+    """Return the names and the values of a unit's directives, in order."""
+    rows = (row.strip() for row in text.splitlines())
+    joined = "\n".join(row for row in rows if not row.startswith(("#", ";"))).replace("\\\n", " ")
+    parts = (row.partition("=") for row in joined.splitlines())
+    return [(name.strip(), value.strip()) for name, equals, value in parts if equals]
+
+
 def get_command_line(disk: Disk, text: str) -> list[str]:
     """Return a unit's command line with its variables expanded."""
     values: dict[str, str] = {}
     line = ""
-    for row in text.splitlines():
-        name, equals, value = row.partition("=")
-        if not equals or row.lstrip().startswith(("#", ";")):
-            continue
+    for name, value in parse_unit(text):
         if name == "ExecStart":
             line = value
         elif name == "Environment":
@@ -143,7 +156,9 @@ def _parse_flags(words: list[str]) -> dict[str, str]:
         return flags.parse_flags("kubelet", flags.join_values("kubelet", words))
     except ValueError as error:
         text = str(error).removeprefix("Error: ").replace('"', '\\"')
-        raise StartupError(f"failed to parse kubelet flag: {text}") from None
+        raise StartupError(
+            f"failed to parse kubelet flag: {text}", sources=tuple(re.findall(r"--[\w.-]+", text))
+        ) from None
 
 
 def load_settings(disk: Disk, text: str, now: datetime) -> KubeletSettings:
@@ -152,43 +167,67 @@ def load_settings(disk: Disk, text: str, now: datetime) -> KubeletSettings:
     """
     words = get_command_line(disk, text)
     program = words[0] if words else ""
-    if not disk.is_file(program):
-        raise StartupError(program, status=203, program=program)
+    if why := check_executable(disk, program):
+        raise StartupError(why, status=203, program=program, sources=("command", program))
     options = _parse_flags(words[1:])
     path = options.get("config", "")
-    if path:
-        _check_config(disk, path)
     try:
+        if path:
+            _check_config(disk, path)
         document = manifests.load_configuration(disk.text(path) or "") if path else {}
         kubelet_config.build_config(document, options)
+    except StartupError as error:
+        error.sources = ("--config", *_find_named_fields(error.messages[0], path))
+        raise
     except ValueError as error:
-        why = str(error).replace('"', '\\"')
-        raise StartupError(f"failed to validate kubelet configuration, error: {why}") from None
-    notices = [
-        describe_ignored_setting(f"--{name}", "the kubelet's command line")
-        for name in options
-        if name not in ("config", "kubeconfig", "bootstrap-kubeconfig", *kubelet_config.FLAG_FIELDS)
-    ]
-    notices += list_config_notices(disk, path)
-    return KubeletSettings(
-        path,
-        *_load_credentials(disk, options, now),
-        options.get("kubeconfig", ""),
-        tuple(notices),
-        Obj(options),
+        raise StartupError(
+            f"failed to validate kubelet configuration, error: {_escape(error)}",
+            sources=_find_named_fields(str(error), path),
+        ) from None
+    _check_client_ca(disk, document)
+    _check_runtime_endpoint(options.get(ENDPOINT_FLAG) or document.get(ENDPOINT_FIELD) or "")
+    login = options.get("kubeconfig", "")
+    if path and not login and get(document, "authentication", "webhook", "enabled") is not False:
+        raise StartupError(
+            "failed to run Kubelet: no client provided, cannot use webhook authentication",
+            sources=("--kubeconfig",),
+        )
+    return KubeletSettings(path, *_load_credentials(disk, options, now), login, Obj(options))
+
+
+def _escape(error: object) -> str:
+    return str(error).replace('"', '\\"')
+
+
+def _find_named_fields(error: str, path: str) -> tuple[str, ...]:
+    """Return the fields that an error names and their flags, or else the whole file."""
+    fields = [name for name in {**FIELD_TYPES, **kubelet_config.DEFAULTS} if name in error]
+    names = [f"--{flag}" for flag, field in kubelet_config.FLAG_FIELDS.items() if field in fields]
+    return (*fields, *names) or (path,)
+
+
+def _check_client_ca(disk: Disk, document: object) -> None:
+    path = str(get(document, *CLIENT_CA.split(".")) or "")
+    text = disk.text(path)
+    if not path or x509.split_certificates(text or ""):
+        return
+    why = f"open {path}: no such file or directory"
+    if text is not None:
+        why = "data does not contain any valid RSA or ECDSA certificates"
+    raise StartupError(
+        f"failed to construct kubelet dependencies: unable to load client CA file {path}: {why}",
+        sources=(CLIENT_CA, path),
     )
 
 
-def list_config_notices(disk: Disk, path: str = kubelet_config.PATH) -> list[str]:
-    """Describe the fields of the configuration file that were changed but have no effect."""
-    try:
-        given = manifests.load_configuration(disk.text(path) or "")
-        kubelet_config.build_config(given)
-    except ValueError as error:
-        return [f"kubelab: the kubelet uses its defaults, because {path} is invalid: {error}"]
-    defaults = objects.build_kubelet_configuration(objects.RUNTIME)
-    names = find_ignored_settings(given, defaults, kubelet_config.DEFAULTS)
-    return [describe_ignored_setting(name, path) for name in names]
+def _check_runtime_endpoint(endpoint: str) -> None:
+    path = endpoint.removeprefix("unix://")
+    if path and path.removeprefix("/var") not in RUNTIME_SOCKETS:
+        raise StartupError(
+            "failed to run Kubelet: validate service connection: validate CRI v1 runtime API for "
+            f'endpoint \\"{endpoint}\\": dial unix {path}: connect: no such file or directory',
+            sources=(ENDPOINT_FIELD, f"--{ENDPOINT_FLAG}"),
+        )
 
 
 def _check_config(disk: Disk, path: str) -> None:
@@ -216,12 +255,6 @@ def _check_config(disk: Disk, path: str) -> None:
         raise StartupError(
             f"failed to validate kubelet configuration, error: {listed}, path: "
             "&TypeMeta{Kind:,APIVersion:,}"
-        )
-    authority = get(config, "authentication", "x509", "clientCAFile", default="")
-    if authority and not disk.is_file(authority):
-        raise StartupError(
-            "failed to construct kubelet dependencies: unable to load client CA file "
-            f"{authority}: open {authority}: no such file or directory"
         )
 
 
@@ -263,74 +296,38 @@ def _validate_values(config: Any) -> list[str]:
     return errors
 
 
-def _load_credentials(disk: Disk, options: dict[str, str], now: datetime) -> tuple[str, str]:
-    """Return the API server URL and, if it is needed, the bootstrap kubeconfig. Raises
-    StartupError.
-    """
+def _load_credentials(
+    disk: Disk, options: dict[str, str], now: datetime
+) -> tuple[clientcmd.ClientConfig | None, bool]:
+    """Return the kubeconfig to use, and whether it is the bootstrap one. Raises StartupError."""
     path, bootstrap_path = options.get("kubeconfig", ""), options.get("bootstrap-kubeconfig", "")
     if not path:
-        return "", ""
-    text, problem = disk.text(path), ""
-    if text is None:
-        why = "no such file or directory"
+        return None, False
+    sources = ("--kubeconfig", path, certificates.KUBELET_CLIENT_CERT)
+    try:
+        client = clientcmd.load_client_config(disk.text, path)
+    except clientcmd.KubeconfigError as error:
         if not bootstrap_path:
-            raise StartupError(f"failed to run Kubelet: invalid kubeconfig: stat {path}: {why}")
+            message = f"failed to run Kubelet: invalid kubeconfig: {_escape(error)}"
+            raise StartupError(message, sources=sources) from None
+        problem = f"unable to read existing bootstrap client config from {path}: {_escape(error)}"
     else:
-        problem = check_credentials(disk, path, text, now)
-    if text is None or problem:
-        bootstrap = disk.text(bootstrap_path) if bootstrap_path else None
-        if bootstrap is None:
-            lacks = (
-                f"unable to load bootstrap kubeconfig: stat {bootstrap_path}: no such file or "
-                "directory"
-            )
-            last = lacks if bootstrap_path else f"invalid kubeconfig: {problem}"
-            raise StartupError(
-                *([problem] if problem and bootstrap_path else []), f"failed to run Kubelet: {last}"
-            )
-        return get_server_url(bootstrap), bootstrap
-    return get_server_url(text), ""
+        ends = x509.parse_certificate(client.certificate).ends if client.certificate else now
+        if now <= ends or not bootstrap_path:
+            return client, False
+        ended = f"{ends:%Y-%m-%d %H:%M:%S} +0000 UTC"
+        problem = f"part of the existing bootstrap client certificate in {path} is expired: {ended}"
+    try:
+        return clientcmd.load_client_config(disk.text, bootstrap_path), True
+    except clientcmd.KubeconfigError as error:
+        raise StartupError(
+            *([problem] if disk.is_file(path) else []),
+            f"failed to run Kubelet: unable to load bootstrap kubeconfig: {_escape(error)}",
+            sources=sources,
+        ) from None
 
 
 def get_server_url(kubeconfig: str) -> str:
     """Return the server URL in a kubeconfig."""
     match = re.search(r"server: *(\S+)", kubeconfig)
     return match[1].strip("\"'") if match else ""
-
-
-def read_client_certificate(disk: Disk, path: str, text: str) -> tuple[str, str]:
-    """Return a kubeconfig's client certificate, and its path if it is in a separate file."""
-    match = re.search(r"client-certificate: *(\S+)", text)
-    if match is None:
-        return certificates.extract_client_certificate(text), ""
-    return disk.text(posixpath.join(posixpath.dirname(path), match[1])) or "", match[1]
-
-
-def check_credentials(disk: Disk, path: str, text: str, now: datetime) -> str:
-    """Return the error for a kubeconfig's credentials, or an empty string if they are usable."""
-    try:
-        manifests.load_configuration(text)
-    except manifests.ManifestError as error:
-        return f'error loading config file \\"{path}\\": {error}'
-    pem, file = read_client_certificate(disk, path, text)
-    if file and not pem:
-        prefix = (
-            f"unable to read existing bootstrap client config from {path}: invalid configuration"
-        )
-        why = f"open {file}: no such file or directory"
-        return f"{prefix}: unable to read client-cert {file} due to {why}"
-    try:
-        certificate = x509.parse_certificate(pem)
-    except ValueError:
-        return ""
-    if now <= certificate.ends:
-        return ""
-    ended = f"{certificate.ends:%Y-%m-%d %H:%M:%S} +0000 UTC"
-    return f"part of the existing bootstrap client certificate in {path} is expired: {ended}"
-
-
-def get_listener_for_url(url: str) -> str:
-    """Return the component that a URL addresses, which may not exist."""
-    parts = urlsplit(url)
-    port = parts.port or (443 if parts.scheme == "https" else 80)
-    return f"door/{parts.hostname}" if port == 6443 else f"{parts.hostname}:{port}"

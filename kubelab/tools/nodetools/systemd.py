@@ -14,6 +14,7 @@ from itertools import groupby
 from typing import Any
 
 from kubelab.api.command_line import NotSimulated, Syntax
+from kubelab.node.kubelet import config_changes
 from kubelab.node.programs.shell.commands import processes
 from kubelab.node.programs.shell.commands.processes import get_process_title
 from kubelab.node.programs.shell.language.script import Script
@@ -141,8 +142,6 @@ def _control_kubelet(script: Any, verb: str, systemd: Any, now: bool) -> int:
     if verb in ("start", "restart") or (verb == "enable" and now):
         script.process.runtime.note_effect("unit")
         systemd.start_kubelet()
-        for notice in () if systemd.failure else systemd.notices:
-            script.error(notice)
     if verb in ("enable", "disable") and systemd.enabled != (verb == "enable"):
         script.process.runtime.note_effect("unit")
         systemd.enabled = verb == "enable"
@@ -177,8 +176,8 @@ def _control_unit(script: Any, verb: str, unit: str, name: str) -> int:
         script.process.runtime.note_effect("unit")
         world.begin(name)
         if unit == "kubelet":
-            for notice in kubelet_startup.list_config_notices(script.process.runtime.disk):
-                script.error(notice)
+            # The kubelet starts after this command has ended, which is too late for its notices.
+            config_changes.record_without_systemd(component)
     if verb == "is-active":
         script.write("inactive\n" if component.stopped else "active\n")
         return 3 if component.stopped else 0

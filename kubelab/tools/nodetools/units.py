@@ -8,19 +8,19 @@ are not simulated; containerd is simply running or stopped.
 
 from __future__ import annotations
 
-import base64
-import re
 from collections.abc import Sequence
 from typing import Any, NamedTuple, cast
 
-from kubelab.api import x509
-from kubelab.network import hosts, load_balancer
+from kubelab.api import clientcmd, x509
+from kubelab.network import load_balancer
+from kubelab.network.addresses import get_indexed_ip
 from kubelab.node.kubeadm import certificates, packages
+from kubelab.node.kubelet.config import load_config
 from kubelab.node.kubelet.node.tls_bootstrap import TlsBootstrap
 from kubelab.node.runtime.filesystem.disk import Disk
 from kubelab.sim.kernel import SECOND, Component, Event, from_datetime, to_datetime
 from kubelab.sim.log import AppendOnlyLog
-from kubelab.tools.nodetools import kubelet_startup
+from kubelab.tools.nodetools import kubelet_changes, kubelet_startup
 
 RESTART_SECONDS = 10.0
 # The percentage of a certificate's lifetime after which the kubelet rotates it.
@@ -58,8 +58,6 @@ class Systemd(Component):
         self.enabled = True
         self.journal: AppendOnlyLog[tuple[int, str, str]] = AppendOnlyLog()
         self.login_file = packages.KUBELET_KUBECONFIG
-        # What the kubelet reported at its last start about settings that have no effect.
-        self.notices: tuple[str, ...] = ()
 
     def start(self) -> None:
         kernel, component = (
@@ -133,33 +131,80 @@ class Systemd(Component):
                 self.disk, self.unit, to_datetime(self.world.now)
             )
         except kubelet_startup.StartupError as end:
+            self._log_differences(end)
             self._record_failure(end)
             return
         self.restarts = 0
-        self.notices = settings.notices
         self.command = kubelet_startup.get_command_line(self.disk, self.unit)
-        for notice in self.notices:
-            self.write(notice, f"kubelet[{self.process}]")
+        self._log_differences(None)
         version = packages.get_installed_version(self.disk.text(packages.DPKG))
-        component.set_up(settings.config, self._resolve_servers(settings.server), version)
+        component.set_up(settings.config, self._resolve_servers(settings.client), version)
         component.flags = settings.flags
         self.login_file = settings.login
-        if settings.first:
-            self._start_tls_bootstrap(settings.first, component.servers)
+        if settings.client is not None and settings.first:
+            self._start_tls_bootstrap(settings.client, component.servers)
         else:
-            self.load_certificates()
+            self._use_kubeconfig()
             self.world.begin(self.kubelet)
 
-    def _start_tls_bootstrap(self, text: str, servers: tuple[str, ...]) -> None:
+    def start_after_joining(self, cluster_dns: tuple[str, ...]) -> None:
+        """Start the kubelet with the files that kubeadm has just written."""
+        component = self.world.components[self.kubelet]
+        component.cluster_dns, component.is_joining = cluster_dns, True
+        self.start_kubelet()
+
+    def resume(self) -> None:
+        """Take over the running kubelet of a saved cluster.
+
+        Its files may have been edited since it started, so they count only if they explain it.
+        """
+        component = self.world.components[self.kubelet]
+        cidr = self.world.components["apiserver-1"].service_cidrs[0]
+        component.cluster_dns = (get_indexed_ip(cidr, 10),)
+        self.load_certificates()
+        if component.stopped:
+            return
+        if not component.node.saved_report_ns:
+            self._use_kubeconfig()
+        try:
+            settings = kubelet_startup.load_settings(self.disk, self.unit, to_datetime(self.now))
+        except kubelet_startup.StartupError:
+            return
+        if load_config(self.disk, settings.config, settings.flags)[0] == component.config:
+            self._record_differences(None)
+            component.static.record_errors()
+
+    def _record_differences(self, failure: kubelet_startup.StartupError | None) -> list[str]:
+        world = self.world
+        rows = kubelet_changes.list_differences(world.components[self.kubelet], self.unit, failure)
+        return world.differences.record(world.current, "kubelet", self.node, rows)
+
+    def _log_differences(self, failure: kubelet_startup.StartupError | None) -> None:
+        for notice in self._record_differences(failure):
+            self.write(notice, f"kubelet[{self.process}]")
+
+    def _load_kubeconfig(self) -> clientcmd.ClientConfig | None:
+        try:
+            return clientcmd.load_client_config(self.disk.text, self.login_file)
+        except clientcmd.KubeconfigError:
+            return None
+
+    def _use_kubeconfig(self) -> None:
+        component = self.world.components[self.kubelet]
+        component.client_config = None
+        if client := self._load_kubeconfig():
+            component.use_kubeconfig(client, component.servers)
+        self.load_certificates()
+
+    def _start_tls_bootstrap(
+        self, client: clientcmd.ClientConfig, servers: tuple[str, ...]
+    ) -> None:
         """Request the kubelet's first certificate with its bootstrap token."""
-        token = re.search(r"token: *(\S+)", text)
-        authority = re.search(r"certificate-authority-data: *(\S+)", text)
-        pem = base64.b64decode(authority[1]).decode() if authority else ""
-        kubeconfig = packages.create_kubelet_kubeconfig(kubelet_startup.get_server_url(text), pem)
+        kubeconfig = packages.create_kubelet_kubeconfig(client.server, client.authority)
         login = TlsBootstrap(
             self.login,
             servers=servers,
-            token=token[1] if token else "",
+            token=client.token,
             files=(certificates.KUBELET_CLIENT_CERT, packages.KUBELET_KUBECONFIG, kubeconfig),
         )
         self.world.add(login)
@@ -168,19 +213,16 @@ class Systemd(Component):
         """Load a newly issued certificate, and start the kubelet if it is not running."""
         self.note(unit=UNIT, logged_in=True)
         self.world.remove(self.login)
-        self.load_certificates()
+        self._use_kubeconfig()
         self.world.begin(self.kubelet)
 
     def load_certificates(self) -> None:
         """Reload the kubelet's certificate if it has changed, and schedule its rotation."""
         component: Any = self.world.components[self.kubelet]
-        text = self.disk.text(self.login_file) or ""
-        try:
-            certificate = x509.parse_certificate(
-                kubelet_startup.read_client_certificate(self.disk, self.login_file, text)[0]
-            )
-        except ValueError:
+        client = self._load_kubeconfig()
+        if client is None or not client.certificate:
             return
+        certificate = x509.parse_certificate(client.certificate)
         ends, begins = from_datetime(certificate.ends), from_datetime(certificate.begins)
         if ends == component.login_ends:
             return
@@ -213,24 +255,14 @@ class Systemd(Component):
 
     def reaches(self, server: str) -> bool:
         """Check whether the address in the kubelet's kubeconfig leads to an API server."""
-        url = kubelet_startup.get_server_url(self.disk.text(self.login_file) or "")
-        return server in self._resolve_servers(url)
+        return server in self._resolve_servers(self._load_kubeconfig())
 
-    def _resolve_servers(self, url: str) -> tuple[str, ...]:
-        """Return the API servers behind a kubeconfig's URL. A wrong URL yields one that never
-        responds.
-        """
-        door = kubelet_startup.get_listener_for_url(url)
-        names = hosts.parse(self.disk.text("/etc/hosts") or "")
-        if address := names.get(door.removeprefix("door/")):
-            door = f"door/{address}"
-        is_direct = load_balancer.is_manual(self.world) and door != load_balancer.NAME
-        if is_direct and door in self.world.components:
-            return (self.world.components[door].server,)
-        servers = [name for name in self.world.components if name.startswith("apiserver-")]
-        if not url or door in self.world.components:
-            return tuple(servers)
-        return (door,)
+    def _resolve_servers(self, client: clientcmd.ClientConfig | None) -> tuple[str, ...]:
+        """Return the API servers behind a kubeconfig, or all of them if there is none."""
+        if client is None:
+            return tuple(name for name in self.world.components if name.startswith("apiserver-"))
+        hosts = self.disk.text("/etc/hosts") or ""
+        return load_balancer.resolve_api_servers(self.world, client.server, self.node, hosts)
 
     def _record_failure(self, end: kubelet_startup.StartupError) -> None:
         moment = to_datetime(self.world.now)
@@ -239,19 +271,19 @@ class Systemd(Component):
             where, text = ("run.go:72", '"command failed" ') if last else ("bootstrap.go:266", "")
             text = text or '"Unhandled Error" '
             line = f'E{moment:%m%d %H:%M:%S.%f} {self.process:7} {where}] {text}err="{message}"'
-            if not end.program:
+            if end.status == 1:
                 self.write(line, f"kubelet[{self.process}]")
         reason = "status=1/FAILURE"
-        if end.program:
+        if end.status != 1:
             reason = "status=203/EXEC"
-            self.write(
-                f"{UNIT}: Failed at step EXEC spawning {end.program}: No such file or directory"
-            )
+            self.write(f"{UNIT}: Failed at step EXEC spawning {end.program}: {end.messages[0]}")
         self.write(f"{UNIT}: Main process exited, code=exited, {reason}")
         self.write(f"{UNIT}: Failed with result 'exit-code'.")
         timer = self.after(RESTART_SECONDS, "start_again", background=True)
-        starts = [row for row in self.unit.splitlines() if row.startswith("ExecStart=")]
-        self.failure = StartFailure(self.process, starts[-1], end.status, self.world.now, timer)
+        command = dict(kubelet_startup.parse_unit(self.unit)).get("ExecStart", "")
+        self.failure = StartFailure(
+            self.process, f"ExecStart={command}", end.status, self.now, timer
+        )
 
     def start_again(self) -> None:
         """Restart the kubelet after it has exited on its own."""

@@ -12,13 +12,13 @@ from collections.abc import Mapping
 from dataclasses import dataclass, field
 
 from kubelab.api import manifests, yamltext
-from kubelab.api.ignored_settings import find_ignored_settings
 from kubelab.api.objects import EMPTY, Obj, freeze, get, thaw
 from kubelab.api.patch import merge_patch
 from kubelab.network import podclient
 from kubelab.node.kubeadm import flags, objects, packages
 from kubelab.node.kubelet import config as kubelet_config
 from kubelab.node.proxy import config as proxy_config
+from kubelab.sim.differences import compare_settings
 from kubelab.tools.standins.invocation import CommandError
 from kubelab.tools.standins.local_cluster import LocalCluster
 from kubelab.tools.standins.nodes import run_checked, write_node_file
@@ -66,8 +66,9 @@ class ComponentSettings:
 
     def patch_kubelet(self, patch: Mapping[str, object]) -> None:
         known, defaults = kubelet_config.DEFAULTS, objects.build_kubelet_configuration()
-        for name in find_ignored_settings(patch, defaults, known):
-            self.note_ignored(f"the kubelet's setting {name}")
+        for one in compare_settings("kubelet", "", "", defaults, patch, known):
+            if one.actual and not one.is_simulated:
+                self.note_ignored(f"the kubelet's setting {one.setting}")
         supported = {name: value for name, value in patch.items() if name in known}
         self.kubelet = merge_patch(self.kubelet, freeze(supported))
         try:
@@ -78,8 +79,10 @@ class ComponentSettings:
     def patch_proxy(self, patch: Mapping[str, object]) -> None:
         self.proxy = merge_patch(self.proxy, freeze(patch))
         try:
-            for name in proxy_config.find_ignored(yamltext.to_yaml(self.proxy)):
-                self.note_ignored(f"kube-proxy's setting {name}")
+            text = yamltext.to_yaml(self.proxy)
+            for one in proxy_config.compare(text, proxy_config.parse(text), in_pod=False):
+                if not one.is_simulated:
+                    self.note_ignored(f"kube-proxy's setting {one.setting}")
         except ValueError as error:
             raise CommandError(f"error: kube-proxy: {error}") from None
 

@@ -10,11 +10,11 @@ Upstream: pkg/kubelet/kubelet_node_status.go and k8s.io/component-helpers/apimac
 
 from __future__ import annotations
 
-import json
 from collections.abc import Sequence
 from typing import TYPE_CHECKING, Any
 
 from kubelab.api.client.events import EventRecorder
+from kubelab.api.clientcmd import CONNECTION_FIELDS
 from kubelab.api.objects import EMPTY, Obj, freeze, get, merge_fields
 from kubelab.api.origins import find_recovery_event, find_write_after
 from kubelab.api.podstatus import is_true
@@ -24,6 +24,7 @@ from kubelab.network.load_balancer import is_manual
 from kubelab.node.kubelet.images.image_gc import PERIOD_NS
 from kubelab.node.kubelet.node import node_status
 from kubelab.node.kubelet.status.inherited import merge_with_imported
+from kubelab.node.runtime import machine_files
 from kubelab.sim import time_skip
 from kubelab.sim.kernel import SECOND, RoutineTimer, format_micro_timestamp
 from kubelab.sim.reasons import Subject
@@ -36,7 +37,7 @@ STATUS_SECONDS = 10.0
 REPORT_NS = 300 * SECOND
 RETRY_SECONDS = 1.0
 # The file that stores the pod CIDR so that it survives a restart.
-CNI_DIRECTORY, CNI_FILE = cni.DIRECTORY, "10-kubelab.conf"
+CNI_DIRECTORY, CNI_FILE = cni.DIRECTORY, cni.BUILT_IN_FILE
 # The Event reasons for when each pressure condition clears and when it is set.
 PRESSURE_EVENT_REASONS = {
     "MemoryPressure": ("NodeHasSufficientMemory", "NodeHasInsufficientMemory"),
@@ -69,7 +70,9 @@ class NodeReporter:
         # For an adopted node, its imported status and the status that this kubelet would report.
         self.imported_status: Obj = EMPTY
         self.own: Obj = EMPTY
+        # The range of the built-in pod network, and the file that it installs for that range.
         self.pod_cidr = ""
+        self.built_in_files: dict[str, str] = {}
         self.plugin: cni.NetworkConfig | None = None
         # The pods that use or wait for each attached volume, by unique volume name.
         self.in_use: dict[str, dict[str, None]] = {}
@@ -80,7 +83,7 @@ class NodeReporter:
     @property
     def ready(self) -> bool:
         """Whether pods can be assigned IP addresses."""
-        return bool(self.pod_cidr or self.plugin)
+        return self.plugin is not None
 
     def observe_node(self) -> node_status.ObservedState:
         """Return the currently observed state of the node."""
@@ -158,6 +161,13 @@ class NodeReporter:
             self.begin()
         else:
             self._mark_failing()
+            kubelet.world.differences.record_error(
+                kubelet.world.current,
+                "kubelet",
+                kubelet.node_name,
+                response.message,
+                *CONNECTION_FIELDS,
+            )
             kubelet.after(RETRY_SECONDS, "register", background=True)
 
     def _mark_failing(self) -> None:
@@ -224,36 +234,51 @@ class NodeReporter:
                 self.kubelet.network_ready()
 
     def sync_network_plugin(self) -> None:
-        """Follow the network plugin's configuration, unless the pod network is built in."""
-        kubelet = self.kubelet
-        if not is_manual(kubelet.world):
+        """Follow the network plugin's configuration."""
+        kubelet, is_built_in = self.kubelet, bool(self.pod_cidr)
+        if not (is_built_in or is_manual(kubelet.world)) or not self._load_network_plugin():
             return
-        plugin = cni.load_config(kubelet.runtime.disk.ensure_volume(cni.DIRECTORY))
-        if plugin == self.plugin:
-            return
-        self.plugin = plugin
-        if plugin is not None:
-            kubelet.kernel.cni_error = plugin.error
-            self.configure_network(plugin.subnet)
+        if self.plugin is not None:
+            if not is_built_in:
+                self.configure_network(self.plugin.subnet)
             kubelet.network_ready()
+        machine_files.record_differences(kubelet.runtime)
         if self.registered:
             self.sync_node_status()
 
+    def _load_network_plugin(self) -> bool:
+        """Read the CNI directory, and return whether the configuration has changed."""
+        files, before = self.kubelet.runtime.disk.ensure_volume(CNI_DIRECTORY), self.plugin
+        is_intact = self.pod_cidr and files == self.built_in_files
+        self.plugin = cni.NetworkConfig(self.pod_cidr) if is_intact else cni.load_config(files)
+        if self.plugin == before:
+            return False
+        self.kubelet.kernel.cni_error = self.plugin.error if self.plugin else ""
+        return True
+
     def set_pod_cidr(self, cidr: str) -> None:
-        """Configure the pod CIDR from which this node assigns IP addresses."""
+        """Configure the built-in network, which installs its file when the node boots or joins."""
         if cidr:
-            self.pod_cidr = cidr
-            folder = self.kubelet.runtime.disk.ensure_volume(CNI_DIRECTORY)
-            folder[CNI_FILE] = json.dumps({"type": "bridge", "subnet": cidr})
+            kubelet, self.pod_cidr = self.kubelet, cidr
+            self.built_in_files = {CNI_FILE: cni.format_built_in_config(cidr)}
+            if kubelet.is_joining or kubelet.kernel.pod_cidr != cidr:
+                kubelet.runtime.disk.ensure_volume(CNI_DIRECTORY).update(self.built_in_files)
+            kubelet.is_joining = False
+            self._load_network_plugin()
             self.kubelet.note(pod_cidr=cidr)
             cidrs = tuple(get(self.node or EMPTY, "spec", "podCIDRs", default=()))
             second = next((other for other in cidrs if other != cidr), "")
             self.configure_network(cidr, second)
+            if kubelet.incarnation or self.saved_report_ns:
+                machine_files.record_differences(kubelet.runtime)
 
     def _load_pod_cidr(self) -> str:
         """Return the pod CIDR saved before a restart, or an empty string."""
-        text = self.kubelet.runtime.disk.ensure_volume(CNI_DIRECTORY).get(CNI_FILE, "{}")
-        return str(json.loads(text).get("subnet", ""))
+        kubelet = self.kubelet
+        if kubelet.kernel.pod_cidr and not kubelet.is_joining:
+            return kubelet.kernel.pod_cidr
+        plugin = cni.load_config(kubelet.runtime.disk.ensure_volume(CNI_DIRECTORY))
+        return plugin.subnet if plugin else ""
 
     def configure_network(self, cidr: str = "", second_cidr: str = "") -> None:
         """Configure the node's IP addresses and pod CIDRs in its kernel."""

@@ -79,9 +79,14 @@ def is_standard_command(image: ImageReference, word: str) -> bool:
     return image.last not in base_images.BARE_IMAGES and name in f"{COMMON_COMMANDS} {own}".split()
 
 
+def is_unsimulated_node_file(process: Process, path: str) -> bool:
+    """Check whether a path is one that a real node has and a simulated one lacks."""
+    return process.files.is_mounted("/") and bool(NODE_FILES.match(path))
+
+
 def explain_missing_file(process: Process, error: str) -> str:
     """Return kubelab's notice for an error about a file that may really exist, or ""."""
-    if "no such file" not in error.lower():
+    if "no such file" not in error.lower() and "nonexistent" not in error:
         return ""
     match = re.search(r"[ '](/[^\s':]+)", error)
     if match is None:

@@ -103,7 +103,9 @@ def start_kubelet(setup: Setup, configuration: Mapping[str, object] | None = Non
     text = yamltext.to_yaml(freeze({**settings, "containerRuntimeEndpoint": objects.RUNTIME}))
     setup.run.call_once(setup.systemd.stop_kubelet)
     setup.write({**packages.build_kubelet_config_files(), packages.CONFIG: text})
-    setup.run.call_once(setup.systemd.start_kubelet)
+    dns = settings.get("clusterDNS")
+    addresses = tuple(map(str, dns)) if isinstance(dns, list | tuple) else ()
+    setup.run.call_once(setup.systemd.start_after_joining, addresses)
     setup.print(
         f'[kubelet-start] Writing kubelet configuration to file "{packages.INSTANCE}"',
         '[patches] Applied patch of type "application/strategic-merge-patch+json" to target '

@@ -9,6 +9,7 @@ from functools import partial
 from typing import TYPE_CHECKING
 
 from kubelab.api.command_line import NotSimulated, Options, Syntax
+from kubelab.node.programs.shell.availability import is_unsimulated_node_file
 from kubelab.node.programs.shell.language.operands import (
     NO_SUCH_FILE,
     Status,
@@ -129,6 +130,8 @@ def _remove(script: Script, options: Options, word: str) -> None:
     files, path = script.files, resolve_path(script, word)
     if not exists(files, path):
         if "f" in options:
+            if is_unsimulated_node_file(script.process, path):
+                script.error(f"kubelab: removing {path} is not simulated and has no effect")
             return
         raise FileNotFoundError(word)
     if is_link(files, path) and word.endswith("/"):

@@ -53,9 +53,8 @@ class ProxyStartup:
 
     def _compare_pod(self, container: Obj) -> list[Difference]:
         process, options = self.process, flags.split_flags(NAME, self.words)
-        # Without the flag, kube-proxy uses the hostname, which is the same.
         if options.get("hostname-override") == process.runtime.node:
-            del options["hostname-override"]
+            options["hostname-override"] = "$(NODE_NAME)"
         is_release = any(
             process.image.tag == f"v{one}" for row in packages.RELEASES.values() for one in row
         )
@@ -64,6 +63,7 @@ class ProxyStartup:
             "command": PROGRAM,
             "image": image,
             "--config": config.PATH,
+            "--hostname-override": "$(NODE_NAME)",
             "hostNetwork": True,
             "privileged": True,
         }

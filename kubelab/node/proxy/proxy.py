@@ -213,7 +213,10 @@ class KubeProxy(OnDemand):
             world.current, config.NAME, ALL_NODES, config.PATH, rows
         ):
             ignored = ", ".join(one.setting for one in rows if not one.is_simulated)
-            self.note(notices=notices, ignored=ignored)
+            # In a pod, the notices go into the container's log instead of the component's.
+            self.note(ignored=ignored, notices=() if self.in_pod else notices)
+            for notice in notices:
+                self.log(notice)
 
     def _mark_dirty(self, key: str) -> None:
         self.marked[key] = self.world.current

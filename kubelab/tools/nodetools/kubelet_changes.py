@@ -49,6 +49,8 @@ def list_differences(kubelet: Kubelet, unit: str, failure: StartupError | None) 
     ]
     if why := check_executable(disk, PROGRAM):
         differences.append(_describe_file(kubelet, PROGRAM, why))
+    if objects.RUNTIME not in (disk.text(packages.INSTANCE) or ""):
+        differences.append(_describe_file(kubelet, packages.INSTANCE)._replace(is_simulated=False))
     if failure is None:
         return differences
     nested = [one.setting for one in differences if one.setting.split(".")[0] in failure.sources]

@@ -22,7 +22,8 @@ from kubelab.node.runtime.host_shell import HOST
 from kubelab.node.runtime.pid_namespace import SERVICE_PIDS, get_host_pid
 from kubelab.sim import logbook
 from kubelab.sim.kernel import SECOND, Component, to_datetime
-from kubelab.tools.nodetools import journal, kubelet_startup
+from kubelab.tools.nodetools import kubelet_startup
+from kubelab.tools.nodetools.journal import format_lines
 
 UNITS = {
     "kubelet": ("kubelet: The Kubernetes Node Agent", "https://kubernetes.io/docs/", 812),
@@ -263,7 +264,7 @@ def read_journal(script: Any, unit: str, since_ns: int = 0) -> list[str]:
     entries: list[tuple[int, str]] = []
     for event in world.logbook.read(world.trace, name):
         pid = UNITS[unit][2] + bisect_right(starts, event.ns)
-        lines = journal.format_lines(event, world, pid)
+        lines = format_lines(event, world, pid)
         entries += [(event.ns, f"{unit}[{pid}]: {line}") for line in lines]
     if systemd is not None:
         entries += [(ns, f"{who}: {text}") for ns, who, text in systemd.journal]

@@ -11,14 +11,12 @@ from __future__ import annotations
 
 import os as _os
 import sys as _sys
-from importlib import import_module as _import_module
 from typing import TYPE_CHECKING
 
 from kubelab._compat import importer as _importer
 
 _importer.install()
 
-from kubelab.api import etcdctl_lines as _etcdctl_lines  # noqa: E402
 from kubelab.api.errors import ApiError  # noqa: E402
 from kubelab.sim.lazy import export_lazily as _export_lazily  # noqa: E402
 
@@ -28,7 +26,6 @@ if TYPE_CHECKING:
     from kubelab.api.objects import thaw as editable
     from kubelab.cluster import Cluster
     from kubelab.node.runtime.custom_images.store import SHOP_MANIFEST as DEMO_SHOP
-    from kubelab.sim.history import History
     from kubelab.tools.kubectl.errors import KubectlError
 
 # This is the only place that defines the version. A release is tagged `v` followed by it.
@@ -67,14 +64,8 @@ def load_ipython_extension(shell: InteractiveShell) -> None:
     magics.register_magics(shell)
 
 
-def _run_etcdctl(history: History, line: str) -> tuple[str, int]:
-    from kubelab.tools.etcdctl.standalone import run_line
-
-    return run_line(history, line)
-
-
-_etcdctl_lines.run_line = _run_etcdctl
-
 # The first cell of every notebook imports kubelab, so that is where a student on Binder is warned.
 if "ipykernel" in _sys.modules and any(name.startswith("BINDER_") for name in _os.environ):
-    _import_module("kubelab.learn.binder").show_notice()
+    from kubelab.learn import binder as _binder
+
+    _binder.show_notice()

@@ -157,6 +157,12 @@ def _describe_metrics_event(event: Event) -> str:
     return tell(METRICS, event) or describe_client_event(event)
 
 
+def _describe_etcd_event(event: Event) -> str:
+    from kubelab.control_plane.etcd.narration import tell, tell_client
+
+    return tell_client(event) if event.target == "you/etcd" else tell(event)
+
+
 # The narration function for each role. A string names a function to import on first use.
 NARRATORS: dict[str, str | Callable[[Event], str]] = {
     "you": _describe_user_event,
@@ -166,7 +172,7 @@ NARRATORS: dict[str, str | Callable[[Event], str]] = {
     "metrics-server": _describe_metrics_event,
     "prometheus-adapter": _describe_metrics_event,
     "clock": world.describe_clock_event,
-    "etcd": "control_plane.etcd.narration:tell",
+    "etcd": _describe_etcd_event,
     "apiserver": "control_plane.apiserver.narration:tell",
     "controller-manager": "control_plane.controllers.narrator:tell",
     "operator": describe_operator_event,
@@ -209,7 +215,7 @@ def describe_event(event: Event, handler: Component | None = None) -> str:
     if "stand_in" in event.detail:
         return _describe_stand_in_event(event)
     if event.target == "you/etcd":
-        return _load_etcd_client_narrator()(event)
+        return _describe_etcd_event(event)
     if event.verb == "repeat":
         return default_sentence(event)
     narrator = _load_narrator(get_role(event.target))
@@ -241,8 +247,3 @@ def _describe_stand_in_event(event: Event) -> str:
         # The class is only one part of the component, such as the store inside etcd.
         return f"{sentence.removesuffix('.')} (using {name})."
     return who + sentence.removeprefix(subject) if sentence.startswith(subject) else sentence
-
-
-def _load_etcd_client_narrator() -> Callable[[Event], str]:
-    """Return the narration function for the user's own etcd client."""
-    return import_module("kubelab.control_plane.etcd.narration").tell_client  # type: ignore[no-any-return]

@@ -16,7 +16,6 @@ import pkgutil
 from collections.abc import Callable
 from dataclasses import dataclass, replace
 from functools import cache
-from importlib import import_module
 from typing import Any
 
 from kubelab.learn import units
@@ -200,10 +199,9 @@ def load_unit(number: str) -> Unit:
 
 @cache
 def _load_built_in(number: str) -> Unit:
-    loading = import_module("kubelab.learn.lessons.loading")
-    result = loading.load_lesson(course.list_lesson_folders()[number])
-    assert isinstance(result, Unit)
-    return result
+    from kubelab.learn.lessons.loading import load_lesson
+
+    return load_lesson(course.list_lesson_folders()[number])
 
 
 def find_by_id(what: object) -> PredictionQuestion | Exercise:
@@ -212,14 +210,13 @@ def find_by_id(what: object) -> PredictionQuestion | Exercise:
     """
     text = str(what).strip()
     if "/" in text:
-        packed: PredictionQuestion | Exercise = import_module("kubelab.learn.pack_items").find_item(
-            text
-        )
-        return packed
+        from kubelab.learn.pack_items import find_item
+
+        return find_item(text)
     if text.endswith(REVIEW_SUFFIX):
-        result = import_module("kubelab.learn.variants").again(text.removesuffix(REVIEW_SUFFIX))
-        assert isinstance(result, PredictionQuestion)
-        return result
+        from kubelab.learn.variants import again
+
+        return again(text.removesuffix(REVIEW_SUFFIX))
     number, _, _ = text.partition(".")
     choices: list[str] = []
     for one in [number] if number in list_numbers() else list_numbers():

@@ -86,6 +86,7 @@ TOUCHES_SOME = {
     "kubelab/learn/challenge_widget.py": {"IPython"},
     "kubelab/learn/experiments.py": {"IPython"},
     "kubelab/learn/decks/recorder.py": {"IPython"},
+    "kubelab/cli/jupyter_config/startup.py": {"IPython"},
     "kubelab/learn/binder.py": {"IPython"},
     # Waits for file locks.
     "kubelab/sim/storage.py": {"time"},

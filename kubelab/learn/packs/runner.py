@@ -14,7 +14,6 @@ from dataclasses import replace
 from functools import partial
 from typing import TYPE_CHECKING, NamedTuple
 
-from kubelab.api import etcdctl_lines
 from kubelab.api.client.verbs import run_verb
 from kubelab.learn.packs import helm, scripts
 from kubelab.learn.packs.items import Item, Script, ScriptCommand
@@ -136,8 +135,10 @@ class Runner:
                     step, *self.kubectl(self.substitute_commands(step.rest), stdin)
                 )
             if step.word == "etcdctl":
+                from kubelab.tools.etcdctl.standalone import run_line
+
                 stdin = f" <<< {shlex.quote(self._get_stdin(step))}" if step.stdin else ""
-                out, status = etcdctl_lines.run_line(self.cluster.history, step.shown + stdin)
+                out, status = run_line(self.cluster.history, step.shown + stdin)
                 return CommandResult(step, status, *(("", out) if status else (out, "")))
             if step.word == "helm":
                 args = shlex.split(self.substitute_commands(step.rest))

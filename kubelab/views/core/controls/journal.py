@@ -523,7 +523,9 @@ def run_command(
 def _run_without_terminal(store: ClusterLike, command: str) -> tuple[str, int]:
     verb, *words = shlex.split(command)
     if verb in ("etcdctl", "pkill"):
-        return etcdctl_lines.run_line(store.history, command)
+        from kubelab.tools.etcdctl.standalone import run_line
+
+        return run_line(store.history, command)
     try:
         verbs.run_verb(store, verb, words)
     except ValueError as error:
